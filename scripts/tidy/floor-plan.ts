@@ -28,7 +28,7 @@ export const floorPlan: FloorPlan = {
     "loop/",
     "testing/",
   ],
-  store: ["values/", "drafts/", "typed/"],
+  store: ["model/", "values/", "drafts/", "typed/"],
   sim: [
     "engine/",
     "jury/",

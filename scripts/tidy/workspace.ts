@@ -78,7 +78,7 @@ export const packageRules: readonly PackageRule[] = [
     folder: "packages/server",
     name: "@quorate/server",
     pure: false,
-    mayImport: ["@quorate/node", "@quorate/sim"],
+    mayImport: ["@quorate/store", "@quorate/node", "@quorate/sim"],
     mayUse: undefined,
   },
   {

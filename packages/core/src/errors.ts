@@ -86,6 +86,20 @@ export type ErrorCode =
    * nobody can tell whether an earlier attempt was.
    */
   | "session_expired"
+  /** Another write was made with the same idempotency key, or the same number in a session. */
+  | "idempotency_conflict"
+  /** The store no longer keeps the revision. */
+  | "compacted"
+  /** The store has not reached the revision yet. */
+  | "future_revision"
+  /** A put was to keep the value or the lease of a key that does not exist. */
+  | "key_not_found"
+  /** The lease has expired, was revoked, or never existed. */
+  | "lease_not_found"
+  /** There already is a lease with this id. */
+  | "lease_exists"
+  /** A condition of a write does not hold: the key was written since, or has a value, or has none. */
+  | "precondition_failed"
   /** Another leader's entry was committed in place of this one. */
   | "superseded"
   /** Leadership was lost after the append: the entry may still commit. */
@@ -140,6 +154,13 @@ const outcomes: Record<ErrorCode, Outcome> = {
   state_machine_failed: "unknown",
   diverged: "unknown",
   session_expired: "unknown",
+  idempotency_conflict: "not-applied",
+  compacted: "not-applied",
+  future_revision: "not-applied",
+  key_not_found: "not-applied",
+  lease_not_found: "not-applied",
+  lease_exists: "not-applied",
+  precondition_failed: "not-applied",
   superseded: "not-applied",
   leadership_lost: "unknown",
   unavailable: "not-applied",

@@ -12,6 +12,7 @@ export type {
   Receiver,
   Timer,
 } from "./api/ports.ts";
+export type { Companion, CompanionHost } from "./api/companion.ts";
 export type { UsedCertificate } from "./api/certificate.ts";
 export type {
   DigestStatus,

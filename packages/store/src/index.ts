@@ -17,3 +17,41 @@ export {
 } from "./typed/replicated.ts";
 export { decodeTypedResult } from "./typed/result.ts";
 export { readImage } from "./typed/snapshot.ts";
+export { byteArrayOf, type Bytes, type ByteString, byteStringOf } from "./model/bytes.ts";
+export { CompactedError } from "./model/compacted-error.ts";
+export {
+  endOfKeys,
+  type KeyRange,
+  type KeyValue,
+  type LeaseId,
+  noLease,
+  prefixRange,
+  type Revision,
+} from "./model/keys.ts";
+export { isLeaseId, newLeaseId } from "./model/lease-id.ts";
+export { type HistoryLimits, keyBytesMax, storeFormat, valueBytesMax } from "./model/limits.ts";
+export type {
+  Comparison,
+  DeleteOperation,
+  Operation,
+  OperationResult,
+  PutOperation,
+  RangeRequest,
+  RangeResult,
+  TransactionOperation,
+} from "./model/operations.ts";
+export type {
+  Idempotency,
+  LeaseState,
+  RawChange,
+  RawPage,
+  RawStore,
+  RawWatch,
+  RawWriteOptions,
+  RawWritten,
+  ScanRequest,
+  StoreReadOptions,
+  WatchBatch,
+  WatchRequest,
+} from "./model/raw-store.ts";
+export type { FormatStatus, StoreStatus } from "./model/status.ts";

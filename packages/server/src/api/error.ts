@@ -5,8 +5,6 @@ export type ApiErrorCode =
   | ErrorCode
   /** The key has no value, or the node has no snapshot or no leader. The request was processed. */
   | "not_found"
-  /** Another write was made with the same idempotency key, or session number. */
-  | "idempotency_conflict"
   /** No such resource exists, whatever its method. */
   | "unknown_path"
   /** The resource exists, but does not support the method; `allow` lists those that it does. */
@@ -15,8 +13,6 @@ export type ApiErrorCode =
   | "bad_request"
   /** The request did not arrive in time. */
   | "request_timeout"
-  /** A condition of the request does not hold: the key was written since, or has a value, or has none. */
-  | "precondition_failed"
   /** The value is shorter than the requested part. */
   | "range_not_satisfiable"
   /** The request expects something that this server does not do. */
@@ -98,12 +94,10 @@ export function apiErrorOf(thrown: unknown, call: CallKind): ApiError {
 function outcomeOf(code: ApiErrorCode): Outcome {
   switch (code) {
     case "not_found":
-    case "idempotency_conflict":
     case "unknown_path":
     case "method_not_allowed":
     case "bad_request":
     case "request_timeout":
-    case "precondition_failed":
     case "range_not_satisfiable":
     case "expectation_failed":
     case "not_implemented":

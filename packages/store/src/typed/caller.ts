@@ -11,7 +11,7 @@ import { ownArguments, validArguments } from "./arguments.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { ReplicatedQuery, UntypedListener } from "./machine.ts";
-import { Patience } from "./patience.ts";
+import { Patience } from "../model/patience.ts";
 import { decodeTypedResult } from "./result.ts";
 
 /** A replica that was started with typed state. */

@@ -1,0 +1,30 @@
+import type { NodeId, RaftNode } from "@quorate/core";
+import type { CallOptions, Replica } from "./replica.ts";
+
+/**
+ * The part of a service that is not replicated: it runs beside the state machine on every member, may use
+ * the clock, and can talk to its counterparts without the log. The store's keeps the time of its leases.
+ */
+export interface Companion<Query, Answer> {
+  /** Called once, when the replica begins to work. Must not throw. */
+  start(host: CompanionHost<Query, Answer>): void;
+  /**
+   * Answers the companion of a member, possibly this one. The asker gets a `RaftError` that this rejects
+   * with; any other error stops the replica.
+   */
+  answer(request: Uint8Array): Promise<Uint8Array>;
+  /** Called once, when a replica that had begun to work ends, for whatever reason. Must not throw. */
+  stop(): void;
+}
+
+/** What a replica offers its companion. */
+export interface CompanionHost<Query, Answer> {
+  readonly replica: Replica<Query, Answer>;
+  /** The node's place in the group at this very moment, at no cost. */
+  readonly node: Pick<RaftNode, "id" | "role" | "term" | "leader" | "confState" | "confIndex">;
+  /**
+   * Asks the companion of the member `to`, once. Rejects at once with `unavailable` if that member is not
+   * connected, and with `unknown_message` if it has no companion.
+   */
+  ask(to: NodeId, request: Uint8Array, options: CallOptions): Promise<Uint8Array>;
+}

@@ -1,0 +1,30 @@
+// These limits decide what a command does, so they belong to the format, and are not options.
+
+/** The longest key, in bytes. The shortest has one byte. */
+export const keyBytesMax = 1024;
+
+/** The longest value, in bytes. */
+export const valueBytesMax: number = 1024 * 1024;
+
+/** The most comparisons in a transaction, and operations in a branch. Nested ones share what is left. */
+export const operationCountMax = 128;
+
+/** The most that a transaction may return, in bytes: its keys and values, and 64 more for each key. */
+export const resultBytesMax: number = 4 * 1024 * 1024;
+
+/** The longest time to live of a lease, in milliseconds. The shortest is 1. */
+export const ttlMsMax = 9e12;
+
+/** How much history a group keeps for watches and older reads. The newest revision is always kept. */
+export interface HistoryLimits {
+  /** How many changes of keys. */
+  readonly countMax: number;
+  /** How many bytes: each change counts its key, the value that it replaced, and 256. */
+  readonly bytesMax: number;
+}
+
+/** What a group keeps unless it is told otherwise, or has little memory. */
+export const historyDefault: HistoryLimits = { countMax: 100_000, bytesMax: 64 * 1024 * 1024 };
+
+/** The newest format of commands, results, snapshots and digests that this version understands. */
+export const storeFormat = 2;
