@@ -87,3 +87,16 @@ test("a node that stays down although it could be helped is found out", async ()
     "contract: node 2 refuses its disk again and again, and those who run have all that it lacks",
   );
 });
+
+test("a node is not judged while the only one that can help it is still closing", async () => {
+  const world = await worldAfter(1500, [
+    "@1ms cut links=n1>n2,n2>n1,n1>n3,n3>n1 forMs=60000",
+    "@850ms stuck-disk node=3 forMs=5000",
+    "@860ms snapshot node=3 timeoutMs=0",
+    "@890ms close node=3 downMs=10",
+    rot("head"),
+  ]);
+  world.heal(world.ids);
+  expect(await settleRot(world, 60_000 * usPerMs)).toEqual([]);
+  expect(world.host(2).damage).toBe("none");
+});

@@ -30,9 +30,10 @@ export async function settleRot<Query, Answer>(
     const open = world.hosts.filter((host) => isOpen(host));
     if (open.length === 0 || timeline.now > endAt) return open.map(({ id }) => id);
     // One after the other: a node that is trying to start cannot help others, and delays those that ask it.
-    if (open.every(({ rotCase }) => rotCase?.isRefused === true)) {
-      await judgeRefusals(world, open, tries);
-    }
+    const areRefused = open.every(({ rotCase }) => rotCase?.isRefused === true);
+    // A disk call from before the healing can hold up a restart, after which that node may be able to help.
+    const isSteady = !world.hosts.some(({ isInTransit }) => isInTransit);
+    if (areRefused && isSteady) await judgeRefusals(world, open, tries);
     // Time must pass even if nothing else happens.
     timeline.add(plan.tickMs * usPerMs, "world", () => {});
     await world.advance();

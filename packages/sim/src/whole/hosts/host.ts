@@ -77,6 +77,11 @@ export class Host<Query, Answer> {
     return this.#process !== undefined;
   }
 
+  /** Whether a process is running, but still starting or already closing. */
+  get isInTransit(): boolean {
+    return this.isUp && (this.replica === undefined || this.#process?.isClosing === true);
+  }
+
   get life(): Life | undefined {
     return this.#process?.life;
   }
@@ -163,6 +168,7 @@ export class Host<Query, Answer> {
   close(done: () => void): void {
     const process = this.#process;
     if (process?.replica === undefined) return;
+    process.isClosing = true;
     const closed = (): void => {
       if (this.#process !== process) return;
       const { clock, disk } = process;
@@ -201,8 +207,7 @@ export class Host<Query, Answer> {
   }
 
   pause(): void {
-    const { life } = this.#process ?? {};
-    if (life !== undefined) life.isPaused = true;
+    if (this.life !== undefined) this.life.isPaused = true;
   }
 
   /** Stops the machine and its clock, except for the time of day. */

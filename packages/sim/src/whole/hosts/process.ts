@@ -10,5 +10,7 @@ export interface Process<Query, Answer> {
   readonly disk: TimedDisk;
   /** Whether its disk has reported an error: the replica may then stop. */
   diskFailed: boolean;
+  /** Whether its replica was told to close. That takes as long as its disk does. */
+  isClosing?: true;
   replica: Replica<Query, Answer> | undefined;
 }
