@@ -32,7 +32,12 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: reception,
-        find: "    if (known < 0 || known > chunk.data.length) return;\n",
+        find: "if (chunk.offset > this.#takenBytes) {",
+        replace: "if (chunk.offset < 0) {",
+      },
+      {
+        file: reception,
+        find: "    if (known > chunk.data.length) return;\n",
         replace: "",
       },
       {

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { playWhole } from "@quorate/sim";
+import { playWhole, simulateWhole } from "@quorate/sim";
 import { expect, test } from "vitest";
 
 // Each file is the smallest run that showed a defect, as the simulator wrote it down. With the defect
@@ -31,4 +31,8 @@ test("a scenario says what it expects, and how the run went can be read", async 
   expect(failure).toBeUndefined();
   expect(lines).toContain("@300ms call client=1 node=1 number=1 timeoutMs=0");
   expect(lines.some((line) => /call 1 at n1, .*: (applied|answered)/.test(line))).toBe(true);
+});
+
+test("a snapshot whose chunks overtake each other arrives in time", async () => {
+  await expect(simulateWhole(790_683_535_504)).resolves.toBeDefined();
 });

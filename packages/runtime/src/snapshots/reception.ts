@@ -27,8 +27,11 @@ type Phase =
   | "ending"
   | "over";
 
+/** How many chunks may wait for one that they have overtaken. */
+const earlyCountMax = 256;
+
 /**
- * A snapshot on its way from another node to the disk. Accepts the chunks in order, without gaps, and each
+ * A snapshot on its way from another node to the disk. Writes the chunks in order, without gaps, and each
  * byte only once. It does not matter who sends them, or how often the connection breaks.
  */
 export class SnapshotReception {
@@ -41,6 +44,8 @@ export class SnapshotReception {
   /** How much is on the disk, and how much was accepted. Invariant: received ≤ taken. */
   #receivedBytes = 0;
   #takenBytes = 0;
+  /** Chunks after a gap, by ascending offset. They lie within the window, and do not overlap. */
+  readonly #early: SnapshotChunk[] = [];
   readonly #opening: Promise<void>;
   #isDiscarded = false;
 
@@ -78,12 +83,37 @@ export class SnapshotReception {
     return this.#phase === "ending";
   }
 
-  /** Accepts a chunk. Ignores what it already has, and chunks after a gap or beyond the window. */
+  /** Accepts a chunk. Ignores what it already has, and chunks beyond the window. */
   take(chunk: SnapshotChunk): void {
+    if (this.#phase !== "receiving") return;
+    if (chunk.offset > this.#takenBytes) {
+      this.#keep(chunk);
+      return;
+    }
+    this.#write(chunk);
+    for (let next = this.#early[0]; next !== undefined; next = this.#early[0]) {
+      if (next.offset > this.#takenBytes) break;
+      this.#early.shift();
+      this.#write(next);
+    }
+  }
+
+  /** Keeps a chunk until the gap before it is filled: its sender would repeat it only after a silence. */
+  #keep(chunk: SnapshotChunk): void {
+    const early = this.#early;
+    const isBeyond = endOf(chunk) > this.#receivedBytes + this.#host.windowBytes;
+    if (isBeyond || early.length >= earlyCountMax) return;
+    if (early.some((kept) => kept.offset < endOf(chunk) && chunk.offset < endOf(kept))) return;
+    const place = early.findLastIndex((kept) => kept.offset <= chunk.offset) + 1;
+    // Copied: the data is part of a frame, which would otherwise be kept in memory.
+    early.splice(place, 0, { ...chunk, data: new Uint8Array(chunk.data) });
+  }
+
+  #write(chunk: SnapshotChunk): void {
     const writer = this.#writer;
     if (writer === undefined || this.#phase !== "receiving") return;
     const known = this.#takenBytes - chunk.offset;
-    if (known < 0 || known > chunk.data.length) return;
+    if (known > chunk.data.length) return;
     const data = known === 0 ? chunk.data : chunk.data.subarray(known);
     const waiting = this.#takenBytes - this.#receivedBytes;
     if (waiting > 0 && waiting + data.length > this.#host.windowBytes) return;
@@ -158,4 +188,8 @@ export class SnapshotReception {
     await this.#opening;
     await this.#writer?.abort();
   }
+}
+
+function endOf({ offset, data }: SnapshotChunk): number {
+  return offset + data.length;
 }

@@ -193,11 +193,7 @@ function boundMs<Query, Answer>({ plan, log, ids }: WholeWorld<Query, Answer>): 
     snapshotBytesPerSecond === 0 ? 0 : (log.stateBytesMax * 1000) / snapshotBytesPerSecond;
   // Each node may need a snapshot, and then a newer one.
   const snapshotMs = paceMs + (log.stateBytesMax / snapshotChunkBytes + 10) * roundMs;
-  // Chunks can overtake each other: those after a gap are sent again once the sender gets no more answers.
-  const silenceMs = Math.min(2000, snapshotStallMs / 2);
-  const holesMs = (log.stateBytesMax / snapshotChunkBytes) * silenceMs;
-  const snapshots =
-    4 * ids.length * snapshotMs + 2 * holesMs + 4 * (snapshotStallMs + snapshotRetryMs);
+  const snapshots = 4 * ids.length * snapshotMs + 4 * (snapshotStallMs + snapshotRetryMs);
   // Windows may be one entry wide, and the whole log may be missing.
   const replayMs = log.commands.length * 4 * (roundMs + plan.tickMs);
   return 200 * electionMs + rest + 20 * roundMs + snapshots + replayMs;
