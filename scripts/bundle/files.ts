@@ -2,6 +2,8 @@ import { type BuildOptions, build, type Plugin, type PreRenderedChunk } from "ro
 import { licensePlugin } from "rolldown-license-plugin";
 import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
+import { codeChunks, typeChunks } from "./chunks.ts";
+import { minified, withoutBlanks } from "./compact.ts";
 import { noticesOf } from "./notices.ts";
 import { aliasOf, loneProgram, programs, stemOf, subpaths } from "./subpaths.ts";
 
@@ -14,7 +16,7 @@ const sources = Object.fromEntries(subpaths.map((subpath) => [stemOf(subpath), s
 export async function builtFiles(): Promise<readonly BuiltFile[]> {
   const bundled = await Promise.all([
     code(),
-    bundle({ input: loneProgram, output: { comments: false } }),
+    bundle({ input: loneProgram, plugins: [compact()], output: { comments: false } }),
     declarations(),
   ]);
   return [...bundled.flat(), ...forwardingFiles()];
@@ -25,19 +27,35 @@ function code(): Promise<readonly BuiltFile[]> {
   return bundle({
     input: { ...sources, ...programs },
     external: isOptional,
-    plugins: [notices(), requireAnywhere()],
-    // Names and lines stay, so that stack traces can be read without source maps.
-    output: { comments: false, minifyInternalExports: false, chunkFileNames: chunkName },
+    plugins: [withoutUnused(), notices(), requireAnywhere(), compact()],
+    output: {
+      comments: false,
+      minifyInternalExports: false,
+      chunkFileNames: chunkName,
+      codeSplitting: codeChunks,
+    },
   });
 }
 
-/**
- * Whether an import is left to the user's node_modules. Tracing must find the application's own copy of
- * OpenTelemetry; prom-client cannot be loaded without one, and gets its own.
- */
+/** Whether an import is left to the user's node_modules. Tracing must find the application's own copy. */
 function isOptional(specifier: string, importer = ""): boolean {
   if (specifier === "@opentelemetry/api") return !importer.includes("prom-client");
   return specifier === "@node-rs/crc32";
+}
+
+/** Empties what prom-client loads for features that we do not use. OpenTelemetry is only for exemplars. */
+function withoutUnused(): Plugin {
+  const empty = "\0unused.cjs";
+  return {
+    name: "without-unused",
+    resolveId: {
+      filter: {
+        id: /^(@opentelemetry\/api|\.\/lib\/(summary|pushgateway|cluster|metricAggregators))$/,
+      },
+      handler: (_, importer = "") => (importer.includes("prom-client") ? empty : undefined),
+    },
+    load: (id) => (id === empty ? "module.exports = {};" : undefined),
+  };
 }
 
 /** A chunk with most of a package would be called after its folder, `src`. */
@@ -58,6 +76,22 @@ function requireAnywhere(): Plugin {
   };
 }
 
+/** Minifies the libraries. Our own code loses only its blanks. */
+function compact(): Plugin {
+  return {
+    name: "compact",
+    transform: {
+      filter: { id: /node_modules.*\.js$/, code: /\bexports\b/ },
+      handler: (text) => minified(text),
+    },
+    generateBundle(_, files) {
+      for (const file of Object.values(files)) {
+        if (file.type === "chunk") file.code = withoutBlanks(file.code);
+      }
+    },
+  };
+}
+
 function notices(): Plugin {
   return licensePlugin({
     done(libraries, context) {
@@ -75,6 +109,7 @@ function declarations(): Promise<readonly BuiltFile[]> {
       minifyInternalExports: false,
       entryFileNames: "[name].cjs",
       chunkFileNames: "[name]-[hash].cjs",
+      codeSplitting: typeChunks,
     },
   });
 }
@@ -113,13 +148,12 @@ async function bundle(options: BuildOptions): Promise<readonly BuiltFile[]> {
   ]);
 }
 
-/** The files of one line, which lead `require`, the compiler and the names `@quorate/…` to the bundle. */
+/** The files of one line, which lead the compiler and the names `@quorate/…` to the bundle. */
 function forwardingFiles(): readonly BuiltFile[] {
   return subpaths.flatMap((subpath): readonly BuiltFile[] => {
     const stem = stemOf(subpath);
     const { path, specifier } = aliasOf(subpath);
     return [
-      [`dist/${stem}.cjs`, `module.exports = require("./${stem}.js");\n`],
       [`dist/${stem}.d.ts`, `export * from "./${stem}.cjs";\n`],
       [`${path}.js`, `export * from "${specifier}";\n`],
       [`${path}.d.ts`, `export * from "${specifier}";\n`],

@@ -11,3 +11,9 @@ test("noticesOf refuses a licence that asks for more than a notice, or that is m
   expect(() => noticesOf([{ ...library, license: "GPL-3.0" }])).toThrow('its licence is "GPL-3.0"');
   expect(() => noticesOf([{ ...library, licenseText: "" }])).toThrow("no licence file");
 });
+
+test("noticesOf gives the very same text only once", () => {
+  expect(noticesOf([library, { ...library, name: "trim" }])).toContain(
+    "## trim 1.0.0 (MIT)\n\nThe same text as for pad, above.\n",
+  );
+});

@@ -81,8 +81,14 @@ describe("a project that installs the tarball of quorate", () => {
 
   test("starts put from one small file", () => {
     const code = readFileSync(join(installed, "dist/key-value-main.js"), "utf8");
-    expect(code).not.toMatch(/\b(from |import ?\(?)"\./);
+    expect(code).not.toMatch(/\b(from ?|import ?\(?)"\./);
     expect(code.length).toBeLessThan(160_000);
+  });
+
+  test("gets stack traces with names, and types with their comments", async () => {
+    const program = 'try { new (require("quorate/core").RaftNode)(0, []) } catch (e) { e.stack }';
+    expect(await node(folder, "--print", program)).toMatch(/at new RaftNode .*:\d{3,}:\d{1,2}\)/);
+    expect(readFileSync(join(installed, "dist/sim.d.cts"), "utf8")).toContain("/** ");
   });
 
   test("runs simulations in threads", async () => {

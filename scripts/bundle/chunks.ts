@@ -1,0 +1,36 @@
+import type { CodeSplittingOptions } from "rolldown";
+
+// Left alone, the bundler makes a file for each set of importers, and each file takes a block of a disk.
+
+/** Code that is mostly loaded together. */
+export const codeChunks: CodeSplittingOptions = chunksOf({
+  core: /packages\/core\/src\//,
+  wire: /packages\/wire\/src\//,
+  wal: /packages\/wal\/src\/index\./,
+  "runtime-clients": /packages\/runtime\/src\/clients\./,
+  runtime: /packages\/runtime\/src\/index\./,
+  "node-clients": /packages\/node\/src\/clients\./,
+  node: /packages\/node\/src\/index\./,
+  client:
+    /packages\/server\/src\/(client\/|api\/|version|http\/door\/tokens|store\/(command|snapshot)\.)/,
+  shell:
+    /node_modules\/(commander|picocolors)\/|src\/sim\/settings|src\/cli\/shell\/(help|hangup|exit-status)\./,
+  "group-commands": /src\/cli\/(group\/|shell\/|storage\/log-text)/,
+});
+
+/** Declarations. Those that need the types of Node.js stay apart from those that do not. */
+export const typeChunks: CodeSplittingOptions = chunksOf({
+  "core.d": /packages\/core\/src\//,
+  "runtime.d": /packages\/(wire|wal|runtime)\/src\//,
+  "client.d": /packages\/server\/src\/client\/client\./,
+  "node.d": /packages\/(store|node)\/src\//,
+});
+
+/** Each chunk gets the modules whose paths match, and all that they import, unless one above has them. */
+function chunksOf(patterns: Readonly<Record<string, RegExp>>): CodeSplittingOptions {
+  const groups = Object.entries(patterns).map(([name, pattern]) => ({
+    name,
+    test: (id: string) => pattern.test(id.replaceAll("\\", "/")),
+  }));
+  return { groups };
+}
