@@ -28,7 +28,7 @@ export const floorPlan: FloorPlan = {
     "loop/",
     "testing/",
   ],
-  store: ["model/", "values/", "drafts/", "typed/"],
+  store: ["model/", "values/", "drafts/", "typed/", "front/"],
   sim: [
     "engine/",
     "jury/",
@@ -53,7 +53,17 @@ export const floorPlan: FloorPlan = {
     "whole/checks/",
     "whole/",
   ],
-  node: ["system/", "addresses/", "tls/", "network/", "disk/", "tracing/", "replica/", "recovery/"],
+  node: [
+    "system/",
+    "addresses/",
+    "tls/",
+    "network/",
+    "disk/",
+    "tracing/",
+    "replica/",
+    "recovery/",
+    "store/",
+  ],
   server: [
     "version.ts",
     "api/",

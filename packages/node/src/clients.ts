@@ -15,3 +15,5 @@ export {
   type MemberOrNew,
   type Severity,
 } from "@quorate/runtime/clients";
+export { storeOver } from "./store/over.ts";
+export type { Store } from "@quorate/store";

@@ -1,4 +1,27 @@
 export type { StatePath } from "./drafts/transaction.ts";
+export type { ValueCodec } from "./front/codec.ts";
+export type { StoreWriteOptions } from "./front/connection.ts";
+export type { StoreEntry } from "./front/entries.ts";
+export type { KeySelection, StoreKey } from "./front/keys.ts";
+export type { Lease, LeaseOptions } from "./front/lease.ts";
+export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing.ts";
+export type { Store } from "./front/store.ts";
+export type {
+  StepResult,
+  StoreCondition,
+  StoreStep,
+  StoreTransaction,
+  TransactionResult,
+} from "./front/transaction.ts";
+export type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "./front/watch.ts";
+export type {
+  StoreDeleted,
+  StoreDeleteOptions,
+  StorePut,
+  StorePutOptions,
+} from "./front/writes.ts";
+export type { StorePlatform } from "./front/platform.ts";
+export { storeOn } from "./front/view.ts";
 export type { ReplicatedReplica } from "./typed/caller.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./typed/command.ts";
 export type {

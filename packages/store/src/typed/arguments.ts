@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { copyOf } from "../values/plain.ts";
-import { type ArgumentSchema, messageOf } from "./definition.ts";
+import { type ArgumentSchema, messageOf, type Validated } from "./definition.ts";
 
 /** A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`. */
 export function ownArguments(name: string, args: readonly unknown[]): unknown[] {
@@ -24,14 +24,19 @@ export async function validArguments(
   for (const [at, schema] of schemas.entries()) {
     const validated = await schema["~standard"].validate(args[at]);
     if (validated.issues !== undefined) {
-      const texts = validated.issues.slice(0, 5).map(({ message, path = [] }) => {
-        const keys = path.map((step) => String(typeof step === "object" ? step.key : step));
-        return keys.length === 0 ? message : `${keys.join(".")}: ${message}`;
-      });
-      const message = `argument ${at + 1} of ${name}: ${texts.join("; ")}`;
+      const message = `argument ${at + 1} of ${name}: ${issuesText(validated.issues)}`;
       throw new RaftError("invalid_argument", message, { cause: validated.issues });
     }
     valid[at] = validated.value;
   }
   return ownArguments(name, valid);
+}
+
+/** The first things that a schema has found wrong, for a message. */
+export function issuesText(issues: NonNullable<Validated<unknown>["issues"]>): string {
+  const texts = issues.slice(0, 5).map(({ message, path = [] }) => {
+    const keys = path.map((step) => String(typeof step === "object" ? step.key : step));
+    return keys.length === 0 ? message : `${keys.join(".")}: ${message}`;
+  });
+  return texts.join("; ");
 }

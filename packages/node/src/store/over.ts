@@ -1,0 +1,46 @@
+import { Buffer } from "node:buffer";
+import { type RawStore, type Store, storeOn } from "@quorate/store";
+import { NodeClock } from "../system/clock.ts";
+import { NodeRandom } from "../system/random.ts";
+
+/** The `Store` over `raw`: what `openStore` and `connectStore` are made with. Closing it closes `raw`. */
+export function storeOver(raw: RawStore): Store {
+  const platform = {
+    clock: new NodeClock(),
+    random: new NodeRandom(),
+    encodeText: bytesOf,
+    decodeText: textOf,
+    newAbortController,
+  };
+  return storeOn(platform, raw);
+}
+
+function bytesOf(text: string): string {
+  return Buffer.from(text).toString("latin1");
+}
+
+function textOf(bytes: string | Uint8Array): string {
+  if (typeof bytes === "string") return Buffer.from(bytes, "latin1").toString();
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+}
+
+/** After a pause of the process, code may ask the signal before the timer that aborts it has had its turn. */
+function newAbortController(refresh?: () => void): AbortController {
+  const controller = new AbortController();
+  if (refresh === undefined) return controller;
+  const { signal } = controller;
+  Object.defineProperties(signal, {
+    aborted: {
+      get(): boolean {
+        refresh();
+        return Reflect.get(AbortSignal.prototype, "aborted", signal);
+      },
+    },
+    throwIfAborted: {
+      value(): void {
+        if (signal.aborted) throw signal.reason;
+      },
+    },
+  });
+  return controller;
+}

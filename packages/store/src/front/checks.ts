@@ -1,0 +1,55 @@
+import { RaftError, shown } from "@quorate/core";
+
+/** The error for a wrong argument. */
+export function invalid(message: string): RaftError {
+  return new RaftError("invalid_argument", message);
+}
+
+/** Whether `error` is a `RaftError` with `code`. */
+export function hasCode(error: unknown, code: RaftError["code"]): boolean {
+  return error instanceof RaftError && error.code === code;
+}
+
+/** The fields that an object may have, and what to check of each. A `whole` number is at least 0. */
+export type Fields = Readonly<Record<string, "boolean" | "whole" | "positive" | "other">>;
+
+/** Those of the options of any call. */
+export const callFields: Fields = { signal: "other", timeoutMs: "other" };
+
+/** Those of the options of a write. */
+export const writeFields: Fields = { ...callFields, idempotencyKey: "other" };
+
+/** Those of the options of a read. */
+export const readFields: Fields = {
+  ...callFields,
+  consistency: "other",
+  stalenessMsMax: "other",
+  atLeast: "whole",
+  revision: "positive",
+};
+
+/** Throws `invalid_argument` unless `given` has only `fields`: a misspelt condition must not be ignored. */
+export function checkFields(what: string, given: unknown, fields: Fields): void {
+  if (typeof given !== "object" || given === null) {
+    throw invalid(`${what} must be an object: got ${shown(given)}`);
+  }
+  for (const name in given) {
+    const kind = fields[name];
+    if (kind === "other") continue;
+    if (kind === undefined) {
+      throw invalid(`${what} cannot have ${shown(name)}, only ${Object.keys(fields).join(", ")}`);
+    }
+    const value: unknown = Reflect.get(given, name);
+    if (value === undefined) continue;
+    if (kind !== "boolean") checkInteger(name, value, kind === "whole" ? 0 : 1);
+    else if (typeof value !== "boolean") {
+      throw invalid(`${name} must be true or false: got ${shown(value)}`);
+    }
+  }
+}
+
+/** Throws `invalid_argument` unless `value` is an integer of at least `least`. */
+export function checkInteger(name: string, value: unknown, least: number): void {
+  if (typeof value === "number" && Number.isSafeInteger(value) && value >= least) return;
+  throw invalid(`${name} must be an integer of at least ${least}: got ${shown(value)}`);
+}

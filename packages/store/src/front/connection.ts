@@ -1,0 +1,100 @@
+import { RaftError } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import { onceKeyBytesMax } from "@quorate/runtime/clients";
+import type { ByteString } from "../model/bytes.ts";
+import type { Operation } from "../model/operations.ts";
+import { Patience } from "../model/patience.ts";
+import type { RawStore, RawWriteOptions } from "../model/raw-store.ts";
+import { invalid } from "./checks.ts";
+import { keyOf } from "./keys.ts";
+import type { StorePlatform } from "./platform.ts";
+
+/** Options of a write to a store. */
+export interface StoreWriteOptions extends CallOptions {
+  /**
+   * 1 to 64 bytes that no other write has. For a day, any process can repeat the write with them, and gets
+   * the first result. A write takes effect at most once without this too.
+   */
+  readonly idempotencyKey?: string | Uint8Array | undefined;
+}
+
+/** What all views of a store share: the raw store, and what is in progress on it. */
+export class Connection {
+  readonly raw: RawStore;
+  readonly platform: StorePlatform;
+  /** For each key that is being updated: how many updates it has, and when the last is over. */
+  readonly updates: Map<ByteString, { count: number; over: Promise<unknown> }> = new Map();
+  readonly #endings = new Set<() => Promise<void> | void>();
+  #held: Promise<void> | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(raw: RawStore, platform: StorePlatform) {
+    this.raw = raw;
+    this.platform = platform;
+  }
+
+  /** Throws `invalid_argument`. */
+  rawOptions(options: StoreWriteOptions): RawWriteOptions {
+    const { idempotencyKey, signal, timeoutMs } = options;
+    if (idempotencyKey === undefined) return options;
+    const key = keyOf(this.platform, idempotencyKey);
+    if (key.length === 0 || key.length > onceKeyBytesMax) {
+      throw invalid(`idempotencyKey must have 1 to ${onceKeyBytesMax} bytes: got ${key.length}`);
+    }
+    return { signal, timeoutMs, idempotency: { kind: "once", key } };
+  }
+
+  /** Makes the writes from now on wait until `beginning` has settled, so that its watch sees them. */
+  holdWrites(beginning: Promise<unknown>): void {
+    const held = Promise.allSettled([this.#held, beginning]).then(() => {
+      if (this.#held === held) this.#held = undefined;
+    });
+    this.#held = held;
+  }
+
+  write(operation: Operation, options: RawWriteOptions): ReturnType<RawStore["write"]> {
+    if (this.#held === undefined) return this.raw.write(operation, options);
+    return this.afterWatches(options).then((left) => this.raw.write(operation, left));
+  }
+
+  /** Waits for the watches that are beginning, and returns what is left of `options`. */
+  async afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
+    if (this.#held === undefined) return options;
+    const steps = new Steps(this.platform, options);
+    await steps.wait("an earlier watch to begin", this.#held);
+    return { ...options, ...steps.next };
+  }
+
+  /** Calls `end` before the store is closed, until the returned function is called. Throws `closed`. */
+  onClose(end: () => Promise<void> | void): () => void {
+    if (this.#closing !== undefined) throw new RaftError("closed", "the store is closed");
+    this.#endings.add(end);
+    return () => void this.#endings.delete(end);
+  }
+
+  close(): Promise<void> {
+    // Endings run the listeners of signals, which must find the store closing.
+    this.#closing ??= Promise.resolve()
+      .then(() => Promise.allSettled([...this.#endings].map(async (end) => end())))
+      .then(() => this.raw.close());
+    return this.#closing;
+  }
+}
+
+/**
+ * The time of a call with several steps. The caller's timeout is for all of them. Without one, each has the
+ * default of the raw store, and waits between them end 30 s after the call.
+ */
+export class Steps extends Patience {
+  readonly #hasTimeout: boolean;
+
+  constructor({ clock }: StorePlatform, { signal, timeoutMs }: CallOptions) {
+    super(clock, { signal, timeoutMs: timeoutMs ?? 30_000 });
+    this.#hasTimeout = timeoutMs !== undefined;
+  }
+
+  /** The options of the next call to the raw store. */
+  get next(): CallOptions {
+    return this.#hasTimeout ? this.left : { signal: this.left.signal };
+  }
+}

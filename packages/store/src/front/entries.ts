@@ -1,0 +1,97 @@
+import { RaftError, shown } from "@quorate/core";
+import { byteArrayOf, type Bytes, type ByteString } from "../model/bytes.ts";
+import { type KeyValue, type LeaseId, noLease, type Revision } from "../model/keys.ts";
+import type { Codec } from "./codec.ts";
+import type { StorePlatform } from "./platform.ts";
+import { textOf } from "./text.ts";
+
+/** A value of JSON that nobody has given a type. */
+// oxlint-disable-next-line typescript/no-explicit-any -- as for JSON.parse; `as` gives checked types
+export type Untyped = any;
+
+/** A key as the store returns it. */
+export interface KeyName {
+  readonly key: string;
+  /** Only for a key that is not UTF-8, and so has U+FFFD in `key`: its exact bytes. */
+  readonly keyBytes?: Uint8Array;
+}
+
+/** A key with its value. */
+export interface StoreEntry<Value = Untyped> extends KeyName {
+  /** In lists, watches and results of writes, using a value that cannot be decoded throws `malformed`. */
+  readonly value: Value;
+  /** When the key was put last. */
+  readonly revision: Revision;
+  /** When it was put for the first time, or the first time since it was deleted. */
+  readonly createRevision: Revision;
+  /** How often it was put since `createRevision`, including that time. */
+  readonly version: number;
+  /** The lease with which it ends. */
+  readonly lease: LeaseId | undefined;
+}
+
+/** Translates between the keys and values of a raw store and those of a caller. */
+export class Entries {
+  readonly platform: StorePlatform;
+  readonly #codec: Codec;
+
+  constructor(platform: StorePlatform, codec: Codec) {
+    this.platform = platform;
+    this.#codec = codec;
+  }
+
+  /** Throws `invalid_argument`. */
+  encode(key: ByteString, value: unknown): Bytes {
+    try {
+      return this.#codec.encode(value);
+    } catch (error) {
+      throw explained("invalid_argument", `cannot store the value of ${this.shown(key)}`, error);
+    }
+  }
+
+  /** Throws `malformed`. */
+  decode({ key, value }: Pick<KeyValue, "key" | "value">): unknown {
+    try {
+      return this.#codec.decode(value);
+    } catch (error) {
+      throw explained("malformed", `cannot read the value of ${this.shown(key)}`, error);
+    }
+  }
+
+  /** `key` for a message. */
+  shown(key: ByteString): string {
+    return shown(this.name(key).key);
+  }
+
+  name(bytes: ByteString): KeyName {
+    const key = textOf(this.platform, bytes);
+    if (key !== undefined) return { key };
+    return { key: this.platform.decodeText(bytes), keyBytes: byteArrayOf(bytes) };
+  }
+
+  withValue<Value>(raw: Omit<KeyValue, "value">, value: Value): StoreEntry<Value> {
+    const { key, keyBytes } = this.name(raw.key);
+    const { modRevision: revision, createRevision, version } = raw;
+    const lease = raw.lease === noLease ? undefined : raw.lease;
+    const entry = { key, value, revision, createRevision, version, lease };
+    return keyBytes === undefined ? entry : { ...entry, keyBytes };
+  }
+
+  /** Never throws: a foreign value must neither end a watch nor make an applied write look failed. */
+  entry(raw: KeyValue): StoreEntry<unknown> {
+    try {
+      return this.withValue(raw, this.decode(raw));
+    } catch {
+      return Object.defineProperty(this.withValue(raw, undefined), "value", {
+        get: () => this.decode(raw),
+      });
+    }
+  }
+}
+
+function explained(code: RaftError["code"], what: string, error: unknown): RaftError {
+  const isOurs = error instanceof RaftError;
+  const cause = isOurs ? error.cause : error;
+  const reason = isOurs ? error.reason : String(error);
+  return new RaftError(code, `${what}: ${reason}`, cause === undefined ? {} : { cause });
+}

@@ -1,0 +1,155 @@
+import { RaftError, shown } from "@quorate/core";
+import type { CallOptions, Clock, Timer } from "@quorate/runtime";
+import { type LeaseId, noLease } from "../model/keys.ts";
+import { isLeaseId, newLeaseId } from "../model/lease-id.ts";
+import { callFields, checkFields, hasCode, invalid } from "./checks.ts";
+import { type Connection, Steps } from "./connection.ts";
+import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./platform.ts";
+
+/** Options of `lease`. The signal and the timeout apply until it is granted. */
+export interface LeaseOptions extends CallOptions {
+  /** How long the lease outlasts its last renewal, in milliseconds. @default 10000 */
+  readonly ttlMs?: number | undefined;
+}
+
+/** A lease that this process renews. The keys that are put with it are deleted when it ends. */
+export interface Lease extends Disposes {
+  readonly id: LeaseId;
+  readonly ttlMs: number;
+  /**
+   * Aborts, for good, before the lease can have run out; and when it is revoked or the store is closed. If
+   * somebody else revokes it, that is noticed only at the next renewal. The reason is a `RaftError`.
+   */
+  readonly signal: PlatformSignal;
+  /** Ends the lease and deletes its keys. Safe to call again. If it rejects, the lease runs out. */
+  revoke(options?: CallOptions): Promise<void>;
+}
+
+/** The share of a lease that is certain, if this clock is slow by 0.1 and the leader's is fast by 0.1. */
+const certainShare = 0.9 / 1.1;
+/** The share after which it is renewed, and for which one attempt at that is awaited. */
+const renewalShare = 0.25;
+/** How long `close` and `await using` try to revoke a lease, before they leave it to run out. */
+const partingMs = 1000;
+
+/** The id of `lease`. Throws `invalid_argument`. */
+export function leaseIdOf(lease: Lease | LeaseId | undefined): LeaseId {
+  if (lease === undefined) return noLease;
+  const id = typeof lease === "string" ? lease : lease?.id;
+  if (isLeaseId(id)) return id;
+  throw invalid(`lease must be the result of await store.lease(), or its id: got ${shown(lease)}`);
+}
+
+/** Grants a lease, and keeps it. */
+export async function holdLease(connection: Connection, options: LeaseOptions): Promise<Lease> {
+  checkFields("the options of lease", options, { ttlMs: "positive", ...callFields });
+  const { raw, platform } = connection;
+  const { ttlMs = 10_000 } = options;
+  const steps = new Steps(platform, options);
+  const id = newLeaseId(platform.random);
+  let age = stopwatch(platform.clock);
+  await raw.grant(id, ttlMs, steps.next);
+  if (age() > ttlMs * renewalShare) {
+    // The grant may have waited for a leader, so that little of the lease is certain.
+    age = stopwatch(platform.clock);
+    if ((await raw.renew(id, steps.next)) === 0 || age() >= ttlMs * certainShare) {
+      throw new RaftError("lease_not_found", `a lease of ${ttlMs} ms ran out at once: raise ttlMs`);
+    }
+  }
+  const lease = new HeldLease(connection, id, ttlMs, age);
+  return disposable(lease, () => lease.revoke({ timeoutMs: partingMs }).catch(() => {}));
+}
+
+/** Tells the milliseconds since this call. The monotonic clock may stand still in a suspended machine. */
+function stopwatch(clock: Clock): () => number {
+  const [now, wall] = [clock.now(), clock.wall()];
+  return () => Math.max(clock.now() - now, clock.wall() - wall);
+}
+
+class HeldLease {
+  readonly id: LeaseId;
+  readonly ttlMs: number;
+  readonly #connection: Connection;
+  readonly #aborter: Aborter;
+  readonly #leave: () => void;
+  /** The time since the newest request was sent that the group has confirmed. */
+  #age: () => number;
+  #timer: Timer | undefined;
+  #failure: unknown;
+  #isOver = false;
+  #isRevoked = false;
+
+  constructor(connection: Connection, id: LeaseId, ttlMs: number, age: () => number) {
+    this.id = id;
+    this.ttlMs = ttlMs;
+    this.#connection = connection;
+    this.#age = age;
+    this.#aborter = connection.platform.newAbortController(() => void this.#isHeld());
+    this.#leave = connection.onClose(() => {
+      this.#end(new RaftError("closed", `the store of lease ${id} was closed`));
+      return this.revoke({ timeoutMs: partingMs });
+    });
+    this.#tick();
+  }
+
+  get signal(): PlatformSignal {
+    this.#isHeld();
+    return this.#aborter.signal;
+  }
+
+  async revoke(options: CallOptions = {}): Promise<void> {
+    this.#end(new RaftError("lease_not_found", `lease ${this.id} was revoked`));
+    if (this.#isRevoked) return;
+    try {
+      await this.#connection.raw.revoke(this.id, await this.#connection.afterWatches(options));
+    } catch (error) {
+      if (!hasCode(error, "lease_not_found")) throw error;
+    }
+    this.#isRevoked = true;
+  }
+
+  /** Ends the lease if its time is over. It is not revoked then: what is left of it lets the holder stop. */
+  #isHeld(): boolean {
+    if (!this.#isOver && this.#age() >= this.ttlMs * certainShare) {
+      const message = `lease ${this.id} was not renewed in time, and may run out: take a new one`;
+      this.#end(new RaftError("unavailable", message, { cause: this.#failure }));
+    }
+    return !this.#isOver;
+  }
+
+  #tick(): void {
+    if (!this.#isHeld()) return;
+    const ageMs = this.#age();
+    const delayMs = Math.min(this.ttlMs / 10, 1000, this.ttlMs * certainShare - ageMs);
+    this.#timer = this.#connection.platform.clock.setTimer(Math.max(delayMs, 0.001), () =>
+      this.#tick(),
+    );
+    // Attempts overlap, so that one that hangs delays no other.
+    if (ageMs >= this.ttlMs * renewalShare) void this.#renew();
+  }
+
+  async #renew(): Promise<void> {
+    const { raw, platform } = this.#connection;
+    const age = stopwatch(platform.clock);
+    const timeoutMs = Math.min(Math.ceil(this.ttlMs * renewalShare), 5000);
+    try {
+      if ((await raw.renew(this.id, { timeoutMs })) === 0) {
+        this.#end(new RaftError("lease_not_found", `lease ${this.id} has ended: take a new one`));
+      } else if (this.#isHeld() && age() < this.#age()) {
+        this.#age = age;
+        this.#failure = undefined;
+      }
+    } catch (error) {
+      this.#failure = error;
+      if (hasCode(error, "closed")) this.#end(error);
+    }
+  }
+
+  #end(reason: unknown): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#timer?.cancel();
+    this.#leave();
+    this.#aborter.abort(reason);
+  }
+}

@@ -1,0 +1,92 @@
+import type { Revision } from "../model/keys.ts";
+import type { RawStore, ScanRequest, StoreReadOptions } from "../model/raw-store.ts";
+import { checkFields, type Fields, invalid, readFields } from "./checks.ts";
+import type { Entries, StoreEntry, Untyped } from "./entries.ts";
+import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
+
+/** Options of `get` and `count`. */
+export interface StoreGetOptions extends StoreReadOptions {
+  /** Reads the store as it was then. Rejects with `compacted` or `future_revision`. @default now */
+  readonly revision?: Revision | undefined;
+}
+
+/** Which part of its keys a list has. */
+export interface ListShape {
+  /** The most keys, at least 1. @default all */
+  readonly limit?: number | undefined;
+  /** Begins with the last key. */
+  readonly descending?: boolean | undefined;
+}
+
+/** Options of `list`. The timeout is for each page that is fetched. */
+export interface StoreListOptions extends StoreGetOptions, ListShape {
+  /** Leaves every `value` undefined. */
+  readonly keysOnly?: boolean | undefined;
+}
+
+/** Keys of one revision, in the order of their bytes. Reading it again gives the same keys. */
+export interface Listing<Value = Untyped> extends AsyncIterable<StoreEntry<Value>> {
+  /** That revision, for `afterRevision` of a watch. Throws until reading has begun. */
+  readonly revision: Revision;
+  toArray(): Promise<StoreEntry<Value>[]>;
+}
+
+/** The fields of a `ListShape`. */
+export const shapeFields: Fields = { limit: "positive", descending: "boolean" };
+const listFields: Fields = { ...shapeFields, keysOnly: "boolean", ...readFields };
+
+/** A listing that fetches pages as they are needed. */
+export class PagedListing implements Listing<unknown> {
+  readonly #raw: RawStore;
+  readonly #entries: Entries;
+  readonly #request: ScanRequest;
+  readonly #options: StoreListOptions;
+  #revision: Revision | undefined;
+
+  /** Throws `invalid_argument`. */
+  constructor(
+    raw: RawStore,
+    entries: Entries,
+    keys: StoreKey | KeySelection,
+    options: StoreListOptions,
+  ) {
+    checkFields("the options of list", options, listFields);
+    const { limit, descending, keysOnly, revision, ...rest } = options;
+    this.#raw = raw;
+    this.#entries = entries;
+    this.#request = { ...rangeOf(entries.platform, keys, "prefix"), limit, descending, keysOnly };
+    this.#options = rest;
+    this.#revision = revision;
+  }
+
+  get revision(): Revision {
+    if (this.#revision !== undefined) return this.#revision;
+    throw invalid("a list has no revision until it is read: use for await or toArray() first");
+  }
+
+  async toArray(): Promise<StoreEntry<unknown>[]> {
+    const all = [];
+    for await (const page of this.#pages()) for (const entry of page) all.push(entry);
+    return all;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncIterator<StoreEntry<unknown>> {
+    for await (const page of this.#pages()) for (const entry of page) yield entry;
+  }
+
+  async *#pages(): AsyncIterable<StoreEntry<unknown>[]> {
+    const entries = this.#entries;
+    const request = { ...this.#request, revision: this.#revision };
+    for await (const page of this.#raw.scan(request, this.#options)) {
+      this.#revision ??= page.revision;
+      // Another reader of this listing began at the same time, and has settled its revision.
+      if (this.#revision !== (request.revision ?? page.revision)) {
+        yield* this.#pages();
+        return;
+      }
+      yield page.entries.map((raw) =>
+        request.keysOnly === true ? entries.withValue(raw, undefined) : entries.entry(raw),
+      );
+    }
+  }
+}

@@ -1,0 +1,43 @@
+import type { AbortSignalLike, Clock, Random } from "@quorate/runtime";
+import type { Bytes } from "../model/bytes.ts";
+
+/** `AbortSignal` in a program that knows this type, so that it can be passed on to `fetch`. */
+export type PlatformSignal = typeof globalThis extends { AbortSignal: { prototype: infer Signal } }
+  ? Signal
+  : AbortSignalLike;
+
+/** What a store uses of an `AbortController`. */
+export interface Aborter {
+  readonly signal: PlatformSignal;
+  abort(reason: unknown): void;
+}
+
+/** What a `Store` needs that the language lacks. */
+export interface StorePlatform {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The UTF-8 of `text`, which is well-formed and not all ASCII. */
+  encodeText(text: string): Bytes;
+  /** The text of UTF-8, with U+FFFD for what is malformed. A byte order mark stays. */
+  decodeText(bytes: Bytes): string;
+  /** If it can, the signal calls `refresh` before it says whether it is aborted. */
+  newAbortController(refresh?: () => void): Aborter;
+}
+
+type DisposeKey = SymbolConstructor extends { readonly asyncDispose: infer Key extends symbol }
+  ? Key
+  : never;
+
+/** `AsyncDisposable` in a program that knows `Symbol.asyncDispose`, and nothing in others. */
+export type Disposes = Record<DisposeKey, () => Promise<void>>;
+
+/** Lets `await using` end `target` with `dispose`. */
+export function disposable<T extends object>(
+  target: T,
+  dispose: () => Promise<void>,
+): T & Disposes {
+  const key: unknown = Reflect.get(Symbol, "asyncDispose");
+  if (typeof key === "symbol") Object.defineProperty(target, key, { value: dispose });
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ES2023 has no name for the key
+  return target as T & Disposes;
+}

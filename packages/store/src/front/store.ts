@@ -1,0 +1,95 @@
+import type { CallOptions } from "@quorate/runtime";
+import type { Revision } from "../model/keys.ts";
+import type { HistoryLimits } from "../model/limits.ts";
+import type { RawStore } from "../model/raw-store.ts";
+import type { ArgumentSchema } from "../typed/definition.ts";
+import type { ValueCodec } from "./codec.ts";
+import type { StoreWriteOptions } from "./connection.ts";
+import type { StoreEntry, Untyped } from "./entries.ts";
+import type { KeySelection, StoreKey } from "./keys.ts";
+import type { Lease, LeaseOptions } from "./lease.ts";
+import type { Listing, StoreGetOptions, StoreListOptions } from "./listing.ts";
+import type { Disposes } from "./platform.ts";
+import type { StoreTransaction, TransactionResult } from "./transaction.ts";
+import type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "./watch.ts";
+import type { StoreDeleted, StoreDeleteOptions, StorePut, StorePutOptions } from "./writes.ts";
+
+/**
+ * Ordered keys with values and revisions, the same for a member of the group and for a client. Values are
+ * JSON, unless `as` says otherwise. Calls reject with a `RaftError`, whose `outcome` says whether a write may
+ * have taken effect.
+ */
+export interface Store<Value = Untyped> extends Disposes {
+  /** The same store in terms of bytes. */
+  readonly raw: RawStore;
+
+  /** Reads a key; undefined if there is none. Rejects with `malformed` if its value cannot be decoded. */
+  get<T extends Value = Value>(
+    key: StoreKey,
+    options?: StoreGetOptions,
+  ): Promise<StoreEntry<T> | undefined>;
+
+  /** Sets the value of a key. */
+  put(key: StoreKey, value: Value, options?: StorePutOptions): Promise<StorePut<Value>>;
+
+  /** Deletes one key, or a selection at one revision. It is no error if there is none. */
+  delete(keys: StoreKey | KeySelection, options?: StoreDeleteOptions): Promise<StoreDeleted<Value>>;
+
+  /**
+   * Reads a key, and puts what `change` makes of its value; again if somebody else was faster, by default
+   * for up to 30 s. If `change` throws, nothing is written. The key keeps its lease.
+   */
+  update<T extends Value = Value>(
+    key: StoreKey,
+    change: (value: T | undefined) => T | PromiseLike<T>,
+    options?: CallOptions,
+  ): Promise<StoreEntry<T>>;
+
+  /** Lists the keys with a prefix, or a selection; by default all. */
+  list<T extends Value = Value>(
+    prefix?: StoreKey | KeySelection,
+    options?: StoreListOptions & { readonly keysOnly?: false | undefined },
+  ): Listing<T>;
+  list(prefix: StoreKey | KeySelection, options: StoreListOptions): Listing<Value | undefined>;
+
+  /** Counts the keys with a prefix, or a selection; by default all. */
+  count(prefix?: StoreKey | KeySelection, options?: StoreGetOptions): Promise<number>;
+
+  /** Compares, reads and writes several keys: at one revision, or not at all. */
+  transaction(
+    transaction: StoreTransaction<Value>,
+    options?: StoreWriteOptions,
+  ): Promise<TransactionResult<Value>>;
+
+  /**
+   * Watches the keys with a prefix, or a selection; by default all. It sees every write that is made through
+   * this store after the call, whenever its loop begins.
+   */
+  watch<T extends Value = Value>(
+    prefix?: StoreKey | KeySelection,
+    options?: StoreWatchOptions & { readonly upToDate?: false | undefined },
+  ): Watch<StoreChange<T>>;
+  watch<T extends Value = Value>(
+    prefix: StoreKey | KeySelection,
+    options: StoreWatchOptions,
+  ): Watch<StoreChange<T> | UpToDate>;
+
+  /** Takes a lease, and renews it until it is revoked or lost, or the store is closed. */
+  lease(options?: LeaseOptions): Promise<Lease>;
+
+  /** Forgets the history before `revision`. Rejects with `compacted` if it is gone, or `future_revision`. */
+  compact(revision: Revision, options?: StoreWriteOptions): Promise<void>;
+
+  /** Sets how much history the whole group keeps. */
+  limitHistory(limits: HistoryLimits, options?: StoreWriteOptions): Promise<void>;
+
+  /** A view of the same keys with other values. Closing a view closes the store. */
+  as(format: "text"): Store<string>;
+  as(format: "bytes"): Store<Uint8Array>;
+  /** JSON, which a Standard Schema checks when it is written and when it is read. */
+  as<T>(schema: ArgumentSchema<T>): Store<T>;
+  as<T = Untyped>(format: "json" | ValueCodec<T>): Store<T>;
+
+  /** Ends all watches and calls, and revokes this store's leases. A member stops. Safe to call again. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,210 @@
+import { assert, shown } from "@quorate/core";
+import type { LeaseId, Revision } from "../model/keys.ts";
+import { operationCountMax } from "../model/limits.ts";
+import type {
+  Comparison,
+  Operation,
+  OperationResult,
+  TransactionOperation,
+} from "../model/operations.ts";
+import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
+import type { Connection, StoreWriteOptions } from "./connection.ts";
+import type { Entries, StoreEntry, Untyped } from "./entries.ts";
+import {
+  keyOf,
+  type KeySelection,
+  rangeOf,
+  selectedRange,
+  selectionFields,
+  type StoreKey,
+} from "./keys.ts";
+import { type Lease, leaseIdOf } from "./lease.ts";
+import { type ListShape, shapeFields } from "./listing.ts";
+
+/**
+ * Compares one thing about all selected keys. Values are compared by their bytes. Without any key, a
+ * comparison of values is false, numbers are 0, and the lease is null.
+ */
+export type StoreCondition<Value = Untyped> = KeySelection & {
+  /** How what the store has relates to what is given. @default "=" */
+  readonly is?: "=" | "!=" | "<" | ">" | undefined;
+} & (
+    | { readonly exists: boolean; readonly is?: undefined }
+    | { readonly value: Value }
+    | { readonly revision: Revision }
+    | { readonly createRevision: Revision }
+    | { readonly version: number }
+    | { readonly lease: Lease | LeaseId | null }
+  );
+
+/** A step of a transaction, which does what the method of the same name does. */
+export type StoreStep<Value = Untyped> =
+  | {
+      readonly put: StoreKey;
+      readonly value: Value;
+      readonly lease?: Lease | LeaseId | undefined;
+      readonly previous?: boolean | undefined;
+    }
+  | { readonly delete: StoreKey | KeySelection; readonly previous?: boolean | undefined }
+  | { readonly get: StoreKey }
+  | ({ readonly list: StoreKey | KeySelection } & ListShape)
+  | { readonly count: StoreKey | KeySelection }
+  | StoreTransaction<Value>;
+
+/** Runs `then` if all conditions hold, and otherwise `else`. Nested conditions see no step's changes. */
+export interface StoreTransaction<Value = Untyped> {
+  readonly if?: readonly StoreCondition<Value>[];
+  readonly then?: readonly StoreStep<Value>[];
+  readonly else?: readonly StoreStep<Value>[];
+}
+
+/** What a step did. All kinds have the same fields, so that none needs narrowing. */
+export interface StepResult<Value = Untyped> {
+  /** What `get` or `list` found; what `put` or `delete` replaced, if `previous` asked for that. */
+  readonly entries: readonly StoreEntry<Value>[];
+  /** How many keys were put, deleted, returned or counted; 0 for a nested transaction. */
+  readonly count: number;
+  /** For a nested transaction, whether its conditions held. */
+  readonly succeeded?: boolean;
+  /** For a nested transaction, what its steps did. */
+  readonly results?: readonly StepResult<Value>[];
+}
+
+/** What a transaction did. */
+export interface TransactionResult<Value = Untyped> {
+  /** Whether all conditions held. */
+  readonly succeeded: boolean;
+  /** The revision of the store afterwards. */
+  readonly revision: Revision;
+  /** One for each step of the branch that ran. */
+  readonly results: readonly StepResult<Value>[];
+}
+
+const targetFields: Fields = {
+  exists: "boolean",
+  value: "other",
+  revision: "whole",
+  createRevision: "whole",
+  version: "whole",
+  lease: "other",
+};
+const conditionFields: Fields = { ...selectionFields, is: "other", ...targetFields };
+
+/** Carries out `transaction`. */
+export async function transact(
+  connection: Connection,
+  entries: Entries,
+  transaction: StoreTransaction<unknown>,
+  options: StoreWriteOptions,
+): Promise<TransactionResult<unknown>> {
+  checkFields("the options of transaction", options, writeFields);
+  const operation = transactionOf(entries, transaction, 0);
+  const { revision, result } = await connection.write(operation, connection.rawOptions(options));
+  assert(result.kind === "transaction", "a transaction has the result of one");
+  const results = result.results.map((inner) => resultOf(entries, inner));
+  return { succeeded: result.succeeded, revision, results };
+}
+
+function transactionOf(
+  entries: Entries,
+  given: StoreTransaction<unknown>,
+  depth: number,
+): TransactionOperation {
+  checkFields("a transaction", given, { if: "other", then: "other", else: "other" });
+  if (depth > operationCountMax) throw invalid("transactions are nested too deeply");
+  for (const [name, list] of Object.entries(given)) {
+    if (!Array.isArray(list)) throw invalid(`"${name}" of a transaction must be an array`);
+  }
+  return {
+    kind: "transaction",
+    comparisons: Array.from(given.if ?? [], (condition) => comparisonOf(entries, condition)),
+    success: Array.from(given.then ?? [], (step) => operationOf(entries, step, depth)),
+    failure: Array.from(given.else ?? [], (step) => operationOf(entries, step, depth)),
+  };
+}
+
+function comparisonOf(entries: Entries, given: StoreCondition<unknown>): Comparison {
+  checkFields("a condition", given, conditionFields);
+  const targets = Object.entries(given).filter(([name]) => name in targetFields);
+  if (targets.length !== 1 || targets[0]?.[1] === undefined) {
+    throw invalid(`a condition must define exactly one of ${Object.keys(targetFields).join(", ")}`);
+  }
+  const { is = "=" } = given;
+  if (!["=", "!=", "<", ">"].includes(is))
+    throw invalid(`"is" must be =, !=, < or >: got ${shown(is)}`);
+  const keys = { ...selectedRange(entries.platform, given), is };
+  if ("value" in given)
+    return { ...keys, target: "value", operand: entries.encode(keys.key, given.value) };
+  if ("lease" in given)
+    return { ...keys, target: "lease", operand: leaseIdOf(given.lease ?? undefined) };
+  if ("revision" in given) return { ...keys, target: "modRevision", operand: given.revision };
+  if ("version" in given) return { ...keys, target: "version", operand: given.version };
+  if ("createRevision" in given)
+    return { ...keys, target: "createRevision", operand: given.createRevision };
+  if (is !== "=") throw invalid('a condition with "exists" cannot have "is"');
+  return { ...keys, target: "version", is: given.exists ? ">" : "=", operand: 0 };
+}
+
+function operationOf(entries: Entries, step: StoreStep<unknown>, depth: number): Operation {
+  const { platform } = entries;
+  const names = ["put", "delete", "get", "list", "count", "if", "then", "else"];
+  if (
+    typeof step !== "object" ||
+    step === null ||
+    !Object.keys(step).some((name) => names.includes(name))
+  ) {
+    throw invalid(
+      `a step must be an object such as { get: "key" }, with one of ${names.join(", ")}`,
+    );
+  }
+  if ("put" in step) {
+    checkFields("a put", step, {
+      put: "other",
+      value: "other",
+      lease: "other",
+      previous: "boolean",
+    });
+    const key = keyOf(platform, step.put);
+    const lease = step.lease === undefined ? undefined : leaseIdOf(step.lease);
+    return {
+      kind: "put",
+      key,
+      value: entries.encode(key, step.value),
+      lease,
+      previous: step.previous,
+    };
+  }
+  if ("delete" in step) {
+    checkFields("a delete", step, { delete: "other", previous: "boolean" });
+    return { kind: "delete", ...rangeOf(platform, step.delete, "key"), previous: step.previous };
+  }
+  if ("get" in step) {
+    checkFields("a get", step, { get: "other" });
+    return { kind: "range", key: keyOf(platform, step.get) };
+  }
+  if ("list" in step) {
+    checkFields("a list", step, { list: "other", ...shapeFields });
+    const { list, limit, descending } = step;
+    return { kind: "range", ...rangeOf(platform, list, "prefix"), limit, descending };
+  }
+  if ("count" in step) {
+    checkFields("a count", step, { count: "other" });
+    return { kind: "range", ...rangeOf(platform, step.count, "prefix"), count: "only" };
+  }
+  return transactionOf(entries, step, depth + 1);
+}
+
+function resultOf(entries: Entries, result: OperationResult): StepResult<unknown> {
+  if (result.kind === "transaction") {
+    const results = result.results.map((inner) => resultOf(entries, inner));
+    return { entries: [], count: 0, succeeded: result.succeeded, results };
+  }
+  if (result.kind === "put") {
+    return {
+      entries: result.previous === undefined ? [] : [entries.entry(result.previous)],
+      count: 1,
+    };
+  }
+  const found = result.kind === "delete" ? result.previous : result.entries;
+  return { entries: found.map((raw) => entries.entry(raw)), count: result.count ?? found.length };
+}

@@ -1,0 +1,139 @@
+import type { CallOptions } from "@quorate/runtime";
+import type { Revision } from "../model/keys.ts";
+import type { HistoryLimits } from "../model/limits.ts";
+import type { RawStore } from "../model/raw-store.ts";
+import { checkFields, checkInteger, readFields, writeFields } from "./checks.ts";
+import { codecOf, type ValueFormat } from "./codec.ts";
+import { Connection, type StoreWriteOptions } from "./connection.ts";
+import { Entries, type StoreEntry, type Untyped } from "./entries.ts";
+import { keyOf, type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
+import { holdLease, type Lease, type LeaseOptions } from "./lease.ts";
+import {
+  type Listing,
+  PagedListing,
+  type StoreGetOptions,
+  type StoreListOptions,
+} from "./listing.ts";
+import { disposable, type StorePlatform } from "./platform.ts";
+import type { Store } from "./store.ts";
+import { type StoreTransaction, transact, type TransactionResult } from "./transaction.ts";
+import { update } from "./update.ts";
+import { beginWatch, type StoreWatchOptions, type Watch } from "./watch.ts";
+import {
+  type StoreDeleted,
+  type StoreDeleteOptions,
+  type StorePut,
+  type StorePutOptions,
+  Writes,
+} from "./writes.ts";
+
+/** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
+export function storeOn(platform: StorePlatform, raw: RawStore): Store {
+  return viewOf(new Connection(raw, platform), "json");
+}
+
+function viewOf(connection: Connection, format: ValueFormat): Store {
+  return disposable(new StoreView(connection, format), () => connection.close());
+}
+
+const noOptions = {};
+
+/** A connection with one format of values. */
+class StoreView {
+  readonly #connection: Connection;
+  readonly #entries: Entries;
+  readonly #writes: Writes;
+
+  constructor(connection: Connection, format: ValueFormat) {
+    this.#connection = connection;
+    this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
+    this.#writes = new Writes(connection, this.#entries);
+  }
+
+  get raw(): RawStore {
+    return this.#connection.raw;
+  }
+
+  async get(key: StoreKey, options: StoreGetOptions = noOptions): Promise<StoreEntry | undefined> {
+    checkFields("the options of get", options, readFields);
+    const entries = this.#entries;
+    const request = { key: keyOf(entries.platform, key), revision: options.revision };
+    const found = (await this.raw.range(request, options)).entries[0];
+    return found && entries.withValue(found, entries.decode(found));
+  }
+
+  put(key: StoreKey, value: unknown, options: StorePutOptions = noOptions): Promise<StorePut> {
+    return this.#writes.put(key, value, options);
+  }
+
+  delete(
+    keys: StoreKey | KeySelection,
+    options: StoreDeleteOptions = noOptions,
+  ): Promise<StoreDeleted> {
+    return this.#writes.delete(keys, options);
+  }
+
+  update(
+    key: StoreKey,
+    change: (value: Untyped) => unknown,
+    options: CallOptions = noOptions,
+  ): Promise<StoreEntry> {
+    return update(this.#connection, this.#entries, key, change, options);
+  }
+
+  list(keys: StoreKey | KeySelection = "", options: StoreListOptions = noOptions): Listing {
+    return new PagedListing(this.raw, this.#entries, keys, options);
+  }
+
+  async count(
+    keys: StoreKey | KeySelection = "",
+    options: StoreGetOptions = noOptions,
+  ): Promise<number> {
+    checkFields("the options of count", options, readFields);
+    const { key, end } = rangeOf(this.#entries.platform, keys, "prefix");
+    const page = await this.raw.range(
+      { key, end, revision: options.revision, count: "only" },
+      options,
+    );
+    return page.count ?? 0;
+  }
+
+  transaction(
+    transaction: StoreTransaction<unknown>,
+    options: StoreWriteOptions = noOptions,
+  ): Promise<TransactionResult> {
+    return transact(this.#connection, this.#entries, transaction, options);
+  }
+
+  watch(
+    keys: StoreKey | KeySelection = "",
+    options: StoreWatchOptions = noOptions,
+  ): Watch<Untyped> {
+    return beginWatch(this.#connection, this.#entries, keys, options);
+  }
+
+  lease(options: LeaseOptions = noOptions): Promise<Lease> {
+    return holdLease(this.#connection, options);
+  }
+
+  async compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {
+    checkFields("the options of compact", options, writeFields);
+    checkInteger("the revision", revision, 1);
+    await this.raw.compact(revision, this.#connection.rawOptions(options));
+  }
+
+  async limitHistory(limits: HistoryLimits, options: StoreWriteOptions = noOptions): Promise<void> {
+    checkFields("the options of limitHistory", options, writeFields);
+    checkInteger("countMax", limits?.countMax, 0);
+    checkInteger("bytesMax", limits.bytesMax, 0);
+    await this.raw.limitHistory(limits, this.#connection.rawOptions(options));
+  }
+
+  as(format: ValueFormat): Store {
+    return viewOf(this.#connection, format);
+  }
+
+  close(): Promise<void> {
+    return this.#connection.close();
+  }
+}

@@ -1,0 +1,206 @@
+import { RaftError, shown } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import { isSignal, whenAborted } from "@quorate/runtime/clients";
+import type { Revision } from "../model/keys.ts";
+import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
+import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
+import type { Connection } from "./connection.ts";
+import type { Entries, KeyName, StoreEntry, Untyped } from "./entries.ts";
+import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
+import { disposable, type Disposes } from "./platform.ts";
+
+/** Options of `watch`. The timeout applies until it has begun; the signal ends it with `aborted`. */
+export interface StoreWatchOptions extends CallOptions {
+  /** The first revision to report. @default the next one */
+  readonly fromRevision?: Revision | undefined;
+  /** Instead, the last one that is known already: the `revision` of a list, a write or another watch. */
+  readonly afterRevision?: Revision | undefined;
+  /** @default both */
+  readonly only?: "put" | "delete" | undefined;
+  /** Whether to report what each key was before. */
+  readonly previous?: boolean | undefined;
+  /** Whether to report `UpToDate` each time that the watch has caught up. */
+  readonly upToDate?: boolean | undefined;
+}
+
+/** A change of one key. */
+export type StoreChange<Value = Untyped> = {
+  /** What the key was before, if it existed and that was asked for. */
+  readonly previous?: StoreEntry<Value>;
+} & (
+  | ({ readonly kind: "put" } & StoreEntry<Value>)
+  | ({ readonly kind: "delete"; readonly revision: Revision; readonly value?: undefined } & KeyName)
+);
+
+/** All changes up to `revision` have been reported, and the node that serves the watch had no later ones. */
+export interface UpToDate {
+  readonly kind: "up-to-date";
+  readonly revision: Revision;
+}
+
+/** Changes in order, each once. Throws a `CompactedError` if the next ones are no longer kept. */
+export interface Watch<Event = StoreChange> extends AsyncIterable<Event>, Disposes {
+  /** Resolves once the watch has begun: from then on, it sees the writes of other processes too. */
+  readonly ready: Promise<void>;
+  /** All changes up to this revision have been handed out. Undefined until it is known where they begin. */
+  readonly revision: Revision | undefined;
+  /** Waits for the next change. */
+  next(): Promise<IteratorResult<Event, undefined>>;
+  /** Ends the watch and its loop, without an error. So do `break` and closing the store. */
+  close(): void;
+}
+
+type Event = StoreChange<unknown> | UpToDate;
+
+const watchFields: Fields = {
+  fromRevision: "positive",
+  afterRevision: "whole",
+  only: "other",
+  previous: "boolean",
+  upToDate: "boolean",
+  ...callFields,
+};
+
+/** Begins to watch. Throws `invalid_argument` or `closed`. */
+export function beginWatch(
+  connection: Connection,
+  entries: Entries,
+  keys: StoreKey | KeySelection,
+  options: StoreWatchOptions,
+): Watch<Event> {
+  checkFields("the options of watch", options, watchFields);
+  const { fromRevision, afterRevision, only, previous, signal } = options;
+  if (fromRevision !== undefined && afterRevision !== undefined) {
+    throw invalid("give fromRevision or afterRevision, not both");
+  }
+  if (![undefined, "put", "delete"].includes(only)) {
+    throw invalid(`only must be "put" or "delete": got ${shown(only)}`);
+  }
+  if (signal !== undefined && !isSignal(signal)) throw invalid("signal must be an AbortSignal");
+  const from = afterRevision === undefined ? fromRevision : afterRevision + 1;
+  const request = { ...rangeOf(entries.platform, keys, "prefix"), from, only, previous };
+  const watch = new PulledWatch(connection, entries, request, options);
+  if (from === undefined) connection.holdWrites(watch.ready);
+  return disposable(watch, () => Promise.resolve(watch.close()));
+}
+
+/** Holds one batch at a time, so a slow reader costs no more than that. */
+class PulledWatch {
+  readonly ready: Promise<void>;
+  readonly #entries: Entries;
+  readonly #tellsUpToDate: boolean;
+  /** What to undo at the end. */
+  readonly #endings: (() => void)[] = [];
+  #raw: RawWatch | undefined;
+  #revision: Revision | undefined;
+  #batch: WatchBatch | undefined;
+  #taken = 0;
+  #pulling: Promise<void> | undefined;
+  #isOver = false;
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(
+    connection: Connection,
+    entries: Entries,
+    request: WatchRequest,
+    options: StoreWatchOptions,
+  ) {
+    const { signal, timeoutMs } = options;
+    this.#entries = entries;
+    this.#tellsUpToDate = options.upToDate === true;
+    if (request.from !== undefined) this.#revision = request.from - 1;
+    this.#endings.push(connection.onClose(() => this.close()));
+    const beginning = connection.platform.newAbortController();
+    this.#endings.push(() =>
+      this.#raw === undefined ? beginning.abort(signal?.reason) : this.#raw.close(),
+    );
+    if (signal !== undefined) {
+      const abort = (): void => {
+        this.#fail(
+          new RaftError("aborted", "the watch was aborted", {
+            outcome: "not-applied",
+            cause: signal.reason,
+          }),
+        );
+      };
+      if (signal.aborted) abort();
+      else this.#endings.push(whenAborted(signal, abort));
+    }
+    this.ready = connection.raw
+      .watch(request, { signal: beginning.signal, timeoutMs })
+      .then((raw) => {
+        this.#raw = raw;
+        this.#revision ??= raw.revision;
+        if (this.#isOver) raw.close();
+      });
+    this.ready.catch((error: unknown) => this.#fail(error));
+  }
+
+  get revision(): Revision | undefined {
+    return this.#revision;
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<Event, undefined> {
+    return this;
+  }
+
+  async next(): Promise<IteratorResult<Event, undefined>> {
+    while (!this.#isOver) {
+      const value = this.#take();
+      if (value !== undefined) return { done: false, value };
+      await (this.#pulling ??= this.#pull());
+    }
+    if (this.#failure !== undefined) throw this.#failure.error;
+    return { done: true, value: undefined };
+  }
+
+  return(): Promise<IteratorResult<Event, undefined>> {
+    this.close();
+    return Promise.resolve({ done: true, value: undefined });
+  }
+
+  close(): void {
+    this.#isOver = true;
+    this.#batch = undefined;
+    for (const end of this.#endings.splice(0)) end();
+  }
+
+  #fail(error: unknown): void {
+    if (!this.#isOver) this.#failure = { error };
+    this.close();
+  }
+
+  async #pull(): Promise<void> {
+    try {
+      await this.ready;
+      this.#batch = await this.#raw?.next();
+      this.#taken = 0;
+      if (this.#batch === undefined) this.close();
+    } catch (error) {
+      this.#fail(error);
+    }
+    this.#pulling = undefined;
+  }
+
+  #take(): Event | undefined {
+    if (this.#batch === undefined) return undefined;
+    const { changes, revision, isCurrent } = this.#batch;
+    const change = changes[this.#taken++];
+    const following = changes[this.#taken];
+    this.#revision = following === undefined ? revision : following.entry.modRevision - 1;
+    if (change !== undefined) return changeOf(this.#entries, change);
+    this.#batch = undefined;
+    return isCurrent && this.#tellsUpToDate ? { kind: "up-to-date", revision } : undefined;
+  }
+}
+
+function changeOf(entries: Entries, { kind, entry, previous }: RawChange): StoreChange<unknown> {
+  // An entry is not spread, since its value may throw.
+  const change =
+    kind === "put"
+      ? Object.assign(entries.entry(entry), { kind })
+      : { ...entries.name(entry.key), revision: entry.modRevision, kind };
+  return previous === undefined
+    ? change
+    : Object.assign(change, { previous: entries.entry(previous) });
+}

@@ -1,0 +1,200 @@
+import { assert, RaftError } from "@quorate/core";
+import type { ByteString } from "../model/bytes.ts";
+import type { LeaseId, Revision } from "../model/keys.ts";
+import { newLeaseId } from "../model/lease-id.ts";
+import type {
+  DeleteOperation,
+  OperationResult,
+  PutOperation,
+  TransactionOperation,
+} from "../model/operations.ts";
+import { checkFields, type Fields, hasCode, invalid, writeFields } from "./checks.ts";
+import { type Connection, Steps, type StoreWriteOptions } from "./connection.ts";
+import type { Entries, StoreEntry, Untyped } from "./entries.ts";
+import { keyOf, type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
+import { type Lease, leaseIdOf } from "./lease.ts";
+
+/** Options of `delete`. */
+export interface StoreDeleteOptions extends StoreWriteOptions {
+  /** Rejects with `precondition_failed` unless the key has this `revision`; 0 stands for no key. */
+  readonly ifRevision?: Revision | undefined;
+  /** Whether to return what was there before. */
+  readonly previous?: boolean | undefined;
+}
+
+/** Options of `put`. Without `ttlMs` or `lease`, the key stays until it is deleted, even if it had either. */
+export interface StorePutOptions extends StoreDeleteOptions {
+  /** Rejects with `precondition_failed` if the key exists. */
+  readonly ifAbsent?: boolean | undefined;
+  /** Deletes the key no sooner than this many milliseconds after the call. */
+  readonly ttlMs?: number | undefined;
+  /** Deletes the key when this lease ends. */
+  readonly lease?: Lease | LeaseId | undefined;
+}
+
+/** What `put` did. */
+export interface StorePut<Value = Untyped> {
+  /** The new revision of the key, and of the store. */
+  readonly revision: Revision;
+  /** What the key was before, if it existed and that was asked for. */
+  readonly previous?: StoreEntry<Value>;
+}
+
+/** What `delete` did. */
+export interface StoreDeleted<Value = Untyped> {
+  /** The revision of the store afterwards. */
+  readonly revision: Revision;
+  /** How many keys were deleted. */
+  readonly count: number;
+  /** Those keys; empty unless they were asked for. */
+  readonly previous: readonly StoreEntry<Value>[];
+}
+
+interface Done {
+  readonly revision: Revision;
+  readonly result: OperationResult | undefined;
+}
+
+const deleteFields: Fields = { ifRevision: "whole", previous: "boolean", ...writeFields };
+const putFields: Fields = {
+  ifAbsent: "boolean",
+  ttlMs: "positive",
+  lease: "other",
+  ...deleteFields,
+};
+
+/** Does `operation` if its key has `revision`, and otherwise reads the key. */
+export function ifUnchanged(
+  operation: PutOperation | DeleteOperation,
+  revision: Revision,
+  keysOnly: boolean,
+): TransactionOperation {
+  const { key } = operation;
+  return {
+    kind: "transaction",
+    comparisons: [{ key, target: "modRevision", is: "=", operand: revision }],
+    success: [operation],
+    failure: [{ kind: "range", key, keysOnly }],
+  };
+}
+
+/** The puts and deletes of a view. */
+export class Writes {
+  readonly #connection: Connection;
+  readonly #entries: Entries;
+
+  constructor(connection: Connection, entries: Entries) {
+    this.#connection = connection;
+    this.#entries = entries;
+  }
+
+  async put(given: StoreKey, value: unknown, options: StorePutOptions): Promise<StorePut<unknown>> {
+    checkFields("the options of put", options, putFields);
+    const { ifAbsent, ifRevision, ttlMs, lease, previous } = options;
+    if (ifAbsent === true && ifRevision !== undefined)
+      throw invalid("give ifAbsent or ifRevision, not both");
+    if (ttlMs !== undefined && lease !== undefined) throw invalid("give ttlMs or lease, not both");
+    const key = keyOf(this.#entries.platform, given);
+    const put: PutOperation = {
+      kind: "put",
+      key,
+      value: this.#entries.encode(key, value),
+      lease: lease === undefined ? undefined : leaseIdOf(lease),
+      previous,
+    };
+    const expected = ifAbsent === true ? 0 : ifRevision;
+    const { revision, result } = await (ttlMs === undefined
+      ? this.#write(put, expected, options)
+      : this.#putFor(ttlMs, put, expected, options));
+    assert(result?.kind === "put", "a put has the result of a put");
+    if (result.previous === undefined) return { revision };
+    return { revision, previous: this.#entries.entry(result.previous) };
+  }
+
+  async delete(
+    keys: StoreKey | KeySelection,
+    options: StoreDeleteOptions,
+  ): Promise<StoreDeleted<unknown>> {
+    checkFields("the options of delete", options, deleteFields);
+    const { ifRevision, previous } = options;
+    const { key, end } = rangeOf(this.#entries.platform, keys, "key");
+    if (end !== undefined && ifRevision !== undefined) {
+      throw invalid("ifRevision is for one key: use a transaction to compare several");
+    }
+    const { revision, result } = await this.#write(
+      { kind: "delete", key, end, previous },
+      ifRevision,
+      options,
+    );
+    assert(result?.kind === "delete", "a delete has the result of a delete");
+    return {
+      revision,
+      count: result.count,
+      previous: result.previous.map((raw) => this.#entries.entry(raw)),
+    };
+  }
+
+  #write(
+    operation: PutOperation | DeleteOperation,
+    expected: Revision | undefined,
+    given: StoreWriteOptions,
+  ): Promise<Done> {
+    const connection = this.#connection;
+    const options = connection.rawOptions(given);
+    if (expected === undefined) return connection.write(operation, options);
+    return connection
+      .write(ifUnchanged(operation, expected, true), options)
+      .then(({ revision, result }) => {
+        assert(result.kind === "transaction", "a transaction has the result of one");
+        const [inner] = result.results;
+        if (inner?.kind !== "range") return { revision, result: inner };
+        const state = (at = 0): string => (at === 0 ? "absent" : `at revision ${at}`);
+        const found = `${this.#entries.shown(operation.key)} is ${state(inner.entries[0]?.modRevision)}`;
+        throw new RaftError("precondition_failed", `${found}, not ${state(expected)}`);
+      });
+  }
+
+  /** Puts with a lease of its own, which nobody renews. */
+  async #putFor(
+    ttlMs: number,
+    put: PutOperation,
+    expected: Revision | undefined,
+    options: StoreWriteOptions,
+  ): Promise<Done> {
+    const { raw, platform } = this.#connection;
+    const steps = new Steps(platform, options);
+    const { idempotency } = this.#connection.rawOptions(options);
+    const isNamed = idempotency?.kind === "once";
+    const lease = isNamed
+      ? leaseIdFor(JSON.stringify([idempotency.key, put.key, ttlMs]))
+      : newLeaseId(platform.random);
+    try {
+      await raw.grant(lease, ttlMs, steps.next).catch((error: unknown) => {
+        if (!isNamed || !hasCode(error, "lease_exists")) throw error;
+        return raw.renew(lease, steps.next);
+      });
+    } catch (cause) {
+      if (!(cause instanceof RaftError) || cause.outcome === "not-applied") throw cause;
+      const message = `the key was not put, for lack of a lease: ${cause.reason}`;
+      throw new RaftError(cause.code, message, { outcome: "not-applied", cause });
+    }
+    try {
+      return await this.#write({ ...put, lease }, expected, { ...options, ...steps.next });
+    } catch (error) {
+      // Somebody who polls with `ifAbsent` must not pile up leases.
+      if (!isNamed && hasCode(error, "precondition_failed")) {
+        await raw.revoke(lease, steps.next).catch(() => {});
+      }
+      throw error;
+    }
+  }
+}
+
+/** A lease id that is a hash of `name`: a repeated put must be the same command, with the same lease. */
+function leaseIdFor(name: ByteString): LeaseId {
+  let hash = 0xcbf29ce484222325n; // FNV-1a
+  for (let at = 0; at < name.length; at++) {
+    hash = BigInt.asUintN(64, (hash ^ BigInt(name.charCodeAt(at))) * 0x100000001b3n);
+  }
+  return (hash >> 1n || 1n).toString(16).padStart(16, "0");
+}
