@@ -9,7 +9,7 @@ import {
 import { isPeerAddress } from "@quorate/node/clients";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax } from "../api/request.ts";
-import { JsonFields } from "./json-fields.ts";
+import { JsonFields } from "../api/json-fields.ts";
 
 /** What the body of `POST /v1/members` asks for. */
 export interface ChangeRequest {

@@ -7,7 +7,7 @@ import {
 import { ApiError } from "../api/error.ts";
 import { jsonAnswer, type HttpAnswer } from "./answer.ts";
 import { stampNow } from "../api/idempotency.ts";
-import { JsonFields } from "./json-fields.ts";
+import { JsonFields } from "../api/json-fields.ts";
 import type { KvReplica } from "./kv-calls.ts";
 
 /** The default time for which a session is remembered after its last use, in milliseconds. */

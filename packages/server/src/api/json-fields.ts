@@ -1,4 +1,4 @@
-import { ApiError } from "../api/error.ts";
+import { ApiError } from "./error.ts";
 
 /**
  * The fields of a JSON object from a client, taken one by one. Each method throws `invalid_argument` if the
