@@ -9,10 +9,11 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   wal: /packages\/wal\/src\/index\./,
   "runtime-clients": /packages\/runtime\/src\/clients\./,
   runtime: /packages\/runtime\/src\/index\./,
-  "node-clients": /packages\/node\/src\/clients\./,
-  node: /packages\/node\/src\/index\./,
+  "node-clients": /packages\/(node\/src\/clients\.|store\/src\/model\/)/,
+  node: /packages\/(node|store)\/src\/(?!testing|addresses\/free-ports)/,
   client:
-    /packages\/server\/src\/(client\/|api\/|version|http\/door\/tokens|store\/(command|snapshot)\.)/,
+    /packages\/server\/src\/((client|api)\/(?!store)|version|http\/door\/tokens|store\/(command|snapshot)\.)/,
+  "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
   shell:
     /node_modules\/(commander|picocolors)\/|src\/sim\/settings|src\/cli\/shell\/(help|hangup|exit-status)\./,
   "group-commands": /src\/cli\/(group\/|shell\/|storage\/log-text)/,

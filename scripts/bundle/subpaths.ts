@@ -4,6 +4,8 @@ export interface Subpath {
   readonly name: string;
   /** The file whose exports it has, from the root of the repository. */
   readonly source: string;
+  /** The entry file of a package that it stands for, if that is not `source`. */
+  readonly standsFor?: string;
 }
 
 /** A file of `@quorate/…`, which only exports again what a subpath of `quorate` does. */
@@ -16,7 +18,11 @@ export interface Alias {
 
 /** All that `exports` in the root's package.json has to list. */
 export const subpaths: readonly Subpath[] = [
-  { name: "index", source: "packages/node/src/index.ts" },
+  {
+    name: "index",
+    source: "packages/server/src/quorate.ts",
+    standsFor: "packages/node/src/index.ts",
+  },
   { name: "core", source: "packages/core/src/index.ts" },
   { name: "client", source: "packages/server/src/clients.ts" },
   { name: "server", source: "packages/server/src/index.ts" },
@@ -53,6 +59,8 @@ export function stemOf({ name }: Subpath): string {
 
 /** Where the package that has the source of a subpath offers it under its own name. */
 export function aliasOf(subpath: Subpath): Alias {
-  const path = subpath.source.replace("/src/", "/dist/").replace(/\.ts$/, "");
+  const path = (subpath.standsFor ?? subpath.source)
+    .replace("/src/", "/dist/")
+    .replace(/\.ts$/, "");
   return { path, specifier: specifierOf(subpath) };
 }

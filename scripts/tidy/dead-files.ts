@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { loneProgram, programs } from "../bundle/subpaths.ts";
+import { loneProgram, programs, subpaths } from "../bundle/subpaths.ts";
 import { importsOf, resolveRelative } from "./imports.ts";
 import { readManifest } from "./manifest.ts";
 import { type Finding, isTest, isTypeScript, type SourceText } from "./source.ts";
@@ -40,7 +40,9 @@ function doorsOf(file: SourceText, byPath: ReadonlyMap<string, SourceText>): rea
   return [
     ...manifest.sources.map((path) => posix.join(folder, path)),
     ...commands,
-    ...(folder === "." ? [loneProgram, ...Object.values(programs)] : []),
+    ...(folder === "."
+      ? [loneProgram, ...Object.values(programs), ...subpaths.map(({ source }) => source)]
+      : []),
     ...scripts.map((path) => sourceOf(path, byPath)),
   ];
 }

@@ -67,8 +67,10 @@ export const floorPlan: FloorPlan = {
   server: [
     "version.ts",
     "api/",
+    "api/store/",
     "store/",
     "client/",
+    "client/store/",
     "http/door/",
     "http/",
     "metrics/",
@@ -86,4 +88,4 @@ export const floorPlan: FloorPlan = {
 };
 
 /** The files directly in `src/` that other packages import. They may import from every room. */
-export const entryFiles: readonly string[] = ["index.ts", "clients.ts", "testing.ts"];
+export const entryFiles: readonly string[] = ["index.ts", "clients.ts", "testing.ts", "quorate.ts"];

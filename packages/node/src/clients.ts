@@ -3,8 +3,16 @@ export { certificatesOf, type Pem, privateKeyOf } from "./tls/pem.ts";
 export { formatAddress, isPeerAddress, parseAddress, type Address } from "./addresses/address.ts";
 export { connectionFailure } from "./addresses/connection-failure.ts";
 export { newLookup } from "./addresses/name-lookup.ts";
-export { RaftError, type ErrorCode, type LogIndex, type NodeId, type Outcome } from "@quorate/core";
 export {
+  isErrorCode,
+  RaftError,
+  type ErrorCode,
+  type LogIndex,
+  type NodeId,
+  type Outcome,
+} from "@quorate/core";
+export {
+  checkCallOptions,
   encodeSessionCommand,
   explainGroup,
   isSignal,

@@ -10,3 +10,5 @@ export {
 export type { ClientCredentials } from "./client/credentials.ts";
 export { ApiError, type ApiErrorCode, type ApiErrorOptions } from "./api/error.ts";
 export type { NodeStatus } from "./api/node-status.ts";
+export { connectStore } from "./client/store/connect.ts";
+export type { ConnectStoreOptions } from "./client/store/options.ts";

@@ -14,6 +14,7 @@ export { createHttpServer, type HttpServer, type HttpServerOptions } from "./htt
 export type { DoorLimits } from "./http/door/door.ts";
 export type { ConnectionLimits, RefusedClient } from "./http/door/connections.ts";
 export type { HttpTlsOptions } from "./http/door/listener.ts";
+export type { ServedStore } from "./http/served-store.ts";
 export type { KvReplica } from "./http/kv-calls.ts";
 export {
   Client,
@@ -27,3 +28,5 @@ export type { ClientCredentials } from "./client/credentials.ts";
 export { ApiError, type ApiErrorCode, type ApiErrorOptions } from "./api/error.ts";
 export type { NodeStatus } from "./api/node-status.ts";
 export { NodeMetrics, type MeasuredReplica } from "./metrics/node.ts";
+export { connectStore } from "./client/store/connect.ts";
+export type { ConnectStoreOptions } from "./client/store/options.ts";

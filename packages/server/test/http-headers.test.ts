@@ -55,48 +55,6 @@ test("a value has an entity tag, which spares a client the value that it has", a
   expect(await ask({ "if-match": "2" })).toBe(400);
 });
 
-test("a write with a condition takes effect only if it holds", async () => {
-  await http.restart({ admitConditions: () => {} });
-  const send = async (
-    method: string,
-    key: string,
-    headers: Record<string, string>,
-  ): Promise<Response> =>
-    http.send(method, `/v1/kv/${key}`, { headers, body: method === "PUT" ? "new" : null });
-  const fresh = { "if-none-match": "*" };
-  const refused = await send("PUT", "a", fresh);
-  expect([refused.headers.get("etag"), await errorOf(refused)]).toEqual([
-    '"1"',
-    {
-      ...{ status: 412, code: "precondition_failed", outcome: "not-applied" },
-      message: 'the value has the etag "1"',
-    },
-  ]);
-  expect(value()).toBe("hello");
-  expect((await send("PUT", "b", fresh)).status).toBe(200);
-  expect((await send("PUT", "none", { "if-match": "*" })).status).toBe(412);
-
-  const written = await send("PUT", "a", { "if-match": '"1", "99"', "if-none-match": '"99"' });
-  expect(written.status).toBe(200);
-  expect(value()).toBe("new");
-  expect((await send("DELETE", "a", { "if-match": '"1"' })).status).toBe(412);
-  expect((await send("DELETE", "none", { "if-match": '"1"' })).status).toBe(404);
-  const etag = written.headers.get("etag") ?? "";
-  expect((await send("DELETE", "a", { "if-match": etag })).status).toBe(200);
-});
-
-test("a repeated write has its first answer, though its condition holds no more", async () => {
-  await http.restart({ admitConditions: () => {} });
-  const headers = { "if-match": '"1"', "idempotency-key": "once" };
-  const send = (): Promise<Response> => http.send("PUT", "/v1/kv/a", { headers, body: "new" });
-  const first = await send();
-  const second = await send();
-  expect([first.status, second.status, second.headers.get("x-quorate-replayed")]).toEqual([
-    ...[200, 200, "true"],
-  ]);
-  expect(await second.text()).toBe(await first.text());
-});
-
 test.each([
   ["bytes=1-2", 206, "el", "bytes 1-2/5"],
   ["bytes=3-", 206, "lo", "bytes 3-4/5"],

@@ -52,7 +52,13 @@ export {
   type Revision,
 } from "./model/keys.ts";
 export { isLeaseId, newLeaseId } from "./model/lease-id.ts";
-export { type HistoryLimits, keyBytesMax, storeFormat, valueBytesMax } from "./model/limits.ts";
+export {
+  type HistoryLimits,
+  keyBytesMax,
+  operationCountMax,
+  storeFormat,
+  valueBytesMax,
+} from "./model/limits.ts";
 export type {
   Comparison,
   DeleteOperation,

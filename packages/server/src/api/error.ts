@@ -17,7 +17,7 @@ export type ApiErrorCode =
   | "range_not_satisfiable"
   /** The request expects something that this server does not do. */
   | "expectation_failed"
-  /** A header asks for something that this server, or the group, does not support. */
+  /** The request asks for something that this server does not support. */
   | "not_implemented"
   /** The request's head is too large. */
   | "head_too_large"
@@ -41,6 +41,8 @@ export interface ApiErrorOptions {
   /** The status of the answer. The default depends on the code. */
   readonly status?: number;
   readonly cause?: unknown;
+  /** With `compacted`: the oldest revision that the store has. */
+  readonly compactedRevision?: number | undefined;
 }
 
 /**
@@ -55,6 +57,8 @@ export class ApiError extends Error {
   readonly outcome: Outcome;
   /** The HTTP status. */
   readonly status: number;
+  /** With `compacted`: the oldest revision that the store has. */
+  declare readonly compactedRevision?: number;
   readonly #code: ApiErrorCode;
 
   constructor(code: ApiErrorCode, message: string, options: ApiErrorOptions = {}) {
@@ -63,13 +67,19 @@ export class ApiError extends Error {
     this.#code = code;
     this.outcome = options.outcome ?? outcomeOf(code);
     this.status = options.status ?? statusOf(code, this.outcome);
+    if (options.compactedRevision !== undefined) this.compactedRevision = options.compactedRevision;
   }
 
   /** The same error with another outcome, because of `cause`. */
   withOutcome(outcome: Outcome, cause: unknown): ApiError {
-    const { message, status } = this;
-    return new ApiError(this.#code, message, { outcome, status, cause });
+    const { message, status, compactedRevision } = this;
+    return new ApiError(this.#code, message, { outcome, status, cause, compactedRevision });
   }
+}
+
+/** What an answer says about an error. */
+export function errorJson({ code, message, outcome, compactedRevision }: ApiError): object {
+  return { code, message, outcome, compactedRevision };
 }
 
 /** The purpose of a call to the replica. A read changes nothing, whatever its outcome. */
@@ -87,6 +97,7 @@ export function apiErrorOf(thrown: unknown, call: CallKind): ApiError {
   }
   return new ApiError(thrown.code, thrown.reason, {
     outcome: call === "read" ? "not-applied" : thrown.outcome,
+    compactedRevision: "compactedRevision" in thrown ? Number(thrown.compactedRevision) : undefined,
     cause: thrown,
   });
 }
@@ -126,6 +137,8 @@ function statusOf(code: ApiErrorCode, outcome: Outcome): number {
       return 403;
     case "not_found":
     case "unknown_path":
+    case "key_not_found":
+    case "lease_not_found":
       return 404;
     case "method_not_allowed":
       return 405;
@@ -137,9 +150,12 @@ function statusOf(code: ApiErrorCode, outcome: Outcome): number {
     case "catch_up_failed":
     case "transfer_failed":
     case "idempotency_conflict":
+    case "future_revision":
+    case "lease_exists":
       return 409;
     case "removed":
     case "session_expired":
+    case "compacted":
       return 410;
     case "configuration_changed":
     case "precondition_failed":
@@ -162,6 +178,7 @@ function statusOf(code: ApiErrorCode, outcome: Outcome): number {
     case "internal":
       return 500;
     case "not_implemented":
+    case "unsupported_version":
       return 501;
     case "bad_answer":
       return 502;

@@ -1,18 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { encodeSessionCommand, onceKeyBytesMax, type LogIndex } from "@quorate/node/clients";
+import type { Idempotency } from "@quorate/store";
 import { ApiError } from "./error.ts";
-
-/** How a repeated write is recognized. */
-export type Idempotency =
-  /** By a key that no other write has. */
-  | { readonly kind: "once"; readonly key: string }
-  /** By its number in a session. All writes of the session below `floor` have been answered. */
-  | {
-      readonly kind: "command";
-      readonly session: LogIndex;
-      readonly sequence: number;
-      readonly floor: number;
-    };
 
 /** How long a key is remembered after its last use, in milliseconds: a day. */
 const onceTtlMs = 24 * 60 * 60 * 1000;
@@ -25,12 +14,23 @@ export function sessionHeader(session: LogIndex, sequence: number, floor: number
 /**
  * How a request about a key identifies itself when it is repeated: `idempotency-key`, 1 to 64 visible ASCII
  * characters, in quotes or not, or `x-quorate-session`, `SESSION.SEQUENCE` or `SESSION.SEQUENCE.FLOOR`;
- * undefined if it has neither. Throws `invalid_argument` for anything else.
+ * or `x-quorate-idempotency-hex`, a key of any bytes. Undefined if it has none of them. Throws
+ * `invalid_argument` for anything else.
  */
 export function idempotencyOf(headers: IncomingHttpHeaders): Idempotency | undefined {
   const { "idempotency-key": key, "x-quorate-session": place } = headers;
   if (key !== undefined && place !== undefined) {
     throw invalid("idempotency-key and x-quorate-session cannot be used together");
+  }
+  const hex = headers["x-quorate-idempotency-hex"]?.toString();
+  if (hex !== undefined) {
+    if ((key ?? place) !== undefined) throw invalid("only one header may identify a write");
+    if (hex.length > 2 * onceKeyBytesMax || !/^([0-9a-f]{2})+$/i.test(hex)) {
+      throw invalid(
+        `x-quorate-idempotency-hex must be an idempotency key of 1 to ${onceKeyBytesMax} bytes`,
+      );
+    }
+    return { kind: "once", key: Buffer.from(hex, "hex").toString("latin1") };
   }
   if (place !== undefined) return placeIn(String(place));
   if (key === undefined) return undefined;

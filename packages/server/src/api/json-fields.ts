@@ -1,7 +1,8 @@
+import type { ByteString } from "@quorate/store";
 import { ApiError } from "./error.ts";
 
 /**
- * The fields of a JSON object from a client, taken one by one. Each method throws `invalid_argument` if the
+ * The fields of a JSON object from outside, taken one by one. Each method throws `invalid_argument` if the
  * field exists and has another type; null counts as absent.
  */
 export class JsonFields {
@@ -42,6 +43,22 @@ export class JsonFields {
     });
   }
 
+  /** The integer of at least 0 in field `name`, which is required. */
+  count(name: string): number {
+    return this.require(name, this.integer(name, 0));
+  }
+
+  /** The bytes in field `name`: see `bufferAt`. */
+  buffer(name: string): Buffer | undefined {
+    const value = this.#fields.get(name) ?? undefined;
+    this.#fields.delete(name);
+    return value === undefined ? undefined : bufferAt(value, `${this.#path}${name}`);
+  }
+
+  bytes(name: string): ByteString | undefined {
+    return this.buffer(name)?.toString("latin1");
+  }
+
   text(name: string): string | undefined {
     return this.#take(name, "a string", (value): value is string => typeof value === "string");
   }
@@ -66,6 +83,20 @@ export class JsonFields {
     return list?.map((value, at) => ({ value, path: `${this.#path}${name}[${at}]` }));
   }
 
+  /** The objects of the list in field `name`. Throws `too_large` if there are more than `countMax`. */
+  objects(name: string, countMax: number = Infinity): readonly JsonFields[] | undefined {
+    const list = this.#fields.get(name);
+    if (Array.isArray(list) && list.length > countMax) {
+      throw new ApiError("too_large", `${this.#path}${name} has more than ${countMax} items`);
+    }
+    return this.list(name)?.map(({ value, path }) => JsonFields.of(value, path));
+  }
+
+  /** The error for a field with a `flaw`. */
+  invalid(name: string, flaw: string): ApiError {
+    return new ApiError("invalid_argument", `${this.#path}${name} ${flaw}`);
+  }
+
   /**
    * Returns `value`, the value of field `name`, which is required. Throws `invalid_argument` if it is
    * missing.
@@ -88,4 +119,20 @@ export class JsonFields {
     if (value === undefined || isRight(value)) return value;
     throw new ApiError("invalid_argument", `${this.#path}${name} must be ${what}`);
   }
+}
+
+/** The bytes of `value` at `path`: the UTF-8 of a text, or `{"base64"}`. Throws `invalid_argument`. */
+export function bufferAt(value: unknown, path: string): Buffer {
+  if (typeof value === "string" && !/\p{Surrogate}/u.test(value)) return Buffer.from(value);
+  if (typeof value === "object" && value !== null && "base64" in value) {
+    const buffer = Buffer.from(typeof value.base64 === "string" ? value.base64 : "", "base64");
+    // Node.js skips what is not base64.
+    if (buffer.toString("base64") === value.base64 && Object.keys(value).length === 1) {
+      return buffer;
+    }
+  }
+  throw new ApiError(
+    "invalid_argument",
+    `${path} must be a string of Unicode, or {"base64": "…"} with padding`,
+  );
 }

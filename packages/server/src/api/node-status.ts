@@ -1,4 +1,5 @@
 import type { Finding, ReplicaStatus } from "@quorate/node";
+import type { StoreStatus } from "@quorate/store";
 
 /** The answer to `GET /v1/status`: the replica's status, and the process that hosts it. */
 export interface NodeStatus extends ReplicaStatus {
@@ -8,6 +9,8 @@ export interface NodeStatus extends ReplicaStatus {
   readonly findings: readonly Finding[];
   /** What became of the entry that was asked about; undefined if there was none. */
   readonly indexFindings?: readonly Finding[] | undefined;
+  /** Its format, revisions, keys, leases and watches; undefined if the server has no store. */
+  readonly store?: StoreStatus | undefined;
   /** The process id of the server. */
   readonly pid: number;
 }

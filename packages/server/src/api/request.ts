@@ -2,10 +2,17 @@ import type { IncomingMessage } from "node:http";
 import type { LogIndex, ReadOptions } from "@quorate/node";
 import { ApiError } from "./error.ts";
 
-/** The resource that a request path names. */
-export type Resource =
+/** A part of the store. */
+export type StoreResource =
   /** One key; `key` is still percent-encoded. */
   | { readonly kind: "key"; readonly key: string }
+  | { readonly kind: "keys" | "transaction" | "watch" | "leases" | "history" }
+  /** One lease; `id` is not checked yet. */
+  | { readonly kind: "lease" | "renewal"; readonly id: string };
+
+/** The resource that a request path names. */
+export type Resource =
+  | StoreResource
   | { readonly kind: "status" }
   | { readonly kind: "health" }
   | { readonly kind: "readiness" }
@@ -33,6 +40,13 @@ export const adminTimeoutMsMax = 3_600_000;
 /** The methods that each kind of resource supports, in the order in which `allow` lists them. */
 export const methods: Record<Resource["kind"], readonly string[]> = {
   key: ["GET", "HEAD", "PUT", "DELETE"],
+  keys: ["GET", "HEAD", "DELETE"],
+  transaction: ["POST"],
+  watch: ["GET", "HEAD"],
+  leases: ["GET", "HEAD", "POST"],
+  lease: ["GET", "HEAD", "DELETE"],
+  renewal: ["PUT"],
+  history: ["GET", "HEAD", "PUT", "DELETE"],
   status: ["GET", "HEAD"],
   health: ["GET", "HEAD"],
   readiness: ["GET", "HEAD"],
@@ -65,6 +79,16 @@ export function splitTarget(target: string): { readonly path: string; readonly q
 /** The resource that `path` names; undefined if there is none. */
 export function resourceOf(path: string): Resource | undefined {
   switch (path) {
+    case "/v1/kv":
+      return { kind: "keys" };
+    case "/v1/transaction":
+      return { kind: "transaction" };
+    case "/v1/watch":
+      return { kind: "watch" };
+    case "/v1/leases":
+      return { kind: "leases" };
+    case "/v1/history":
+      return { kind: "history" };
     case "/v1/status":
       return { kind: "status" };
     case "/v1/members":
@@ -86,11 +110,16 @@ export function resourceOf(path: string): Resource | undefined {
     default:
       return path.startsWith(keyPrefix)
         ? { kind: "key", key: path.slice(keyPrefix.length) }
-        : sessionIn(path);
+        : (sessionIn(path) ?? leaseIn(path));
   }
 }
 
 const keyPrefix = "/v1/kv/";
+
+function leaseIn(path: string): Resource | undefined {
+  const [, id, renewal] = /^\/v1\/leases\/([^/]+)(\/renewal)?$/.exec(path) ?? [];
+  return id === undefined ? undefined : { kind: renewal === undefined ? "lease" : "renewal", id };
+}
 
 function sessionIn(path: string): Resource | undefined {
   const [, digits] = /^\/v1\/sessions\/([1-9]\d{0,13})$/.exec(path) ?? [];

@@ -1,5 +1,6 @@
 import {
   Agent,
+  type AgentOptions,
   request as startRequest,
   type ClientRequest as Request,
   type OutgoingHttpHeaders,
@@ -8,6 +9,12 @@ import { Agent as SecureAgent, request as startSecureRequest } from "node:https"
 import { newLookup } from "@quorate/node/clients";
 import { checkToken, type ClientCredentials, UsableTls } from "./credentials.ts";
 
+/**
+ * Requests wait for a connection only behind those of their own lane. A `stream` has a connection to itself,
+ * and its answer has no end.
+ */
+export type Lane = "ordinary" | "urgent" | "stream";
+
 /** A request, without its body. */
 export interface RequestHead {
   readonly endpoint: URL;
@@ -15,6 +22,7 @@ export interface RequestHead {
   /** The path and the query, percent-encoded; sent unchanged. */
   readonly path: string;
   readonly headers: OutgoingHttpHeaders;
+  readonly lane?: Lane;
 }
 
 /** The host of an endpoint. The brackets of an IPv6 address belong only in the URL. */
@@ -22,12 +30,16 @@ export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, "");
 }
 
+interface Agents {
+  readonly plain: Agent;
+  readonly secure: SecureAgent;
+}
+
 const portOf: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
 
 /** The connections of a client, which are kept for further requests, and their settings. */
 export class ClientConnections {
-  readonly #plain: Agent;
-  readonly #secure: SecureAgent;
+  readonly #agents: Record<Lane, Agents>;
   readonly #headers: OutgoingHttpHeaders;
   #isClosed = false;
 
@@ -37,10 +49,17 @@ export class ClientConnections {
    */
   constructor({ token, tls = {} }: ClientCredentials, idleMs: number) {
     checkToken(token);
-    const options = { keepAlive: true, maxSockets: 64, timeout: idleMs, lookup: newLookup() };
-    this.#plain = new Agent(options);
+    const lookup = newLookup();
     const { ca, cert, key } = tls instanceof UsableTls ? tls : new UsableTls(tls);
-    this.#secure = new SecureAgent({ ...options, ca, cert, key, rejectUnauthorized: true });
+    const agents = (options: AgentOptions): Agents => ({
+      plain: new Agent({ ...options, lookup }),
+      secure: new SecureAgent({ ...options, lookup, ca, cert, key, rejectUnauthorized: true }),
+    });
+    this.#agents = {
+      ordinary: agents({ keepAlive: true, maxSockets: 64, timeout: idleMs }),
+      urgent: agents({ keepAlive: true, maxSockets: 32, timeout: idleMs }),
+      stream: agents({}),
+    };
     this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
   }
 
@@ -50,7 +69,7 @@ export class ClientConnections {
   }
 
   /** Starts a request, whose body must still be sent. */
-  start({ endpoint, method, path, headers }: RequestHead): Request {
+  start({ endpoint, method, path, headers, lane = "ordinary" }: RequestHead): Request {
     const { protocol, port } = endpoint;
     const options = {
       host: hostOf(endpoint),
@@ -61,8 +80,8 @@ export class ClientConnections {
     };
     const request =
       protocol === "https:"
-        ? startSecureRequest({ ...options, agent: this.#secure })
-        : startRequest({ ...options, agent: this.#plain });
+        ? startSecureRequest({ ...options, agent: this.#agents[lane].secure })
+        : startRequest({ ...options, agent: this.#agents[lane].plain });
     // Even a destroyed agent makes connections, at first for requests that were waiting for one.
     request.once("socket", () => {
       if (this.#isClosed) request.destroy(new Error("the client was closed"));
@@ -73,7 +92,9 @@ export class ClientConnections {
   /** Ends all connections. Requests in progress fail. */
   close(): void {
     this.#isClosed = true;
-    this.#plain.destroy();
-    this.#secure.destroy();
+    for (const { plain, secure } of Object.values(this.#agents)) {
+      plain.destroy();
+      secure.destroy();
+    }
   }
 }

@@ -39,7 +39,14 @@ export function decodeRefusal(reply: Reply): ApiError {
   const { code, message, outcome } = body;
   if (typeof code !== "string" || typeof message !== "string") return badAnswer(reply);
   if (outcome !== "not-applied" && outcome !== "unknown") return badAnswer(reply);
-  return new ApiError(code as ApiErrorCode, message, { outcome, status: reply.status });
+  const compactedRevision = isIndex(body["compactedRevision"])
+    ? body["compactedRevision"]
+    : undefined;
+  return new ApiError(code as ApiErrorCode, message, {
+    outcome,
+    status: reply.status,
+    compactedRevision,
+  });
 }
 
 /** The status of a node. Throws `bad_answer` if anything is missing that the command line shows. */
@@ -196,7 +203,8 @@ function isIndex(value: unknown): value is LogIndex {
   return Number.isSafeInteger(value) && Number(value) >= 0;
 }
 
-function badAnswer({ method, status }: Reply): ApiError {
+/** The error for an answer that is not from a server of this kind. */
+export function badAnswer({ method, status }: Reply): ApiError {
   const outcome = method === "GET" ? "not-applied" : "unknown";
   return new ApiError("bad_answer", `status ${status} with an unexpected body`, { outcome });
 }

@@ -1,3 +1,4 @@
+import type { CallOptions } from "@quorate/node";
 import { ApiError } from "../api/error.ts";
 import type { ClientConnections } from "./connections.ts";
 import { exchange, ExchangeError } from "./exchange.ts";
@@ -57,7 +58,7 @@ export class EndpointChoice {
       readonly timeoutMs: number;
       readonly avoid: URL | undefined;
       readonly isLeaving?: boolean;
-      readonly signal?: AbortSignal | undefined;
+      readonly signal?: CallOptions["signal"];
     },
   ): Promise<Choice> {
     if (this.#current !== undefined) return { endpoint: this.#current };

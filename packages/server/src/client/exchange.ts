@@ -1,7 +1,8 @@
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
+import type { CallOptions } from "@quorate/node";
 import { connectionFailure, whenAborted } from "@quorate/node/clients";
-import { type ClientConnections, hostOf } from "./connections.ts";
+import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
 
 /** One request to one endpoint. */
 export interface Exchange {
@@ -11,6 +12,10 @@ export interface Exchange {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
+  /** @default "ordinary" */
+  readonly lane?: Lane;
+  /** The longest response, in bytes. @default enough for a value or a status */
+  readonly replyBytesMax?: number;
   /** How long the exchange may take once it has a socket and an address, in milliseconds. */
   readonly timeoutMs: number;
   /**
@@ -19,7 +24,7 @@ export interface Exchange {
    * @default `timeoutMs`
    */
   readonly wholeMs?: number | undefined;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: CallOptions["signal"];
 }
 
 /** A complete response. */
@@ -29,6 +34,8 @@ export interface Reply {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
+  /** In the lane `stream`, with status 200: the body, which the caller must read or destroy. */
+  readonly stream?: IncomingMessage;
 }
 
 /** An exchange that ended without a response. */
@@ -80,12 +87,22 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
       reject(new ExchangeError(describe(error), sent));
     });
     request.on("response", (response) => {
+      const head = {
+        method: call.method,
+        status: response.statusCode ?? 0,
+        headers: response.headers,
+      };
+      if (call.lane === "stream" && head.status === 200) {
+        settle();
+        resolve({ ...head, body: Buffer.alloc(0), stream: response });
+        return;
+      }
       const chunks: Uint8Array[] = [];
       let bytes = 0;
       response.on("data", (chunk: Uint8Array) => {
         bytes += chunk.length;
-        if (bytes > replyBytesMax) request.destroy(new Error("the answer is too long"));
-        else chunks.push(chunk);
+        if (bytes <= (call.replyBytesMax ?? replyBytesMax)) chunks.push(chunk);
+        else request.destroy(new Error("the answer is too long"));
       });
       response.on("error", (error) => {
         settle();
@@ -93,12 +110,7 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
       });
       response.on("end", () => {
         settle();
-        resolve({
-          method: call.method,
-          status: response.statusCode ?? 0,
-          headers: response.headers,
-          body: Buffer.concat(chunks),
-        });
+        resolve({ ...head, body: Buffer.concat(chunks) });
       });
     });
     if (call.signal?.aborted === true) abort();
@@ -123,7 +135,7 @@ export interface DownloadOptions {
   readonly request?: Pick<Exchange, "method" | "headers" | "body"> | undefined;
   /** How long to wait for the next piece, in milliseconds. */
   readonly stallMs: number;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: CallOptions["signal"];
   /**
    * Decides by the head of a response whether to read the rest.
    *

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import type { CallOptions } from "@quorate/node";
 import { isSignal } from "@quorate/node/clients";
 import { ApiError } from "../api/error.ts";
 import { ClientConnections } from "./connections.ts";
@@ -32,8 +33,8 @@ export interface ClientRequestsOptions {
 
 /** Options for one call. */
 export interface AttemptOptions {
-  readonly signal?: AbortSignal;
-  readonly timeoutMs?: number;
+  readonly signal?: CallOptions["signal"];
+  readonly timeoutMs?: number | undefined;
 }
 
 /**
@@ -145,6 +146,15 @@ export class ClientRequests {
     }
   }
 
+  get isClosed(): boolean {
+    return this.#connections.isClosed;
+  }
+
+  /** `endpoint` has failed after it had answered: the next call looks for a node again. */
+  forget(endpoint: URL): void {
+    this.#choice.forget(endpoint);
+  }
+
   /** Closes all connections. Calls in progress fail. */
   close(): void {
     this.#connections.close();
@@ -165,7 +175,7 @@ export class ClientRequests {
     /** The error of the last attempt that may have had an effect. */
     let unknown: ApiError | undefined;
     let isTold = false;
-    let attemptMs = this.#attemptMs;
+    let attemptMs = request.attemptMs ?? this.#attemptMs;
     for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
       const choice = await this.#choice.find(request.need, {
         timeoutMs: leftMs(deadline),
@@ -219,7 +229,7 @@ export class ClientRequests {
     const isRepeatable = isRead || call.isRepeatable === true;
     const timeoutMs = isRepeatable ? Math.min(call.timeoutMs, attemptMs) : call.timeoutMs;
     const isPost = call.method === "POST";
-    const mostMs = isPost ? adminTimeoutMsMax : timeoutMsMax;
+    const mostMs = isPost && !isRepeatable ? adminTimeoutMsMax : timeoutMsMax;
     const headers = {
       ...call.headers,
       "x-quorate-timeout-ms": String(serverTimeoutMs(timeoutMs, mostMs)),
@@ -245,19 +255,21 @@ function mayRepeat(error: ApiError, { isRepeatable = false }: ClientRequest): bo
   if (error.outcome === "unknown") {
     return isRepeatable && error.status === 504;
   }
-  return mayPass.has(error.status);
+  return mayPass.has(error.status) && error.code !== "compacted";
 }
 
 /** Another node may have room on its disk, or still be a member where this one was removed. */
 const mayPass: ReadonlySet<number> = new Set([410, 429, 503, 507]);
 
 /** A request that any suitable node can serve. */
-export interface ClientRequest {
+export interface ClientRequest extends Pick<Exchange, "lane" | "replyBytesMax"> {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
   readonly need: Need;
+  /** Replaces `attemptMs` of the client. */
+  readonly attemptMs?: number;
   /**
    * Whether it may be repeated even if an attempt may have had an effect. A read always may.
    *

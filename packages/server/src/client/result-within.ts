@@ -1,3 +1,4 @@
+import type { CallOptions } from "@quorate/node";
 import { whenAborted } from "@quorate/node/clients";
 
 /**
@@ -7,7 +8,7 @@ import { whenAborted } from "@quorate/node/clients";
 export function resultWithin<T>(
   work: Promise<T>,
   timeoutMs: number,
-  signal: AbortSignal | undefined,
+  signal: CallOptions["signal"],
 ): Promise<T | undefined> {
   return new Promise((resolve) => {
     const finish = (result?: T): void => {

@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { LogIndex } from "@quorate/node";
-import type { ApiError } from "../api/error.ts";
+import { type ApiError, errorJson } from "../api/error.ts";
 
 /** The answer to a request. */
 export interface HttpAnswer {
@@ -12,7 +12,8 @@ export interface HttpAnswer {
   /** Further headers, with lower-case names. */
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
-  readonly body: Uint8Array | StreamedBody;
+  /** A function writes a body of unknown length to the response, and ends it. */
+  readonly body: Uint8Array | StreamedBody | (() => Promise<void>);
 }
 
 /** A body that is read while it is being sent. */
@@ -40,13 +41,22 @@ export function jsonAnswer(status: number, value: unknown, index?: LogIndex): Wh
   };
 }
 
+/** `answer` with further headers. */
+export function withHeaders(answer: WholeAnswer, headers: HttpAnswer["headers"]): WholeAnswer {
+  return { ...answer, headers: { ...answer.headers, ...headers } };
+}
+
+/** The answer to a write, with a header if that had already been applied. */
+export function marked(write: { readonly isReplay: boolean }, answer: WholeAnswer): WholeAnswer {
+  return write.isReplay ? withHeaders(answer, { "x-quorate-replayed": "true" }) : answer;
+}
+
 /** Conditions that may soon pass: too many requests, no leader, or no room on the disk. */
 const mayPass: ReadonlySet<number> = new Set([429, 503, 507]);
 
 /** The answer for `error`. */
 export function errorAnswer(error: ApiError, index?: LogIndex): WholeAnswer {
-  const { code, message, outcome } = error;
-  const answer = jsonAnswer(error.status, { code, message, outcome }, index);
+  const answer = jsonAnswer(error.status, errorJson(error), index);
   if (error.status === 401) return { ...answer, headers: { "www-authenticate": "Bearer" } };
   return mayPass.has(error.status) ? { ...answer, headers: { "retry-after": "1" } } : answer;
 }
@@ -64,6 +74,12 @@ export async function sendAnswer(response: ServerResponse, answer: HttpAnswer): 
     response.end(body);
     return;
   }
+  if (typeof body === "function") {
+    if (!writeHead(response, answer)) return;
+    if (response.req.method === "HEAD") response.end();
+    else await body();
+    return;
+  }
   try {
     if (!writeHead(response, answer, body.bytes)) return;
     if (response.req.method === "HEAD") response.end();
@@ -74,14 +90,14 @@ export async function sendAnswer(response: ServerResponse, answer: HttpAnswer): 
 }
 
 /** Sets all headers. Returns whether the client is still there to receive them. */
-function writeHead(response: ServerResponse, answer: HttpAnswer, bodyBytes: number): boolean {
+function writeHead(response: ServerResponse, answer: HttpAnswer, bodyBytes?: number): boolean {
   if (response.destroyed || response.headersSent) return false;
   response.statusCode = answer.status;
   for (const [name, value] of Object.entries(answer.headers)) response.setHeader(name, value);
   if (answer.index !== undefined) response.setHeader("x-quorate-index", String(answer.index));
   response.setHeader("content-type", answer.contentType);
-  response.setHeader("content-length", String(bodyBytes));
-  response.setHeader("cache-control", "no-store");
+  if (bodyBytes !== undefined) response.setHeader("content-length", String(bodyBytes));
+  response.setHeader("cache-control", answer.headers["cache-control"] ?? "no-store");
   response.setHeader("x-content-type-options", "nosniff");
   return true;
 }

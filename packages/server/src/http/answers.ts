@@ -7,7 +7,6 @@ import {
   type ReplicaStatus,
   type SnapshotArchive,
 } from "@quorate/node";
-import { valueBytesMax } from "../api/limits.ts";
 import {
   changeMembers,
   copyFlightRecord,
@@ -19,8 +18,6 @@ import {
 } from "./admin-calls.ts";
 import { ApiError } from "../api/error.ts";
 import { jsonAnswer, type HttpAnswer } from "./answer.ts";
-import { allOf, conditionsOf } from "./conditions.ts";
-import { partOf } from "./range.ts";
 import { Readiness } from "./readiness.ts";
 import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refusal.ts";
 import {
@@ -28,7 +25,6 @@ import {
   consistencyOf,
   methodOf,
   methods,
-  readOptionsOf,
   refuseQuery,
   resourceOf,
   splitTarget,
@@ -36,12 +32,13 @@ import {
   timeoutMsMax,
   timeoutMsOf,
 } from "../api/request.ts";
-import { idempotencyOf } from "../api/idempotency.ts";
-import { decodeKey } from "../api/key-path.ts";
-import { get, put, remove, type KvReplica } from "./kv-calls.ts";
+import type { KvReplica } from "./kv-calls.ts";
 import type { NodeStatus } from "../api/node-status.ts";
 import { BodyBudget, readBody, type BodyLimits } from "./request-body.ts";
 import { closeSession, openSession } from "./session-calls.ts";
+import type { ServedStore } from "./served-store.ts";
+import { answerAboutStore, jsonBytesMax } from "./store-answers.ts";
+import type { HttpWatches } from "./watches.ts";
 import { version } from "../version.ts";
 
 /** Returns all metrics as text, with their content type, given the status that the server would tell. */
@@ -57,10 +54,10 @@ export interface AnswersOptions {
   readonly copyCountMax: number;
   readonly bodyBytesMax: number;
   readonly metrics: HttpServerMetrics | undefined;
+  readonly store: ServedStore | undefined;
+  readonly watches: HttpWatches;
   /** The status of the replica and of what serves it. */
   status(): ReplicaStatus;
-  /** Throws unless writes may have conditions now. */
-  admitConditions(): void;
   /** Whether the node is stopping, and accepts no more work. */
   isDraining(): boolean;
 }
@@ -71,8 +68,7 @@ const adminBytesMax = 256 * 1024;
 export const idleMs = 60_000;
 
 /**
- * Answers the requests of the HTTP interface: the one place that lists all resources, and the functions that
- * serve them.
+ * Answers the requests of the HTTP interface: lists all resources, and the functions that serve them.
  */
 export class Answers {
   readonly #replica: KvReplica;
@@ -118,8 +114,19 @@ export class Answers {
         refuseQuery(query);
         return this.#answerFlight(request, response, signal);
       case "key":
+      case "keys":
+      case "transaction":
+      case "watch":
+      case "leases":
+      case "lease":
+      case "renewal":
+      case "history": {
         if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
-        return this.#answerAboutKey(request, response, { key: resource.key, query, signal });
+        const { store, watches, callTimeoutMs } = this.#options;
+        const parts = { replica: this.#replica, store, watches, budget: this.#budget };
+        const options = { signal, timeoutMs: timeoutMsOf(request, timeoutMsMax) ?? callTimeoutMs };
+        return answerAboutStore(parts, resource, { request, response, query, options });
+      }
       case "session": {
         refuseQuery(query);
         if (this.#options.isDraining()) throw stopping();
@@ -148,37 +155,10 @@ export class Answers {
    */
   async #refuseWhileStopping(request: IncomingMessage, response: ServerResponse): Promise<never> {
     if (request.method === "PUT" || request.method === "POST") {
-      const body = await readBody(request, response, this.#limits("body", valueBytesMax));
+      const body = await readBody(request, response, this.#limits("body", jsonBytesMax));
       body.release();
     }
     throw stopping();
-  }
-
-  async #answerAboutKey(
-    request: IncomingMessage,
-    response: ServerResponse,
-    { key: text, query, signal }: { key: string; query: string; signal: AbortSignal },
-  ): Promise<HttpAnswer> {
-    const key = decodeKey(text);
-    const timeoutMs = timeoutMsOf(request, timeoutMsMax) ?? this.#options.callTimeoutMs;
-    const options = { signal, timeoutMs };
-    const conditions = conditionsOf(request.headers);
-    if (methodOf(request) === "GET") {
-      const read = { ...options, ...readOptionsOf(query), conditions };
-      return partOf(await get(this.#replica, key, read), request.headers);
-    }
-    refuseQuery(query);
-    const condition = allOf(conditions);
-    if (condition !== undefined) this.#options.admitConditions();
-    const writeOptions = { ...options, idempotency: idempotencyOf(request.headers), condition };
-    if (request.method === "DELETE") return remove(this.#replica, key, writeOptions);
-
-    const body = await readBody(request, response, this.#limits("value", valueBytesMax));
-    try {
-      return await put(this.#replica, key, body.bytes, writeOptions);
-    } finally {
-      body.release();
-    }
   }
 
   async #answerWithMetrics(): Promise<HttpAnswer> {
@@ -258,7 +238,15 @@ export class Answers {
     const status = this.#options.status();
     const indexFindings = index === undefined ? undefined : explainIndex(status, index);
     const findings = explain(status);
-    const node: NodeStatus = { ...status, version, pid: process.pid, findings, indexFindings };
+    const store = this.#options.store?.status();
+    const node: NodeStatus = {
+      ...status,
+      store,
+      version,
+      pid: process.pid,
+      findings,
+      indexFindings,
+    };
     return jsonAnswer(200, node);
   }
 
@@ -289,6 +277,7 @@ function acceptsFile({ headers }: IncomingMessage): boolean {
   return /\bapplication\/octet-stream\b/i.test(headers.accept ?? "");
 }
 
-function stopping(): ApiError {
+/** The refusal of a node that accepts no more work. */
+export function stopping(): ApiError {
   return new ApiError("closed", "this node is stopping");
 }

@@ -1,7 +1,17 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { none, type LogIndex } from "@quorate/node";
+import type { Revision } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
-import { type Condition, isMet } from "../store/command.ts";
+
+/** Whether the mod revision of a key must be among `revisions`, or must not. Without a value, it is 0. */
+export interface Condition {
+  readonly isListed: boolean;
+  readonly revisions: readonly Revision[];
+}
+
+/** Whether `condition` holds for a key with this mod revision. */
+export function isMet({ isListed, revisions }: Condition, revision: Revision): boolean {
+  return revisions.includes(revision) === isListed;
+}
 
 /** The conditions of a request about a key (RFC 9110, 13.1); undefined where it sets none. */
 export interface Conditions {
@@ -12,9 +22,9 @@ export interface Conditions {
 /** The most entity tags in one header. */
 const tagCountMax = 64;
 
-/** The entity tag of a value that was put at `index`. */
-export function entityTagOf(index: LogIndex): string {
-  return `"${index}"`;
+/** The entity tag of a value that was put at `revision`. */
+export function entityTagOf(revision: Revision): string {
+  return `"${revision}"`;
 }
 
 /** The conditions in `if-match` and `if-none-match`. Throws `invalid_argument` for malformed ones. */
@@ -32,17 +42,17 @@ export function allOf({ match, noneMatch }: Conditions): Condition | undefined {
   if (match === undefined || noneMatch === undefined) return match ?? noneMatch;
   const [one, other] = match.isListed ? [match, noneMatch] : [noneMatch, match];
   return one.isListed
-    ? { isListed: true, indexes: one.indexes.filter((index) => isMet(other, index)) }
-    : { isListed: false, indexes: [...one.indexes, ...other.indexes] };
+    ? { isListed: true, revisions: one.revisions.filter((revision) => isMet(other, revision)) }
+    : { isListed: false, revisions: [...one.revisions, ...other.revisions] };
 }
 
-function opposite({ isListed, indexes }: Condition): Condition {
-  return { isListed: !isListed, indexes };
+function opposite({ isListed, revisions }: Condition): Condition {
+  return { isListed: !isListed, revisions };
 }
 
 /** `*`, or a list of entity tags. A tag that no value of this store can have matches none. */
 function parseTags(name: "if-match" | "if-none-match", text: string): Condition {
-  if (text.trim() === "*") return { isListed: false, indexes: [none] };
+  if (text.trim() === "*") return { isListed: false, revisions: [0] };
   const tags = text.split(",").map((tag) => tag.trim());
   if (tags.length > tagCountMax || !tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) {
     throw new ApiError(
@@ -50,12 +60,12 @@ function parseTags(name: "if-match" | "if-none-match", text: string): Condition 
       `${name} is ${text}, must be * or at most ${tagCountMax} entity tags in quotes, such as "7"`,
     );
   }
-  const indexes = tags.flatMap((tag) => {
+  const revisions = tags.flatMap((tag) => {
     // A weak tag counts only where a copy that is merely equivalent will do (RFC 9110, 8.8.3.2).
     const strong = name === "if-none-match" ? tag.replace(/^W\//, "") : tag;
     const [, digits] = /^"([1-9]\d{0,15})"$/.exec(strong) ?? [];
-    const index = Number(digits);
-    return Number.isSafeInteger(index) ? [index] : [];
+    const revision = Number(digits);
+    return Number.isSafeInteger(revision) ? [revision] : [];
   });
-  return { isListed: true, indexes };
+  return { isListed: true, revisions };
 }

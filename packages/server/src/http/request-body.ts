@@ -9,11 +9,11 @@ const discardBytesMax = 8 * 1024 * 1024;
 
 /** Limits the total size of the request bodies that the server holds at once, over all connections. */
 export class BodyBudget {
-  readonly #bytesMax: number;
+  readonly bytesMax: number;
   #bytes = 0;
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   /** Bytes that were taken and not returned. At most the limit. */
@@ -23,7 +23,7 @@ export class BodyBudget {
 
   /** Takes `bytes`. Returns false, and takes nothing, if that would exceed the limit. */
   take(bytes: number): boolean {
-    if (this.#bytes + bytes > this.#bytesMax) return false;
+    if (this.#bytes + bytes > this.bytesMax) return false;
     this.#bytes += bytes;
     return true;
   }

@@ -5,7 +5,7 @@ import { ApiError, apiErrorOf } from "../api/error.ts";
 import { valueBytesMax } from "../api/limits.ts";
 import { errorAnswer, sendAnswer, type HttpAnswer } from "./answer.ts";
 import { HttpAccess } from "./door/access.ts";
-import { Answers, type HttpServerMetrics, idleMs } from "./answers.ts";
+import { Answers, type HttpServerMetrics, idleMs, stopping } from "./answers.ts";
 import { type DoorLimits, HttpDoor } from "./door/door.ts";
 import { HttpConnections } from "./door/connections.ts";
 import { HttpListener, type HttpTlsOptions } from "./door/listener.ts";
@@ -13,6 +13,8 @@ import { answerClientError } from "./refusal.ts";
 import { methodOf, timeoutMsMax } from "../api/request.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import { hasBody, refuseBody } from "./request-body.ts";
+import type { ServedStore } from "./served-store.ts";
+import { HttpWatches, refusalAsStream } from "./watches.ts";
 
 /** Options of the HTTP interface. */
 export interface HttpServerOptions extends DoorLimits {
@@ -60,12 +62,24 @@ export interface HttpServerOptions extends DoorLimits {
    */
   readonly continueTrace?: RegisteredTracer["continueTrace"] | undefined;
   /**
-   * Throws an `ApiError` unless writes may have conditions (`if-match`, `if-none-match`) now: see
-   * `CommandVersions`.
+   * The store that the replica runs, for conditions, lists, transactions, leases and watches.
    *
-   * @default they are refused as `not_implemented`
+   * @default these are refused as `not_implemented`
    */
-  readonly admitConditions?: () => void;
+  readonly store?: ServedStore | undefined;
+  /**
+   * How many watches may be open; more are refused as `busy`. Each takes a connection, and one client address
+   * may use half of its connections for them. They do not count towards `requestCountMax`.
+   *
+   * @default half of `connectionCountMax`
+   */
+  readonly watchCountMax?: number | undefined;
+  /**
+   * How long watches stay open on a node that cannot follow a leader, in milliseconds.
+   *
+   * @default three election timeouts, and at least 3_000
+   */
+  readonly watchLeaderlessMs?: number | undefined;
   /**
    * Provides the answer to `GET /metrics`.
    *
@@ -116,7 +130,7 @@ export interface HttpServer {
    * Accepts no more work: answers further requests with `closed` and ends their connections, and waits until
    * those in progress are answered, for at most `graceMs`. While connections are open, it also waits a
    * moment for their next request: a client that gets an answer goes elsewhere, whereas one that is cut off
-   * cannot know the outcome of a request that was on its way.
+   * cannot know the outcome of a request that was on its way. Watches end at once.
    */
   drain(graceMs: number): Promise<void>;
   /**
@@ -147,15 +161,12 @@ const tellMs = 2_000;
  */
 const lastMs = 50;
 
-function refuseConditions(): never {
-  throw new ApiError("not_implemented", "this server takes no writes with conditions");
-}
-
 class KvHttpServer implements HttpServer {
   readonly #replica: KvReplica;
   readonly #listener: HttpListener;
   readonly #access: HttpAccess;
   readonly #door: HttpDoor;
+  readonly #watches: HttpWatches;
   readonly #answers: Answers;
   readonly #onDefect: (error: Error) => void;
   readonly #continueTrace: RegisteredTracer["continueTrace"];
@@ -170,6 +181,16 @@ class KvHttpServer implements HttpServer {
     this.#replica = replica;
     this.#onDefect = options.onDefect ?? (() => {});
     this.#continueTrace = options.continueTrace ?? ((_headers, work) => work());
+    this.#connections = new HttpConnections(options);
+    this.#watches = new HttpWatches(replica, {
+      countMax: options.watchCountMax ?? Math.floor(this.#connections.countMax / 2),
+      perClientMax: Math.ceil(this.#connections.perClientMax / 2),
+      leaderlessMs: options.watchLeaderlessMs,
+      check: (request) => {
+        if (this.#draining) throw stopping();
+        this.#access.check(request);
+      },
+    });
     this.#answers = new Answers(replica, {
       callTimeoutMs: options.callTimeoutMs ?? 10_000,
       openSnapshot: options.openSnapshot ?? (async () => undefined),
@@ -178,7 +199,8 @@ class KvHttpServer implements HttpServer {
       bodyBytesMax: options.bodyBytesMax ?? bodyBytesFor(replica),
       status: () => this.status(),
       isDraining: () => this.#draining,
-      admitConditions: options.admitConditions ?? refuseConditions,
+      store: options.store,
+      watches: this.#watches,
     });
     this.#listener = new HttpListener(
       {
@@ -192,11 +214,13 @@ class KvHttpServer implements HttpServer {
     this.#access = new HttpAccess({
       needsCertificate: options.tls?.ca !== undefined,
       tokenFile: options.tokenFile,
-      onTokens: options.onTokens ?? (() => {}),
+      onTokens: (error) => {
+        this.#watches.review();
+        options.onTokens?.(error);
+      },
       checkMs: options.tokenCheckMs,
     });
     this.#door = new HttpDoor(this.#access, options);
-    this.#connections = new HttpConnections(options);
     const { server } = this.#listener;
     // For a client that neither sends nor receives anything; longer than any request about a key may wait.
     server.timeout = timeoutMsMax + idleMs;
@@ -241,6 +265,7 @@ class KvHttpServer implements HttpServer {
 
   async drain(graceMs: number): Promise<void> {
     this.#draining = true;
+    this.#watches.review();
     await Promise.all([
       this.#within(graceMs, () => this.#active.size === 0),
       this.#within(tellMs, () => this.#connections.count === 0),
@@ -266,6 +291,7 @@ class KvHttpServer implements HttpServer {
 
   async close(): Promise<void> {
     this.#draining = true;
+    this.#watches.review();
     this.#access.close();
     this.#listener.stopListening();
     // Gives an answer that was just written, or that is due for a request that has just arrived, time to
@@ -297,7 +323,7 @@ class KvHttpServer implements HttpServer {
       .catch((thrown: unknown) => {
         const error = apiErrorOf(thrown, methodOf(request) === "GET" ? "read" : "write");
         if (error.code === "internal") this.#onDefect(error);
-        return errorAnswer(error);
+        return refusalAsStream(request, error) ?? errorAnswer(error);
       })
       .then((answer) => {
         // Nobody wanted the body, or looked at it.
@@ -316,7 +342,7 @@ class KvHttpServer implements HttpServer {
     signal: AbortSignal,
   ): Promise<HttpAnswer> {
     try {
-      this.#door.check(request, this.#active.size);
+      this.#door.check(request, this.#active.size - this.#watches.count);
     } catch (error) {
       // A client with an untrusted certificate gets another chance on a new connection.
       const isUnknown = error instanceof ApiError && error.code === "unauthenticated";

@@ -136,7 +136,6 @@ export async function serve(options: ServeOptions): Promise<number> {
     continueTrace: tracer?.continueTrace,
     onDefect: (err) => log.error({ err: err.cause ?? err }, "a request failed because of a bug"),
     openSnapshot: () => openSnapshotArchive(options.dataDir),
-    admitConditions: () => versions.check(replica.status()),
     metrics: (status) => metrics.text(status),
     onRefusedClient: (refused) => {
       metrics.countRefusedClient(refused);

@@ -42,15 +42,15 @@ export interface ConnectionLimits {
 
 /** The open connections of clients, encrypted or not, including those that are still in their handshake. */
 export class HttpConnections {
-  readonly #countMax: number;
-  readonly #perClientMax: number;
+  readonly countMax: number;
+  readonly perClientMax: number;
   readonly #onRefused: (refused: RefusedClient) => void;
   readonly #open = new Set<Socket>();
   readonly #countOf = new Map<string, number>();
 
   constructor(limits: ConnectionLimits) {
-    this.#countMax = limits.connectionCountMax ?? 1024;
-    this.#perClientMax = limits.connectionsPerClientMax ?? 256;
+    this.countMax = limits.connectionCountMax ?? 1024;
+    this.perClientMax = limits.connectionsPerClientMax ?? 256;
     this.#onRefused = limits.onRefusedClient ?? (() => {});
   }
 
@@ -62,8 +62,8 @@ export class HttpConnections {
   enter(socket: Socket, onClose: () => void): void {
     const client = clientAddressOf(socket.remoteAddress);
     const count = (this.#countOf.get(client) ?? 0) + 1;
-    const isFull = this.#open.size >= this.#countMax;
-    if (isFull || count > this.#perClientMax) {
+    const isFull = this.#open.size >= this.countMax;
+    if (isFull || count > this.perClientMax) {
       socket.destroy();
       this.#onRefused({ client, limit: isFull ? "total" : "client" });
       return;

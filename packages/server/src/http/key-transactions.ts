@@ -1,0 +1,74 @@
+import { none, RaftError } from "@quorate/node";
+import type { DeleteOperation, PutOperation, RawStore, RawWriteOptions } from "@quorate/store";
+import { apiErrorOf } from "../api/error.ts";
+import type { Condition } from "./conditions.ts";
+import type { KeyWritten } from "./kv-calls.ts";
+import { leaseIdFor } from "./lease-calls.ts";
+
+/** Options of a write to one key that takes a transaction. */
+export interface GuardedOptions extends RawWriteOptions {
+  readonly timeoutMs: number;
+  /** What must hold for the key; undefined if nothing must. */
+  readonly condition: Condition | undefined;
+}
+
+/** Writes one key if the condition holds, and finds out what it was before. */
+export async function writeIf(
+  store: RawStore,
+  operation: PutOperation | DeleteOperation,
+  { condition = { isListed: false, revisions: [] }, ...options }: GuardedOptions,
+): Promise<KeyWritten> {
+  const { key } = operation;
+  const { isListed, revisions } = condition;
+  const look = { kind: "range", key, keysOnly: true } as const;
+  // Comparisons must all hold, so "one of these" is the failure of "none of these".
+  const { result, ...written } = await store.write(
+    {
+      kind: "transaction",
+      comparisons: revisions.map((operand) => ({ key, target: "modRevision", is: "!=", operand })),
+      success: isListed ? [look] : [look, operation],
+      failure: isListed ? [look, operation] : [look],
+    },
+    options,
+  );
+  const [found, done] = result.kind === "transaction" ? result.results : [];
+  if (found?.kind !== "range") throw new Error("a transaction has the results of another");
+  const [previous] = found.entries;
+  return {
+    ...written,
+    previousIndex: previous?.index ?? none,
+    unmetAt: done === undefined ? (previous?.modRevision ?? 0) : undefined,
+    lease: operation.kind === "put" ? operation.lease : undefined,
+  };
+}
+
+/** Puts a key with a lease of its own. A repeated request does not prolong the life of the key. */
+export async function putWithTtl(
+  store: RawStore,
+  put: PutOperation,
+  ttlMs: number,
+  options: GuardedOptions,
+): Promise<KeyWritten> {
+  const deadline = performance.now() + options.timeoutMs;
+  const left = (): Pick<GuardedOptions, "signal" | "timeoutMs"> => ({
+    signal: options.signal,
+    timeoutMs: Math.max(1, Math.ceil(deadline - performance.now())),
+  });
+  const lease = leaseIdFor(options.idempotency, `put ${ttlMs} ${put.key}`);
+  let isGranted = true;
+  try {
+    await store.grant(lease, ttlMs, left());
+  } catch (error) {
+    // Whatever became of the lease, the key is untouched.
+    if (!(error instanceof RaftError && error.code === "lease_exists")) {
+      throw apiErrorOf(error, "read");
+    }
+    isGranted = false;
+  }
+  const written = await writeIf(store, { ...put, lease }, { ...options, ...left() });
+  // If these fail, the lease still expires, and not before `ttlMs` after the first attempt.
+  if (written.unmetAt !== undefined) {
+    if (isGranted) await store.revoke(lease, left()).catch(() => {});
+  } else if (!isGranted && !written.isReplay) await store.renew(lease, left()).catch(() => {});
+  return written;
+}

@@ -1,0 +1,91 @@
+import { createHash, randomBytes } from "node:crypto";
+import { type Idempotency, type LeaseId, newLeaseId, noLease } from "@quorate/store";
+import { ApiError } from "../api/error.ts";
+import { JsonFields } from "../api/json-fields.ts";
+import { pageMax } from "../api/store/key-range.ts";
+import { targetOf } from "../api/store/query-fields.ts";
+import { bytesJson } from "../api/store/result-json.ts";
+import { type HttpAnswer, jsonAnswer } from "./answer.ts";
+import { pageAnswer, pageDefault, type StoreCall, writtenAnswer } from "./store-calls.ts";
+
+/**
+ * The id for a new lease. For a request that may be repeated, every node of every version must choose the
+ * same one: otherwise the repetition would be another write.
+ */
+export function leaseIdFor(idempotency: Idempotency | undefined, purpose: string): LeaseId {
+  const name =
+    idempotency?.kind === "command"
+      ? [idempotency.session, idempotency.sequence]
+      : idempotency?.key;
+  const bytes =
+    name === undefined
+      ? randomBytes(8)
+      : createHash("sha256")
+          .update(JSON.stringify([name, purpose]))
+          .digest();
+  let drawn = 0;
+  return newLeaseId({ uint32: () => bytes.readUInt32BE(4 * drawn++) });
+}
+
+/** Creates a lease, and answers with its `id`. */
+export async function grant({ store, query, body, options }: StoreCall): Promise<HttpAnswer> {
+  query.finish();
+  const fields = JsonFields.parse(body);
+  const ttlMs = fields.require("ttlMs", fields.integer("ttlMs", 1));
+  const id = fields.text("id") ?? leaseIdFor(options.idempotency, "grant");
+  fields.finish();
+  return writtenAnswer(await store.grant(id, ttlMs, options), { id, ttlMs });
+}
+
+/** Lets a lease begin its time to live again. */
+export async function renew(
+  { store, query, options }: StoreCall,
+  id: LeaseId,
+): Promise<HttpAnswer> {
+  query.finish();
+  const ttlMs = await store.renew(id, options);
+  if (ttlMs === 0) throw leaseNotFound(id);
+  return jsonAnswer(200, { id, ttlMs });
+}
+
+/** Ends a lease, and deletes its keys. */
+export async function revoke(
+  { store, query, options }: StoreCall,
+  id: LeaseId,
+): Promise<HttpAnswer> {
+  query.finish();
+  return writtenAnswer(await store.revoke(id, options), { id });
+}
+
+/** Answers with the time that a lease has left, and on request with its keys. */
+export async function getLease(
+  { store, query, options }: StoreCall,
+  id: LeaseId,
+): Promise<HttpAnswer> {
+  const keys = query.boolean("keys");
+  query.finish();
+  const lease = await store.lease(id, { ...options, keys });
+  if (lease === undefined) throw leaseNotFound(id);
+  return jsonAnswer(200, {
+    id,
+    ttlMs: lease.ttlMs,
+    leftMs: Math.max(0, Math.floor(lease.leftMs)),
+    keys: keys === true ? lease.keys.map(bytesJson) : undefined,
+  });
+}
+
+/** Answers with a page of the ids of leases. */
+export async function listLeases({ store, query, options }: StoreCall): Promise<HttpAnswer> {
+  const after = query.text("after") ?? noLease;
+  const limit = Math.min(query.integer("limit", 1) ?? pageDefault.limit, pageMax.limit);
+  query.finish();
+  const found = await store.leases(after, limit + 1, options);
+  const leases = found.slice(0, limit);
+  const more = found.length > limit;
+  const next = more ? targetOf("/v1/leases", { after: leases.at(-1), limit }) : undefined;
+  return pageAnswer({ more, leases }, next);
+}
+
+function leaseNotFound(id: LeaseId): ApiError {
+  return new ApiError("lease_not_found", `lease ${id} is over, or never existed: create another`);
+}

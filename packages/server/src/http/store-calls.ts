@@ -1,0 +1,116 @@
+import { endOfKeys, type RawWriteOptions, type RawWritten } from "@quorate/store";
+import { ApiError } from "../api/error.ts";
+import { JsonFields } from "../api/json-fields.ts";
+import {
+  allKeys,
+  freshnessIn,
+  keyRangeIn,
+  pageMax,
+  pageTarget,
+  rangeRequestIn,
+  restOf,
+} from "../api/store/key-range.ts";
+import { decodeOperation } from "../api/store/operation-json.ts";
+import type { QueryFields } from "../api/store/query-fields.ts";
+import { entryJson, rangeResultJson, resultJson } from "../api/store/result-json.ts";
+import { type HttpAnswer, jsonAnswer, marked, withHeaders } from "./answer.ts";
+import type { ServedStore } from "./served-store.ts";
+
+/** A request to the store. */
+export interface StoreCall {
+  readonly store: ServedStore;
+  readonly query: QueryFields;
+  readonly body: Uint8Array;
+  readonly options: RawWriteOptions;
+}
+
+/** The size of a page unless a request asks for another. */
+export const pageDefault: typeof pageMax = { limit: 1000, bytesMax: 1024 * 1024 };
+
+/** Answers with a page of keys, and a link to the next page of that revision, which any node can serve. */
+export async function listKeys({ store, query, options }: StoreCall): Promise<HttpAnswer> {
+  const request = rangeRequestIn(query, allKeys);
+  const freshness = freshnessIn(query);
+  query.finish();
+  const limit = Math.min(given(request.limit) ?? pageDefault.limit, pageMax.limit);
+  const bytesMax = Math.min(given(request.bytesMax) ?? pageDefault.bytesMax, pageMax.bytesMax);
+  const page = await store.range({ ...request, limit, bytesMax }, { ...options, ...freshness });
+  const revision = given(request.revision) ?? page.revision;
+  const last = page.more ? page.entries.at(-1) : undefined;
+  const rest = last && restOf({ ...request, revision }, last.key);
+  const next = rest && pageTarget(rest, { ...freshness, atLeast: revision });
+  return pageAnswer({ revision, storeRevision: page.revision, ...rangeResultJson(page) }, next);
+}
+
+/** In a read, 0 is the same as nothing. */
+function given(number: number | undefined): number | undefined {
+  return number === 0 ? undefined : number;
+}
+
+/** An answer with `page`, which is continued at the target `next`, if there is one. */
+export function pageAnswer(page: object, next: string | undefined): HttpAnswer {
+  const answer = jsonAnswer(200, { ...page, next });
+  return next === undefined ? answer : withHeaders(answer, { link: `<${next}>; rel="next"` });
+}
+
+/** Deletes a range of keys, and answers with how many there were. */
+export async function deleteKeys({ store, query, options }: StoreCall): Promise<HttpAnswer> {
+  const range = keyRangeIn(query);
+  const previous = query.boolean("previous");
+  query.finish();
+  // This is what a variable of the shell that is not set would ask for.
+  if (range.key === "" && range.end === endOfKeys) {
+    throw new ApiError(
+      "invalid_argument",
+      "this would delete every key: if you mean that, say from=%00",
+    );
+  }
+  const { result, ...written } = await store.write({ kind: "delete", ...range, previous }, options);
+  if (result.kind !== "delete") throw new Error(`a delete has the result of a ${result.kind}`);
+  const entries = previous === true ? result.previous.map(entryJson) : undefined;
+  return writtenAnswer(written, { count: result.count, previous: entries });
+}
+
+/** Carries out the transaction, or the single operation, in the body. */
+export async function transact({ store, query, body, options }: StoreCall): Promise<HttpAnswer> {
+  query.finish();
+  const written = await store.write(decodeOperation(body), options);
+  return writtenAnswer(written, resultJson(written.result));
+}
+
+/** Answers with how much history there is, as far as this node knows, and with its limits. */
+export function getHistory({ store, query }: StoreCall): HttpAnswer {
+  query.finish();
+  const { revision, compactedRevision, history } = store.status();
+  return jsonAnswer(200, { revision, compactedRevision, ...history });
+}
+
+/** Sets how much history the group keeps. */
+export async function limitHistory({
+  store,
+  query,
+  body,
+  options,
+}: StoreCall): Promise<HttpAnswer> {
+  query.finish();
+  const fields = JsonFields.parse(body);
+  const limits = { countMax: fields.count("countMax"), bytesMax: fields.count("bytesMax") };
+  fields.finish();
+  return writtenAnswer(await store.limitHistory(limits, options), limits);
+}
+
+/** Forgets the history before a revision. */
+export async function compact({ store, query, options }: StoreCall): Promise<HttpAnswer> {
+  const before = query.integer("before", 0);
+  query.finish();
+  if (before === undefined) {
+    throw query.invalid("before", "is missing: the oldest revision to keep");
+  }
+  return writtenAnswer(await store.compact(before, options), { compactedRevision: before });
+}
+
+/** The answer to a write, with further `fields`. */
+export function writtenAnswer(written: RawWritten, fields: object): HttpAnswer {
+  const { revision, index } = written;
+  return marked(written, jsonAnswer(200, { revision, index, ...fields }, index));
+}
