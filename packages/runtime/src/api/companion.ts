@@ -1,5 +1,5 @@
 import type { NodeId, RaftNode } from "@quorate/core";
-import type { CallOptions, Replica } from "./replica.ts";
+import type { Replica } from "./replica.ts";
 
 /**
  * The part of a service that is not replicated: it runs beside the state machine on every member, may use
@@ -26,5 +26,5 @@ export interface CompanionHost<Query, Answer> {
    * Asks the companion of the member `to`, once. Rejects at once with `unavailable` if that member is not
    * connected, and with `unknown_message` if it has no companion.
    */
-  ask(to: NodeId, request: Uint8Array, options: CallOptions): Promise<Uint8Array>;
+  ask(to: NodeId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
 }

@@ -22,6 +22,7 @@ export const methods = {
   transferLeadership: 2,
   lend: 3,
   tellDigests: 4,
+  askCompanion: 5,
 } as const;
 
 /** What the table of calls works with. */
@@ -121,7 +122,8 @@ export class Calls {
   onCall(peer: NodeId, frame: CallFrame): void {
     const { requestId } = frame;
     if (!this.#host.forwarding.isNew(peer, requestId)) return;
-    const reply: CallReply = (result) => this.#answer(peer, requestId, result);
+    // If the answer is lost, the peer's deadline settles the call.
+    const reply: CallReply = (result) => this.#host.send(peer, encodeReply(requestId, result));
     const call = this.#accept(frame, reply, true);
     if (call !== undefined) this.#dispatch(call);
   }
@@ -269,21 +271,6 @@ export class Calls {
     this.#wait(call);
   }
 
-  #answer(peer: NodeId, requestId: RequestId, result: Uint8Array | RaftError): void {
-    const payload =
-      result instanceof RaftError
-        ? encodeCallResult({
-            requestId,
-            ok: false,
-            code: result.code,
-            message: result.reason,
-            leader: result.leader,
-          })
-        : encodeCallResult({ requestId, ok: true, result });
-    // If the answer is lost, the peer's deadline settles the call.
-    this.#host.send(peer, encodeFrame("call-result", payload));
-  }
-
   /** Makes a call wait: for a leader, in which case `retry` is called, or for a moment. */
   #wait(call: Call): void {
     call.place = { kind: "waiting" };
@@ -326,4 +313,22 @@ interface Asked {
   readonly method: number;
   readonly payload: Uint8Array;
   readonly timeoutMs: number;
+}
+
+/** The frame that answers a call. */
+export function encodeReply(
+  requestId: RequestId,
+  result: Uint8Array | RaftError,
+): readonly Uint8Array[] {
+  const payload =
+    result instanceof RaftError
+      ? encodeCallResult({
+          requestId,
+          ok: false,
+          code: result.code,
+          message: result.reason,
+          leader: result.leader,
+        })
+      : encodeCallResult({ requestId, ok: true, result });
+  return encodeFrame("call-result", payload);
 }

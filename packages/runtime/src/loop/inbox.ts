@@ -21,6 +21,7 @@ import {
   type Frame,
 } from "@quorate/wire";
 import { type Calls, methods } from "../calls/calls.ts";
+import type { CompanionLink } from "../calls/companion-link.ts";
 import type { Digests } from "../digests/digests.ts";
 import type { Events } from "../observe/events.ts";
 import type { Forwarding } from "../calls/forwarding.ts";
@@ -45,6 +46,7 @@ export interface InboxHost {
   readonly forwarding: Forwarding;
   readonly proposals: Proposals;
   readonly calls: Calls;
+  readonly companion: Pick<CompanionLink<never, unknown>, "onCall" | "onResult">;
   readonly digests: Digests;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
@@ -109,9 +111,12 @@ export class Inbox {
       case "call":
         this.#onCall(from, decodeCall(frame.payload));
         break;
-      case "call-result":
-        calls.onResult(from, decodeCallResult(frame.payload));
+      case "call-result": {
+        const result = decodeCallResult(frame.payload);
+        calls.onResult(from, result);
+        this.#host.companion.onResult(from, result);
         break;
+      }
       case "snapshot-offer":
         receiver.onOffer(from, decodeSnapshotOffer(frame.payload));
         break;
@@ -181,7 +186,8 @@ export class Inbox {
       return;
     }
     this.#checkMember(from);
-    this.#host.calls.onCall(from, call);
+    if (call.method === methods.askCompanion) this.#host.companion.onCall(from, call);
+    else this.#host.calls.onCall(from, call);
   }
 
   #onForward(from: NodeId, { requestId, command, timeoutMs }: Forward): void {

@@ -107,6 +107,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     );
     this.#pumpIsDue = false;
     this.#parts.diskRoom.start();
+    this.#parts.companion.start(this);
     this.#wake();
   }
 
@@ -257,6 +258,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#wake();
     proposals.onDisconnected(peer);
     calls.onDisconnected(peer);
+    this.#parts.companion.onDisconnected(peer);
     events.emit({ kind: "peer-disconnected", peer, reason });
   }
 

@@ -2,7 +2,8 @@ import { isMember, type LogIndex, type RaftError } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
 import { ApplyQueue, type Interlude, type Restorable } from "../state/apply-queue.ts";
-import { Calls, methods } from "../calls/calls.ts";
+import { Calls, type CallsHost, methods } from "../calls/calls.ts";
+import { CompanionLink } from "../calls/companion-link.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
 import { DiskQueue } from "../disk/queue.ts";
@@ -58,6 +59,7 @@ export class ReplicaParts<Query, Answer> {
   readonly applyQueue: ApplyQueue<Query, Answer>;
   readonly applyBacklog: ApplyBacklog;
   readonly calls: Calls;
+  readonly companion: CompanionLink<Query, Answer>;
   readonly members: Members;
   readonly founding: Founding;
   readonly membersCalls: MembersCalls;
@@ -106,7 +108,8 @@ export class ReplicaParts<Query, Answer> {
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
     this.#forwarding = new Forwarding(network, random);
-    this.calls = this.#newCalls();
+    this.calls = new Calls(this.#callsHost());
+    this.companion = new CompanionLink(options.companion, this.#callsHost());
     this.members = this.#newMembers();
     this.founding = newFounding(opened, door, this);
     this.membersCalls = new MembersCalls(this.members, this.calls, options.memberTimeoutMs);
@@ -144,6 +147,7 @@ export class ReplicaParts<Query, Answer> {
     this.proposals.stop(untouched, pending);
     this.reads.stop(untouched);
     this.calls.stop(untouched, pending);
+    this.companion.stop(pending);
     this.leadership.stop(pending);
     this.succession.close();
     this.deadlines.clear();
@@ -245,9 +249,9 @@ export class ReplicaParts<Query, Answer> {
     this.#measuring?.restored(index);
   }
 
-  #newCalls(): Calls {
+  #callsHost(): CallsHost {
     const { clock, network, retryMs } = this.#options;
-    return new Calls({
+    return {
       node: this.#opened.node,
       clock,
       deadlines: this.deadlines,
@@ -256,7 +260,7 @@ export class ReplicaParts<Query, Answer> {
       refusal: (options) => this.#door.refusalOf(options),
       send: (to, chunks) => this.#door.maySend() && network.send(to, chunks),
       resume: (work) => this.#door.resume(work),
-    });
+    };
   }
 
   #newMembers(): Members {
@@ -335,6 +339,7 @@ export class ReplicaParts<Query, Answer> {
       forwarding: this.#forwarding,
       proposals: this.proposals,
       calls: this.calls,
+      companion: this.companion,
       digests: this.digests,
       sender: this.sender,
       receiver: this.receiver,

@@ -15,6 +15,7 @@ import {
   validateMemoryOptions,
   withinMemory,
 } from "./memory.ts";
+import type { Companion } from "../api/companion.ts";
 import type { ReplicaObserver } from "../api/replica-observer.ts";
 import type { Clock, Disk, Network, Random } from "../api/ports.ts";
 import type { AbortSignalLike } from "../api/replica.ts";
@@ -211,6 +212,9 @@ export interface ReplicaOptions<Query, Answer>
    */
   readonly observer?: ReplicaObserver | undefined;
 
+  /** What runs beside the state machine, if anything does. */
+  readonly companion?: Companion<Query, Answer> | undefined;
+
   /**
    * How much disk space to reserve, in bytes, at least 0, for when the log fills the disk: it then holds a
    * snapshot, so that the log can be compacted. Should be at least as large as the state, as given by
@@ -308,6 +312,7 @@ export function validateReplicaOptions<Query, Answer>(
     unappliedBytesMax: atLeastOne("unappliedBytesMax", options.unappliedBytesMax ?? 64 * mebi),
     signal: validateSignal(options.signal),
     observer: options.observer,
+    companion: options.companion,
     flightRecorderBytes: validateRecorderBytes(options.flightRecorderBytes ?? 4 * mebi),
     ...validateLogOptions(options),
     ...memory,

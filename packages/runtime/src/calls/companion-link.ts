@@ -1,0 +1,121 @@
+import { type NodeId, RaftError } from "@quorate/core";
+import { type Call, type CallResult, encodeCall, encodeFrame } from "@quorate/wire";
+import type { Companion } from "../api/companion.ts";
+import type { Replica } from "../api/replica.ts";
+import type { CallReply } from "./call.ts";
+import { type CallsHost, encodeReply, methods } from "./calls.ts";
+import type { RequestId } from "./forwarding.ts";
+
+/** How many questions may wait for one member. */
+const questionCountMax = 256;
+
+/**
+ * Carries questions between the companions of a group. They are kept apart from other calls, so that a member
+ * that does not answer takes no room from those, and does not hold up a leader that is closing.
+ */
+export class CompanionLink<Query, Answer> {
+  readonly #host: CallsHost;
+  readonly #companion: Companion<Query, Answer> | undefined;
+  readonly #asked = new Map<NodeId, Map<RequestId, CallReply>>();
+  #isRunning = false;
+
+  constructor(companion: Companion<Query, Answer> | undefined, host: CallsHost) {
+    this.#companion = companion;
+    this.#host = host;
+  }
+
+  start(replica: Replica<Query, Answer>): void {
+    this.#isRunning = true;
+    this.#companion?.start({
+      replica,
+      node: this.#host.node,
+      ask: (to, request, timeoutMs) =>
+        new Promise((resolve, reject) => {
+          this.#ask(to, request, timeoutMs, (result) => {
+            if (result instanceof RaftError) reject(result);
+            else resolve(result);
+          });
+        }),
+    });
+  }
+
+  /** Ends all questions with `error`. */
+  stop(error: RaftError): void {
+    if (!this.#isRunning) return;
+    this.#isRunning = false;
+    for (const peer of this.#asked.keys()) this.#giveUp(peer, error);
+    this.#companion?.stop();
+  }
+
+  /** A question arrived from `peer`. A duplicate is ignored. */
+  onCall(peer: NodeId, { requestId, payload }: Call): void {
+    if (!this.#host.forwarding.isNew(peer, requestId)) return;
+    this.#answer(payload, (result) => this.#host.send(peer, encodeReply(requestId, result)));
+  }
+
+  /** A `call-result` frame arrived from `peer`, possibly for another kind of call. */
+  onResult(peer: NodeId, result: CallResult): void {
+    const reply = this.#asked.get(peer)?.get(result.requestId);
+    if (reply === undefined) return;
+    if (result.ok) reply(result.result);
+    // Followers of versions without companions take every method that they do not know for the leader's.
+    else if (result.code === "not_leader") reply(noCompanion(peer));
+    else reply(new RaftError(result.code, result.message));
+  }
+
+  onDisconnected(peer: NodeId): void {
+    if (!this.#asked.has(peer)) return;
+    this.#giveUp(
+      peer,
+      new RaftError("deadline_exceeded", `the connection to node ${peer} was lost`),
+    );
+  }
+
+  #giveUp(peer: NodeId, error: RaftError): void {
+    for (const reply of this.#asked.get(peer)?.values() ?? []) reply(error);
+  }
+
+  #ask(to: NodeId, payload: Uint8Array, timeoutMs: number, reply: CallReply): void {
+    const { node, deadlines, forwarding } = this.#host;
+    if (!this.#isRunning) throw new RaftError("closed", "the replica is closed");
+    const asked = this.#asked.get(to) ?? new Map<RequestId, CallReply>();
+    if (asked.size >= questionCountMax) {
+      throw new RaftError("busy", `${asked.size} questions wait for node ${to}`);
+    }
+    const requestId = forwarding.newRequestId();
+    const call = encodeCall({ requestId, method: methods.askCompanion, payload, timeoutMs });
+    const expiring = {
+      onDeadline: () => settle(new RaftError("deadline_exceeded", `node ${to} has not answered`)),
+    };
+    const key = deadlines.add(expiring, timeoutMs);
+    const settle: CallReply = (result) => {
+      if (!asked.delete(requestId)) return;
+      if (asked.size === 0) this.#asked.delete(to);
+      deadlines.remove(expiring, key);
+      reply(result);
+    };
+    this.#asked.set(to, asked.set(requestId, settle));
+    if (to === node.id) this.#answer(payload, settle);
+    else if (!this.#host.send(to, encodeFrame("call", call))) {
+      settle(new RaftError("unavailable", `node ${to} is not connected`));
+    }
+  }
+
+  #answer(request: Uint8Array, reply: CallReply): void {
+    const { id } = this.#host.node;
+    const tell = (result: unknown): void => {
+      if (!this.#isRunning) return;
+      this.#host.resume(() => {
+        if (result instanceof Uint8Array || result instanceof RaftError) reply(result);
+        else throw result;
+      });
+    };
+    if (this.#companion === undefined) reply(noCompanion(id));
+    else if (this.#isRunning) this.#companion.answer(request).then(tell, tell);
+    else reply(new RaftError("busy", `node ${id} is starting`));
+  }
+}
+
+function noCompanion(id: NodeId): RaftError {
+  return new RaftError("unknown_message", `node ${id} has no companion`);
+}
