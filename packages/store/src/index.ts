@@ -84,3 +84,24 @@ export type {
   WatchRequest,
 } from "./model/raw-store.ts";
 export type { FormatStatus, StoreStatus } from "./model/status.ts";
+export {
+  decodeStoreCommand,
+  encodeStoreCommand,
+  type Step,
+  type StoreCommand,
+} from "./format/command.ts";
+export {
+  decodePlainCommand,
+  decodePlainResult,
+  encodePlainCommand,
+  encodePlainResult,
+  type NoCommand,
+  type PlainCommand,
+  type PlainResult,
+} from "./format/plain.ts";
+export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
+export { decodeStoreResult, type StepOutcome } from "./format/result.ts";
+export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
+export { StoreMember } from "./member/member.ts";
+export type { StoreMemberOptions, StoreTuning } from "./member/options.ts";
+export { checkOperation, checkRangeRequest } from "./model/rules.ts";

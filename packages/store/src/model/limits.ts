@@ -9,6 +9,9 @@ export const valueBytesMax: number = 1024 * 1024;
 /** The most comparisons in a transaction, and operations in a branch. Nested ones share what is left. */
 export const operationCountMax = 128;
 
+/** The most comparisons and operations in a transaction with all its branches, at any depth. */
+export const operationTotalMax = 1024;
+
 /** The most that a transaction may return, in bytes: its keys and values, and 64 more for each key. */
 export const resultBytesMax: number = 4 * 1024 * 1024;
 

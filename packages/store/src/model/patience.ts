@@ -10,12 +10,12 @@ export class Patience {
   readonly #endMs: number;
 
   /** Throws `invalid_argument` or `aborted`. */
-  constructor(clock: Clock, options: CallOptions) {
+  constructor(clock: Clock, options: CallOptions, timeoutMs = 5000) {
     const refusal = checkCallOptions(options);
     if (refusal !== undefined) throw refusal;
     this.#clock = clock;
     this.#signal = options.signal;
-    this.#timeoutMs = options.timeoutMs ?? 5000;
+    this.#timeoutMs = options.timeoutMs ?? timeoutMs;
     this.#endMs = clock.now() + this.#timeoutMs;
   }
 

@@ -1,0 +1,145 @@
+import { RaftError, type Term } from "@quorate/core";
+import type { LeaseId, Revision } from "../model/keys.ts";
+import { type HistoryLimits, storeFormat, ttlMsMax } from "../model/limits.ts";
+import type { Operation } from "../model/operations.ts";
+import { checkLeaseId, checkOperation, checkWhole } from "../model/rules.ts";
+import { operationFrom, writeOperation } from "./operation.ts";
+import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.ts";
+import { malformed, Reader } from "./reader.ts";
+import { Writer } from "./writer.ts";
+
+/** A part of a command of format 2. Each succeeds or fails by itself, and has its own revision. */
+export type Step =
+  /** Begins to use format 2, unless the group already does. */
+  | { readonly kind: "upgrade"; readonly limits: HistoryLimits }
+  | { readonly kind: "write"; readonly operation: Operation }
+  | { readonly kind: "compact"; readonly revision: Revision }
+  | { readonly kind: "limit-history"; readonly limits: HistoryLimits }
+  | { readonly kind: "grant"; readonly id: LeaseId; readonly ttlMs: number }
+  | { readonly kind: "revoke"; readonly id: LeaseId }
+  /** Revokes the lease of the grant with this number, but only in an entry of `term`. */
+  | { readonly kind: "expire"; readonly id: LeaseId; readonly serial: number; readonly term: Term };
+
+/** What the bytes of an entry are to a store. */
+export type StoreCommand =
+  | PlainCommand
+  | { readonly kind: "steps"; readonly steps: readonly Step[] }
+  | NoCommand;
+
+const kinds = [
+  "upgrade",
+  "write",
+  "compact",
+  "limit-history",
+  "grant",
+  "revoke",
+  "expire",
+] as const;
+/** The number of the first of them. Those before it are the kinds of format 1. */
+const firstKind = 3;
+
+/** Encodes one or more steps as a command. Throws as `checkStep` does. */
+export function encodeStoreCommand(steps: readonly Step[]): Uint8Array {
+  const writer = new Writer();
+  for (const step of steps) writeStep(writer, checkStep(step));
+  return writer.take();
+}
+
+/** Returns `step`, or throws `invalid_argument` or `too_large`. */
+export function checkStep(step: Step): Step {
+  switch (step.kind) {
+    case "write":
+      checkOperation(step.operation);
+      break;
+    case "upgrade":
+    case "limit-history":
+      checkWhole("countMax", step.limits?.countMax);
+      checkWhole("bytesMax", step.limits.bytesMax);
+      break;
+    case "compact":
+      checkWhole("revision", step.revision);
+      break;
+    case "grant":
+      checkLeaseId(step.id);
+      checkWhole("ttlMs", step.ttlMs, 1, ttlMsMax);
+      break;
+    case "revoke":
+    case "expire":
+      checkLeaseId(step.id);
+      break;
+  }
+  return step;
+}
+
+/** Adds a step that has been checked to the command in `writer`, or begins one with it. */
+export function writeStep(writer: Writer, step: Step): void {
+  if (writer.length === 0) writer.number(2);
+  writer.number(firstKind + kinds.indexOf(step.kind));
+  switch (step.kind) {
+    case "write":
+      writeOperation(writer, step.operation);
+      break;
+    case "upgrade":
+    case "limit-history":
+      writer.number(step.limits.countMax).number(step.limits.bytesMax);
+      break;
+    case "compact":
+      writer.number(step.revision);
+      break;
+    case "grant":
+      writer.lease(step.id).number(step.ttlMs);
+      break;
+    case "revoke":
+      writer.lease(step.id);
+      break;
+    case "expire":
+      writer.lease(step.id).number(step.serial).number(step.term);
+      break;
+  }
+}
+
+/** Whether `bytes` begin like no command that this version knows, so that it would have to stop at them. */
+export function isUnsupported(bytes: Uint8Array): boolean {
+  const version = bytes[0] ?? 0;
+  return version > storeFormat || (version > 1 && kinds[(bytes[1] ?? 0) - firstKind] === undefined);
+}
+
+/** Decodes a command of any format. Never throws. */
+export function decodeStoreCommand(bytes: Uint8Array): StoreCommand {
+  if (bytes[0] !== 2 || isUnsupported(bytes)) return decodePlainCommand(bytes);
+  const reader = new Reader(bytes);
+  try {
+    reader.number();
+    return { kind: "steps", steps: reader.rest(() => checkStep(stepFrom(reader))) };
+  } catch (error) {
+    if (!(error instanceof RaftError)) throw error;
+    return { kind: "malformed", reason: error.reason };
+  }
+}
+
+/** Whether `step` may make the state larger. */
+export function mayGrow(step: Step | Operation): boolean {
+  if (step.kind === "write") return mayGrow(step.operation);
+  if (step.kind === "transaction") return step.success.some(mayGrow) || step.failure.some(mayGrow);
+  return step.kind === "put" || step.kind === "grant";
+}
+
+function stepFrom(reader: Reader): Step {
+  const kind = kinds[reader.number() - firstKind];
+  if (kind === undefined) throw malformed("a step has an unknown kind");
+  switch (kind) {
+    case "write":
+      return { kind, operation: operationFrom(reader) };
+    case "upgrade":
+    case "limit-history":
+      return { kind, limits: { countMax: reader.number(), bytesMax: reader.number() } };
+    case "compact":
+      return { kind, revision: reader.number() };
+    case "grant":
+      return { kind, id: reader.lease(), ttlMs: reader.number() };
+    case "revoke":
+      return { kind, id: reader.lease() };
+    case "expire":
+      return { kind, id: reader.lease(), serial: reader.number(), term: reader.number() };
+  }
+}

@@ -1,0 +1,166 @@
+import { endOfKeys, type KeyRange, noLease } from "../model/keys.ts";
+import { operationCountMax } from "../model/limits.ts";
+import type { Comparison, Operation, OperationResult, RangeRequest } from "../model/operations.ts";
+import { countings, relations, sortTargets, targets } from "../model/rules.ts";
+import type { Reader } from "./reader.ts";
+import type { Writer } from "./writer.ts";
+
+const kinds = ["put", "delete", "range", "transaction"] as const;
+
+/** Writes an operation that has been checked. */
+export function writeOperation(writer: Writer, operation: Operation): void {
+  writer.number(kinds.indexOf(operation.kind));
+  switch (operation.kind) {
+    case "put":
+      writer.bytes(operation.key).bytes(operation.value);
+      writer.lease(operation.lease ?? noLease);
+      writer.flag(operation.keepValue).flag(operation.keepLease).flag(operation.previous);
+      break;
+    case "delete":
+      writeRange(writer, operation).flag(operation.previous);
+      break;
+    case "range":
+      writeRequest(writer, operation);
+      break;
+    case "transaction":
+      writer.list(operation.comparisons, (comparison) => writeComparison(writer, comparison));
+      writer.list(operation.success, (inner) => writeOperation(writer, inner));
+      writer.list(operation.failure, (inner) => writeOperation(writer, inner));
+      break;
+  }
+}
+
+/** The next operation. `room` limits its lists, and with them how deep it is nested. */
+export function operationFrom(reader: Reader, room: number = operationCountMax): Operation {
+  const kind = reader.choice(kinds);
+  switch (kind) {
+    case "put":
+      return {
+        kind,
+        key: reader.string(),
+        value: reader.value(),
+        lease: reader.lease(),
+        keepValue: reader.flag(),
+        keepLease: reader.flag(),
+        previous: reader.flag(),
+      };
+    case "delete":
+      return { kind, key: reader.string(), end: endFrom(reader), previous: reader.flag() };
+    case "range":
+      return requestFrom(reader);
+    case "transaction":
+      return {
+        kind,
+        comparisons: reader.list(() => comparisonFrom(reader), room),
+        success: reader.list(() => operationFrom(reader, room - 1), room),
+        failure: reader.list(() => operationFrom(reader, room - 1), room),
+      };
+  }
+}
+
+/** Writes what an operation did. */
+export function writeOperationResult(writer: Writer, result: OperationResult): void {
+  writer.number(kinds.indexOf(result.kind));
+  switch (result.kind) {
+    case "put":
+      writer.flag(result.previous !== undefined);
+      if (result.previous !== undefined) writer.entry(result.previous);
+      break;
+    case "delete":
+      writer.number(result.count).list(result.previous, (entry) => writer.entry(entry));
+      break;
+    case "range":
+      writer.list(result.entries, (entry) => writer.entry(entry));
+      writer.flag(result.more).flag(result.count !== undefined);
+      if (result.count !== undefined) writer.number(result.count);
+      break;
+    case "transaction":
+      writer.flag(result.succeeded);
+      writer.list(result.results, (inner) => writeOperationResult(writer, inner));
+      break;
+  }
+}
+
+/** The next result of an operation. */
+export function operationResultFrom(
+  reader: Reader,
+  room: number = operationCountMax,
+): OperationResult {
+  const kind = reader.choice(kinds);
+  switch (kind) {
+    case "put":
+      return { kind, previous: reader.flag() ? reader.entry() : undefined };
+    case "delete":
+      return { kind, count: reader.number(), previous: reader.list(() => reader.entry()) };
+    case "range":
+      return {
+        kind,
+        entries: reader.list(() => reader.entry()),
+        more: reader.flag(),
+        count: reader.flag() ? reader.number() : undefined,
+      };
+    case "transaction":
+      return {
+        kind,
+        succeeded: reader.flag(),
+        results: reader.list(() => operationResultFrom(reader, room - 1), room),
+      };
+  }
+}
+
+function writeRange(writer: Writer, { key, end }: KeyRange): Writer {
+  writer.bytes(key);
+  if (end === undefined) return writer.number(0);
+  return end === endOfKeys ? writer.number(1) : writer.number(2).bytes(end);
+}
+
+function endFrom(reader: Reader): KeyRange["end"] {
+  const form = reader.number(2);
+  if (form === 0) return undefined;
+  return form === 1 ? endOfKeys : reader.string();
+}
+
+function writeRequest(writer: Writer, request: RangeRequest): void {
+  const { revision = 0, limit = 0, bytesMax = 0, sortBy = "key" } = request;
+  writeRange(writer, request).number(revision).number(limit).number(bytesMax);
+  writer.number(sortTargets.indexOf(sortBy)).flag(request.descending).flag(request.keysOnly);
+  writer.number(countings.indexOf(request.count));
+  writer.number(request.modRevisionMin ?? 0).number(request.modRevisionMax ?? 0);
+  writer.number(request.createRevisionMin ?? 0).number(request.createRevisionMax ?? 0);
+}
+
+function requestFrom(reader: Reader): Operation {
+  return {
+    kind: "range",
+    key: reader.string(),
+    end: endFrom(reader),
+    revision: reader.number(),
+    limit: reader.number(),
+    bytesMax: reader.number(),
+    sortBy: reader.choice(sortTargets),
+    descending: reader.flag(),
+    keysOnly: reader.flag(),
+    count: reader.choice(countings),
+    modRevisionMin: reader.number(),
+    modRevisionMax: reader.number(),
+    createRevisionMin: reader.number(),
+    createRevisionMax: reader.number(),
+  };
+}
+
+function writeComparison(writer: Writer, comparison: Comparison): void {
+  const { is, target, operand } = comparison;
+  writeRange(writer, comparison).number(relations.indexOf(is)).number(targets.indexOf(target));
+  if (typeof operand === "number") writer.number(operand);
+  else writer.bytes(operand);
+}
+
+function comparisonFrom(reader: Reader): Comparison {
+  const key = reader.string();
+  const end = endFrom(reader);
+  const is = reader.choice(relations);
+  const target = reader.choice(targets);
+  if (target === "value") return { key, end, is, target, operand: reader.value() };
+  if (target === "lease") return { key, end, is, target, operand: reader.lease() };
+  return { key, end, is, target, operand: reader.number() };
+}

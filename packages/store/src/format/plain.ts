@@ -1,0 +1,96 @@
+import type { LogIndex } from "@quorate/core";
+import type { Revision } from "../model/keys.ts";
+import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
+import { Reader } from "./reader.ts";
+import { Writer } from "./writer.ts";
+
+/** A command of format 1. Every later format has them too. */
+export type PlainCommand =
+  | { readonly kind: "put"; readonly key: Uint8Array; readonly value: Uint8Array }
+  | { readonly kind: "delete"; readonly key: Uint8Array };
+
+/** Bytes that are no command here. */
+export type NoCommand =
+  /** They break the format, which all members agree on, so they are skipped. `reason` is for people. */
+  | { readonly kind: "malformed"; readonly reason: string }
+  /** Other members may apply them, so this one has to stop. */
+  | { readonly kind: "unsupported"; readonly version: number };
+
+/** The outcome of a command of format 1. */
+export type PlainResult =
+  | {
+      readonly kind: "applied";
+      /** The index of the previous put of the key; 0 if it had no value. */
+      readonly previousIndex: LogIndex;
+      /** The revision of the store afterwards; absent while the group uses format 1. */
+      readonly revision?: Revision;
+    }
+  | { readonly kind: "malformed" };
+
+const headBytes = 4;
+const kinds = { put: 1, delete: 2 } as const;
+
+/** Encodes `command`. Throws a `RangeError` if the key or the value is outside the limits. */
+export function encodePlainCommand(command: PlainCommand): Uint8Array {
+  const { key } = command;
+  const value = command.kind === "put" ? command.value : [];
+  const flaw = sizeFlaw(key.length, value.length);
+  if (flaw !== undefined) throw new RangeError(flaw);
+  const bytes = new Uint8Array(headBytes + key.length + value.length);
+  bytes.set([1, kinds[command.kind], key.length >> 8, key.length & 0xff]);
+  bytes.set(key, headBytes);
+  bytes.set(value, headBytes + key.length);
+  return bytes;
+}
+
+/** Decodes `bytes` as format 1 does. The arrays of a command are views of them. Never throws. */
+export function decodePlainCommand(bytes: Uint8Array): PlainCommand | NoCommand {
+  const version = bytes[0] ?? 0;
+  if (version > 1) return { kind: "unsupported", version };
+  if (version < 1) return broken("version is 0, must be 1");
+  if (bytes.length < headBytes) return broken("head is cut short");
+  const keyBytes = (bytes[2] ?? 0) * 0x100 + (bytes[3] ?? 0);
+  const key = bytes.subarray(headBytes, headBytes + keyBytes);
+  const value = bytes.subarray(headBytes + keyBytes);
+  const flaw = sizeFlaw(keyBytes, value.length);
+  if (flaw !== undefined) return broken(flaw);
+  if (key.length < keyBytes) return broken("key is cut short");
+  if (bytes[1] === kinds.put) return { kind: "put", key, value };
+  if (bytes[1] !== kinds.delete) return broken(`kind is ${bytes[1]}, must be 1 or 2`);
+  return value.length > 0 ? broken("delete carries a value") : { kind: "delete", key };
+}
+
+/** Encodes `result`. */
+export function encodePlainResult(result: PlainResult): Uint8Array {
+  const writer = new Writer();
+  if (result.kind === "malformed") return writer.number(1).number(1).fixed(0, 8).take();
+  const { previousIndex, revision } = result;
+  if (revision === undefined) return writer.number(1).number(0).fixed(previousIndex, 8).take();
+  return writer.number(2).number(0).fixed(previousIndex, 8).fixed(revision, 8).take();
+}
+
+/** Decodes a result; undefined if it is none. Never throws. */
+export function decodePlainResult(bytes: Uint8Array): PlainResult | undefined {
+  const version = bytes[0];
+  if ((version !== 1 && version !== 2) || bytes.length !== 2 + 8 * version) return undefined;
+  const reader = new Reader(bytes);
+  const code = reader.fixed(2) & 0xff;
+  const previousIndex = reader.fixed(8, Infinity);
+  const revision = reader.fixed(reader.left, Infinity);
+  if (!Number.isSafeInteger(Math.max(previousIndex, revision))) return undefined;
+  if (code !== 0) return code === 1 && version === 1 ? { kind: "malformed" } : undefined;
+  const kind = "applied";
+  return version === 1 ? { kind, previousIndex } : { kind, previousIndex, revision };
+}
+
+function sizeFlaw(keyBytes: number, valueBytes: number): string | undefined {
+  if (keyBytes < 1 || keyBytes > keyBytesMax) {
+    return `key has ${keyBytes} bytes, must have 1 to ${keyBytesMax}`;
+  }
+  if (valueBytes <= valueBytesMax) return undefined;
+  return `value has ${valueBytes} bytes, must have at most ${valueBytesMax}`;
+}
+
+function broken(reason: string): NoCommand {
+  return { kind: "malformed", reason };
+}

@@ -1,0 +1,40 @@
+import type { LeaseId } from "../model/keys.ts";
+import { Reader } from "./reader.ts";
+import { Writer } from "./writer.ts";
+
+const kinds = ["format", "renew", "look", "note", "age"] as const;
+
+/** What one member asks another without the log. The answer is a list of numbers. */
+export interface Question {
+  readonly kind: (typeof kinds)[number];
+  readonly ids: readonly LeaseId[];
+}
+
+/** The most leases in a question. */
+export const questionLeaseCountMax = 512;
+
+/** Encodes `question`. */
+export function encodeQuestion({ kind, ids }: Question): Uint8Array {
+  const writer = new Writer().number(kinds.indexOf(kind));
+  return writer.list(ids, (id) => writer.lease(id)).take();
+}
+
+/** Decodes a question. Throws `malformed`. */
+export function decodeQuestion(bytes: Uint8Array): Question {
+  const reader = new Reader(bytes);
+  const kind = reader.choice(kinds);
+  return { kind, ids: reader.list(() => reader.lease(), questionLeaseCountMax) };
+}
+
+/** Encodes an answer. */
+export function encodeNumbers(numbers: readonly number[]): Uint8Array {
+  const writer = new Writer();
+  for (const number of numbers) writer.number(number);
+  return writer.take();
+}
+
+/** Decodes an answer. Throws `malformed`. */
+export function decodeNumbers(bytes: Uint8Array): number[] {
+  const reader = new Reader(bytes);
+  return reader.rest(() => reader.number());
+}

@@ -1,0 +1,137 @@
+import { RaftError } from "@quorate/core";
+import { type KeyValue, noLease } from "../model/keys.ts";
+import { keyBytesMax, storeFormat, ttlMsMax, valueBytesMax } from "../model/limits.ts";
+import type { State } from "../state/state.ts";
+import { plainKey } from "../state/version.ts";
+import type { Pace, Work } from "../tree/work.ts";
+import { malformed, Reader } from "./reader.ts";
+import { tags } from "./snapshot.ts";
+import { Writer } from "./writer.ts";
+
+/** No record is longer. With so many bytes at hand, one can be read without asking whether it is complete. */
+const recordBytesMax = keyBytesMax + valueBytesMax + 128;
+
+/** Fills an empty `state` from a snapshot of any format. Throws `malformed` or `unsupported_version`. */
+export async function restoreState(
+  state: State,
+  chunks: AsyncIterable<Uint8Array>,
+  pace: Pace,
+): Promise<void> {
+  const restorer = new Restorer(state, pace);
+  const unread = new Writer();
+  for await (const chunk of chunks) {
+    if (unread.raw(chunk).length < 2 * recordBytesMax) continue;
+    unread.raw(await pace.run(restorer.take(unread.take(), false)));
+  }
+  await pace.run(restorer.take(unread.take(), true));
+}
+
+class Restorer {
+  readonly #state: State;
+  readonly #pace: Pace;
+  /** The tag of the last record; undefined before the head. */
+  #tag: number | undefined;
+  /** The revision of the last change. */
+  #revision = 0;
+
+  constructor(state: State, pace: Pace) {
+    this.#state = state;
+    this.#pace = pace;
+  }
+
+  /** Reads records from `bytes`, and returns what is left. */
+  *take(bytes: Uint8Array, isLast: boolean): Work<Uint8Array> {
+    const reader = new Reader(bytes);
+    try {
+      while (this.#tag !== tags.end && (isLast || reader.left >= recordBytesMax)) {
+        const { left } = reader;
+        if (this.#tag === undefined) this.#head(reader);
+        else if (this.#state.format === 1) this.#plainRecord(reader);
+        else this.#record(reader, this.#tag);
+        if (this.#pace.spend(4 + ((left - reader.left) >> 8))) yield;
+      }
+      if (this.#tag === tags.end && reader.left > 0) throw malformed("bytes follow its end");
+    } catch (error) {
+      if (!(error instanceof RaftError) || error.code !== "malformed") throw error;
+      throw malformed(`this is not a snapshot of a key-value store: ${error.reason}`);
+    }
+    return bytes.subarray(bytes.length - reader.left);
+  }
+
+  #head(reader: Reader): void {
+    const state = this.#state;
+    const format = reader.fixed(1);
+    if (format > storeFormat) {
+      throw new RaftError(
+        "unsupported_version",
+        `the snapshot has version ${format}, this program reads version ${storeFormat}; upgrade this node`,
+      );
+    }
+    if (format < 1) throw malformed("its version is 0");
+    this.#tag = tags.lease;
+    state.format = format;
+    if (format === 1) return;
+    state.revision = reader.number();
+    state.compactedRevision = reader.number(state.revision);
+    state.grantCount = reader.number();
+    state.limits = { countMax: reader.number(), bytesMax: reader.number() };
+    this.#revision = state.compactedRevision;
+  }
+
+  #plainRecord(reader: Reader): void {
+    const keyBytes = reader.fixed(2, keyBytesMax);
+    if (keyBytes === 0) {
+      this.#end(reader.fixed(8));
+      return;
+    }
+    const valueBytes = reader.fixed(4, valueBytesMax);
+    const index = reader.fixed(8);
+    if (index === 0) throw malformed("a value was put at index 0");
+    this.#key(plainKey(reader.string(keyBytes), reader.value(valueBytes), index));
+  }
+
+  #record(reader: Reader, lastTag: number): void {
+    const tag = reader.number(tags.end);
+    if (tag < lastTag) throw malformed("its records are out of order");
+    this.#tag = tag;
+    if (tag === tags.end) this.#end(reader.number());
+    else if (tag === tags.lease) this.#lease(reader);
+    else if (tag === tags.change) this.#change(reader.entry());
+    else {
+      const entry = reader.entry();
+      const isOld = entry.version > 0 && entry.modRevision < this.#state.compactedRevision;
+      if (!isOld) throw malformed("a key belongs into the history");
+      this.#key(entry);
+    }
+  }
+
+  #lease(reader: Reader): void {
+    const state = this.#state;
+    const key = reader.lease();
+    if (key === noLease || state.leases.get(key)) throw malformed("a lease has no id of its own");
+    state.addLease({
+      key,
+      ttlMs: reader.number(ttlMsMax),
+      serial: reader.number(state.grantCount),
+    });
+  }
+
+  #key(entry: KeyValue): void {
+    if (this.#state.overwrite(entry.key, entry)) throw malformed("it has the same key twice");
+  }
+
+  #change(entry: KeyValue): void {
+    const state = this.#state;
+    if (entry.modRevision < this.#revision || entry.modRevision > state.revision) {
+      throw malformed("its history is out of order");
+    }
+    this.#revision = entry.modRevision;
+    state.change(state.keys.get(entry.key), entry);
+  }
+
+  #end(count: number): void {
+    const { weight } = this.#state.keys;
+    if (count !== weight) throw malformed(`it has ${weight} keys, but claims ${count}`);
+    this.#tag = tags.end;
+  }
+}

@@ -1,0 +1,68 @@
+import { RaftError } from "@quorate/core";
+import { CompactedError } from "../model/compacted-error.ts";
+import type { Revision } from "../model/keys.ts";
+import { resultBytesMax } from "../model/limits.ts";
+import type { OperationResult } from "../model/operations.ts";
+import { operationResultFrom, writeOperationResult } from "./operation.ts";
+import { malformed, Reader } from "./reader.ts";
+import type { Writer } from "./writer.ts";
+
+/** The errors with which a step can fail. Their texts are not in its result, which must never change. */
+export const failures = [
+  "compacted",
+  "future_revision",
+  "key_not_found",
+  "lease_not_found",
+  "lease_exists",
+  "too_large",
+  "unsupported_version",
+] as const;
+
+/** A step that changed nothing. `revision` is that of the store; for `compacted`, the compacted one. */
+export interface StepFailure {
+  readonly kind: "failed";
+  readonly revision: Revision;
+  readonly code: (typeof failures)[number];
+}
+
+/** The outcome of a step, with the revision of the store after it. */
+export type StepOutcome =
+  | { readonly kind: "done"; readonly revision: Revision }
+  | { readonly kind: "written"; readonly revision: Revision; readonly result: OperationResult }
+  | StepFailure;
+
+const kinds = ["done", "written", "failed"] as const;
+
+/** Adds the result of a step to that of its command in `writer`, or begins one with it. */
+export function writeStepOutcome(writer: Writer, result: StepOutcome): void {
+  if (writer.length === 0) writer.number(2).number(2);
+  writer.number(kinds.indexOf(result.kind)).number(result.revision);
+  if (result.kind === "written") writeOperationResult(writer, result.result);
+  else if (result.kind === "failed") writer.number(failures.indexOf(result.code));
+}
+
+/** The results of the steps of a command. Throws `malformed`. */
+export function decodeStoreResult(bytes: Uint8Array): StepOutcome[] {
+  const reader = new Reader(bytes);
+  if (reader.fixed(2) !== 0x0202) throw malformed("this is not the result of steps");
+  return reader.rest((): StepOutcome => {
+    const kind = reader.choice(kinds);
+    const revision = reader.number();
+    if (kind === "written") return { kind, revision, result: operationResultFrom(reader) };
+    return kind === "done" ? { kind, revision } : { kind, revision, code: reader.choice(failures) };
+  });
+}
+
+/** What the caller of a step is told. */
+export function errorOf({ code, revision }: StepFailure): RaftError {
+  if (code === "compacted") return new CompactedError(revision);
+  const reasons = {
+    future_revision: `the store is only at revision ${revision}`,
+    key_not_found: "a key whose value or lease was to be kept does not exist",
+    lease_not_found: "the lease has expired, or was revoked: take a new one",
+    lease_exists: "there already is a lease with this id",
+    too_large: `the write would return more than ${resultBytesMax} bytes: ask for less, or list the keys`,
+    unsupported_version: "the group still uses format 1: upgrade all its members",
+  };
+  return new RaftError(code, reasons[code]);
+}

@@ -1,0 +1,51 @@
+import { endOfKeys } from "../model/keys.ts";
+import { versionAt, type View } from "../state/view.ts";
+import { Writer } from "./writer.ts";
+
+/** What begins each record of a snapshot of format 2. They come in this order, and `end` is last. */
+export const tags = { lease: 1, key: 2, change: 3, end: 4 } as const;
+
+/** The size at which a chunk is handed out, in bytes. */
+const chunkBytes = 64 * 1024;
+const all = { from: "", to: endOfKeys };
+
+/** Encodes `view` in its own format. The chunks are made as they are taken. */
+export function* encodeStoreSnapshot(view: View): Generator<Uint8Array, undefined> {
+  const writer = new Writer().number(view.format);
+  for (const _ of view.format === 1 ? writePlain(writer, view) : writeVersioned(writer, view)) {
+    if (writer.length >= chunkBytes) yield writer.take();
+  }
+  yield writer.take();
+}
+
+/** Yields after each record. */
+function* writePlain(writer: Writer, view: View): Generator<unknown, undefined> {
+  for (const some of view.keys.walk(all)) {
+    for (const { key, value, index } of some) {
+      yield writer.fixed(key.length, 2).fixed(value.length, 4).fixed(index, 8).raw(key).raw(value);
+    }
+  }
+  writer.fixed(0, 2).fixed(view.keys.weight, 8);
+}
+
+/** The keys as they were before the history, and then the history: so each version is written once. */
+function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefined> {
+  const { history, limits, compactedRevision } = view;
+  writer.number(view.revision).number(compactedRevision).number(view.grantCount);
+  writer.number(limits.countMax).number(limits.bytesMax);
+  for (const some of view.leases.walk(all)) {
+    for (const { key, ttlMs, serial } of some) {
+      yield writer.number(tags.lease).lease(key).number(ttlMs).number(serial);
+    }
+  }
+  for (const some of view.keys.walk(all)) {
+    for (const newest of some) {
+      const version = versionAt(view, newest, compactedRevision - 1);
+      if (version !== undefined) yield writer.number(tags.key).entry(version);
+    }
+  }
+  for (let position = history.start; position < history.end; position++) {
+    yield writer.number(tags.change).entry(history.at(position).after);
+  }
+  writer.number(tags.end).number(view.keys.weight);
+}

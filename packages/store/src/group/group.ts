@@ -1,0 +1,109 @@
+import { type NodeId, none, quorum, RaftError, type Term } from "@quorate/core";
+import type { Clock, CompanionHost, ReadOptions } from "@quorate/runtime";
+import { encodeStoreCommand, type Step } from "../format/command.ts";
+import { decodeNumbers, encodeQuestion, type Question } from "../format/question.ts";
+import type { KvAnswer, KvQuery } from "../machine/machine.ts";
+
+type Host = CompanionHost<KvQuery, KvAnswer>;
+
+/** What the voters have answered so far. */
+export type Answers = ReadonlyMap<NodeId, readonly number[]>;
+
+const noKey: KvQuery = { key: new Uint8Array(0) };
+/** How long a poll waits for the others once a majority has answered, in milliseconds. */
+const stragglerMs = 100;
+
+/** The group, as the parts of one member use it. */
+export class Group {
+  readonly clock: Clock;
+  readonly replica: Host["replica"];
+  readonly node: Host["node"];
+  /** The default timeout of a call, in milliseconds. */
+  readonly timeoutMs: number;
+  /** Why the member takes no more calls; undefined while it does. */
+  end: RaftError | undefined;
+  readonly #host: Host;
+  readonly #sleepers = new Set<() => void>();
+
+  constructor(host: Host, clock: Clock, timeoutMs: number) {
+    this.#host = host;
+    this.clock = clock;
+    this.replica = host.replica;
+    this.node = host.node;
+    this.timeoutMs = timeoutMs;
+  }
+
+  /** The term in which this member believes that it leads, or `none`. */
+  get ledTerm(): Term {
+    return this.end === undefined && this.node.role === "leader" ? this.node.term : none;
+  }
+
+  /** Resolves once the state is as fresh as a read with `options` needs it. */
+  async catchUp(options?: ReadOptions): Promise<void> {
+    await this.replica.read(noKey, options);
+  }
+
+  /** Proposes steps that do no harm if they are repeated. */
+  async propose(steps: readonly Step[]): Promise<void> {
+    await this.replica.propose(encodeStoreCommand(steps));
+  }
+
+  async ask(to: NodeId, question: Question): Promise<number[]> {
+    return decodeNumbers(await this.#host.ask(to, encodeQuestion(question), this.timeoutMs));
+  }
+
+  /** The greatest value that a majority of the voters has or exceeds; in a joint configuration, both. */
+  agreed(valueOf: (id: NodeId) => number): number {
+    const { voters, votersOutgoing } = this.node.confState;
+    const among = (ids: readonly NodeId[]): number =>
+      ids.map(valueOf).sort((one, other) => other - one)[quorum(ids.length) - 1] ?? 0;
+    return Math.min(among(voters), votersOutgoing.length > 0 ? among(votersOutgoing) : Infinity);
+  }
+
+  /**
+   * Asks all voters. Resolves when a majority has answered or, unless that `isEnough`, a moment later.
+   * Rejects with `unavailable` if none does.
+   */
+  async poll(question: Question, isEnough: (answers: Answers) => boolean): Promise<Answers> {
+    const { voters, votersOutgoing } = this.node.confState;
+    const answers = new Map<NodeId, readonly number[]>();
+    const hasMajority = (): boolean => this.agreed((id) => Number(answers.has(id))) > 0;
+    await new Promise<unknown>((resolve, reject) => {
+      const hear = async (id: NodeId): Promise<void> => {
+        answers.set(id, await this.ask(id, question));
+        if (!hasMajority()) return;
+        if (isEnough(answers)) resolve(undefined);
+        else void this.sleep(stragglerMs).then(resolve);
+      };
+      const ids = [...new Set([...voters, ...votersOutgoing])];
+      Promise.all(ids.map((id) => hear(id).catch(expected))).then(resolve, reject);
+    });
+    if (!hasMajority()) throw new RaftError("unavailable", "no majority of the voters answers");
+    return answers;
+  }
+
+  /** Resolves after `ms` milliseconds, or at the next `wake`. */
+  sleep(ms: number): Promise<void> {
+    if (this.end !== undefined) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        this.#sleepers.delete(wake);
+        resolve();
+      };
+      const timer = this.clock.setTimer(ms, wake);
+      this.#sleepers.add(wake);
+    });
+  }
+
+  /** The leader, the members or the connections have changed, or the member has ended. */
+  wake(): void {
+    for (const wake of this.#sleepers) wake();
+  }
+}
+
+/** Returns an error that trouble in the group explains, and throws any other. */
+export function expected(error: unknown): RaftError {
+  if (error instanceof RaftError) return error;
+  throw error;
+}

@@ -1,0 +1,98 @@
+import { type LogIndex, none, type Term } from "@quorate/core";
+import type { Timer } from "@quorate/runtime";
+import { type Answers, expected, type Group } from "../group/group.ts";
+import type { LeaseTimes, Timing } from "./times.ts";
+
+/** How many leases are looked at together, and end in one entry. */
+const batchCount = 256;
+/** How long to wait after a failure, in milliseconds. */
+const retryMs = 50;
+/** The longest wait of a timer, in milliseconds. */
+const delayMsMax = 3_600_000;
+
+/** Ends leases whose time is over, while this member leads. See docs/internals/store.md. */
+export class Expiry {
+  readonly #group: Group;
+  readonly #times: LeaseTimes;
+  /** The term that this member leads, or `none`. No earlier leader renewed anything after `#ledSince`. */
+  #term: Term = none;
+  #ledSince = 0;
+  /** The configuration. Renewals before `#confSince` may be known only to a majority of an earlier one. */
+  #confIndex: LogIndex | undefined;
+  #confSince = 0;
+  #timer: Timer | undefined;
+  #timerAt = Infinity;
+  #isWorking = false;
+
+  constructor(group: Group, times: LeaseTimes) {
+    this.#group = group;
+    this.#times = times;
+  }
+
+  /** Call this when there is a new lease, or when the role or the members may have changed. */
+  observe(): void {
+    const { clock, node, ledTerm } = this.#group;
+    if (ledTerm !== this.#term) this.#ledSince = clock.now();
+    if (node.confIndex !== this.#confIndex) this.#confSince = clock.now();
+    this.#term = ledTerm;
+    this.#confIndex = node.confIndex;
+    const dueAt = ledTerm === none || this.#isWorking ? Infinity : this.#times.dueAt;
+    if (dueAt === this.#timerAt) return;
+    this.#timer?.cancel();
+    this.#timerAt = dueAt;
+    if (dueAt === Infinity) return;
+    const delayMs = Math.min(delayMsMax, Math.max(1, dueAt - clock.now()));
+    this.#timer = clock.setTimer(delayMs, () => void this.#work());
+  }
+
+  async #work(): Promise<void> {
+    this.#isWorking = true;
+    this.observe();
+    const due = this.#times.takeDue(this.#group.clock.now(), batchCount);
+    try {
+      if (this.#term !== none) await this.#expire(due, this.#term);
+    } catch (error) {
+      expected(error);
+      await this.#group.sleep(retryMs);
+    }
+    this.#times.putBack(due);
+    this.#isWorking = false;
+    this.observe();
+  }
+
+  async #expire(due: readonly Timing[], term: Term): Promise<void> {
+    const now = this.#group.clock.now();
+    const isOver = (timing: Timing): boolean => timing.heardAt + timing.ttlMs <= now;
+    const doubtful = due.filter((one) => isOver(one) && this.#ledSince + one.ttlMs > now);
+    if (doubtful.length > 0) await this.#inquire(doubtful);
+    if (this.#group.ledTerm !== term) return;
+    // From here on, this leader renews none of them.
+    for (const one of due) one.doomedIn = one.doomedIn === term || isOver(one) ? term : none;
+    const doomed = due.filter((one) => one.doomedIn === term);
+    if (doomed.length === 0) return;
+    await this.#group.propose(
+      doomed.map(({ key, serial }) => ({ kind: "expire", id: key, serial, term })),
+    );
+  }
+
+  /** Learns when earlier leaders may last have renewed these leases. */
+  async #inquire(timings: readonly Timing[]): Promise<void> {
+    const group = this.#group;
+    // Afterwards, the configuration is at least as new as any that they have used.
+    await group.catchUp();
+    const ageIn = (answers: Answers, place: number): number =>
+      group.agreed((id) => answers.get(id)?.[place] ?? 0);
+    const answers = await group.poll({ kind: "age", ids: timings.map(({ key }) => key) }, (some) =>
+      timings.every(({ ttlMs }, place) => ageIn(some, place) >= ttlMs),
+    );
+    this.observe();
+    const now = group.clock.now();
+    for (const [place, timing] of timings.entries()) {
+      const renewedAt = Math.min(
+        this.#ledSince,
+        Math.max(this.#confSince, now - ageIn(answers, place)),
+      );
+      if (renewedAt + timing.ttlMs > now) timing.heardAt = Math.max(timing.heardAt, renewedAt);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+import { none, RaftError } from "@quorate/core";
+import { type Question, questionLeaseCountMax } from "../format/question.ts";
+import { expected, type Group } from "../group/group.ts";
+import type { LeaseId } from "../model/keys.ts";
+import type { Patience } from "../model/patience.ts";
+import type { LeaseTimes } from "./times.ts";
+
+/** What the leader says about a lease: one of these, or a number of milliseconds plus `lasts`. */
+const verdicts = { over: 0, askAgain: 1, lasts: 2 } as const;
+/** How long to wait before asking again, in milliseconds. */
+const retryMs = 20;
+/** How many calls may wait for the leader. */
+const pendingCountMax = 65_536;
+
+type Kind = "renew" | "look";
+
+/** The leases that are asked about in one turn. The answer is empty if there was none. */
+interface Round {
+  readonly ids: LeaseId[];
+  readonly answer: Promise<readonly number[]>;
+}
+
+/** Renews leases and looks at their time, without the log: both the asking side and the answering one. */
+export class Renewals {
+  readonly #group: Group;
+  readonly #times: LeaseTimes;
+  readonly #open = new Map<Kind, Round>();
+  /** Ends the wait of each round that is on its way. */
+  readonly #asked = new Set<(answer: readonly number[]) => void>();
+  #pendingCount = 0;
+
+  constructor(group: Group, times: LeaseTimes) {
+    this.#group = group;
+    this.#times = times;
+  }
+
+  /** How many milliseconds the lease has left, according to the leader; undefined if it is over. */
+  async ask(kind: Kind, id: LeaseId, patience: Patience): Promise<number | undefined> {
+    if (this.#pendingCount >= pendingCountMax) {
+      throw new RaftError("busy", `${pendingCountMax} renewals wait for the leader`);
+    }
+    const what = "a leader: is a majority of the group running?";
+    this.#pendingCount += 1;
+    try {
+      while (this.#group.end === undefined) {
+        const { ids, answer } = this.#round(kind);
+        const place = ids.push(id) - 1;
+        const verdict = (await patience.wait(what, answer))[place] ?? verdicts.askAgain;
+        if (verdict === verdicts.over) return undefined;
+        if (verdict >= verdicts.lasts) return verdict - verdicts.lasts;
+        await patience.wait(what, this.#group.sleep(retryMs));
+      }
+      throw this.#group.end;
+    } finally {
+      this.#pendingCount -= 1;
+    }
+  }
+
+  /** The one that was asked may never answer. */
+  onLeaderChanged(): void {
+    for (const giveUp of this.#asked) giveUp([]);
+  }
+
+  /** Answers a question about leases. */
+  async answer({ kind, ids }: Question): Promise<number[]> {
+    const group = this.#group;
+    const times = this.#times;
+    const now = group.clock.now();
+    if (kind === "age") return ids.map((id) => times.ageOf(id, now));
+    if (kind !== "look") for (const id of ids) times.note(id, now);
+    const { ledTerm } = group;
+    const { confIndex } = group.node;
+    if (kind === "note" || ledTerm === none) return [];
+    if (kind === "renew") await group.poll({ kind: "note", ids }, () => true);
+    // Only now: it shows that any later leader is elected after a majority has its notes.
+    await group.catchUp();
+    if (group.ledTerm !== ledTerm || group.node.confIndex !== confIndex) return [];
+    return ids.map((id) => {
+      const timing = times.get(id);
+      if (timing === undefined) return verdicts.over;
+      if (timing.doomedIn === ledTerm) return verdicts.askAgain;
+      const ageMs = kind === "renew" ? 0 : times.ageOf(id, group.clock.now());
+      return verdicts.lasts + Math.max(0, timing.ttlMs - ageMs);
+    });
+  }
+
+  #round(kind: Kind): Round {
+    const open = this.#open.get(kind);
+    if (open !== undefined && open.ids.length < questionLeaseCountMax) return open;
+    const ids: LeaseId[] = [];
+    const answer = new Promise<readonly number[]>((resolve) => {
+      this.#group.clock.defer(() => {
+        if (this.#open.get(kind)?.ids === ids) this.#open.delete(kind);
+        void this.#send({ kind, ids }, resolve);
+      });
+    });
+    this.#open.set(kind, { ids, answer });
+    return { ids, answer };
+  }
+
+  async #send(question: Question, resolve: (answer: readonly number[]) => void): Promise<void> {
+    const { leader } = this.#group.node;
+    this.#asked.add(resolve);
+    const answer = leader === none ? [] : await this.#group.ask(leader, question).catch(expected);
+    this.#asked.delete(resolve);
+    resolve(answer instanceof RaftError ? [] : answer);
+  }
+}

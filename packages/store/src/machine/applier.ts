@@ -1,0 +1,166 @@
+import { type Entry, type LogIndex, none, RaftError } from "@quorate/core";
+import { decodeStoreCommand, type Step } from "../format/command.ts";
+import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
+import { Reader } from "../format/reader.ts";
+import { failures, type StepOutcome, writeStepOutcome } from "../format/result.ts";
+import { Writer } from "../format/writer.ts";
+import { byteStringOf } from "../model/bytes.ts";
+import type { HistoryLimits } from "../model/limits.ts";
+import type { Operation, OperationResult } from "../model/operations.ts";
+import { Execution } from "../state/execution.ts";
+import type { State } from "../state/state.ts";
+import { live, plainKey, tombstone } from "../state/version.ts";
+import { checkRevision, keysOfLease, type Lease } from "../state/view.ts";
+import type { Pace, Work } from "../tree/work.ts";
+import type { MachineObserver } from "./observer.ts";
+
+/** What commands do to a state. That depends on the log alone, and not on where the work is interrupted. */
+export class Applier {
+  readonly state: State;
+  readonly #pace: Pace;
+  readonly #observer: MachineObserver;
+  readonly #results = new Writer();
+
+  constructor(state: State, pace: Pace, observer: MachineObserver) {
+    this.state = state;
+    this.#pace = pace;
+    this.#observer = observer;
+  }
+
+  /** Returns the result. Throws `unsupported_version` for a command that other members may be applying. */
+  *apply(entry: Entry): Work<Uint8Array> {
+    const command = decodeStoreCommand(entry.data);
+    if (this.#pace.spend(4 + (entry.data.length >> 8))) yield;
+    switch (command.kind) {
+      case "steps":
+        for (const step of command.steps) {
+          writeStepOutcome(this.#results, yield* this.#attempt(step, entry));
+          if (this.#pace.spend(step.kind === "write" ? 1 : 8)) yield;
+        }
+        return this.#results.take();
+      case "put":
+      case "delete":
+        return encodePlainResult(yield* this.#plain(command, entry.index));
+      case "malformed":
+        return encodePlainResult(command);
+      case "unsupported":
+        throw new RaftError(
+          "unsupported_version",
+          `the entry at ${entry.index} has a command of version ${command.version}; upgrade this node`,
+        );
+    }
+  }
+
+  *#plain(command: PlainCommand, index: LogIndex): Work<PlainResult> {
+    const { state } = this;
+    const { kind } = command;
+    const key = byteStringOf(command.key);
+    const value = kind === "put" ? new Reader(command.value).value(command.value.length) : "";
+    if (state.format === 1) {
+      const before = state.overwrite(key, kind === "put" ? plainKey(key, value, index) : undefined);
+      return { kind: "applied", previousIndex: before?.index ?? none };
+    }
+    const previousIndex = live(state.keys.get(key))?.index ?? none;
+    yield* this.#write(kind === "put" ? { kind, key, value } : { kind, key }, index);
+    return { kind: "applied", previousIndex, revision: state.revision };
+  }
+
+  *#attempt(step: Step, entry: Entry): Work<StepOutcome> {
+    const { state } = this;
+    try {
+      if (state.format === 1 && step.kind !== "upgrade")
+        throw new RaftError("unsupported_version", "");
+      if (step.kind === "write") {
+        const result = yield* this.#write(step.operation, entry.index);
+        return { kind: "written", revision: state.revision, result };
+      }
+      yield* this.#perform(step, entry);
+      return { kind: "done", revision: state.revision };
+    } catch (error) {
+      const code = failures.find((one) => error instanceof RaftError && error.code === one);
+      if (code === undefined) throw error;
+      const revision = code === "compacted" ? state.compactedRevision : state.revision;
+      return { kind: "failed", revision, code };
+    }
+  }
+
+  *#perform(step: Exclude<Step, { kind: "write" }>, { index, term }: Entry): Work {
+    const { state } = this;
+    switch (step.kind) {
+      case "upgrade":
+        if (state.format === 1) this.#upgrade(step.limits, index);
+        break;
+      case "compact":
+        if (step.revision === state.compactedRevision) throw new RaftError("compacted", "");
+        checkRevision(state, step.revision);
+        yield* state.compact(step.revision, this.#pace);
+        break;
+      case "limit-history":
+        state.limits = step.limits;
+        yield* this.#commit(state.history.end);
+        break;
+      case "grant": {
+        if (state.leases.get(step.id) !== undefined) throw new RaftError("lease_exists", "");
+        const lease = { key: step.id, ttlMs: step.ttlMs, serial: ++state.grantCount };
+        state.addLease(lease);
+        this.#observer.onGranted(lease);
+        break;
+      }
+      case "revoke": {
+        const lease = state.leases.get(step.id);
+        if (lease === undefined) throw new RaftError("lease_not_found", "");
+        yield* this.#end(lease, index);
+        break;
+      }
+      case "expire": {
+        const lease = state.leases.get(step.id);
+        // A deposed leader forwards its proposals to the next one, which may have renewed the lease.
+        if (lease?.serial === step.serial && step.term === term) yield* this.#end(lease, index);
+        break;
+      }
+    }
+  }
+
+  /** Existing keys have their indexes as revisions, so the store continues above all of them. */
+  #upgrade(limits: HistoryLimits, index: LogIndex): void {
+    const { state } = this;
+    const isEmpty = state.keys.weight === 0;
+    state.format = 2;
+    state.limits = limits;
+    state.revision = isEmpty ? 1 : index;
+    state.compactedRevision = isEmpty ? 0 : index;
+    this.#observer.onRevision(state.revision);
+  }
+
+  *#write(operation: Operation, index: LogIndex): Work<OperationResult> {
+    const start = this.state.history.end;
+    const result = yield* new Execution(this.state, index, this.#pace).run(operation);
+    yield* this.#commit(start);
+    return result;
+  }
+
+  *#end(lease: Lease, index: LogIndex): Work {
+    const { state } = this;
+    const start = state.history.end;
+    state.removeLease(lease);
+    this.#observer.onEnded(lease);
+    for (const key of yield* keysOfLease(state, lease.key, this.#pace)) {
+      state.change(state.keys.get(key), tombstone(key, state.revision + 1, index));
+      if (this.#pace.spend(8)) yield;
+    }
+    yield* this.#commit(start);
+  }
+
+  /** Makes a revision of any changes from the position `start` on, and keeps the history within its limits. */
+  *#commit(start: number): Work {
+    const { state } = this;
+    const { history } = state;
+    for (let position = start; position < history.end; position++) {
+      if (this.#pace.spend(0.25 + this.#observer.onChange(history.at(position)))) yield;
+    }
+    if (history.end > start) this.#observer.onRevision(++state.revision);
+    while (state.hasSurplus) {
+      yield* state.compact(history.at(history.start).after.modRevision + 1, this.#pace);
+    }
+  }
+}

@@ -1,0 +1,179 @@
+import type { Entry, LogIndex } from "@quorate/core";
+import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
+import { decodeStoreCommand, isUnsupported, mayGrow } from "../format/command.ts";
+import { restoreState } from "../format/restorer.ts";
+import { encodeStoreSnapshot } from "../format/snapshot.ts";
+import { byteArrayOf, byteStringOf } from "../model/bytes.ts";
+import { endOfKeys, type Revision } from "../model/keys.ts";
+import { historyDefault, storeFormat } from "../model/limits.ts";
+import type { StoreStatus } from "../model/status.ts";
+import { State } from "../state/state.ts";
+import { live } from "../state/version.ts";
+import type { View } from "../state/view.ts";
+import { atOnce, Pace, type Work } from "../tree/work.ts";
+import { Applier } from "./applier.ts";
+import { type MachineObserver, nobody } from "./observer.ts";
+
+/** Asks for the value of `key`. */
+export interface KvQuery {
+  readonly key: Uint8Array;
+}
+
+/** A value, and the log index at which it was put. The bytes may be shared: do not write to them. */
+export interface KvValue {
+  readonly value: Uint8Array;
+  readonly modifiedIndex: LogIndex;
+  /** The revision at which it was put. In format 1, that is the index. */
+  readonly revision?: Revision;
+}
+
+/** The value of the requested key; undefined if there is none. */
+export type KvAnswer = KvValue | undefined;
+
+/** The state machine of the store. It begins in format 1; an entry takes it to the next. */
+export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
+  readonly #pace: Pace;
+  readonly #observer: MachineObserver;
+  #applier: Applier;
+  #view: View | undefined;
+  #isChanging = false;
+  #isBlank = true;
+  readonly snapshots: MemorySnapshots;
+
+  /** With a `pace`, long work is done in slices. */
+  constructor(pace?: Pace, observer: MachineObserver = nobody) {
+    this.#pace = pace ?? new Pace();
+    this.#observer = observer;
+    this.#applier = new Applier(new State(), this.#pace, observer);
+    this.snapshots = {
+      kind: "memory",
+      save: () => {
+        const chunks = encodeStoreSnapshot(this.#applier.state.view());
+        return pace === undefined ? chunks : paced(chunks, pace);
+      },
+      restore: (chunks) => this.#restore(chunks),
+    };
+  }
+
+  /** The state as it is now, for good; undefined in the middle of an apply or a restore. */
+  get view(): View | undefined {
+    if (!this.#isChanging) this.#view ??= this.#applier.state.view();
+    return this.#view;
+  }
+
+  get format(): number {
+    return this.#applier.state.format;
+  }
+
+  /** Whether it has had neither a command nor a snapshot. */
+  get isBlank(): boolean {
+    return this.#isBlank;
+  }
+
+  get keyCount(): number {
+    return this.#applier.state.keys.weight;
+  }
+
+  /** How much of `memoryBytes` is in the heap, which has a limit of its own. */
+  get objectBytes(): number {
+    const { heapBytes, historyBytes, limits } = this.#applier.state;
+    // A history of ordinary size does not count: a delete moves a value there, and has to make room.
+    return (
+      heapBytes + Math.max(0, Math.min(historyBytes, limits.bytesMax) - historyDefault.bytesMax)
+    );
+  }
+
+  memoryBytes(): number {
+    return this.objectBytes + this.#applier.state.arrayBytes;
+  }
+
+  /** The part of a member's status that is about the state. */
+  figures(): Omit<StoreStatus, "format" | "watchCount"> {
+    const { revision, compactedRevision, leases, history, historyBytes, limits } =
+      this.#applier.state;
+    return {
+      revision,
+      compactedRevision,
+      keyCount: this.keyCount,
+      leaseCount: leases.weight,
+      history: { ...limits, count: history.end - history.start, bytes: historyBytes },
+    };
+  }
+
+  apply(entries: readonly Entry[]): readonly Uint8Array[] | Promise<readonly Uint8Array[]> {
+    return this.#pace.run(this.#apply(entries));
+  }
+
+  /** Like `apply`, but without a rest, however long it takes. */
+  applyNow(entries: readonly Entry[]): readonly Uint8Array[] {
+    return atOnce(this.#apply(entries));
+  }
+
+  query({ key }: KvQuery): KvAnswer {
+    const found = live(this.#applier.state.keys.get(byteStringOf(key)));
+    if (found === undefined) return undefined;
+    return {
+      value: byteArrayOf(found.value),
+      modifiedIndex: found.index,
+      revision: found.modRevision,
+    };
+  }
+
+  commandFlaw(command: Uint8Array): string | undefined {
+    if (!isUnsupported(command)) return undefined;
+    return `it is not a command of version ${storeFormat} of the key-value store: use encodeCommand`;
+  }
+
+  frees(bytes: Uint8Array): boolean {
+    const command = decodeStoreCommand(bytes);
+    return command.kind === "delete" || (command.kind === "steps" && !command.steps.some(mayGrow));
+  }
+
+  digest(): Uint8Array {
+    return this.#applier.state.digest();
+  }
+
+  *#apply(entries: readonly Entry[]): Work<Uint8Array[]> {
+    this.#begin();
+    const results: Uint8Array[] = [];
+    for (const entry of entries) results.push(yield* this.#applier.apply(entry));
+    this.#settle();
+    return results;
+  }
+
+  async #restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#begin();
+    this.#observer.onRestoring();
+    // The old state is released first, so that two are in memory only if somebody still reads it.
+    const state = new State();
+    this.#applier = new Applier(state, this.#pace, this.#observer);
+    await restoreState(state, chunks, this.#pace);
+    for (const some of state.leases.walk({ from: "", to: endOfKeys })) {
+      for (const lease of some) this.#observer.onGranted(lease);
+      if (this.#pace.spend(2 * some.length)) await this.#pace.rest();
+    }
+    this.#observer.onRevision(state.revision);
+    this.#settle();
+  }
+
+  #begin(): void {
+    this.#isChanging = true;
+    this.#isBlank = false;
+    this.#view = undefined;
+  }
+
+  #settle(): void {
+    this.#isChanging = false;
+    this.#observer.onSettled();
+  }
+}
+
+async function* paced(
+  chunks: Iterable<Uint8Array>,
+  pace: Pace,
+): AsyncGenerator<Uint8Array, undefined> {
+  for (const chunk of chunks) {
+    yield chunk;
+    await pace.rest();
+  }
+}

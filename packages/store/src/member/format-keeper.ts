@@ -1,0 +1,141 @@
+import { type NodeId, none, RaftError, type Term } from "@quorate/core";
+import type { MemberView } from "@quorate/runtime";
+import { expected, type Group } from "../group/group.ts";
+import type { StoreMachine } from "../machine/machine.ts";
+import { historyDefault, type HistoryLimits } from "../model/limits.ts";
+import type { FormatStatus } from "../model/status.ts";
+import type { CompleteMemberOptions } from "./options.ts";
+
+/** How long to wait before asking the members again, unless something happens, in milliseconds. */
+const surveyMs = 500;
+
+/**
+ * Takes the group to a newer format once all its members understand it, and sets the limits of its history.
+ * Members are asked each time, since one may have gone back to an older version. All of them ask, so that
+ * each can say whom the group waits for, but only the leader proposes. See docs/internals/upgrades.md.
+ */
+export class FormatKeeper {
+  readonly #group: Group;
+  readonly #machine: StoreMachine;
+  readonly #options: CompleteMemberOptions;
+  #waitsFor: FormatStatus["waitsFor"] = [];
+  /** The last term in which this member has made sure of the limits. */
+  #limitedIn: Term = none;
+  #isWorking = false;
+  /** Counts what happens in the group. */
+  #eventCount = 0;
+
+  constructor(group: Group, machine: StoreMachine, options: CompleteMemberOptions) {
+    this.#group = group;
+    this.#machine = machine;
+    this.#options = options;
+  }
+
+  get waitsFor(): FormatStatus["waitsFor"] {
+    return this.#isBehind ? this.#waitsFor : [];
+  }
+
+  /** Why a call has waited in vain for format 2, if a member is the reason. */
+  refusal(): RaftError | undefined {
+    if (this.#machine.format > 1) return undefined;
+    const { formatMax } = this.#options;
+    const old = this.waitsFor.filter(({ newest }) => newest > 0).map(({ id }) => id);
+    if (formatMax === 1) old.push(this.#group.node.id);
+    if (old.length > 0) {
+      const remedy = `upgrade node ${old.join(" and ")}, or start it without a limit on the format`;
+      return new RaftError("unsupported_version", `the group still uses format 1: ${remedy}`);
+    }
+    if (this.waitsFor.length === 0 || this.#group.node.leader === none) return undefined;
+    const silent = this.waitsFor.map(({ id }) => id).join(" and ");
+    const reason = `the group still uses format 1, and waits for node ${silent}: start it, or remove it`;
+    return new RaftError("unavailable", reason);
+  }
+
+  /** Call this when the leader, the members or the connections have changed. */
+  observe(): void {
+    this.#eventCount += 1;
+    if (!this.#isWorking) void this.#work();
+  }
+
+  get #isBehind(): boolean {
+    return this.#machine.format < this.#options.formatMax;
+  }
+
+  get #owesLimits(): boolean {
+    const { history, formatMax } = this.#options;
+    const { ledTerm } = this.#group;
+    const hasWish = formatMax > 1 && (history.countMax ?? history.bytesMax) !== undefined;
+    return hasWish && ledTerm !== none && ledTerm !== this.#limitedIn;
+  }
+
+  async #work(): Promise<void> {
+    this.#isWorking = true;
+    // Not from within the event of the replica.
+    await Promise.resolve();
+    while (this.#group.end === undefined && (this.#isBehind || this.#owesLimits)) {
+      const eventCount = this.#eventCount;
+      const isDone = await (this.#isBehind ? this.#upgrade() : this.#limit()).catch(expected);
+      if (isDone !== true && eventCount === this.#eventCount) await this.#group.sleep(surveyMs);
+    }
+    this.#isWorking = false;
+  }
+
+  /** Returns whether the group now uses the format. */
+  async #upgrade(): Promise<boolean> {
+    const group = this.#group;
+    const { ledTerm } = group;
+    // The log may have more members, or keys, than were applied so far.
+    if (ledTerm !== none) await group.catchUp();
+    if (!this.#isBehind) return true;
+    const { isBlank } = this.#machine;
+    const { index, members } = group.replica.members.list();
+    const said = new Map<NodeId, number>();
+    const hear = async (member: MemberView): Promise<void> => {
+      const newest = await this.#newestOf(member, isBlank);
+      if (newest !== undefined) said.set(member.id, newest);
+    };
+    await Promise.all(members.map(hear));
+    const { formatMax } = this.#options;
+    this.#waitsFor = members
+      .map(({ id }) => ({ id, newest: said.get(id) ?? formatMax }))
+      .filter(({ newest }) => newest < formatMax);
+    const isAgreed =
+      this.#waitsFor.length === 0 && group.agreed((id) => said.get(id) ?? 0) >= formatMax;
+    const isSame = group.ledTerm === ledTerm && group.replica.members.list().index === index;
+    if (ledTerm === none || !isSame || !isAgreed) return false;
+    const { bytesMax: memoryBytes = Infinity } = group.replica.status().memory;
+    const bytesMax = Math.min(historyDefault.bytesMax, Math.floor(memoryBytes / 16));
+    await group.propose([
+      { kind: "upgrade", limits: this.#wished({ ...historyDefault, bytesMax }) },
+    ]);
+    this.#limitedIn = ledTerm;
+    return true;
+  }
+
+  /** The newest format that `member` agrees to; 0 if it does not say, and undefined if it need not. */
+  async #newestOf({ id, incarnation }: MemberView, isBlank: boolean): Promise<number | undefined> {
+    const answer = await this.#group.ask(id, { kind: "format", ids: [] }).catch(expected);
+    if (!(answer instanceof RaftError)) return answer[0] ?? 0;
+    if (answer.code === "unknown_message") return 1;
+    // A new group must work with a bare majority, and whoever is absent has no keys that it could lose.
+    const isAbsent = answer.code === "unavailable";
+    return isAbsent && (isBlank || incarnation === undefined) ? undefined : 0;
+  }
+
+  async #limit(): Promise<boolean> {
+    const { ledTerm } = this.#group;
+    await this.#group.catchUp();
+    const { history } = this.#machine.figures();
+    const limits = this.#wished(history);
+    if (limits.countMax !== history.countMax || limits.bytesMax !== history.bytesMax) {
+      await this.#group.propose([{ kind: "limit-history", limits }]);
+    }
+    this.#limitedIn = ledTerm;
+    return true;
+  }
+
+  #wished(otherwise: HistoryLimits): HistoryLimits {
+    const { countMax = otherwise.countMax, bytesMax = otherwise.bytesMax } = this.#options.history;
+    return { countMax, bytesMax };
+  }
+}

@@ -1,0 +1,82 @@
+import { RaftError } from "@quorate/core";
+import type { CompanionHost, ReplicaEvent } from "@quorate/runtime";
+import { decodeQuestion, encodeNumbers } from "../format/question.ts";
+import { Group } from "../group/group.ts";
+import { Expiry } from "../leases/expiry.ts";
+import { Renewals } from "../leases/renewals.ts";
+import type { LeaseTimes } from "../leases/times.ts";
+import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
+import { FormatKeeper } from "./format-keeper.ts";
+import type { CompleteMemberOptions } from "./options.ts";
+import { OnceProposer } from "./proposer.ts";
+import { Views } from "./views.ts";
+import { Writes } from "./writes.ts";
+
+const stirring = new Set<ReplicaEvent["kind"]>([
+  "leader-changed",
+  "role-changed",
+  "members-changed",
+  "peer-connected",
+]);
+
+/** The parts of a member that need its replica, connected to one another. */
+export class MemberParts {
+  readonly group: Group;
+  readonly formats: FormatKeeper;
+  readonly views: Views;
+  readonly writes: Writes;
+  readonly expiry: Expiry;
+  readonly renewals: Renewals;
+  readonly #proposer: OnceProposer;
+  readonly #formatMax: number;
+
+  constructor(
+    host: CompanionHost<KvQuery, KvAnswer>,
+    machine: StoreMachine,
+    times: LeaseTimes,
+    options: CompleteMemberOptions,
+  ) {
+    this.#formatMax = options.formatMax;
+    this.group = new Group(host, options.clock, options.callTimeoutMs);
+    this.formats = new FormatKeeper(this.group, machine, options);
+    this.views = new Views(this.group, machine, this.formats);
+    this.#proposer = new OnceProposer(this.group);
+    this.writes = new Writes(this.views, this.#proposer, options);
+    this.expiry = new Expiry(this.group, times);
+    this.renewals = new Renewals(this.group, times);
+    host.replica.subscribe(({ kind }) => {
+      if (kind === "leader-changed") this.renewals.onLeaderChanged();
+      if (stirring.has(kind)) this.#observe();
+    });
+    this.#observe();
+  }
+
+  /** Answers a question of a member. */
+  async answer(request: Uint8Array): Promise<Uint8Array> {
+    const question = decodeQuestion(request);
+    const isOfFormat = question.kind === "format";
+    return encodeNumbers(isOfFormat ? [this.#formatMax] : await this.renewals.answer(question));
+  }
+
+  /** The replica has ended. Returns the error that calls get from now on. */
+  stop(): RaftError {
+    const { state, failure } = this.group.replica.status();
+    const reason =
+      failure === undefined ? "the store is closed" : `the store has failed: ${failure}`;
+    const error =
+      state === "removed"
+        ? new RaftError("removed", "this node was removed from its group")
+        : new RaftError("closed", reason);
+    this.group.end = error;
+    this.views.stop(error);
+    this.#proposer.stop(error);
+    this.#observe();
+    return error;
+  }
+
+  #observe(): void {
+    this.expiry.observe();
+    this.formats.observe();
+    this.group.wake();
+  }
+}

@@ -1,0 +1,98 @@
+import { RaftError } from "@quorate/core";
+import {
+  type AppliedOnce,
+  decodeSessionResult,
+  encodeSessionCommand,
+  openSession,
+  type Session,
+} from "@quorate/runtime";
+import { expected, type Group } from "../group/group.ts";
+import { Waiters } from "../group/waiters.ts";
+import { byteArrayOf } from "../model/bytes.ts";
+import type { Patience } from "../model/patience.ts";
+import type { Idempotency } from "../model/raw-store.ts";
+
+/** How many commands of the session may be on their way: half of what it can tell apart. */
+const flyingCountMax = 512;
+/** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
+const onceTtlMs = 24 * 60 * 60 * 1000;
+
+/** Proposes commands so that each is applied at most once. */
+export class OnceProposer {
+  readonly #group: Group;
+  /** Those that wait for the session to open, or for room in it. */
+  readonly #waiters = new Waiters();
+  #session: Session | undefined;
+  #isOpening = false;
+  #flyingCount = 0;
+
+  constructor(group: Group) {
+    this.#group = group;
+  }
+
+  /** Proposes `command` in this member's session, again and again until there is an answer. */
+  async inSession(command: Uint8Array, patience: Patience): Promise<AppliedOnce> {
+    if (this.#group.end !== undefined) throw this.#group.end;
+    let hasPlace = false;
+    const enter = (): Session | undefined => {
+      hasPlace = this.#session !== undefined && this.#flyingCount < flyingCountMax;
+      if (hasPlace) this.#flyingCount += 1;
+      return hasPlace ? this.#session : undefined;
+    };
+    try {
+      if (this.#session === undefined && !this.#isOpening) void this.#open();
+      const what = "a leader: is a majority of the group running?";
+      const session = enter() ?? (await this.#waiters.wait(what, patience, enter));
+      return await session.propose(command, patience.left);
+    } finally {
+      if (hasPlace) this.#flyingCount -= 1;
+      this.#waiters.look(1);
+    }
+  }
+
+  /** Proposes `command` once, under a name by which the caller can repeat it. */
+  async named(command: Uint8Array, name: Idempotency, patience: Patience): Promise<AppliedOnce> {
+    const stamp = Math.max(0, Math.floor(this.#group.clock.wall()));
+    const bytes = encodeSessionCommand(
+      name.kind === "once"
+        ? { kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key), command }
+        : { ...name, stamp, command },
+    );
+    const { index, result } = await this.#group.replica.propose(bytes, patience.left);
+    const outcome = decodeSessionResult(result);
+    switch (outcome?.kind) {
+      case "applied":
+        return { index, result: outcome.result, isReplay: false };
+      case "replayed":
+        return { index: outcome.index, result: outcome.result, isReplay: true };
+      case "reused":
+        throw new RaftError(
+          "idempotency_conflict",
+          "another write was made under this key or number",
+        );
+      default:
+        throw new RaftError(
+          "session_expired",
+          "the session has expired, or the outcome of the write is no longer known",
+        );
+    }
+  }
+
+  stop(error: RaftError): void {
+    this.#waiters.fail(error);
+  }
+
+  async #open(): Promise<void> {
+    const { replica, clock, timeoutMs } = this.#group;
+    this.#isOpening = true;
+    do {
+      const opened = await openSession(replica, { clock, timeoutMs }).catch(expected);
+      if (!(opened instanceof RaftError)) this.#session = opened;
+      else if (opened.outcome === "unknown" || opened.code === "unavailable")
+        await this.#group.sleep(20);
+      else this.#waiters.fail(opened);
+    } while (this.#session === undefined && this.#waiters.count > 0);
+    this.#isOpening = false;
+    this.#waiters.look(flyingCountMax);
+  }
+}

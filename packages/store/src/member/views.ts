@@ -1,0 +1,82 @@
+import type { RaftError } from "@quorate/core";
+import { checkCallOptions } from "@quorate/runtime";
+import { expected, type Group } from "../group/group.ts";
+import { Waiters } from "../group/waiters.ts";
+import type { StoreMachine } from "../machine/machine.ts";
+import type { Revision } from "../model/keys.ts";
+import { Patience } from "../model/patience.ts";
+import type { StoreReadOptions } from "../model/raw-store.ts";
+import { checkWhole } from "../model/rules.ts";
+import type { View } from "../state/view.ts";
+import type { FormatKeeper } from "./format-keeper.ts";
+
+/** Hands out views of the state that are fresh enough. Reading one holds up nobody, however long it takes. */
+export class Views {
+  readonly #group: Group;
+  readonly #machine: StoreMachine;
+  readonly #formats: FormatKeeper;
+  readonly #waiters = new Waiters();
+
+  constructor(group: Group, machine: StoreMachine, formats: FormatKeeper) {
+    this.#group = group;
+    this.#machine = machine;
+    this.#formats = formats;
+  }
+
+  /** A view for a read with `options`, if there is one without waiting. Throws if they are invalid. */
+  atHand(options: StoreReadOptions): View | undefined {
+    const refusal = checkCallOptions(options);
+    if (refusal !== undefined) throw refusal;
+    const { atLeast = 0 } = options;
+    checkWhole("atLeast", atLeast);
+    return isAnyAge(options) ? this.#find(atLeast) : undefined;
+  }
+
+  /** A view for a read with `options`. */
+  async fresh(options: StoreReadOptions): Promise<View> {
+    const view = this.atHand(options);
+    if (view !== undefined) return view;
+    const patience = this.patience(options);
+    const { consistency, stalenessMsMax, atLeast = 0 } = options;
+    if (!isAnyAge(options))
+      await this.#group.catchUp({ consistency, stalenessMsMax, ...patience.left });
+    return this.reach(atLeast, patience);
+  }
+
+  /** A view that has revisions, and at least `revision`. */
+  async reach(revision: Revision, patience: Patience): Promise<View> {
+    if (this.#group.end !== undefined) throw this.#group.end;
+    const what =
+      revision > 1 ? `revision ${revision}` : "the state: is a majority of the group running?";
+    try {
+      return (
+        this.#find(revision) ??
+        (await this.#waiters.wait(what, patience, () => this.#find(revision)))
+      );
+    } catch (error) {
+      throw expected(error).code === "unavailable" ? (this.#formats.refusal() ?? error) : error;
+    }
+  }
+
+  /** The deadline of a call with `options`. */
+  patience(options: StoreReadOptions): Patience {
+    return new Patience(this.#group.clock, options, this.#group.timeoutMs);
+  }
+
+  onSettled(): void {
+    this.#waiters.look();
+  }
+
+  stop(error: RaftError): void {
+    this.#waiters.fail(error);
+  }
+
+  #find(revision: Revision): View | undefined {
+    const { view } = this.#machine;
+    return view !== undefined && view.format > 1 && view.revision >= revision ? view : undefined;
+  }
+}
+
+function isAnyAge({ consistency, stalenessMsMax }: StoreReadOptions): boolean {
+  return consistency === "local" && stalenessMsMax === undefined;
+}

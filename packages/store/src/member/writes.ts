@@ -1,0 +1,121 @@
+import { at } from "@quorate/core";
+import { checkCallOptions } from "@quorate/runtime";
+import { checkStep, mayGrow, type Step, writeStep } from "../format/command.ts";
+import { decodeStoreResult, errorOf } from "../format/result.ts";
+import { Writer } from "../format/writer.ts";
+import type { Operation, OperationResult } from "../model/operations.ts";
+import type { Patience } from "../model/patience.ts";
+import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
+import type { CompleteMemberOptions } from "./options.ts";
+import type { OnceProposer } from "./proposer.ts";
+import type { Views } from "./views.ts";
+
+/** A step that was applied. One without an operation has the result of an empty transaction. */
+export type Written = RawWritten & { readonly result: OperationResult };
+
+/** Steps that share an entry, and with it their fate. */
+interface Batch {
+  readonly options: RawWriteOptions;
+  readonly timeoutMs: number;
+  readonly patience: Patience;
+  /** A leader without memory refuses the entry if this is so. */
+  readonly mayGrow: boolean;
+  readonly callers: { resolve(written: Written): void; reject(error: unknown): void }[];
+}
+
+/** The most steps in an entry. */
+const batchCountMax = 256;
+const nothing: OperationResult = { kind: "transaction", succeeded: true, results: [] };
+
+/**
+ * The writes of one member. Those that are made together share an entry, which pays for their session. None
+ * waits for company: a batch leaves as soon as the code that is running has finished.
+ */
+export class Writes {
+  readonly #views: Views;
+  readonly #proposer: OnceProposer;
+  readonly #options: CompleteMemberOptions;
+  readonly #writer = new Writer();
+  #batch: Batch | undefined;
+  /** Whether the group is known to use a format that has steps. */
+  #hasFormat = false;
+
+  constructor(views: Views, proposer: OnceProposer, options: CompleteMemberOptions) {
+    this.#views = views;
+    this.#proposer = proposer;
+    this.#options = options;
+  }
+
+  submit(step: Step, options: RawWriteOptions): Promise<Written> {
+    return new Promise((resolve, reject) => {
+      const refusal = checkCallOptions(options);
+      if (refusal !== undefined) throw refusal;
+      checkStep(step);
+      const isAlone = options.idempotency !== undefined || returnsKeys(step);
+      const batch = (isAlone ? undefined : this.#join(step, options)) ?? this.#begin(step, options);
+      if (batch.callers.push({ resolve, reject }) === batchCountMax || isAlone) this.#flush();
+    });
+  }
+
+  /** Adds `step` to the open batch, if it fits. Its deadline may move by a hundredth. */
+  #join(step: Step, options: RawWriteOptions): Batch | undefined {
+    const batch = this.#batch;
+    const { timeoutMs = this.#options.callTimeoutMs, signal } = options;
+    if (batch === undefined || batch.options.signal !== signal) return undefined;
+    if (Math.abs(timeoutMs - batch.timeoutMs) > timeoutMs / 100) return undefined;
+    if (batch.mayGrow !== mayGrow(step)) return undefined;
+    const { length } = this.#writer;
+    writeStep(this.#writer, step);
+    if (this.#writer.length <= this.#options.batchBytesMax) return batch;
+    this.#writer.length = length;
+    return undefined;
+  }
+
+  #begin(step: Step, options: RawWriteOptions): Batch {
+    this.#flush();
+    const { timeoutMs = this.#options.callTimeoutMs } = options;
+    const patience = this.#views.patience(options);
+    writeStep(this.#writer, step);
+    this.#batch = { options, timeoutMs, patience, mayGrow: mayGrow(step), callers: [] };
+    void Promise.resolve().then(() => this.#flush());
+    return this.#batch;
+  }
+
+  #flush(): void {
+    const batch = this.#batch;
+    if (batch === undefined) return;
+    this.#batch = undefined;
+    this.#send(this.#writer.take(), batch).catch((error: unknown) => {
+      for (const caller of batch.callers) caller.reject(error);
+    });
+  }
+
+  async #send(command: Uint8Array, { options, patience, callers }: Batch): Promise<void> {
+    const { idempotency } = options;
+    if (!this.#hasFormat) await this.#views.reach(0, patience);
+    this.#hasFormat = true;
+    const {
+      index,
+      isReplay,
+      result: bytes,
+    } = await (idempotency === undefined
+      ? this.#proposer.inSession(command, patience)
+      : this.#proposer.named(command, idempotency, patience));
+    const outcomes = decodeStoreResult(bytes);
+    callers.forEach((caller, place) => {
+      const outcome = at(outcomes, place);
+      const result = outcome.kind === "written" ? outcome.result : nothing;
+      if (outcome.kind === "failed") caller.reject(errorOf(outcome));
+      else caller.resolve({ revision: outcome.revision, index, isReplay, result });
+    });
+  }
+}
+
+/** Whether the result may be large. */
+function returnsKeys(step: Step | Operation): boolean {
+  if (step.kind === "write") return returnsKeys(step.operation);
+  if (step.kind === "transaction")
+    return step.success.some(returnsKeys) || step.failure.some(returnsKeys);
+  if (step.kind === "put" || step.kind === "delete") return step.previous === true;
+  return step.kind === "range";
+}

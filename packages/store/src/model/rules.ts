@@ -1,0 +1,187 @@
+import { RaftError, shown } from "@quorate/core";
+import type { Bytes, ByteString } from "./bytes.ts";
+import { endOfKeys, isInRange, type KeyRange, type LeaseId, noLease } from "./keys.ts";
+import { isLeaseId } from "./lease-id.ts";
+import { keyBytesMax, operationCountMax, operationTotalMax, valueBytesMax } from "./limits.ts";
+import type { Comparison, Operation, PutOperation, RangeRequest } from "./operations.ts";
+
+// All checks throw `invalid_argument` or `too_large`. Commands have the places of these words in their lists.
+
+/** What a range can be sorted by. */
+export const sortTargets = ["key", "version", "createRevision", "modRevision", "value"] as const;
+/** What can be compared. */
+export const targets = ["version", "createRevision", "modRevision", "value", "lease"] as const;
+/** How it can be compared. */
+export const relations = ["=", "!=", "<", ">"] as const;
+/** Whether a range is counted. */
+export const countings: readonly RangeRequest["count"][] = [undefined, "also", "only"];
+
+const beyondByte = /[\u0100-\uffff]/;
+
+/** Checks the number of operations, then each by itself, and then whether they write a key twice. */
+export function checkOperation(operation: Operation): void {
+  if (operation?.kind !== "transaction") {
+    checkFields(operation);
+    return;
+  }
+  if (totalOf(operation, operationCountMax) > operationTotalMax) throw tooMany();
+  checkFields(operation);
+  writesOf(operation);
+}
+
+/** Checks a read of keys. */
+export function checkRangeRequest(request: RangeRequest): void {
+  checkRange(request);
+  checkWhole("revision", request.revision ?? 0);
+  checkWhole("limit", request.limit ?? 0);
+  checkWhole("bytesMax", request.bytesMax ?? 0);
+  checkWhole("modRevisionMin", request.modRevisionMin ?? 0);
+  checkWhole("modRevisionMax", request.modRevisionMax ?? 0);
+  checkWhole("createRevisionMin", request.createRevisionMin ?? 0);
+  checkWhole("createRevisionMax", request.createRevisionMax ?? 0);
+  if (request.sortBy !== undefined) checkChoice("sortBy", request.sortBy, sortTargets);
+  if (request.count !== undefined) checkChoice("count", request.count, ["also", "only"]);
+}
+
+/** Checks a range. Its ends may be one byte longer than a key, so that it can begin after any key. */
+export function checkRange(range: KeyRange): void {
+  if (range?.end === undefined) {
+    checkKey(range?.key);
+    return;
+  }
+  checkString("the start of a range", range.key, keyBytesMax + 1);
+  if (range.end !== endOfKeys) checkString("the end of a range", range.end, keyBytesMax + 1);
+}
+
+/** Checks a key. */
+export function checkKey(key: ByteString): void {
+  checkString("a key", key, keyBytesMax);
+  if (key === "") throw invalid("a key must not be empty");
+}
+
+/** Checks the id of a lease. */
+export function checkLeaseId(id: LeaseId): void {
+  if (isLeaseId(id)) return;
+  throw invalid(`the id of a lease has 16 lowercase hexadecimal digits: got ${shown(id)}`);
+}
+
+/** Checks that `value`, which is called `name`, is an integer within bounds. */
+export function checkWhole(name: string, value: number, least = 0, most: number = Infinity): void {
+  if (Number.isSafeInteger(value) && value >= least && value <= most) return;
+  const bounds = most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`;
+  throw invalid(`${name} must be an integer ${bounds}: got ${shown(value)}`);
+}
+
+/** Checks that `value`, which is called `name`, is one of `choices`. */
+export function checkChoice(name: string, value: string, choices: readonly string[]): void {
+  if (choices.includes(value)) return;
+  throw invalid(`${name} must be one of ${choices.join(", ")}: got ${shown(value)}`);
+}
+
+/** How many comparisons and operations there are within `operation`. No list may be longer than `room`. */
+function totalOf(operation: Operation, room: number): number {
+  if (operation?.kind !== "transaction") return 0;
+  const { comparisons, success, failure } = operation;
+  if (![comparisons, success, failure].every((list) => Array.isArray(list))) {
+    throw invalid("a transaction has three arrays: comparisons, success and failure");
+  }
+  const longest = Math.max(comparisons.length, success.length, failure.length);
+  if (longest > room) throw tooMany();
+  let total = comparisons.length;
+  for (const inner of [...success, ...failure]) total += 1 + totalOf(inner, room - longest);
+  return total;
+}
+
+function checkFields(operation: Operation): void {
+  switch (operation?.kind) {
+    case "put":
+      checkPut(operation);
+      break;
+    case "delete":
+      checkRange(operation);
+      break;
+    case "range":
+      checkRangeRequest(operation);
+      break;
+    case "transaction":
+      for (const comparison of operation.comparisons) checkComparison(comparison);
+      for (const inner of [...operation.success, ...operation.failure]) checkFields(inner);
+      break;
+    default:
+      throw invalid("the kind of an operation must be put, delete, range or transaction");
+  }
+}
+
+function checkPut({ key, value, lease = noLease, keepValue, keepLease }: PutOperation): void {
+  checkKey(key);
+  checkValue(value);
+  if (keepValue === true && value.length > 0) throw invalid("a put that keeps the value has none");
+  if (lease === noLease) return;
+  checkLeaseId(lease);
+  if (keepLease === true) throw invalid("a put that keeps the lease names none");
+}
+
+function checkComparison(comparison: Comparison): void {
+  checkRange(comparison);
+  checkChoice("the target of a comparison", comparison.target, targets);
+  checkChoice("the relation of a comparison", comparison.is, relations);
+  if (comparison.target === "value") checkValue(comparison.operand);
+  else if (comparison.target !== "lease") checkWhole(comparison.target, comparison.operand);
+  else if (comparison.operand !== noLease) checkLeaseId(comparison.operand);
+}
+
+function checkValue(value: Bytes): void {
+  if (value instanceof Uint8Array) checkLength("a value", value, valueBytesMax);
+  else checkString("a value", value, valueBytesMax);
+}
+
+function checkString(name: string, bytes: ByteString, bytesMax: number): void {
+  if (typeof bytes !== "string" || beyondByte.test(bytes)) {
+    throw invalid(`${name} must be a string with one character per byte`);
+  }
+  checkLength(name, bytes, bytesMax);
+}
+
+function checkLength(name: string, { length }: Bytes, bytesMax: number): void {
+  if (length <= bytesMax) return;
+  throw new RaftError("too_large", `${name} has ${length} bytes, must have at most ${bytesMax}`);
+}
+
+type Write = KeyRange & { readonly kind: "put" | "delete" };
+
+/** All writes that `operation` may make. Throws if two that can both happen collide. */
+function writesOf(operation: Operation): Write[] {
+  if (operation.kind === "range") return [];
+  if (operation.kind === "put") return [{ kind: "put", key: operation.key }];
+  if (operation.kind === "delete") return [operation];
+  return [operation.success, operation.failure].flatMap((branch) => {
+    const earlier: Write[] = [];
+    for (const inner of branch) {
+      const writes = writesOf(inner);
+      for (const one of writes) {
+        for (const other of earlier) {
+          checkApart(one, other);
+          checkApart(other, one);
+        }
+      }
+      earlier.push(...writes);
+    }
+    return earlier;
+  });
+}
+
+function checkApart(one: Write, other: Write): void {
+  if (one.kind !== "put" || !isInRange(other, one.key)) return;
+  throw invalid(`a transaction may write a key only once, but has ${shown(one.key)} twice`);
+}
+
+function tooMany(): RaftError {
+  return invalid(
+    `too many operations: a transaction may have ${operationCountMax} in a branch, of which nested ` +
+      `ones get what is left, and ${operationTotalMax} in all`,
+  );
+}
+
+function invalid(message: string): RaftError {
+  return new RaftError("invalid_argument", message);
+}

@@ -1,0 +1,158 @@
+import { type LogIndex, RaftError } from "@quorate/core";
+import { compareBytes } from "../model/bytes.ts";
+import { type KeyValue, noLease } from "../model/keys.ts";
+import { resultBytesMax } from "../model/limits.ts";
+import type {
+  Comparison,
+  DeleteOperation,
+  Operation,
+  OperationResult,
+  PutOperation,
+  TransactionOperation,
+} from "../model/operations.ts";
+import type { Pace, Work } from "../tree/work.ts";
+import { eachKey, findRange } from "./range.ts";
+import type { State } from "./state.ts";
+import { effortOf, live, tombstone } from "./version.ts";
+
+const absent = tombstone("", 0, 0);
+
+/** One operation with all that is nested in it. Its changes get the revision after that of the state. */
+export class Execution {
+  readonly #state: State;
+  readonly #index: LogIndex;
+  readonly #pace: Pace;
+  /** The transactions whose comparisons hold. */
+  #succeeding: Set<TransactionOperation> | undefined;
+  #resultBytes = 0;
+
+  constructor(state: State, index: LogIndex, pace: Pace) {
+    this.#state = state;
+    this.#index = index;
+    this.#pace = pace;
+  }
+
+  /** If this throws a `RaftError`, nothing has changed. */
+  *run(operation: Operation): Work<OperationResult> {
+    const { history } = this.#state;
+    const { end } = history;
+    try {
+      if (operation.kind === "transaction") yield* this.#decide(operation);
+      return operation.kind === "put" ? this.#put(operation) : yield* this.#perform(operation);
+    } catch (error) {
+      while (history.end > end) {
+        this.#state.undo();
+        if (this.#pace.spend(4)) yield;
+      }
+      throw error;
+    }
+  }
+
+  /** Chooses all branches before anything changes. */
+  *#decide(transaction: TransactionOperation): Work {
+    let holds = true;
+    for (const comparison of transaction.comparisons) holds &&= yield* this.#holds(comparison);
+    if (holds) (this.#succeeding ??= new Set()).add(transaction);
+    for (const operation of holds ? transaction.success : transaction.failure) {
+      if (operation.kind === "transaction") yield* this.#decide(operation);
+    }
+  }
+
+  *#holds(comparison: Comparison): Work<boolean> {
+    let holds = comparison.target !== "value" && isMet(comparison, absent);
+    yield* eachKey(this.#state, comparison, this.#pace, (version) => {
+      this.#pace.add(comparison.target === "value" ? effortOf(version) : 0);
+      holds = isMet(comparison, version);
+      return holds;
+    });
+    return holds;
+  }
+
+  *#perform(operation: Operation): Work<OperationResult> {
+    switch (operation.kind) {
+      case "put":
+        return this.#put(operation);
+      case "delete":
+        return yield* this.#delete(operation);
+      case "range": {
+        const found = yield* findRange(this.#state, operation, this.#pace);
+        for (const entry of found.entries) this.#returned(entry);
+        return { kind: "range", ...found };
+      }
+      case "transaction": {
+        const succeeded = this.#succeeding?.has(operation) === true;
+        const results: OperationResult[] = [];
+        for (const inner of succeeded ? operation.success : operation.failure) {
+          results.push(yield* this.#perform(inner));
+          if (this.#pace.spend(1)) yield;
+        }
+        return { kind: "transaction", succeeded, results };
+      }
+    }
+  }
+
+  #put(put: PutOperation): OperationResult {
+    const state = this.#state;
+    const { keepValue = false, keepLease = false, lease: id = noLease } = put;
+    const before = state.keys.get(put.key);
+    const old = live(before);
+    if (old === undefined && (keepValue || keepLease)) throw new RaftError("key_not_found", "");
+    const lease = id === noLease ? noLease : state.leases.get(id)?.key;
+    if (lease === undefined) throw new RaftError("lease_not_found", "");
+    const modRevision = state.revision + 1;
+    const entry: KeyValue = {
+      // All versions share one string.
+      key: before?.key ?? put.key,
+      value: old !== undefined && keepValue ? old.value : put.value,
+      createRevision: old?.createRevision ?? modRevision,
+      modRevision,
+      version: (old?.version ?? 0) + 1,
+      lease: old !== undefined && keepLease ? old.lease : lease,
+      index: this.#index,
+    };
+    state.change(before, entry);
+    this.#pace.add(effortOf(entry));
+    return {
+      kind: "put",
+      previous: put.previous === true ? old && this.#returned(old) : undefined,
+    };
+  }
+
+  *#delete(operation: DeleteOperation): Work<OperationResult> {
+    const state = this.#state;
+    const previous: KeyValue[] = [];
+    let count = 0;
+    yield* eachKey(state, operation, this.#pace, (old) => {
+      state.change(old, tombstone(old.key, state.revision + 1, this.#index));
+      this.#pace.add(4);
+      count += 1;
+      if (operation.previous === true) previous.push(this.#returned(old));
+      return true;
+    });
+    return { kind: "delete", count, previous };
+  }
+
+  /** Counts `entry` towards the result, which has to fit into a frame. */
+  #returned(entry: KeyValue): KeyValue {
+    this.#resultBytes += 64 + entry.key.length + entry.value.length;
+    if (this.#resultBytes > resultBytesMax) throw new RaftError("too_large", "");
+    return entry;
+  }
+}
+
+function isMet(comparison: Comparison, entry: KeyValue): boolean {
+  const difference =
+    comparison.target === "value" || comparison.target === "lease"
+      ? compareBytes(entry[comparison.target], comparison.operand)
+      : entry[comparison.target] - comparison.operand;
+  switch (comparison.is) {
+    case "=":
+      return difference === 0;
+    case "!=":
+      return difference !== 0;
+    case "<":
+      return difference < 0;
+    case ">":
+      return difference > 0;
+  }
+}

@@ -1,0 +1,70 @@
+import { byteAt, type Bytes } from "../model/bytes.ts";
+
+// Digests are compared between nodes of different versions, so nothing here may change within a format.
+
+/** Two hashes of 32 bits each, as signed integers. */
+export interface Hashed {
+  readonly firstHash: number;
+  readonly secondHash: number;
+}
+
+/**
+ * Two hashes of a sequence of 32-bit words. Each step is reversible if the word is known, so sequences that
+ * differ in one word never have the same hash. The shifts and rotations make sure that a sum of hashes is
+ * not also the hash of a sum.
+ */
+export class Hash implements Hashed {
+  #first = 0x243f6a88;
+  #second = 0x13198a2e;
+
+  get firstHash(): number {
+    return spread(this.#first);
+  }
+
+  get secondHash(): number {
+    return spread(this.#second);
+  }
+
+  word(word: number): this {
+    const mixed = Math.imul(this.#first ^ word, 0x9e3779b1);
+    this.#first = mixed ^ (mixed >>> 15);
+    const turned = (this.#second << 13) | (this.#second >>> 19);
+    this.#second = Math.imul(turned + word, 0x85ebca6b);
+    return this;
+  }
+
+  number(number: number): this {
+    return this.word(number | 0).word(Math.floor(number / 2 ** 32));
+  }
+
+  /** The last word is padded with zeros: add the length separately. */
+  bytes(bytes: Bytes): this {
+    const whole = bytes.length & ~3;
+    for (let at = 0; at < whole; at += 4) {
+      const high = (byteAt(bytes, at) << 24) | (byteAt(bytes, at + 1) << 16);
+      this.word(high | (byteAt(bytes, at + 2) << 8) | byteAt(bytes, at + 3));
+    }
+    let word = 0;
+    for (let at = whole; at < bytes.length; at++) word = (word << 8) | byteAt(bytes, at);
+    return whole < bytes.length ? this.word(word) : this;
+  }
+}
+
+/** The hash of a set, which is kept up to date as its elements come and go, in any order. */
+export class HashSum implements Hashed {
+  firstHash = 0;
+  secondHash = 0;
+
+  /** Adds an element if `sign` is 1, and removes it if it is -1. */
+  count(element: Hashed, sign: number): void {
+    this.firstHash = (this.firstHash + Math.imul(sign, element.firstHash)) | 0;
+    this.secondHash = (this.secondHash + Math.imul(sign, element.secondHash)) | 0;
+  }
+}
+
+/** Makes every bit of `hash` depend on every other. */
+function spread(hash: number): number {
+  let mixed = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
+  return mixed ^ (mixed >>> 16);
+}

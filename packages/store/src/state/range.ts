@@ -1,0 +1,131 @@
+import { compareBytes } from "../model/bytes.ts";
+import { endOf, type KeyRange, type KeyValue, type Revision } from "../model/keys.ts";
+import type { RangeRequest, RangeResult } from "../model/operations.ts";
+import type { Summary } from "../tree/tree.ts";
+import { type Pace, sorted, type Work } from "../tree/work.ts";
+import type { Version } from "./version.ts";
+import { checkRevision, versionAt, type View } from "./view.ts";
+
+/** Stands for the newest versions, including those of a transaction in progress. */
+const newest: Revision = Infinity;
+
+/** Answers `request`. Throws `compacted` or `future_revision`. */
+export function* findRange(view: View, request: RangeRequest, pace: Pace): Work<RangeResult> {
+  if (request.end === undefined) return findKey(view, request);
+  const revision = revisionOf(view, request);
+  const count = request.count && (yield* countKeys(view, request, revision, pace));
+  if (request.count === "only") return { entries: [], more: false, count };
+
+  const { sortBy = "key", descending = false } = request;
+  const page = new Page(request);
+  if (sortBy === "key") {
+    const add = (version: Version): boolean => page.add(version);
+    yield* eachKey(view, request, pace, add, revision, descending);
+  } else {
+    const all: Version[] = [];
+    const keep = (version: Version): boolean =>
+      !isInBounds(version, request) || all.push(version) > 0;
+    yield* eachKey(view, request, pace, keep, revision);
+    const sign = descending ? -1 : 1;
+    const compare = (one: Version, other: Version): number =>
+      sign *
+      (sortBy === "value" ? compareBytes(one.value, other.value) : one[sortBy] - other[sortBy]);
+    for (const version of yield* sorted(all, compare, pace)) {
+      if (!page.add(version)) break;
+      if (pace.spend(0.25)) yield;
+    }
+  }
+  return { entries: page.entries, more: page.more, count };
+}
+
+/** The same for a request without an `end`. */
+export function findKey(view: View, request: RangeRequest): RangeResult {
+  const found = versionAt(view, view.keys.get(request.key), revisionOf(view, request));
+  const count = request.count && (found === undefined ? 0 : 1);
+  const isShown = found !== undefined && request.count !== "only" && isInBounds(found, request);
+  return { entries: isShown ? [shownOf(found, request)] : [], more: false, count };
+}
+
+/** Calls `visit` for the keys of `range` until it returns false. It may change the key that it is given. */
+export function* eachKey(
+  view: View,
+  range: KeyRange,
+  pace: Pace,
+  visit: (version: Version) => boolean,
+  revision: Revision = newest,
+  descending = false,
+): Work {
+  const skips = (part: Summary): boolean => part.weight === 0 && part.stamp <= revision;
+  const parts =
+    range.end === undefined
+      ? [[view.keys.get(range.key)]]
+      : view.keys.walk({ from: range.key, to: range.end, descending, skips });
+  for (const some of parts) {
+    for (const one of some) {
+      const version = versionAt(view, one, revision);
+      if (version !== undefined && !visit(version)) return;
+      if (pace.spend(0.5)) yield;
+    }
+  }
+}
+
+/** Looks only into the parts of the tree that are at the edges, or have changed since `revision`. */
+function* countKeys(view: View, range: KeyRange, revision: Revision, pace: Pace): Work<number> {
+  let count = 0;
+  const skips = (part: Summary, isWithin: boolean): boolean => {
+    if (!isWithin || part.stamp > revision) return false;
+    count += part.weight;
+    return true;
+  };
+  for (const some of view.keys.walk({ from: range.key, to: endOf(range), skips })) {
+    for (const one of some) if (versionAt(view, one, revision) !== undefined) count += 1;
+    if (pace.spend(some.length / 4)) yield;
+  }
+  return count;
+}
+
+function revisionOf(view: View, { revision = 0 }: RangeRequest): Revision {
+  if (revision === 0) return newest;
+  checkRevision(view, revision);
+  return revision;
+}
+
+function isInBounds({ modRevision, createRevision }: KeyValue, request: RangeRequest): boolean {
+  return (
+    isBetween(modRevision, request.modRevisionMin, request.modRevisionMax) &&
+    isBetween(createRevision, request.createRevisionMin, request.createRevisionMax)
+  );
+}
+
+function isBetween(revision: Revision, least = 0, most = 0): boolean {
+  return revision >= least && (most === 0 || revision <= most);
+}
+
+function shownOf(entry: KeyValue, { keysOnly }: RangeRequest): KeyValue {
+  return keysOnly === true ? { ...entry, value: "" } : entry;
+}
+
+/** Collects what a request returns. */
+class Page {
+  readonly entries: KeyValue[] = [];
+  more = false;
+  readonly #request: RangeRequest;
+  #bytes = 0;
+
+  constructor(request: RangeRequest) {
+    this.#request = request;
+  }
+
+  /** Returns whether to go on. */
+  add(version: Version): boolean {
+    if (!isInBounds(version, this.#request)) return true;
+    const { limit = 0, bytesMax = 0 } = this.#request;
+    this.more =
+      (limit > 0 && this.entries.length >= limit) || (bytesMax > 0 && this.#bytes >= bytesMax);
+    if (this.more) return false;
+    const entry = shownOf(version, this.#request);
+    this.entries.push(entry);
+    this.#bytes += entry.key.length + entry.value.length;
+    return true;
+  }
+}

@@ -1,0 +1,160 @@
+import type { ByteString } from "../model/bytes.ts";
+import { type KeyValue, noLease, type Revision } from "../model/keys.ts";
+import { historyDefault, type HistoryLimits } from "../model/limits.ts";
+import { Tape } from "../tree/tape.ts";
+import { type Keyed, type Measure, Tree } from "../tree/tree.ts";
+import type { Pace, Work } from "../tree/work.ts";
+import { Hash, HashSum } from "./hash.ts";
+import { type Change, live, Version } from "./version.ts";
+import type { Lease, View } from "./view.ts";
+
+const measure: Measure<Version> = {
+  weightOf: ({ version }) => (version === 0 ? 0 : 1),
+  stampOf: ({ modRevision }) => modRevision,
+};
+
+/** What a change counts towards the limit of the history, besides its bytes. Part of the format. */
+const changeBytes = 256;
+/** The memory that things take besides their contents, in bytes: measured with V8, and rounded up. */
+const overhead = { key: 192, array: 208, arrayOutside: 304, attachment: 96, lease: 256 };
+
+/** Everything that the log has made of a store. It keeps indexes, sizes and hashes in step with the keys. */
+export class State implements View {
+  format = 1;
+  revision: Revision = 0;
+  compactedRevision: Revision = 0;
+  grantCount = 0;
+  limits: HistoryLimits = historyDefault;
+  readonly keys: Tree<Version> = new Tree(measure);
+  readonly history: Tape<Change> = new Tape();
+  readonly leases: Tree<Lease> = new Tree();
+  readonly attachments: Tree<Keyed> = new Tree();
+  /** The memory of keys and leases that is in the heap, and outside of it. */
+  heapBytes = 0;
+  arrayBytes = 0;
+  /** What the history counts towards its limit. */
+  historyBytes = 0;
+  readonly #keySum = new HashSum();
+  /** Of the history and the leases. */
+  readonly #otherSum = new HashSum();
+
+  /** The state as it is now, for good. Not within a transaction. */
+  view(): View {
+    return {
+      format: this.format,
+      revision: this.revision,
+      compactedRevision: this.compactedRevision,
+      grantCount: this.grantCount,
+      limits: this.limits,
+      keys: this.keys.copy(),
+      history: this.history.view(),
+      leases: this.leases.copy(),
+      attachments: this.attachments.copy(),
+    };
+  }
+
+  /** Sets or removes `key` without a trace in the history. Returns what it was. */
+  overwrite(key: ByteString, fields: KeyValue | undefined): Version | undefined {
+    const before = this.keys.get(key);
+    this.#replace(key, before, fields && new Version(fields, -1));
+    return before;
+  }
+
+  /** Changes a key whose newest version is `before`. */
+  change(before: Version | undefined, fields: KeyValue): void {
+    const change = { before, after: new Version(fields, this.history.end) };
+    this.#replace(fields.key, before, change.after);
+    this.history.push(change);
+    this.#countChange(change, 1);
+  }
+
+  /** Takes back the newest change. */
+  undo(): void {
+    const change = this.history.pop();
+    this.#replace(change.after.key, change.after, change.before);
+    this.#countChange(change, -1);
+  }
+
+  /** Whether the oldest revision has to go. */
+  get hasSurplus(): boolean {
+    const { history, limits } = this;
+    const count = history.end - history.start;
+    if (count <= limits.countMax && this.historyBytes <= limits.bytesMax) return false;
+    return history.at(history.start).after.modRevision < this.revision;
+  }
+
+  /** Forgets the changes before `revision`. */
+  *compact(revision: Revision, pace: Pace): Work {
+    const { history, keys } = this;
+    this.compactedRevision = revision;
+    while (history.start < history.end && history.at(history.start).after.modRevision < revision) {
+      const change = history.shift();
+      const { after } = change;
+      this.#countChange(change, -1);
+      if (after.version === 0 && keys.get(after.key) === after) keys.delete(after.key);
+      if (pace.spend(after.version === 0 ? 3 : 0.5)) yield;
+    }
+  }
+
+  addLease(lease: Lease): void {
+    this.leases.set(lease);
+    this.#countLease(lease, 1);
+  }
+
+  removeLease(lease: Lease): void {
+    this.leases.delete(lease.key);
+    this.#countLease(lease, -1);
+  }
+
+  /** The number of keys and their hash; from format 2 on, also a hash of everything else. */
+  digest(): Uint8Array {
+    const bytes = new DataView(new ArrayBuffer(this.format === 1 ? 16 : 24));
+    bytes.setBigUint64(0, BigInt(this.keys.weight));
+    bytes.setInt32(8, this.#keySum.firstHash);
+    bytes.setInt32(12, this.#keySum.secondHash);
+    if (this.format > 1) {
+      const hash = new Hash().word(this.#otherSum.firstHash).word(this.#otherSum.secondHash);
+      hash.number(this.revision).number(this.compactedRevision).number(this.grantCount);
+      hash.number(this.limits.countMax).number(this.limits.bytesMax);
+      bytes.setInt32(16, hash.firstHash);
+      bytes.setInt32(20, hash.secondHash);
+    }
+    return new Uint8Array(bytes.buffer);
+  }
+
+  #replace(key: ByteString, from: Version | undefined, to: Version | undefined): void {
+    if (to === undefined) this.keys.delete(key);
+    else this.keys.set(to);
+    this.#countKey(live(from), -1);
+    this.#countKey(live(to), 1);
+    const had = from?.lease ?? noLease;
+    const has = to?.lease ?? noLease;
+    if (had === has) return;
+    if (had !== noLease) this.attachments.delete(had + key);
+    if (has !== noLease) this.attachments.set({ key: has + key });
+  }
+
+  #countKey(version: Version | undefined, sign: number): void {
+    if (version === undefined) return;
+    const { key, value, lease } = version;
+    this.#keySum.count(version, sign);
+    const isArray = typeof value !== "string";
+    this.heapBytes +=
+      sign * (overhead.key + key.length + (isArray ? overhead.array : value.length));
+    if (isArray) this.arrayBytes += sign * (overhead.arrayOutside + value.length);
+    if (lease !== noLease) this.heapBytes += sign * (overhead.attachment + key.length);
+  }
+
+  #countChange({ before, after }: Change, sign: number): void {
+    // Whether there still was a tombstone is no part of the state: snapshots leave out compacted ones.
+    const previous = live(before);
+    this.historyBytes += sign * (changeBytes + after.key.length + (previous?.value.length ?? 0));
+    this.#otherSum.count(after, sign);
+    if (previous !== undefined) this.#otherSum.count(previous, sign);
+  }
+
+  #countLease({ key, ttlMs, serial }: Lease, sign: number): void {
+    this.heapBytes += sign * overhead.lease;
+    this.#otherSum.count(new Hash().bytes(key).number(ttlMs).number(serial), sign);
+  }
+}

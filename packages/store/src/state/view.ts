@@ -1,0 +1,81 @@
+import { RaftError } from "@quorate/core";
+import type { ByteString } from "../model/bytes.ts";
+import { CompactedError } from "../model/compacted-error.ts";
+import { type LeaseId, prefixRange, type Revision } from "../model/keys.ts";
+import type { HistoryLimits } from "../model/limits.ts";
+import type { TapeView } from "../tree/tape.ts";
+import type { Keyed, Tree } from "../tree/tree.ts";
+import type { Pace, Work } from "../tree/work.ts";
+import { type Change, live, type Version } from "./version.ts";
+
+/** What the log says about a lease. */
+export interface Lease {
+  readonly key: LeaseId;
+  readonly ttlMs: number;
+  /** Counts all grants, and so tells it from an earlier lease with the same id. */
+  readonly serial: number;
+}
+
+/** The numbers of a state. */
+export interface StateHead {
+  readonly format: number;
+  readonly revision: Revision;
+  /** The oldest revision that can be read or watched; 0 before the first compaction. */
+  readonly compactedRevision: Revision;
+  readonly grantCount: number;
+  readonly limits: HistoryLimits;
+}
+
+type Readable<Item extends Keyed> = Pick<Tree<Item>, "get" | "walk" | "weight">;
+
+/** A state, for reading. */
+export interface View extends StateHead {
+  /** The newest version of each key, stamped with its revision. Tombstones weigh nothing. */
+  readonly keys: Readable<Version>;
+  /** All changes from `compactedRevision` on. */
+  readonly history: TapeView<Change>;
+  readonly leases: Readable<Lease>;
+  /** For each key that has a lease, the id followed by the key. */
+  readonly attachments: Readable<Keyed>;
+}
+
+/** What the key of `newest` was at `revision`, which is at most 1 before the compacted one. */
+export function versionAt(
+  view: View,
+  newest: Version | undefined,
+  revision: Revision,
+): Version | undefined {
+  let version = newest;
+  while (version !== undefined && version.modRevision > revision) {
+    version = view.history.at(version.position).before;
+  }
+  return live(version);
+}
+
+/** Throws unless `revision` can be read. */
+export function checkRevision(view: View, revision: Revision): void {
+  if (revision < view.compactedRevision) throw new CompactedError(view.compactedRevision);
+  if (revision <= view.revision) return;
+  throw new RaftError("future_revision", `the store is only at revision ${view.revision}`);
+}
+
+/** The position in the history of the first change at or after `revision`. */
+export function positionOf({ history }: View, revision: Revision): number {
+  let low = history.start;
+  for (let high = history.end; low < high;) {
+    const middle = Math.floor((low + high) / 2);
+    if (history.at(middle).after.modRevision < revision) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The keys that have the lease `id`, in order. */
+export function* keysOfLease(view: View, id: LeaseId, pace: Pace): Work<ByteString[]> {
+  const keys: ByteString[] = [];
+  for (const some of view.attachments.walk({ from: id, to: prefixRange(id).end })) {
+    for (const { key } of some) keys.push(key.slice(id.length));
+    if (pace.spend(some.length / 2)) yield;
+  }
+  return keys;
+}

@@ -1,0 +1,65 @@
+import { assert, at } from "@quorate/core";
+
+const blockLength = 512;
+
+/** The items of a tape, which are at the positions from `start` to before `end`. */
+export interface TapeView<Item> {
+  readonly start: number;
+  readonly end: number;
+  at(position: number): Item;
+}
+
+/** A queue whose items keep their positions, with views that cost nothing. */
+export class Tape<Item extends object> implements TapeView<Item> {
+  start = 0;
+  end = 0;
+  #blocks: (Item | undefined)[][] = [];
+  /** The position at which the first block begins. */
+  #offset = 0;
+  /** Whether a view may have the list of blocks, or the first block. Views never look beyond their end. */
+  #isShared = false;
+
+  at(position: number): Item {
+    const place = position - this.#offset;
+    const item = this.#blocks[Math.floor(place / blockLength)]?.[place % blockLength];
+    assert(item !== undefined, "the position is on the tape");
+    return item;
+  }
+
+  /** The items as they are now. None of them may be taken back by `pop`. */
+  view(): TapeView<Item> {
+    const view = new Tape<Item>();
+    view.start = this.start;
+    view.end = this.end;
+    view.#blocks = this.#blocks;
+    view.#offset = this.#offset;
+    this.#isShared = true;
+    return view;
+  }
+
+  push(item: Item): void {
+    const number = Math.floor((this.end++ - this.#offset) / blockLength);
+    (this.#blocks[number] ??= []).push(item);
+  }
+
+  /** Takes back the newest item. */
+  pop(): Item {
+    const item = this.at(--this.end);
+    at(this.#blocks, Math.floor((this.end - this.#offset) / blockLength)).pop();
+    return item;
+  }
+
+  /** Drops the oldest item. */
+  shift(): Item {
+    const item = this.at(this.start);
+    if (this.#isShared) this.#blocks = this.#blocks.with(0, at(this.#blocks, 0).slice());
+    this.#isShared = false;
+    at(this.#blocks, 0)[this.start++ - this.#offset] = undefined;
+    if (this.start - this.#offset === blockLength) {
+      this.#blocks.shift();
+      this.#offset = this.start;
+      this.#isShared = true;
+    }
+    return item;
+  }
+}

@@ -1,0 +1,254 @@
+import { at } from "@quorate/core";
+
+/** What a tree holds. */
+export interface Keyed {
+  readonly key: string;
+}
+
+/** What a tree knows about each of its parts, so that a walk can pass over them. */
+export interface Summary {
+  /** The sum of the weights of the items. */
+  readonly weight: number;
+  /** No item has a greater stamp. */
+  readonly stamp: number;
+}
+
+/** How items count in a summary. */
+export interface Measure<Item> {
+  weightOf(item: Item): number;
+  stampOf(item: Item): number;
+}
+
+/** A walk over the items from `from` to before `to`. */
+export interface Walk {
+  readonly from: string;
+  readonly to: string;
+  readonly descending?: boolean | undefined;
+  /** Whether to pass over a part of the tree. `isWithin` says that all of it is in the range. */
+  readonly skips?: (part: Summary, isWithin: boolean) => boolean;
+}
+
+/** A leaf has an item for each key. Another node has a child, with no lesser key unless it is the first. */
+interface Node<Item> {
+  /** The only tree that may change it in place. */
+  readonly owner: object;
+  keys: string[];
+  items: Item[];
+  children: Node<Item>[] | undefined;
+  weight: number;
+  stamp: number;
+}
+
+const widthMax = 64;
+const counting: Measure<unknown> = { weightOf: () => 1, stampOf: () => 0 };
+
+/**
+ * Items in the order of their keys: a B+ tree. A copy costs nothing, since both trees copy a shared node
+ * before they change it. Unlike a `Map`, it never stops to grow a table.
+ */
+export class Tree<Item extends Keyed> {
+  readonly #measure: Measure<Item>;
+  #owner: object = {};
+  #root: Node<Item>;
+
+  /** By default, every item weighs 1. */
+  constructor(measure: Measure<Item> = counting) {
+    this.#measure = measure;
+    this.#root = this.#newNode([], [], undefined);
+  }
+
+  /** The weight of all items. */
+  get weight(): number {
+    return this.#root.weight;
+  }
+
+  /** Another tree with the same items. */
+  copy(): Tree<Item> {
+    const copy = new Tree(this.#measure);
+    copy.#root = this.#root;
+    this.#owner = {};
+    return copy;
+  }
+
+  get(key: string): Item | undefined {
+    let node = this.#root;
+    while (node.children !== undefined) node = at(node.children, childFor(node, key));
+    const place = placeFor(node, key);
+    return node.keys[place] === key ? node.items[place] : undefined;
+  }
+
+  /** Adds `item`, in place of any that has its key. */
+  set(item: Item): void {
+    const root = this.#own(this.#root);
+    this.#root = root;
+    this.#set(root, item);
+    if (root.keys.length <= widthMax) return;
+    const right = this.#split(root);
+    this.#root = this.#newNode(["", at(right.keys, 0)], [], [root, right]);
+  }
+
+  delete(key: string): void {
+    this.#root = this.#own(this.#root);
+    this.#delete(this.#root, key);
+    if (this.#root.children?.length === 1) this.#root = at(this.#root.children, 0);
+  }
+
+  /** The items of a range, a few at a time. Meanwhile items may be replaced, but not added or deleted. */
+  walk(walk: Walk): Iterable<readonly Item[]> {
+    return walk.from < walk.to ? walkBelow(this.#root, walk, true, true) : [];
+  }
+
+  /** Returns by how much the weight grew. */
+  #set(node: Node<Item>, item: Item): number {
+    const { key } = item;
+    let growth: number;
+    if (node.children === undefined) {
+      const place = placeFor(node, key);
+      growth = this.#measure.weightOf(item);
+      if (node.keys[place] === key) {
+        growth -= this.#measure.weightOf(at(node.items, place));
+        node.items[place] = item;
+      } else {
+        node.keys.splice(place, 0, key);
+        node.items.splice(place, 0, item);
+      }
+    } else {
+      const place = childFor(node, key);
+      const child = this.#own(at(node.children, place));
+      node.children[place] = child;
+      growth = this.#set(child, item);
+      this.#narrow(node.keys, node.children, place);
+    }
+    node.weight += growth;
+    node.stamp = Math.max(node.stamp, this.#measure.stampOf(item));
+    return growth;
+  }
+
+  /** Returns by how much the weight fell. */
+  #delete(node: Node<Item>, key: string): number {
+    let loss: number;
+    if (node.children === undefined) {
+      const place = placeFor(node, key);
+      if (node.keys[place] !== key) return 0;
+      loss = this.#measure.weightOf(at(node.items, place));
+      node.keys.splice(place, 1);
+      node.items.splice(place, 1);
+    } else {
+      const place = childFor(node, key);
+      const child = this.#own(at(node.children, place));
+      node.children[place] = child;
+      loss = this.#delete(child, key);
+      if (child.keys.length < widthMax / 4)
+        this.#join(node.keys, node.children, Math.max(1, place));
+    }
+    node.weight -= loss;
+    return loss;
+  }
+
+  /** Joins the child at `place` to the one before it. */
+  #join(keys: string[], children: Node<Item>[], place: number): void {
+    const left = at(children, place - 1);
+    const right = at(children, place);
+    const joined = this.#newNode(
+      left.keys.concat(right.keys),
+      left.items.concat(right.items),
+      left.children?.concat(right.children ?? []),
+    );
+    keys.splice(place, 1);
+    children.splice(place - 1, 2, joined);
+    this.#narrow(keys, children, place - 1);
+  }
+
+  /** Splits the child at `place`, which this tree owns, if it is too wide. */
+  #narrow(keys: string[], children: Node<Item>[], place: number): void {
+    const child = at(children, place);
+    if (child.keys.length <= widthMax) return;
+    const right = this.#split(child);
+    keys.splice(place + 1, 0, at(right.keys, 0));
+    children.splice(place + 1, 0, right);
+  }
+
+  /** Takes the second half out of `node`. The first gets new arrays too, which have no room to spare. */
+  #split(node: Node<Item>): Node<Item> {
+    const { keys, items, children } = node;
+    const half = keys.length >> 1;
+    const right = this.#newNode(keys.slice(half), items.slice(half), children?.slice(half));
+    node.keys = keys.slice(0, half);
+    node.items = items.slice(0, half);
+    node.children = children?.slice(0, half);
+    node.weight -= right.weight;
+    return right;
+  }
+
+  #own(node: Node<Item>): Node<Item> {
+    const owner = this.#owner;
+    if (node.owner === owner) return node;
+    return {
+      owner,
+      keys: node.keys.slice(),
+      items: node.items.slice(),
+      children: node.children?.slice(),
+      weight: node.weight,
+      stamp: node.stamp,
+    };
+  }
+
+  #newNode(keys: string[], items: Item[], children: Node<Item>[] | undefined): Node<Item> {
+    let weight = 0;
+    let stamp = 0;
+    for (const item of items) {
+      weight += this.#measure.weightOf(item);
+      stamp = Math.max(stamp, this.#measure.stampOf(item));
+    }
+    for (const child of children ?? []) {
+      weight += child.weight;
+      stamp = Math.max(stamp, child.stamp);
+    }
+    return { owner: this.#owner, keys, items, children, weight, stamp };
+  }
+}
+
+/** `hasFrom` and `hasTo` say whether these ends of the range may be within `node`. */
+function* walkBelow<Item>(
+  node: Node<Item>,
+  walk: Walk,
+  hasFrom: boolean,
+  hasTo: boolean,
+): Generator<readonly Item[], undefined> {
+  if (walk.skips?.(node, !hasFrom && !hasTo) === true) return;
+  if (node.children === undefined) {
+    const start = hasFrom ? placeFor(node, walk.from) : 0;
+    const items = node.items.slice(start, hasTo ? placeFor(node, walk.to) : undefined);
+    yield walk.descending === true ? items.reverse() : items;
+    return;
+  }
+  const first = hasFrom ? childFor(node, walk.from) : 0;
+  const last = hasTo ? childFor(node, walk.to) : node.keys.length - 1;
+  for (let step = 0; step <= last - first; step++) {
+    const place = walk.descending === true ? last - step : first + step;
+    const child = at(node.children, place);
+    yield* walkBelow(child, walk, hasFrom && place === first, hasTo && place === last);
+  }
+}
+
+/** The place of the first key of a leaf that is not less than `key`. */
+function placeFor({ keys }: Node<unknown>, key: string): number {
+  let low = 0;
+  for (let high = keys.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if ((keys[middle] ?? "") < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The place of the child that `key` belongs into. */
+function childFor({ keys }: Node<unknown>, key: string): number {
+  let low = 1;
+  for (let high = keys.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (key < (keys[middle] ?? "")) high = middle;
+    else low = middle + 1;
+  }
+  return low - 1;
+}

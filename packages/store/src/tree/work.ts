@@ -1,0 +1,98 @@
+import type { Clock } from "@quorate/runtime";
+
+/** A computation that may be long. Wherever it yields, other things may run before it continues. */
+export type Work<Result = void> = Generator<undefined, Result, undefined>;
+
+/** Divides work into slices. Effort is estimated, not timed: a unit is about a microsecond. */
+export class Pace {
+  readonly #sliceEffort: number;
+  #effort = 0;
+  readonly #clock: Pick<Clock, "defer">;
+  readonly #resting: (() => void)[] = [];
+
+  /** By default, work is never interrupted. */
+  constructor(
+    sliceEffort: number = Infinity,
+    clock: Pick<Clock, "defer"> = { defer: (work) => work() },
+  ) {
+    this.#sliceEffort = sliceEffort;
+    this.#clock = clock;
+  }
+
+  /** Counts `effort` where the work cannot yield. */
+  add(effort: number): void {
+    this.#effort += effort;
+  }
+
+  /** Counts `effort`, and says whether it is time to yield. */
+  spend(effort: number): boolean {
+    this.#effort += effort;
+    return this.#effort >= this.#sliceEffort;
+  }
+
+  /** Resolves with a new slice, after other events have had their turn. All who rest share that slice. */
+  rest(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#resting.push(resolve) === 1) this.#clock.defer(() => void this.#resume());
+    });
+  }
+
+  /** Lets them continue in the order in which they came, as far as the slice goes. */
+  async #resume(): Promise<void> {
+    this.#effort = 0;
+    for (let count = this.#resting.length; count > 0 && !this.spend(0); count--) {
+      this.#resting[0]?.();
+      await Promise.resolve();
+      this.#resting.shift();
+    }
+    if (this.#resting.length > 0) this.#clock.defer(() => void this.#resume());
+  }
+
+  /** Does `work`. Returns a promise only if it yields. */
+  run<Result>(work: Work<Result>): Result | Promise<Result> {
+    const step = work.next();
+    return step.done === true ? step.value : this.#continue(work);
+  }
+
+  async #continue<Result>(work: Work<Result>): Promise<Result> {
+    for (;;) {
+      await this.rest();
+      const step = work.next();
+      if (step.done === true) return step.value;
+    }
+  }
+}
+
+/** Does `work` without a rest. */
+export function atOnce<Result>(work: Work<Result>): Result {
+  for (;;) {
+    const step = work.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** `items` in order; equal ones keep theirs. */
+export function* sorted<Item extends object>(
+  items: readonly Item[],
+  compare: (one: Item, other: Item) => number,
+  pace: Pace,
+): Work<Item[]> {
+  if (items.length <= 256) {
+    if (pace.spend(items.length)) yield;
+    return items.toSorted(compare);
+  }
+  const half = items.length >> 1;
+  const left = yield* sorted(items.slice(0, half), compare, pace);
+  const right = yield* sorted(items.slice(half), compare, pace);
+  const merged: Item[] = [];
+  let taken = 0;
+  for (const one of left) {
+    for (let other = right[taken]; other && compare(other, one) < 0; other = right[++taken]) {
+      merged.push(other);
+      if (pace.spend(0.25)) yield;
+    }
+    merged.push(one);
+    if (pace.spend(0.25)) yield;
+  }
+  return merged.concat(right.slice(taken));
+}

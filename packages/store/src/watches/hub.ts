@@ -1,0 +1,100 @@
+import { RaftError } from "@quorate/core";
+import type { Revision } from "../model/keys.ts";
+import type { RawWatch, WatchRequest } from "../model/raw-store.ts";
+import type { Change } from "../state/version.ts";
+import type { View } from "../state/view.ts";
+import type { Pace } from "../tree/work.ts";
+import { RangeIndex } from "./range-index.ts";
+import { Watcher, type WatcherHost } from "./watcher.ts";
+
+/** How many watches a member serves. */
+const watchCountMax = 1_000_000;
+
+/** The watches of one member. A change costs by those that it concerns. */
+export class WatchHub implements WatcherHost {
+  revision: Revision = 0;
+  readonly pace: Pace;
+  readonly queueCountMax: number;
+  readonly #view: () => View | undefined;
+  readonly #all = new Set<Watcher>();
+  readonly #listening = new RangeIndex<Watcher>();
+  /** Those that wait for the state to be at rest. */
+  readonly #joining = new Set<Watcher>();
+  /** Those that were offered a change of the revision in progress. */
+  readonly #concerned = new Set<Watcher>();
+  #serial = 0;
+
+  /** `view` returns the state if it is at rest. */
+  constructor(view: () => View | undefined, pace: Pace, queueCountMax: number) {
+    this.#view = view;
+    this.pace = pace;
+    this.queueCountMax = queueCountMax;
+  }
+
+  get count(): number {
+    return this.#all.size;
+  }
+
+  /** Begins to watch the changes after the revision `after`. Throws `busy`. */
+  open(request: WatchRequest, after: Revision): RawWatch {
+    if (this.count >= watchCountMax) {
+      throw new RaftError("busy", `${this.count} watches are open: close those that are not read`);
+    }
+    const watcher = new Watcher(this, ++this.#serial, { ...request }, after);
+    this.#all.add(watcher);
+    this.listen(watcher);
+    return watcher;
+  }
+
+  listen(watcher: Watcher): void {
+    const view = this.#view();
+    if (view === undefined) {
+      this.#joining.add(watcher);
+      return;
+    }
+    this.#joining.delete(watcher);
+    this.#listening.add(watcher);
+    watcher.onListening(view);
+  }
+
+  unlisten(watcher: Watcher): void {
+    this.#listening.delete(watcher);
+  }
+
+  forget(watcher: Watcher): void {
+    this.unlisten(watcher);
+    this.#joining.delete(watcher);
+    this.#all.delete(watcher);
+  }
+
+  /** Returns how many watchers the change concerns. */
+  onChange(change: Change): number {
+    if (this.count === 0) return 0;
+    const watchers = this.#listening.find(change.after.key);
+    for (const watcher of watchers) {
+      watcher.offer(change);
+      this.#concerned.add(watcher);
+    }
+    return watchers.length;
+  }
+
+  onRevision(revision: Revision): void {
+    this.revision = revision;
+    if (this.#concerned.size === 0) return;
+    for (const watcher of this.#concerned) watcher.wake();
+    this.#concerned.clear();
+  }
+
+  onRestoring(): void {
+    for (const watcher of this.#all) watcher.stopListening();
+  }
+
+  onSettled(): void {
+    for (const watcher of this.#joining) this.listen(watcher);
+  }
+
+  /** Ends all watches with `error`. */
+  stop(error: RaftError): void {
+    for (const watcher of this.#all) watcher.end(error);
+  }
+}

@@ -1,0 +1,214 @@
+import { RaftError } from "@quorate/core";
+import { CompactedError } from "../model/compacted-error.ts";
+import { endOf, type Revision } from "../model/keys.ts";
+import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
+import { type Change, live } from "../state/version.ts";
+import { positionOf, type View } from "../state/view.ts";
+import type { Pace, Work } from "../tree/work.ts";
+import type { Ranged } from "./range-index.ts";
+
+/** What a watcher needs of its member. */
+export interface WatcherHost {
+  /** All changes up to this revision have been offered to those who listened. */
+  readonly revision: Revision;
+  readonly pace: Pace;
+  /** With so many changes, a batch takes no further revision. */
+  readonly queueCountMax: number;
+  /**
+   * As soon as the state is at rest, begins to offer changes to `watcher`, and gives it a view of all earlier
+   * ones by `onListening`.
+   */
+  listen(watcher: Watcher): void;
+  unlisten(watcher: Watcher): void;
+  forget(watcher: Watcher): void;
+}
+
+/** With so many bytes, a batch takes no further revision. */
+const queueBytesMax = 4 * 1024 * 1024;
+
+/** Changes that wait for their reader. Their bytes are shared with the state and with other watchers. */
+class Queue {
+  readonly changes: RawChange[] = [];
+  #bytes = 0;
+
+  /** Returns false if there is no room. There always is for the rest of a revision. */
+  add(change: RawChange, countMax: number): boolean {
+    const { entry, previous } = change;
+    const isFull = this.changes.length >= countMax || this.#bytes >= queueBytesMax;
+    if (isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision) return false;
+    this.changes.push(change);
+    this.#bytes += entry.key.length + entry.value.length + (previous?.value.length ?? 0);
+    return true;
+  }
+}
+
+/**
+ * One watch. While it *listens*, changes are put into its queue as they happen. When the queue is full, or a
+ * snapshot arrives, it stops listening, and later finds what it has missed in the history.
+ */
+export class Watcher implements RawWatch, Ranged {
+  readonly from: string;
+  readonly to: string;
+  readonly serial: number;
+  readonly #host: WatcherHost;
+  readonly #request: WatchRequest;
+  /** Everything up to here was returned, or not asked for. */
+  #told: Revision;
+  #queue = new Queue();
+  /** The queue has the changes after `#heardAfter` up to `#heardUntil`, which is infinite while it listens. */
+  #heardAfter: Revision;
+  #heardUntil: Revision;
+  /** Has the changes up to `#heardAfter`. Held only within `next`, so that no slow reader pins a state. */
+  #view: View | undefined;
+  #isCurrent = false;
+  #isReading = false;
+  #wake: (() => void) | undefined;
+  #end: RaftError | "closed" | undefined;
+
+  /** Reports the changes after the revision `after`. */
+  constructor(host: WatcherHost, serial: number, request: WatchRequest, after: Revision) {
+    this.from = request.key;
+    this.to = endOf(request);
+    this.serial = serial;
+    this.#host = host;
+    this.#request = request;
+    this.#told = after;
+    this.#heardAfter = after;
+    this.#heardUntil = after;
+  }
+
+  get revision(): Revision {
+    const isIdle = this.#told >= this.#heardAfter && this.#queue.changes.length === 0;
+    return isIdle && this.#end === undefined ? this.#heard : this.#told;
+  }
+
+  /** The last revision of which the queue has all changes. */
+  get #heard(): Revision {
+    return Math.max(this.#told, Math.min(this.#heardUntil, this.#host.revision));
+  }
+
+  async next(): Promise<WatchBatch | undefined> {
+    if (this.#isReading)
+      throw new RaftError("invalid_argument", "a watch has one reader at a time");
+    this.#isReading = true;
+    try {
+      while (this.#end === undefined) {
+        const batch = this.#view === undefined ? this.#take() : await this.#catchUp(this.#view);
+        if (this.#end !== undefined) break;
+        if (batch !== undefined) {
+          const isNews = batch.changes.length > 0 || (batch.isCurrent && !this.#isCurrent);
+          this.#told = batch.revision;
+          if (!isNews) continue;
+          this.#isCurrent = batch.isCurrent;
+          return batch;
+        }
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+          if (this.#heardUntil < Infinity || this.#told < this.#heardAfter) this.#host.listen(this);
+        });
+      }
+      if (this.#end === "closed") return undefined;
+      throw this.#end;
+    } finally {
+      this.#isReading = false;
+    }
+  }
+
+  close(): void {
+    this.end("closed");
+  }
+
+  /** Ends the watch, with an error or without. */
+  end(end: RaftError | "closed"): void {
+    if (this.#end !== undefined) return;
+    this.#told = this.revision;
+    this.#end = end;
+    this.#queue = new Queue();
+    this.#view = undefined;
+    this.#host.forget(this);
+    this.wake();
+  }
+
+  /** All changes after those of `view` will be offered. */
+  onListening(view: View): void {
+    this.#told = this.revision;
+    this.#queue = new Queue();
+    this.#heardAfter = view.revision;
+    this.#heardUntil = Infinity;
+    if (this.#isReading && this.#told < view.revision) this.#view = view;
+    this.wake();
+  }
+
+  /** A key in its range has changed. */
+  offer(change: Change): void {
+    if (change.after.modRevision <= this.#told || !this.#wants(change)) return;
+    if (this.#queue.changes.length === 0) this.#told = this.revision;
+    if (!this.#queue.add(this.#shown(change), this.#host.queueCountMax)) this.stopListening();
+  }
+
+  /** No further changes will be offered. */
+  stopListening(): void {
+    this.#heardUntil = Math.min(this.#heardUntil, this.#host.revision);
+    this.#host.unlisten(this);
+    this.wake();
+  }
+
+  /** Lets the reader look again. */
+  wake(): void {
+    this.#wake?.();
+    this.#wake = undefined;
+  }
+
+  /** The complete revisions in the queue; undefined if it is not their turn, or there is nothing to say. */
+  #take(): WatchBatch | undefined {
+    if (this.#told < this.#heardAfter) return undefined;
+    const revision = this.#heard;
+    const { changes } = this.#queue;
+    const isCurrent = this.#heardUntil === Infinity;
+    const isEmpty = (changes[0]?.entry.modRevision ?? Infinity) > revision;
+    if (isEmpty)
+      return isCurrent && !this.#isCurrent ? { changes: [], revision, isCurrent } : undefined;
+    const count = changes.findLastIndex(({ entry }) => entry.modRevision <= revision) + 1;
+    this.#queue = new Queue();
+    for (const later of changes.splice(count)) this.#queue.add(later, Infinity);
+    return { changes, revision, isCurrent };
+  }
+
+  async #catchUp(view: View): Promise<WatchBatch | undefined> {
+    this.#view = undefined;
+    if (this.#told + 1 >= view.compactedRevision) return this.#host.pace.run(this.#search(view));
+    this.end(new CompactedError(view.compactedRevision));
+    return undefined;
+  }
+
+  *#search(view: View): Work<WatchBatch> {
+    const { history } = view;
+    const { pace, queueCountMax } = this.#host;
+    const found = new Queue();
+    const { changes } = found;
+    for (let position = positionOf(view, this.#told + 1); position < history.end; position++) {
+      const change = history.at(position);
+      const { key, modRevision } = change.after;
+      const isWanted = key >= this.from && key < this.to && this.#wants(change);
+      if (isWanted && !found.add(this.#shown(change), queueCountMax)) {
+        return { changes, revision: modRevision - 1, isCurrent: false };
+      }
+      if (pace.spend(isWanted ? 2 : 0.25)) yield;
+    }
+    return { changes, revision: view.revision, isCurrent: view.revision >= this.#host.revision };
+  }
+
+  #wants(change: Change): boolean {
+    const { only } = this.#request;
+    return only === undefined || only === kindOf(change);
+  }
+
+  #shown(change: Change): RawChange {
+    const previous = this.#request.previous === true ? live(change.before) : undefined;
+    return { kind: kindOf(change), entry: change.after, previous };
+  }
+}
+
+function kindOf({ after }: Change): RawChange["kind"] {
+  return after.version === 0 ? "delete" : "put";
+}

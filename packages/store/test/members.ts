@@ -1,0 +1,101 @@
+import { setImmediate } from "node:timers/promises";
+import { assert, type NodeId } from "@quorate/core";
+import { openReplica, type Replica } from "@quorate/runtime";
+import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
+import { type KvAnswer, type KvQuery, StoreMember, type StoreMemberOptions } from "@quorate/store";
+import { MemoryDisk } from "@quorate/wal/testing";
+
+type Options = Omit<StoreMemberOptions, "clock">;
+
+/** One member, as it runs. */
+export interface Running {
+  readonly id: NodeId;
+  readonly store: StoreMember;
+  readonly replica: Replica<KvQuery, KvAnswer>;
+  readonly disk: MemoryDisk;
+}
+
+/** Three members of a store in one thread, on a clock that moves only when a test says so. */
+export class Members {
+  readonly clock: ManualClock = new ManualClock();
+  readonly hub: LoopbackHub = new LoopbackHub(this.clock);
+  readonly #running = new Map<NodeId, Running>();
+  #startCount = 0;
+
+  static async ready(options: Options = {}, ids: readonly NodeId[] = [1, 2, 3]): Promise<Members> {
+    const members = new Members();
+    for (const id of ids) await members.start(id, options);
+    await members.run(4000);
+    return members;
+  }
+
+  /** Starts `id`, or stops it and starts it again. */
+  async start(id: NodeId, options: Options = {}): Promise<Running> {
+    const { clock } = this;
+    const old = this.#running.get(id);
+    if (old !== undefined) await this.done(old.store.close());
+    const disk = old?.disk ?? new MemoryDisk();
+    const store = new StoreMember({ clock, ...options });
+    const opening = openReplica({
+      id,
+      voters: [1, 2, 3],
+      clusterId: "test",
+      stateMachine: store.stateMachine,
+      companion: store.companion,
+      disk,
+      network: this.hub.network(id),
+      clock,
+      random: new SeededRandom(++this.#startCount),
+      segmentBytes: 16 * 1024,
+      snapshotTailCount: 0,
+      flightRecorderBytes: 0,
+      handOverTimeoutMs: 0,
+    });
+    const running = { id, store, disk, replica: await this.done(opening) };
+    this.#running.set(id, running);
+    return running;
+  }
+
+  /** Those that have not stopped. */
+  get all(): Running[] {
+    return [...this.#running.values()].filter(
+      ({ replica }) => replica.status().state === "running",
+    );
+  }
+
+  get leader(): Running {
+    const leader = this.all.find(({ replica }) => replica.status().role === "leader");
+    assert(leader !== undefined, "somebody leads");
+    return leader;
+  }
+
+  get followers(): [Running, Running] {
+    const [one, other] = this.all.filter((member) => member !== this.leader);
+    assert(one !== undefined && other !== undefined, "two follow");
+    return [one, other];
+  }
+
+  /** Lets time pass until `call` has settled. */
+  async done<Result>(call: Promise<Result>): Promise<Result> {
+    let isSettled = false;
+    void Promise.allSettled([call]).then(() => (isSettled = true));
+    await this.until(() => isSettled);
+    return call;
+  }
+
+  async run(ms: number): Promise<void> {
+    const end = this.clock.now() + ms;
+    await this.until(() => this.clock.now() >= end);
+  }
+
+  async until(condition: () => boolean): Promise<void> {
+    for (const end = this.clock.now() + 120_000; ; this.clock.advance(10)) {
+      do {
+        this.clock.runDeferred();
+        await setImmediate();
+      } while (this.clock.hasDeferred);
+      if (condition()) return;
+      assert(this.clock.now() < end, "it happens within two minutes");
+    }
+  }
+}
