@@ -1,12 +1,18 @@
 import { decodeSessionResult, none, type LogIndex, type Replica } from "@quorate/node";
-import type { LeaseId, RawWriteOptions, Revision } from "@quorate/store";
+import {
+  decodePlainResult,
+  encodePlainCommand,
+  type KvAnswer,
+  type KvQuery,
+  type LeaseId,
+  type PlainCommand,
+  type RawWriteOptions,
+  type Revision,
+} from "@quorate/store";
 import { ApiError } from "../api/error.ts";
-import { encodeCommand, type Command } from "../store/command.ts";
-import { decodeResult } from "../store/command-result.ts";
 import { errorAnswer, jsonAnswer, marked, type WholeAnswer, withHeaders } from "./answer.ts";
 import { type Conditions, entityTagOf, isMet } from "./conditions.ts";
 import { encodeOnce } from "../api/idempotency.ts";
-import type { KvAnswer, KvQuery } from "../store/kv-store.ts";
 
 /** A replica of the key-value store. */
 export type KvReplica = Replica<KvQuery, KvAnswer>;
@@ -43,7 +49,7 @@ export function deleteAnswer(write: KeyWritten): WholeAnswer {
 
 /** The answer to a `GET`, given what was `found` as of `index`; 304 if the client has this value. */
 export function valueAnswer(
-  found: (KvAnswer & { readonly revision?: Revision | undefined }) | undefined,
+  found: KvAnswer,
   index: LogIndex | undefined,
   { match, noneMatch }: Conditions,
 ): WholeAnswer {
@@ -66,10 +72,10 @@ export function valueAnswer(
  */
 export async function propose(
   replica: KvReplica,
-  command: Command,
+  command: PlainCommand,
   { idempotency, ...options }: RawWriteOptions,
 ): Promise<KeyWritten> {
-  const bytes = encodeCommand(command);
+  const bytes = encodePlainCommand(command);
   if (idempotency === undefined) {
     const { index, result } = await replica.propose(bytes, options);
     return writeOf(index, result, false);
@@ -97,10 +103,9 @@ export async function propose(
 }
 
 function writeOf(index: LogIndex, result: Uint8Array, isReplay: boolean): KeyWritten {
-  const decoded = decodeResult(result);
+  const decoded = decodePlainResult(result);
   if (decoded === undefined || decoded.kind === "malformed") throw otherVersion(index);
-  const { previousIndex, revision }: { previousIndex: LogIndex; revision?: Revision | undefined } =
-    decoded;
+  const { previousIndex, revision } = decoded;
   return { index, previousIndex, revision, isReplay };
 }
 

@@ -71,7 +71,7 @@ export async function answerAboutStore(
     ? await readBody(request, response, limits)
     : undefined;
   try {
-    const store = await usableStore(parts.replica, parts.store, asked.options);
+    const store = usableStore(parts.replica, parts.store);
     const call: StoreCall = { store, query, options, body: body?.bytes ?? new Uint8Array(0) };
     return await serve(resource, call, parts.watches, response);
   } finally {
@@ -130,7 +130,7 @@ async function get(
   const range = { key: byteStringOf(key), revision: fields.integer("revision", 0) };
   const freshness = freshnessIn(fields);
   fields.finish();
-  const usable = await usableStore(replica, store, options);
+  const usable = usableStore(replica, store);
   const [entry] = (await usable.range(range, { ...options, ...freshness })).entries;
   const found = entry && {
     value: byteArrayOf(entry.value),
@@ -165,7 +165,7 @@ async function put(
     if ((condition ?? lease ?? ttlMs) === undefined) {
       return await propose(replica, { kind: "put", key, value }, once);
     }
-    const usable = await usableStore(replica, store, options);
+    const usable = usableStore(replica, store);
     const operation = { kind: "put", key: byteStringOf(key), value, lease } as const;
     return await (ttlMs === undefined
       ? writeIf(usable, operation, { ...once, condition })
@@ -184,6 +184,6 @@ async function remove(
   const condition = allOf(conditionsOf(request.headers));
   const once = { ...options, idempotency: idempotencyOf(request.headers) };
   if (condition === undefined) return propose(replica, { kind: "delete", key }, once);
-  const usable = await usableStore(replica, store, options);
+  const usable = usableStore(replica, store);
   return writeIf(usable, { kind: "delete", key: byteStringOf(key) }, { ...once, condition });
 }

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { CallOptions } from "@quorate/node";
 import { CompactedError, type WatchRequest } from "@quorate/store";
 import { ApiError, apiErrorOf } from "../api/error.ts";
 import { allKeys, choiceIn, keyRangeIn } from "../api/store/key-range.ts";
@@ -8,7 +9,6 @@ import { endEvent, eventStreamType, parseEventId } from "../api/store/watch-even
 import type { HttpAnswer } from "./answer.ts";
 import { clientAddressOf } from "./door/client-address.ts";
 import type { KvReplica } from "./kv-calls.ts";
-import { catchUp } from "./served-store.ts";
 import type { StoreCall } from "./store-calls.ts";
 import { endStream, WatchStream } from "./watch-stream.ts";
 
@@ -151,6 +151,11 @@ export class HttpWatches {
     };
     return setInterval(() => void look(), timeoutMs / 3);
   }
+}
+
+/** Resolves once this node has applied all that the group had committed. */
+async function catchUp(replica: KvReplica, options: CallOptions): Promise<void> {
+  await replica.read({ key: new Uint8Array(0) }, options);
 }
 
 const streamHead = {

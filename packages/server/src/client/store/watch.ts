@@ -43,7 +43,8 @@ export class HttpWatch implements RawWatch {
 
   /** A node that says nothing for `silenceMs` is left for another. */
   constructor(requests: ClientRequests, request: WatchRequest, silenceMs: number) {
-    const { from: fromRevision, only, previous } = request;
+    const { from, only, previous } = request;
+    const fromRevision = from === 0 ? undefined : from;
     const heartbeatMs = Math.floor(silenceMs / 3);
     this.#requests = requests;
     this.#silenceMs = silenceMs;
