@@ -1,5 +1,6 @@
 import { decodeCommand, decodeResult, encodeCommand, encodeResult } from "@quorate/server";
 import * as server from "@quorate/server/testing";
+import { httpStoreTargets, operationTarget, storeAnswers } from "./http-store-targets.ts";
 import { type DecoderOf, type Target, target, textTarget } from "./target.ts";
 
 const key = Buffer.from("a key/\u00fc");
@@ -44,6 +45,7 @@ function snapshotBytes(): Uint8Array {
 
 const confState = { voters: [1, 2], votersOutgoing: [], learners: [3], learnersNext: [] };
 const answers = [
+  ...storeAnswers,
   { index: 4, previousIndex: 3 },
   { code: "busy", message: "too much", outcome: "not-applied" },
   { index: 4, confState, members: [], removed: [5] },
@@ -99,6 +101,13 @@ const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
   decodeSnapshotTaken: replyTarget(server.decodeSnapshotTaken),
   decodeStatus: replyTarget(server.decodeStatus),
   decodeWritten: replyTarget(server.decodeWritten),
+  decodeLease: replyTarget(server.decodeLease),
+  decodeLeases: replyTarget(server.decodeLeases),
+  decodePage: replyTarget(server.decodePage),
+  decodeStoreWritten: replyTarget(server.decodeStoreWritten),
+  decodeTransacted: replyTarget(server.decodeTransacted),
+  decodeOperation: operationTarget,
+  parseEventId: textTarget(server.parseEventId, ["7", "8.2"], ofRequests),
   decodeText: target(server.decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
   parseTokens: textTarget(
     server.parseTokens,
@@ -137,6 +146,7 @@ const wholeValue = {
 /** All functions that read what clients and servers send, or what state machines and operators store. */
 export const serverTargets: readonly Target[] = [
   ...Object.values(decoders),
+  ...httpStoreTargets,
   target(
     decodeCommand,
     [

@@ -28,3 +28,16 @@ export { decodeKey, encodeKey } from "./api/key-path.ts";
 export { SnapshotDecoder } from "./store/snapshot.ts";
 export { decodeText } from "./api/text.ts";
 export { parseTokens } from "./http/door/tokens.ts";
+export { pageTarget, rangeRequestIn } from "./api/store/key-range.ts";
+export { decodeOperation, operationJson } from "./api/store/operation-json.ts";
+export { QueryFields } from "./api/store/query-fields.ts";
+export { parseEventId } from "./api/store/watch-events.ts";
+export {
+  decodeLease,
+  decodeLeases,
+  decodePage,
+  decodeStoreWritten,
+  decodeTransacted,
+} from "./client/store/decode.ts";
+export { EventReader } from "./client/store/event-reader.ts";
+export { askedWatchOf } from "./http/watches.ts";

@@ -1,0 +1,70 @@
+import * as server from "@quorate/server/testing";
+import { type Target, target, textTarget } from "./target.ts";
+
+const ofRequests = { codes: ["invalid_argument", "too_large"], share: 0.5 };
+const entry = { key: "a", value: { base64: "/w==" }, modRevision: 8, version: 1, index: 9 };
+
+/** Answers about the store. */
+export const storeAnswers: readonly object[] = [
+  { revision: 8, storeRevision: 8, count: 2, more: true, entries: [entry] },
+  {
+    revision: 8,
+    index: 9,
+    succeeded: true,
+    results: [{ put: { previous: entry } }, { delete: { count: 0 } }],
+  },
+  { ttlMs: 5, leftMs: 3, keys: ["a"], leases: ["00000000000000a1"], more: false },
+];
+
+/** The bodies of transactions. */
+export const operationTarget: Target = target(
+  server.decodeOperation,
+  [
+    '{"if":[{"key":"a","is":">","version":0}],"then":[{"put":{"key":"a","value":"ü"}}]}',
+    '{"if":[{"prefix":"a","value":{"base64":"/w=="}}],"else":[{"then":[{"get":{"to":"b","limit":1}}]}]}',
+    '{"delete":{"from":"a","previous":true}}',
+  ].map((text) => Buffer.from(text)),
+  {
+    ...ofRequests,
+    encode: (operation) => Buffer.from(JSON.stringify(server.operationJson(operation))),
+  },
+);
+
+/** The queries of lists and watches, and streams of events. */
+export const httpStoreTargets: readonly Target[] = [
+  target(
+    (bytes) => server.rangeRequestIn(new server.QueryFields(Buffer.from(bytes).toString("latin1"))),
+    ["prefix=a%ff+&limit=3&keysOnly", "from=a&to=b&sortBy=value&count=also"].map((text) =>
+      Buffer.from(text),
+    ),
+    {
+      ...ofRequests,
+      name: "query of a list",
+      encode: (request) => Buffer.from(server.splitTarget(server.pageTarget(request, {})).query),
+    },
+  ),
+  textTarget(
+    (query) => server.askedWatchOf(new server.QueryFields(query), ""),
+    ["key=a&fromRevision=7&only=put&previous=true&heartbeatMs=500"],
+    { ...ofRequests, name: "query of a watch" },
+  ),
+  textTarget(
+    (text) => {
+      const reader = new server.EventReader();
+      const cut = text.length >> 1;
+      const events = [...reader.push(text.slice(0, cut)), ...reader.push(text.slice(cut))];
+      if (JSON.stringify(events) !== JSON.stringify(new server.EventReader().push(text))) {
+        throw new Error("the events depend on where the stream is cut");
+      }
+    },
+    [
+      `id: 8.1\ndata: ${JSON.stringify({ kind: "put", ...entry })}\n\n`,
+      'event: progress\r\nid: 8\r\ndata: {"isCurrent":true}\r\n\r\n: hello\n\nevent: end\ndata: {}\n\n',
+    ],
+    { ...ofRequests, name: "EventReader" },
+  ),
+  textTarget((hex) => server.idempotencyOf({ "x-quorate-idempotency-hex": hex }), ["00ff"], {
+    ...ofRequests,
+    name: "idempotencyOf, bytes",
+  }),
+];

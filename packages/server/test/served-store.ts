@@ -1,0 +1,98 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NodeClock, startReplica, type Store } from "@quorate/node";
+import { freePorts } from "@quorate/node/testing";
+import { StoreMember } from "@quorate/store";
+import { onTestFinished } from "vitest";
+import { connectStore } from "../src/client/store/connect.ts";
+import type { ConnectStoreOptions } from "../src/client/store/options.ts";
+import type { KvReplica } from "../src/http/kv-calls.ts";
+import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/http/server.ts";
+
+/** A member of a group, in this process. */
+export interface Member {
+  readonly member: StoreMember;
+  readonly replica: KvReplica;
+}
+
+/** An answer, with its body as JSON if it is that. */
+export interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly text: string;
+  readonly json: Record<string, unknown>;
+}
+
+/** A member with an HTTP interface. */
+export interface Served extends Member {
+  readonly server: HttpServer;
+  readonly url: string;
+  readonly port: number;
+  /** `line` is a method and a target. */
+  readonly ask: (line: string, body?: string, headers?: Record<string, string>) => Promise<Answer>;
+}
+
+/** A group for the running test, with one member for each of `formats`, which is its newest. */
+export async function group(formats: readonly number[] = [2]): Promise<[Member, ...Member[]]> {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-served-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const ports = await freePorts(formats.length);
+  const cluster = Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
+  const members = formats.map(async (formatMax, at) => {
+    const member = new StoreMember({ clock: new NodeClock(), formatMax });
+    const { stateMachine, companion } = member;
+    const place = { id: at + 1, cluster, dataDir: join(directory, String(at)) };
+    const replica = await startReplica({
+      ...place,
+      stateMachine,
+      companion,
+      tickMs: 20,
+      segmentBytes: 1024 * 1024,
+    });
+    onTestFinished(() => member.close());
+    return { member, replica };
+  });
+  return (await Promise.all(members)) as [Member, ...Member[]];
+}
+
+/** A server for the running test; by default of a new group of one. A defect fails the test. */
+export async function served(options: HttpServerOptions = {}, of?: Member): Promise<Served> {
+  const { member, replica } = of ?? (await group())[0];
+  const defects: Error[] = [];
+  const server = createHttpServer(replica, {
+    store: member,
+    onDefect: (error) => defects.push(error),
+    ...options,
+  });
+  const port = await server.listen("127.0.0.1", 0);
+  onTestFinished(async () => {
+    await server.close();
+    if (defects[0] !== undefined) throw defects[0];
+  });
+  const url = `http://127.0.0.1:${port}`;
+  const ask: Served["ask"] = async (line, body, more) => {
+    const [method = "", target = ""] = line.split(" ");
+    const sent = { "content-type": "application/json", connection: "close", ...more };
+    const response = await fetch(url + target, { method, body: body ?? null, headers: sent });
+    const [text, headers] = [await response.text(), Object.fromEntries(response.headers)];
+    const isJson = headers["content-type"] === "application/json" && text !== "";
+    return {
+      status: response.status,
+      headers,
+      text,
+      json: (isJson ? JSON.parse(text) : {}) as Answer["json"],
+    };
+  };
+  return { member, replica, server, url, port, ask };
+}
+
+/** A client for the running test. */
+export async function connected(
+  endpoints: readonly string[],
+  options: Partial<ConnectStoreOptions> = {},
+): Promise<Store> {
+  const store = await connectStore({ endpoints, timeoutMs: 30_000, ...options });
+  onTestFinished(() => store.close());
+  return store;
+}
