@@ -56,7 +56,7 @@ export function decodePlainCommand(bytes: Uint8Array): PlainCommand | NoCommand 
   if (flaw !== undefined) return broken(flaw);
   if (key.length < keyBytes) return broken("key is cut short");
   if (bytes[1] === kinds.put) return { kind: "put", key, value };
-  if (bytes[1] !== kinds.delete) return broken(`kind is ${bytes[1]}, must be 1 or 2`);
+  if (bytes[1] !== kinds.delete) return broken(`kind is ${bytes[1] ?? 0}, must be 1 or 2`);
   return value.length > 0 ? broken("delete carries a value") : { kind: "delete", key };
 }
 

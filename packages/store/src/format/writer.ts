@@ -17,8 +17,9 @@ export class Writer {
   /** A varint. Below 128, that is one byte. */
   number(value: number): this {
     this.#reserve(8);
-    for (; value > 0x7f; value = Math.floor(value / 0x80))
+    for (; value > 0x7f; value = Math.floor(value / 0x80)) {
       this.#bytes[this.length++] = value | 0x80;
+    }
     this.#bytes[this.length++] = value;
     return this;
   }

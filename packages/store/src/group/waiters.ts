@@ -24,8 +24,9 @@ export class Waiters {
     patience: Patience,
     find: () => Found | undefined,
   ): Promise<Found> {
-    if (this.count >= waiterCountMax)
+    if (this.count >= waiterCountMax) {
       throw new RaftError("busy", `${this.count} calls wait for ${what}`);
+    }
     let waiter: Waiter | undefined;
     const finding = new Promise<Found>((resolve, reject) => {
       const look = (): boolean => {

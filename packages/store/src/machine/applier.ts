@@ -68,8 +68,9 @@ export class Applier {
   *#attempt(step: Step, entry: Entry): Work<StepOutcome> {
     const { state } = this;
     try {
-      if (state.format === 1 && step.kind !== "upgrade")
+      if (state.format === 1 && step.kind !== "upgrade") {
         throw new RaftError("unsupported_version", "");
+      }
       if (step.kind === "write") {
         const result = yield* this.#write(step.operation, entry.index);
         return { kind: "written", revision: state.revision, result };
@@ -151,7 +152,7 @@ export class Applier {
     yield* this.#commit(start);
   }
 
-  /** Makes a revision of any changes from the position `start` on, and keeps the history within its limits. */
+  /** Makes a revision of any changes from position `start` on, and keeps the history within its limits. */
   *#commit(start: number): Work {
     const { state } = this;
     const { history } = state;

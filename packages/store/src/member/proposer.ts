@@ -88,9 +88,9 @@ export class OnceProposer {
     do {
       const opened = await openSession(replica, { clock, timeoutMs }).catch(expected);
       if (!(opened instanceof RaftError)) this.#session = opened;
-      else if (opened.outcome === "unknown" || opened.code === "unavailable")
+      else if (opened.outcome === "unknown" || opened.code === "unavailable") {
         await this.#group.sleep(20);
-      else this.#waiters.fail(opened);
+      } else this.#waiters.fail(opened);
     } while (this.#session === undefined && this.#waiters.count > 0);
     this.#isOpening = false;
     this.#waiters.look(flyingCountMax);

@@ -38,8 +38,9 @@ export class Views {
     if (view !== undefined) return view;
     const patience = this.patience(options);
     const { consistency, stalenessMsMax, atLeast = 0 } = options;
-    if (!isAnyAge(options))
+    if (!isAnyAge(options)) {
       await this.#group.catchUp({ consistency, stalenessMsMax, ...patience.left });
+    }
     return this.reach(atLeast, patience);
   }
 

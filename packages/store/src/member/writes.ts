@@ -114,8 +114,9 @@ export class Writes {
 /** Whether the result may be large. */
 function returnsKeys(step: Step | Operation): boolean {
   if (step.kind === "write") return returnsKeys(step.operation);
-  if (step.kind === "transaction")
+  if (step.kind === "transaction") {
     return step.success.some(returnsKeys) || step.failure.some(returnsKeys);
+  }
   if (step.kind === "put" || step.kind === "delete") return step.previous === true;
   return step.kind === "range";
 }

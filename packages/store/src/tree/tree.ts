@@ -138,8 +138,9 @@ export class Tree<Item extends Keyed> {
       const child = this.#own(at(node.children, place));
       node.children[place] = child;
       loss = this.#delete(child, key);
-      if (child.keys.length < widthMax / 4)
+      if (child.keys.length < widthMax / 4) {
         this.#join(node.keys, node.children, Math.max(1, place));
+      }
     }
     node.weight -= loss;
     return loss;

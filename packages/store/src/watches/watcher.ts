@@ -55,7 +55,7 @@ export class Watcher implements RawWatch, Ranged {
   /** Everything up to here was returned, or not asked for. */
   #told: Revision;
   #queue = new Queue();
-  /** The queue has the changes after `#heardAfter` up to `#heardUntil`, which is infinite while it listens. */
+  /** The queue has the changes after `#heardAfter` up to `#heardUntil`: infinite while it listens. */
   #heardAfter: Revision;
   #heardUntil: Revision;
   /** Has the changes up to `#heardAfter`. Held only within `next`, so that no slow reader pins a state. */
@@ -88,8 +88,9 @@ export class Watcher implements RawWatch, Ranged {
   }
 
   async next(): Promise<WatchBatch | undefined> {
-    if (this.#isReading)
+    if (this.#isReading) {
       throw new RaftError("invalid_argument", "a watch has one reader at a time");
+    }
     this.#isReading = true;
     try {
       while (this.#end === undefined) {
@@ -166,8 +167,9 @@ export class Watcher implements RawWatch, Ranged {
     const { changes } = this.#queue;
     const isCurrent = this.#heardUntil === Infinity;
     const isEmpty = (changes[0]?.entry.modRevision ?? Infinity) > revision;
-    if (isEmpty)
+    if (isEmpty) {
       return isCurrent && !this.#isCurrent ? { changes: [], revision, isCurrent } : undefined;
+    }
     const count = changes.findLastIndex(({ entry }) => entry.modRevision <= revision) + 1;
     this.#queue = new Queue();
     for (const later of changes.splice(count)) this.#queue.add(later, Infinity);
