@@ -34,6 +34,14 @@ export interface LeadershipOptions {
    * @default true, unless `preVote` or `checkQuorum` is off, which it needs
    */
   readonly earlyElections?: boolean;
+
+  /**
+   * Whether a replica that starts as the only voter of its group leads at once, and not only after an
+   * election timeout.
+   *
+   * @default false; true for `openStore`
+   */
+  readonly leadsAlone?: boolean;
 }
 
 /** The leadership options, with all defaults filled in. */
@@ -68,5 +76,9 @@ export function validateLeadershipOptions(
     refuse(`earlyElections must be true or false: got ${shown(earlyElections)}`);
   }
   if (earlyElections && !isGuarded) refuse("earlyElections needs preVote and checkQuorum");
-  return { clockDriftMax, handOverTimeoutMs, earlyElections, leaseReads };
+  const { leadsAlone = false } = options;
+  if (typeof leadsAlone !== "boolean") {
+    refuse(`leadsAlone must be true or false: got ${shown(leadsAlone)}`);
+  }
+  return { clockDriftMax, handOverTimeoutMs, earlyElections, leadsAlone, leaseReads };
 }
