@@ -203,6 +203,7 @@ export type {
   StateMachineMaker,
   StatePath,
 } from "@quorate/store";
+export { type MemberStore, openStore, type OpenStoreOptions } from "./store/open.ts";
 export { storeOver } from "./store/over.ts";
 export {
   CompactedError,

@@ -5,6 +5,7 @@ import {
   type Applied,
   type CallOptions,
   checkWanted,
+  type Disk,
   openReplica,
   type ReadOptions,
   type Replica,
@@ -205,28 +206,53 @@ export async function startReplica<Query, Answer>(
     onCommandVersion,
     onRefused,
   });
-  checkWanted(rest.signal);
+  return openInDirectory(dataDir, onFlightRecord, {
+    ...rest,
+    stateMachine,
+    voters: rest.join === true ? [] : [...addresses.keys()],
+    addresses: rest.join === true ? new Map() : addresses,
+    address: advertise ?? own,
+    clusterId,
+    network,
+  });
+}
+
+/** The options of a replica, less what this process provides. */
+type OptionsInProcess<Query, Answer> = Omit<
+  ReplicaOptions<Query, Answer>,
+  "disk" | "clock" | "random" | "memoryBytesMax"
+> & { readonly memoryBytesMax?: number | undefined };
+
+/** Opens a replica with the clock, the randomness and the memory of this process. */
+export function openOnDisk<Query, Answer>(
+  disk: Disk,
+  options: OptionsInProcess<Query, Answer>,
+): Promise<Replica<Query, Answer>> {
+  const limits = limitsOfProcess();
+  return openReplica({
+    ...limits,
+    ...options,
+    memoryBytesMax: options.memoryBytesMax ?? limits.memoryBytesMax,
+    disk,
+    clock: new NodeClock(),
+    random: new NodeRandom(),
+  });
+}
+
+/** The same in `dataDir`, which stays locked until the replica is closed. */
+export async function openInDirectory<Query, Answer>(
+  dataDir: string,
+  onFlightRecord: (result: FlightRecordResult) => void,
+  options: OptionsInProcess<Query, Answer>,
+): Promise<Replica<Query, Answer>> {
+  checkWanted(options.signal);
   const disk = await openNodeDisk(dataDir);
-  const lock = await lockDirectory(dataDir, rest.signal);
+  const lock = await lockDirectory(dataDir, options.signal);
   try {
-    const limits = limitsOfProcess();
-    const replica = await openReplica({
-      ...limits,
-      ...rest,
-      stateMachine,
-      memoryBytesMax: rest.memoryBytesMax ?? limits.memoryBytesMax,
-      voters: rest.join === true ? [] : [...addresses.keys()],
-      addresses: rest.join === true ? new Map() : addresses,
-      address: advertise ?? own,
-      clusterId,
-      disk,
-      network,
-      clock: new NodeClock(),
-      random: new NodeRandom(),
-    });
+    const replica = await openOnDisk(disk, options);
     return new LockedReplica(replica, lock, recordFailure(replica, dataDir, onFlightRecord));
   } catch (error) {
-    await network.close();
+    await options.network.close();
     await lock.release();
     throw error;
   }

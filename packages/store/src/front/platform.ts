@@ -2,6 +2,7 @@ import type { AbortSignalLike, Clock, Random } from "@quorate/runtime";
 import type { Bytes } from "../model/bytes.ts";
 
 /** `AbortSignal` in a program that knows this type, so that it can be passed on to `fetch`. */
+// oxlint-disable-next-line no-restricted-globals -- only its type
 export type PlatformSignal = typeof globalThis extends { AbortSignal: { prototype: infer Signal } }
   ? Signal
   : AbortSignalLike;
@@ -29,6 +30,7 @@ type DisposeKey = SymbolConstructor extends { readonly asyncDispose: infer Key e
   : never;
 
 /** `AsyncDisposable` in a program that knows `Symbol.asyncDispose`, and nothing in others. */
+// oxlint-disable-next-line typescript/no-generated-empty-object-type -- ES2023 has no such symbol
 export type Disposes = Record<DisposeKey, () => Promise<void>>;
 
 /** Lets `await using` end `target` with `dispose`. */
@@ -37,7 +39,7 @@ export function disposable<T extends object>(
   dispose: () => Promise<void>,
 ): T & Disposes {
   const key: unknown = Reflect.get(Symbol, "asyncDispose");
-  if (typeof key === "symbol") Object.defineProperty(target, key, { value: dispose });
+  const disposes: unknown = typeof key === "symbol" ? { [key]: dispose } : {};
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ES2023 has no name for the key
-  return target as T & Disposes;
+  return Object.assign(target, disposes as Disposes);
 }

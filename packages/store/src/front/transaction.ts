@@ -110,6 +110,7 @@ function transactionOf(
   given: StoreTransaction<unknown>,
   depth: number,
 ): TransactionOperation {
+  // oxlint-disable-next-line unicorn/no-thenable -- not a function
   checkFields("a transaction", given, { if: "other", then: "other", else: "other" });
   if (depth > operationCountMax) throw invalid("transactions are nested too deeply");
   for (const [name, list] of Object.entries(given)) {
@@ -130,17 +131,21 @@ function comparisonOf(entries: Entries, given: StoreCondition<unknown>): Compari
     throw invalid(`a condition must define exactly one of ${Object.keys(targetFields).join(", ")}`);
   }
   const { is = "=" } = given;
-  if (!["=", "!=", "<", ">"].includes(is))
+  if (!["=", "!=", "<", ">"].includes(is)) {
     throw invalid(`"is" must be =, !=, < or >: got ${shown(is)}`);
+  }
   const keys = { ...selectedRange(entries.platform, given), is };
-  if ("value" in given)
+  if ("value" in given) {
     return { ...keys, target: "value", operand: entries.encode(keys.key, given.value) };
-  if ("lease" in given)
+  }
+  if ("lease" in given) {
     return { ...keys, target: "lease", operand: leaseIdOf(given.lease ?? undefined) };
+  }
   if ("revision" in given) return { ...keys, target: "modRevision", operand: given.revision };
   if ("version" in given) return { ...keys, target: "version", operand: given.version };
-  if ("createRevision" in given)
+  if ("createRevision" in given) {
     return { ...keys, target: "createRevision", operand: given.createRevision };
+  }
   if (is !== "=") throw invalid('a condition with "exists" cannot have "is"');
   return { ...keys, target: "version", is: given.exists ? ">" : "=", operand: 0 };
 }

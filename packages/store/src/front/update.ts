@@ -21,8 +21,9 @@ export async function update(
   options: CallOptions,
 ): Promise<StoreEntry<unknown>> {
   checkFields("the options of update", options, callFields);
-  if (typeof change !== "function")
+  if (typeof change !== "function") {
     throw invalid("update takes a function, such as (n = 0) => n + 1");
+  }
   const { platform, updates } = connection;
   const key = keyOf(platform, given);
   const steps = new Steps(platform, options);
@@ -58,10 +59,12 @@ async function compareAndSet(
   let [current] = (await raw.range({ key }, steps.next)).entries;
   for (let attempt = 1; ; attempt++) {
     let changed = change(current && entries.decode(current));
-    if (isThenable(changed))
+    if (isThenable(changed)) {
       changed = await whileOpen(connection, steps, "the function of update", changed);
-    if (changed === undefined)
+    }
+    if (changed === undefined) {
       throw invalid("the function of update must return the new value, or throw");
+    }
     const value = entries.encode(key, changed);
     const put = { kind: "put", key, value, keepLease: current !== undefined } as const;
     const startMs = platform.clock.now();

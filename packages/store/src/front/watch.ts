@@ -39,13 +39,13 @@ export interface UpToDate {
 }
 
 /** Changes in order, each once. Throws a `CompactedError` if the next ones are no longer kept. */
-export interface Watch<Event = StoreChange> extends AsyncIterable<Event>, Disposes {
+export interface Watch<Item = StoreChange> extends AsyncIterable<Item>, Disposes {
   /** Resolves once the watch has begun: from then on, it sees the writes of other processes too. */
   readonly ready: Promise<void>;
   /** All changes up to this revision have been handed out. Undefined until it is known where they begin. */
   readonly revision: Revision | undefined;
   /** Waits for the next change. */
-  next(): Promise<IteratorResult<Event, undefined>>;
+  next(): Promise<IteratorResult<Item, undefined>>;
   /** Ends the watch and its loop, without an error. So do `break` and closing the store. */
   close(): void;
 }

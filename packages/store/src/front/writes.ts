@@ -91,8 +91,9 @@ export class Writes {
   async put(given: StoreKey, value: unknown, options: StorePutOptions): Promise<StorePut<unknown>> {
     checkFields("the options of put", options, putFields);
     const { ifAbsent, ifRevision, ttlMs, lease, previous } = options;
-    if (ifAbsent === true && ifRevision !== undefined)
+    if (ifAbsent === true && ifRevision !== undefined) {
       throw invalid("give ifAbsent or ifRevision, not both");
+    }
     if (ttlMs !== undefined && lease !== undefined) throw invalid("give ttlMs or lease, not both");
     const key = keyOf(this.#entries.platform, given);
     const put: PutOperation = {
