@@ -79,6 +79,44 @@ describe("a project that installs the tarball of quorate", () => {
     expect(await node(folder, file, command)).toBe(`${line}\n`);
   });
 
+  test("compiles and runs typed state and a store without annotations", async () => {
+    const text = `
+      import { openStore, replicated, startReplica, type StoreChange } from "quorate";
+      import { freePorts } from "quorate/testing";
+      const id = 1;
+      const cluster = { 1: "127.0.0.1:" + (await freePorts(1))[0] };
+      let dataDir = "data-stock";
+
+      const stock = replicated({
+        initial: () => ({ items: {} as Record<string, number> }),
+        commands: { take(state, item: string, n: number) { state.items[item] = -n; } },
+        queries: { left: (state, item: string) => state.items[item] ?? 0 },
+      });
+      const replica = await startReplica({ id, cluster, dataDir, stateMachine: stock });
+      await stock.on(replica).take("apple", 2);
+      const left: number = await stock.on(replica).left("apple");
+      await replica.close();
+      dataDir = "data-store";
+
+      export const store = await openStore({ id, cluster, dataDir });
+      await store.put("config/rate", { perSecond: 100 });
+      export const rate = await store.get("config/rate");
+      await store.update("stock/42", (n = 0) => n - 1);
+      const { value } = (await store.get("stock/42"))!;
+      const written = Promise.resolve().then(() => store.put("config/new", true));
+      for await (const change of store.watch("config/")) apply(change);
+
+      function apply(change: StoreChange) {
+        console.log(left, rate?.value.perSecond, value, change.key);
+        void written.then(() => store.close());
+      }
+      await using other = await openStore({ inMemory: true });
+      await using lease = await other.lease();
+      export const signal: AbortSignal = lease.signal;`;
+    expect(await compile(folder, "nodenext", ["both.mts"], text)).toBe("");
+    expect(await node(folder, "both.mjs")).toBe("-2 100 -1 config/new\n");
+  });
+
   test("starts put from one small file", () => {
     const code = readFileSync(join(installed, "dist/key-value-main.js"), "utf8");
     expect(code).not.toMatch(/\b(from ?|import ?\(?)"\./);

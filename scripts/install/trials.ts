@@ -11,6 +11,7 @@ export const anywhere: Trial = { file: "anywhere.mjs", line: "committed 42, and 
 export const trials: readonly Trial[] = [
   anywhere,
   { file: "counter.mjs", line: "counted 3 3 3" },
+  { file: "store.mjs", line: "grüße süß, aborted true" },
   { file: "required.mjs", line: "refused: not_leader" },
   { file: "command.mjs", line: "read hello, metrics 200, exit 0" },
 ];
