@@ -1,6 +1,10 @@
 import { join } from "node:path";
+import { RaftError } from "@quorate/core";
+import { StoreMember } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { freePorts } from "../src/addresses/free-ports.ts";
+import { startAlone } from "../src/store/alone.ts";
+import { NodeClock } from "../src/system/clock.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "../src/store/open.ts";
 import { temporaryDirectory, until } from "./processes.ts";
 import { storeSuite, taken } from "./store-suite.ts";
@@ -112,4 +116,29 @@ test("three members lose no update and no change across a new leader and a resta
   expect((await taken(lasting, 120)).map(({ value }) => value)).toEqual(numbers);
   expect((await restarted.get("alive"))?.lease).toBe(lease.id);
   await lease.revoke();
+});
+
+test("a new group does not wait a whole call's time for a lost answer about the format", async () => {
+  const member = new StoreMember({ clock: new NodeClock(), callTimeoutMs: 600_000 });
+  onTestFinished(() => member.close());
+  const waits: number[] = [];
+  const companion: typeof member.companion = {
+    ...member.companion,
+    start: (host) =>
+      member.companion.start({
+        ...host,
+        ask: (to, request, timeoutMs) =>
+          waits.push(timeoutMs) === 1
+            ? Promise.reject(new RaftError("deadline_exceeded", "lost"))
+            : host.ask(to, request, timeoutMs),
+      }),
+  };
+  await startAlone(undefined, {
+    id: 1,
+    leadsAlone: true,
+    stateMachine: member.stateMachine,
+    companion,
+  });
+  await member.range({ key: "a" });
+  expect(waits.slice(0, 2)).toEqual([500, 1000]);
 });

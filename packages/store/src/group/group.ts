@@ -48,8 +48,8 @@ export class Group {
     await this.replica.propose(encodeStoreCommand(steps));
   }
 
-  async ask(to: NodeId, question: Question): Promise<number[]> {
-    return decodeNumbers(await this.#host.ask(to, encodeQuestion(question), this.timeoutMs));
+  async ask(to: NodeId, question: Question, timeoutMs: number = this.timeoutMs): Promise<number[]> {
+    return decodeNumbers(await this.#host.ask(to, encodeQuestion(question), timeoutMs));
   }
 
   /** The greatest value that a majority of the voters has or exceeds; in a joint configuration, both. */

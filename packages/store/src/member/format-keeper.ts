@@ -24,6 +24,8 @@ export class FormatKeeper {
   #isWorking = false;
   /** Counts what happens in the group. */
   #eventCount = 0;
+  /** How long to wait for an answer. Short at first: one is lost while its sender has yet to connect back. */
+  #answerMs = surveyMs;
 
   constructor(group: Group, machine: StoreMachine, options: CompleteMemberOptions) {
     this.#group = group;
@@ -114,9 +116,11 @@ export class FormatKeeper {
 
   /** The newest format that `member` agrees to; 0 if it does not say, and undefined if it need not. */
   async #newestOf({ id, incarnation }: MemberView, isBlank: boolean): Promise<number | undefined> {
-    const answer = await this.#group.ask(id, { kind: "format", ids: [] }).catch(expected);
+    const answerMs = Math.min(this.#answerMs, this.#group.timeoutMs);
+    const answer = await this.#group.ask(id, { kind: "format", ids: [] }, answerMs).catch(expected);
     if (!(answer instanceof RaftError)) return answer[0] ?? 0;
     if (answer.code === "unknown_message") return 1;
+    if (answer.code === "deadline_exceeded") this.#answerMs = 2 * answerMs;
     // A new group must work with a bare majority, and whoever is absent has no keys that it could lose.
     const isAbsent = answer.code === "unavailable";
     return isAbsent && (isBlank || incarnation === undefined) ? undefined : 0;
