@@ -18,7 +18,7 @@ import { newState } from "./new-state.ts";
 import type { RaftOptions } from "./options.ts";
 import { startRead, tickReads } from "./reads.ts";
 import type { Ready } from "./ready.ts";
-import { appendCommands, onUnreachable } from "./replication.ts";
+import { announceCommit, appendCommands, onUnreachable } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { compact, onSnapshotReported, snapshotPoint } from "./snapshot-transfer.ts";
@@ -199,8 +199,7 @@ export class RaftNode {
    * returns its id (thesis §3.10). Until that node leads, proposals throw `transferring`; if it
    * does not take over within an election timeout, this leader carries on.
    *
-   * Throws `not_leader`, `transferring` if a transfer is under way, `invalid_argument` if `to`
-   * cannot lead.
+   * Throws `not_leader`, `transferring` if a transfer is under way, `invalid_argument` if `to` cannot lead.
    */
   transferLeadership(to: NodeId = none): NodeId {
     const target = beginTransfer(this.#state, to);
@@ -236,6 +235,12 @@ export class RaftNode {
     if (this.#state.role.kind === "leader" || owesLease(this.#state)) return;
     this.#changed();
     campaign(this.#state);
+  }
+
+  /** Makes a leader tell its followers what is committed now, not with its next entry or heartbeat. */
+  announceCommit(): void {
+    this.#changed();
+    announceCommit(this.#state);
   }
 
   /** Reports that the connection to `peer` was lost, and perhaps everything in flight with it. */
@@ -341,10 +346,8 @@ export class RaftNode {
   entries(from: LogIndex, to: LogIndex): readonly Entry[] {
     const { firstIndex, lastIndex } = this.#state.log;
     if (!isSafe(from) || !isSafe(to) || from < firstIndex || to > lastIndex) {
-      throw new RaftError(
-        "invalid_argument",
-        `the log holds entries ${firstIndex} to ${lastIndex}`,
-      );
+      const message = `the log holds entries ${firstIndex} to ${lastIndex}`;
+      throw new RaftError("invalid_argument", message);
     }
     return this.#state.log.slice(from, to);
   }

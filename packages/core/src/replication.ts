@@ -274,6 +274,14 @@ export function onAlive(state: RaftState, peer: Peer): void {
   peer.progress = alive(peer.progress, state.log.lastIndex);
 }
 
+/** Makes an append due. Unlike a heartbeat, it also commits what a follower has not acknowledged yet. */
+export function announceCommit({ role }: RaftState): void {
+  if (role.kind !== "leader") return;
+  for (const peer of role.peers.values()) {
+    if (peer.progress.kind === "replicate") peer.progress = { ...peer.progress, nudge: true };
+  }
+}
+
 /** The connection to a follower was lost. */
 export function onUnreachable(state: RaftState, id: NodeId): void {
   const peer = state.role.kind === "leader" ? state.role.peers.get(id) : undefined;

@@ -100,6 +100,8 @@ function callSeldom(node: RaftNode, random: SeededRandom): void {
       node.campaign();
       return;
     case 6:
+      node.announceCommit();
+      return;
     case 7:
     case 8:
       node.reportUnreachable(id);

@@ -67,6 +67,15 @@ test("a scan stays at its revision while the keys are deleted and the history go
   expect(found).toEqual(keys.toReversed());
 });
 
+test("a watch on a follower need not wait for a heartbeat", async () => {
+  const group = await Members.ready();
+  const watch = await group.done(group.followers[1].store.watch({ key: "a" }));
+  const before = group.clock.now();
+  const { revision } = await group.done(group.leader.store.write(put("a")));
+  expect(keysIn(await group.done(batchesUntil(watch, revision))).flat()).toEqual(["a"]);
+  expect(group.clock.now()).toBe(before);
+});
+
 test("a slow reader gets every change once, and each revision in one piece", async () => {
   const group = await Members.ready({ tuning });
   const { store } = group.leader;

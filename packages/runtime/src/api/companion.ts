@@ -6,6 +6,8 @@ import type { Replica } from "./replica.ts";
  * the clock, and can talk to its counterparts without the log. The store's keeps the time of its leases.
  */
 export interface Companion<Query, Answer> {
+  /** Whether followers should learn of each commit at once. A lone entry then costs twice the messages. */
+  readonly awaitsCommits?: boolean;
   /** Called once, when the replica begins to work. Must not throw. */
   start(host: CompanionHost<Query, Answer>): void;
   /**

@@ -18,4 +18,5 @@ export const codes = {
   applied: 16,
   /** Not an input of the core: the lengths of older entries, which the node has just sent. */
   lengths: 17,
+  announceCommit: 18,
 } as const;

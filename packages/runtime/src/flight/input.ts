@@ -18,6 +18,7 @@ import { paddedMax } from "./tape-writer.ts";
 /** One input of a core. */
 export type FlightInput =
   | { readonly kind: "tick" | "read-index" | "step-down" | "forget-leader" | "campaign" | "ready" }
+  | { readonly kind: "announce-commit" }
   | { readonly kind: "step"; readonly message: Message }
   /** `times` commands were proposed one after the other, each as long as `command`, which contains zeros. */
   | { readonly kind: "propose"; readonly command: Uint8Array; readonly times: number }
@@ -57,6 +58,8 @@ export function readInput(
       return { kind: "step-down" };
     case codes.forgetLeader:
       return { kind: "forget-leader" };
+    case codes.announceCommit:
+      return { kind: "announce-commit" };
     case codes.campaign:
       return { kind: "campaign" };
     case codes.reportUnreachable:

@@ -66,6 +66,8 @@ function tell(node: RaftNode, input: Told): unknown {
       return node.stepDown();
     case "forget-leader":
       return node.forgetLeader();
+    case "announce-commit":
+      return node.announceCommit();
     case "campaign":
       return node.campaign();
     case "report-unreachable":

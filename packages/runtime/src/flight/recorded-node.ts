@@ -72,6 +72,11 @@ export class RecordedNode extends RaftNode {
     return super.forgetLeader();
   }
 
+  override announceCommit(): void {
+    this.#recorder.plain(codes.announceCommit);
+    super.announceCommit();
+  }
+
   override campaign(): void {
     this.#recorder.plain(codes.campaign);
     super.campaign();

@@ -1,5 +1,6 @@
 import { isMember, type LogIndex, type RaftError } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
+import { Announcer } from "../leadership/announcer.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
 import { ApplyQueue, type Interlude, type Restorable } from "../state/apply-queue.ts";
 import { Calls, type CallsHost, methods } from "../calls/calls.ts";
@@ -76,6 +77,7 @@ export class ReplicaParts<Query, Answer> {
   readonly #door: LoopDoor;
   readonly #forwarding: Forwarding;
   readonly #measuring: Measuring | undefined;
+  readonly #announcer: Announcer | undefined;
   readonly #awareness: SessionAwareness;
   /** The snapshot that the state machine was restored from, until the core is told. */
   #restored: Restorable | undefined;
@@ -87,6 +89,8 @@ export class ReplicaParts<Query, Answer> {
     this.#door = door;
     this.#measuring = options.observer && new Measuring(options.observer, clock);
     this.#awareness = new SessionAwareness(options.stateMachine);
+    const announces = options.companion?.awaitsCommits === true;
+    this.#announcer = announces ? new Announcer(opened.node, clock, door) : undefined;
     this.deadlines = new Deadlines(clock, (work) => door.resume(work));
     this.events = new Events(clock, (id) => isMember(opened.node.confState, id));
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
@@ -236,6 +240,7 @@ export class ReplicaParts<Query, Answer> {
     this.receiver.onApplied(index);
     this.keeper.onApplied();
     this.memory.measure();
+    this.#announcer?.onApplied();
     this.#door.wake();
   }
 

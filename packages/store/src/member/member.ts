@@ -59,6 +59,7 @@ export class StoreMember implements RawStore {
     this.machine = new StoreMachine(new Pace(sliceEffort, clock), this.#observer(times));
     this.stateMachine = exactlyOnce(this.machine);
     this.companion = {
+      awaitsCommits: true,
       start: (host) => {
         assert(this.#parts === undefined, "a member of a store has one replica");
         this.#parts = new MemberParts(host, this.machine, times, this.#options);
