@@ -5,6 +5,7 @@ import { nodeTargets } from "./node-targets.ts";
 import { replicaTargets } from "./replica-targets.ts";
 import { serverTargets } from "./server-targets.ts";
 import { simTargets } from "./sim-targets.ts";
+import { newOrderedStoreTargets } from "./ordered-store-targets.ts";
 import { newStoreTargets } from "./store-targets.ts";
 import { type TargetReport, tryTarget } from "./target.ts";
 import { wireTargets } from "./wire-targets.ts";
@@ -27,6 +28,7 @@ export async function tryDecoders(
     ...replicaTargets,
     ...flightTargets,
     ...(await newStoreTargets()),
+    ...(await newOrderedStoreTargets()),
     ...nodeTargets,
     ...serverTargets,
     ...simTargets,

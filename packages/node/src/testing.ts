@@ -34,4 +34,12 @@ export {
   decodeTypedResult,
   encodeTypedCommand,
   readImage,
+  decodeNumbers,
+  decodeQuestion,
+  decodeStoreCommand,
+  decodeStoreResult,
+  encodeNumbers,
+  encodeQuestion,
+  encodeStoreCommand,
+  StoreMachine,
 } from "@quorate/store";

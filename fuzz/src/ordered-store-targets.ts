@@ -1,0 +1,95 @@
+import { assert, newEntry } from "@quorate/core";
+import {
+  decodeNumbers,
+  decodeQuestion,
+  decodeStoreCommand,
+  decodeStoreResult,
+  encodeNumbers,
+  encodeQuestion,
+  encodeStoreCommand,
+  StoreMachine,
+} from "@quorate/node/testing";
+import { join, type Target, target } from "./target.ts";
+
+const id = "00000000000000aa";
+const all = { key: "", end: "\u0100" };
+const limits = { countMax: 2, bytesMax: 9999 };
+const start = encodeStoreCommand([
+  { kind: "upgrade", limits },
+  { kind: "grant", id, ttlMs: 1000 },
+  { kind: "write", operation: { kind: "put", key: "a", value: "1", lease: id } },
+  { kind: "write", operation: { kind: "put", key: "b", value: new Uint8Array(220) } },
+  { kind: "write", operation: { kind: "delete", key: "b", previous: true } },
+]);
+const transaction = {
+  kind: "transaction",
+  comparisons: [
+    { ...all, target: "value", is: "=", operand: "1" },
+    { key: "a", target: "lease", is: "=", operand: id },
+    { key: "c", end: "d", target: "version", is: "<", operand: 1 },
+  ],
+  success: [
+    { kind: "put", key: "a", value: "", keepValue: true, previous: true },
+    { kind: "range", ...all, revision: 3, sortBy: "value", count: "also" },
+  ],
+  failure: [
+    { kind: "transaction", comparisons: [], success: [{ kind: "delete", ...all }], failure: [] },
+  ],
+} as const;
+const commands = [
+  start,
+  encodeStoreCommand([{ kind: "write", operation: transaction }]),
+  encodeStoreCommand([
+    { kind: "compact", revision: 4 },
+    { kind: "limit-history", limits },
+    { kind: "expire", id, serial: 1, term: 1 },
+    { kind: "revoke", id },
+  ]),
+];
+
+/** The commands, results and snapshots of the store, and what its members ask one another. */
+export async function newOrderedStoreTargets(): Promise<readonly Target[]> {
+  const machine = new StoreMachine();
+  apply(machine, [start]);
+  const codes = ["malformed", "unsupported_version"];
+  return [
+    target(decodeStoreCommand, commands, { codes: [] }),
+    target(applyAndRestore, commands, { codes: [], share: 0.1 }),
+    target(decodeStoreResult, apply(new StoreMachine(), commands)),
+    target(restoreStore, [await saved(machine)], { codes, share: 0.2 }),
+    target(decodeQuestion, [encodeQuestion({ kind: "renew", ids: [id] })], {
+      encode: encodeQuestion,
+    }),
+    target(decodeNumbers, [encodeNumbers([0, 300, 9e12])], { encode: encodeNumbers }),
+  ];
+}
+
+/** Whatever may get into the log stops no member, and leaves a state that a snapshot holds. */
+async function applyAndRestore(command: Uint8Array): Promise<void> {
+  const machine = new StoreMachine();
+  if (machine.commandFlaw(command) !== undefined) return;
+  apply(machine, [start, command]);
+  const copy = await restoreStore(await saved(machine));
+  assert(Buffer.compare(copy.digest(), machine.digest()) === 0, "a snapshot holds the whole state");
+}
+
+function apply(machine: StoreMachine, some: readonly Uint8Array[]): readonly Uint8Array[] {
+  return machine.applyNow(
+    some.map((data, at) => newEntry({ term: 1, index: at + 1 }, "command", data)),
+  );
+}
+
+async function saved(machine: StoreMachine): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of machine.snapshots.save()) chunks.push(chunk);
+  return join(chunks);
+}
+
+async function restoreStore(bytes: Uint8Array): Promise<StoreMachine> {
+  const machine = new StoreMachine();
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield bytes;
+  }
+  await machine.snapshots.restore(chunks());
+  return machine;
+}
