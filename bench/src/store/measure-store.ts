@@ -1,0 +1,155 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { at } from "@quorate/core";
+import { freePorts } from "@quorate/node/testing";
+import type { Figure } from "../figure.ts";
+import { Samples } from "../samples.ts";
+
+/** A process with a replica, which does one of its tasks at a time. */
+class Member {
+  readonly #child: ChildProcess;
+  readonly #exit: Promise<unknown>;
+  readonly #started: Promise<unknown>;
+
+  constructor(kind: "bare" | "store", id: number, dir: string, ports: number[], role = "founds") {
+    const addresses = ports.map((port) => `127.0.0.1:${port}`);
+    const given = [kind, String(id), join(dir, `${kind}-${id}`), role, ...addresses];
+    const execArgv = [...process.execArgv, "--expose-gc"];
+    this.#child = fork(new URL("./member-process.js", import.meta.url), given, { execArgv });
+    this.#exit = once(this.#child, "exit");
+    this.#started = this.#answer();
+  }
+
+  async ask(task: string, ...given: number[]): Promise<number[]> {
+    await this.#started;
+    this.#child.send([task, ...given]);
+    return this.#answer();
+  }
+
+  async kill(): Promise<void> {
+    this.#child.kill("SIGKILL");
+    await this.#exit;
+  }
+
+  #answer(): Promise<number[]> {
+    return new Promise((resolve, reject) => {
+      this.#child.once("message", (answer: number[]) => resolve(answer));
+      void this.#exit.then(() => reject(new Error("a process of the benchmark has ended")));
+    });
+  }
+}
+
+/** What the store costs, with keys of 32 bytes and values of 100. */
+export async function measureStore(dir: string, isQuick: boolean): Promise<Figure[]> {
+  const ports = await freePorts(6);
+  const bare = [1, 2, 3].map((id) => new Member("bare", id, dir, ports.slice(0, 3)));
+  const store = [1, 2, 3].map((id) => new Member("store", id, dir, ports.slice(3)));
+  const figures = await measureGroup(at(bare, 0), store, isQuick ? 2 : 7).finally(() =>
+    Promise.all([...bare, ...store].map((member) => member.kill())),
+  );
+  return [...figures, ...(await measureLarge(join(dir, "large"), isQuick ? 100_000 : 1_000_000))];
+}
+
+async function measureGroup(bare: Member, store: Member[], rounds: number): Promise<Figure[]> {
+  const leader = at(store, 0);
+  const follower = at(store, 1);
+  await Promise.all([bare.ask("lead"), leader.ask("lead")]);
+  const figures: Figure[] = [];
+  /** Measures a figure and its floor in turns, after a round that warms them up. */
+  const compare = async (
+    name: string,
+    unit: string,
+    floorName: string,
+    floor: () => Promise<number[]>,
+    own: () => Promise<number[]>,
+  ): Promise<void> => {
+    const floors: number[] = [];
+    const owns: number[] = [];
+    for (let round = 0; round <= rounds; round++) {
+      floors.push(...(await floor()));
+      owns.push(...(await own()));
+    }
+    const value = new Samples(floors.slice(1)).median;
+    figures.push({ ...figureOf(name, unit, owns.slice(1)), floor: { name: floorName, value } });
+  };
+  for (const clients of [1024, 64, 1]) {
+    const write = (member: Member) => () =>
+      member.ask("write", Math.min(1e5, 1000 * clients), clients);
+    await compare(`writes, ${clients} clients`, "/s", "a bare replica", write(bare), write(leader));
+  }
+  figures.push(await measureReads(follower, 10_000));
+  await follower.ask("listen");
+  const ping = (): Promise<number[]> => leader.ask("ping", 200);
+  await compare("write to watcher on a follower", "ms", "that write", ping, () =>
+    follower.ask("heard"),
+  );
+  const watched = (first: number, count: number) => async () => {
+    await leader.ask("watch", first, count);
+    return leader.ask("write", 50_000, 1024);
+  };
+  for (const [first, concerned] of [
+    [10_000, "none"],
+    [0, "one"],
+  ] as const) {
+    const name = `writes that concern ${concerned} of 10,000 watchers`;
+    await compare(name, "/s", "without watchers", watched(0, 0), watched(first, 10_000));
+  }
+  return figures;
+}
+
+async function measureReads(member: Member, keyCount: number): Promise<Figure> {
+  const rates: number[] = [];
+  for (let round = 0; round < 9; round++) rates.push(...(await member.ask("read", 100_000)));
+  return figureOf(`local reads, ${keyCount} keys`, "/s", rates);
+}
+
+/** A group of one, so that its pauses are not those of processes that wait for a core. */
+async function measureLarge(dir: string, count: number): Promise<Figure[]> {
+  const ports = await freePorts(2);
+  const figures: Figure[] = [];
+  const add = (name: string, unit: string, value = 0): void => {
+    figures.push(figureOf(`${count} keys: ${name}`, unit, [value]));
+  };
+  let member = new Member("store", 1, dir, ports.slice(0, 1));
+  const learner = new Member("store", 2, dir, ports, "joins");
+  const watchPauses = async (task: string, ...given: number[]): Promise<void> => {
+    const [ms, pauseMs] = await member.ask(task, ...given);
+    add(task, "ms", ms);
+    add(`${task}, longest pause`, "ms", pauseMs);
+  };
+  try {
+    const [empty = 0] = await member.ask("heap");
+    await member.ask("fill", count);
+    const [full = 0] = await member.ask("heap");
+    add("heap per key", "B", (full - empty) / count);
+    figures.push(await measureReads(member, count));
+    for (const task of ["list", "compact", "snapshot"]) await watchPauses(task, count);
+    await member.kill();
+    let startMs = performance.now();
+    member = new Member("store", 1, dir, ports.slice(0, 1));
+    await member.ask("reach", count);
+    add("restart", "ms", performance.now() - startMs);
+    startMs = performance.now();
+    await Promise.all([member.ask("add", at(ports, 1)), learner.ask("reach", count)]);
+    add("a new member catches up", "ms", performance.now() - startMs);
+    await learner.kill();
+    await watchPauses("expire", count, 5000 + count / 16);
+  } finally {
+    await Promise.all([member.kill(), learner.kill()]);
+  }
+  return figures;
+}
+
+function figureOf(name: string, unit: string, values: readonly number[]): Figure {
+  const { median: value, min, max } = new Samples(values);
+  const isRate = unit === "/s";
+  return {
+    group: isRate ? "throughput" : "latency",
+    name: `store, ${name}`,
+    value,
+    unit,
+    ...(values.length > 1 && { spread: [min, max] }),
+    better: isRate ? "more" : "less",
+  };
+}

@@ -1,0 +1,36 @@
+import { crc32c } from "@node-rs/crc32";
+import { assert } from "@quorate/core";
+import { openStore, startReplica, type StateMachine, useCrc32c } from "@quorate/node";
+import { bareTasks, storeTasks } from "./tasks.ts";
+
+const [kind, id, dataDir = "", role, ...addresses] = process.argv.slice(2);
+const options = {
+  id: Number(id),
+  dataDir,
+  join: role === "joins",
+  cluster: new Map(addresses.map((address, place) => [place + 1, address])),
+};
+const nothing = new Uint8Array(0);
+const stateMachine: StateMachine<never, undefined> = {
+  apply: (entries) => entries.map(() => nothing),
+  query: () => undefined,
+  snapshots: { kind: "memory", save: () => [], restore: async () => {} },
+};
+
+// As in `quorate serve`.
+useCrc32c((bytes, seed) => crc32c(bytes, seed));
+const store = kind === "store" ? await openStore(options) : undefined;
+const tasks = store
+  ? storeTasks(store)
+  : bareTasks(await startReplica({ ...options, stateMachine }));
+tasks["add"] = async (port = 0) => {
+  await store?.replica.members.add({ id: 2, address: `127.0.0.1:${port}`, as: "learner" });
+  return [];
+};
+process.on("disconnect", () => process.kill(process.pid));
+process.on("message", ([name, ...given]: [string, ...number[]]) => {
+  const task = tasks[name];
+  assert(task !== undefined, "the task exists");
+  void task(...given).then((answer) => process.send?.(answer));
+});
+process.send?.([]);
