@@ -149,11 +149,7 @@ export const serverTargets: readonly Target[] = [
   ...httpStoreTargets,
   target(
     decodeCommand,
-    [
-      encodeCommand({ kind: "put", key, value }),
-      encodeCommand({ kind: "delete", key }),
-      encodeCommand({ kind: "put", key, value, condition: { isListed: true, indexes: [0, 7] } }),
-    ],
+    [encodeCommand({ kind: "put", key, value }), encodeCommand({ kind: "delete", key })],
     {
       codes: [],
       encode: (command) =>

@@ -11,12 +11,11 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   runtime: /packages\/runtime\/src\/index\./,
   "node-clients": /packages\/(node\/src\/clients\.|store\/src\/model\/)/,
   node: /packages\/(node|store)\/src\/(?!testing|addresses\/free-ports)/,
-  client:
-    /packages\/server\/src\/((client|api)\/(?!store)|version|http\/door\/tokens|store\/(command|snapshot)\.)/,
+  client: /packages\/server\/src\/((client|api)\/(?!store)|version|http\/door\/tokens)/,
   "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
   shell:
     /node_modules\/(commander|picocolors)\/|src\/sim\/settings|src\/cli\/shell\/(help|hangup|exit-status)\./,
-  "group-commands": /src\/cli\/(group\/|shell\/|storage\/log-text)/,
+  "group-commands": /src\/cli\/(group\/|shell\/)/,
 });
 
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */

@@ -49,7 +49,7 @@ export {
   type TraceHeaders,
 } from "./tracing/registered-tracer.ts";
 export { TcpNetwork } from "./network/tcp.ts";
-export type { CommandVersionOptions, TcpLimits, TcpNetworkOptions } from "./network/options.ts";
+export type { TcpLimits, TcpNetworkOptions } from "./network/options.ts";
 export {
   TlsCredentials,
   type PemSource,

@@ -34,21 +34,6 @@ const wrongHellos = [
   ["too_large", Buffer.concat(textFrame("x".repeat(10_000)))],
 ] as const;
 
-test("nodes tell one another which commands they apply, each time they connect", async () => {
-  const said: string[] = [];
-  const onCommandVersion = (peer: number, version?: number): void => {
-    said.push(`${peer} says ${version}`);
-  };
-  const one = await openNode(1, { onCommandVersion });
-  const [two, three] = await Promise.all([openNode(2, { commandVersion: 7 }), openNode(3)]);
-  introduce(one, two, three);
-  await until("both have said it", () => said.length === 2);
-  expect(said.toSorted()).toEqual(["2 says 7", "3 says undefined"]);
-  await two.network.close();
-  introduce(one, await openNode(2, { commandVersion: 8 }), three);
-  await until("it says another", () => said.includes("2 says 8"));
-});
-
 test("what is no proper hello is refused with the reason, and hurts nobody", async () => {
   const [one, two] = await Promise.all([openNode(1, { guestCountMax: 0 }), openNode(2)]);
   introduce(one, two);

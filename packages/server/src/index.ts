@@ -1,14 +1,12 @@
 export { keyBytesMax, valueBytesMax } from "./api/limits.ts";
-export { KvStore, type KvAnswer, type KvQuery, type KvValue } from "./store/kv-store.ts";
+export type { KvAnswer, KvQuery, KvValue } from "@quorate/store";
+export { KvStore } from "./store/kv-store.ts";
 export {
-  commandVersion,
   decodeCommand,
   encodeCommand,
   type Command,
-  type Condition,
   type DecodedCommand,
 } from "./store/command.ts";
-export { CommandVersions } from "./store/command-versions.ts";
 export { decodeResult, encodeResult, type CommandResult } from "./store/command-result.ts";
 export { createHttpServer, type HttpServer, type HttpServerOptions } from "./http/server.ts";
 export type { DoorLimits } from "./http/door/door.ts";

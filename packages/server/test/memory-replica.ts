@@ -17,7 +17,8 @@ import {
   type SnapshotTaken,
 } from "@quorate/node";
 import type { KvReplica } from "../src/http/kv-calls.ts";
-import { KvStore, type KvAnswer, type KvQuery } from "../src/store/kv-store.ts";
+import type { KvAnswer, KvQuery } from "@quorate/store";
+import { KvStore } from "../src/store/kv-store.ts";
 
 /** What a replica counts and measures that has done nothing yet. */
 const figures: ReplicaFigures = {

@@ -101,6 +101,7 @@ export {
 } from "./format/plain.ts";
 export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
 export { decodeStoreResult, type StepOutcome } from "./format/result.ts";
+export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export { StoreMember } from "./member/member.ts";
 export type { StoreMemberOptions, StoreTuning } from "./member/options.ts";

@@ -46,8 +46,6 @@ export interface Hello {
   readonly address?: string | undefined;
   /** Where the caller's group began, if its log says so. */
   readonly origin?: Origin | undefined;
-  /** The newest version of commands that the caller's state machine applies, if it says so. */
-  readonly commandVersion?: number | undefined;
 }
 
 /** Accepts a `Hello`: frames may follow. It is repeated as long as the node that was called is alive. */
@@ -99,7 +97,6 @@ export function encodeHello(hello: Hello): Uint8Array[] {
     hello.incarnation,
     hello.address === undefined ? undefined : encodeUtf8(hello.address, addressBytesMax),
     hello.origin && encodeOrigin(hello.origin),
-    hello.commandVersion,
   ]);
 }
 
@@ -113,7 +110,6 @@ export function decodeHello(payload: Uint8Array): Hello {
   let incarnation = viewOf(payload, 0, 0);
   let address: string | undefined;
   let origin: Origin | undefined;
-  let commandVersion: number | undefined;
   while (reader.more) {
     const tag = reader.tag();
     switch (tag) {
@@ -138,9 +134,6 @@ export function decodeHello(payload: Uint8Array): Hello {
       case 0x3a:
         origin = readOrigin(reader);
         break;
-      case 0x40:
-        commandVersion = reader.number();
-        break;
       default:
         reader.skipUnknown(tag, 8);
     }
@@ -153,7 +146,6 @@ export function decodeHello(payload: Uint8Array): Hello {
     incarnation,
     address,
     ...(origin && { origin }),
-    ...(commandVersion !== undefined && { commandVersion }),
   };
   const flaw = flawOf(hello);
   if (flaw !== undefined) throw malformed(flaw);

@@ -208,7 +208,6 @@ export const hellos: fc.Arbitrary<Hello> = fc.record(
     incarnation: sixteenBytes,
     address: fc.option(addresses, { nil: undefined }),
     origin: origins,
-    commandVersion: numbers,
   },
   { requiredKeys: ["protocolVersion", "clusterId", "from", "to", "incarnation", "address"] },
 );

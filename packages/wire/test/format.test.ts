@@ -103,7 +103,6 @@ const hello: Hello = {
   incarnation: sixteen,
   address: "n1:7000",
   origin,
-  commandVersion: 2,
 };
 const welcome: Welcome = { protocolVersion: 2, incarnation: sixteen, origin, received: 300 };
 const refusal: Refusal = { code: "wrong_identity", message: "other" };

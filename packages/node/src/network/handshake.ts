@@ -27,8 +27,6 @@ export interface Identity {
   readonly incarnation: Uint8Array;
   /** Where the others can reach it; undefined if it cannot say. */
   readonly address: string | undefined;
-  /** The newest version of commands that its state machine applies; undefined if it does not say. */
-  readonly commandVersion: number | undefined;
   /** Where its group began; undefined until its log says so. */
   readonly origin: Origin | undefined;
 }
@@ -50,12 +48,11 @@ export interface RefusedConnection {
  * `hello`.
  */
 export function introductionOf(hello: Hello): Introduction {
-  const { from: id, address = "", incarnation, commandVersion, origin } = hello;
+  const { from: id, address = "", incarnation, origin } = hello;
   return {
     id,
     address: isPeerAddress(address) ? address : "",
     incarnation: incarnation.slice(),
-    commandVersion,
     origin,
   };
 }

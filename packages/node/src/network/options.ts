@@ -5,29 +5,8 @@ import { type Address, isPeerAddress, parseAddress } from "../addresses/address.
 import type { RefusedConnection } from "./handshake.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
 
-/**
- * How nodes tell one another which commands their state machines apply. A group is upgraded node by node, so
- * a new kind of command may be proposed only once every member applies it: one that does not would have to
- * stop, or its state would differ.
- */
-export interface CommandVersionOptions {
-  /**
-   * The newest version of commands that this node's state machine applies: an integer from 0, whose meaning
-   * is up to you. This node says it whenever it connects to another.
-   *
-   * @default it says nothing
-   */
-  readonly commandVersion?: number | undefined;
-
-  /**
-   * Called whenever another node of the group connects, with what it says about its state machine; undefined
-   * if it says nothing. Must not throw.
-   */
-  readonly onCommandVersion?: ((peer: NodeId, version: number | undefined) => void) | undefined;
-}
-
 /** Which nodes a `TcpNetwork` connects, and its limits. */
-export interface TcpNetworkOptions extends CommandVersionOptions {
+export interface TcpNetworkOptions {
   /** This node. */
   readonly id: NodeId;
 
@@ -169,8 +148,6 @@ export interface CompleteTcpOptions {
   readonly listen: Address;
   readonly advertise: Address | undefined;
   readonly peers: ReadonlyMap<NodeId, Address | undefined>;
-  readonly commandVersion: number | undefined;
-  readonly onCommandVersion: (peer: NodeId, version: number | undefined) => void;
   readonly onRefused: (refusal: RefusedConnection) => void;
   readonly limits: TcpLimits;
 }
@@ -179,7 +156,7 @@ const mebi = 1024 * 1024;
 
 /** Fills in the defaults. Throws `invalid_options` for a value of the wrong type or range. */
 export function validateTcpOptions(options: TcpNetworkOptions): CompleteTcpOptions {
-  const { id, clusterId, commandVersion } = options;
+  const { id, clusterId } = options;
   const flaw = clusterIdFlaw(clusterId);
   if (flaw !== undefined) refuse(`clusterId ${flaw}`);
   validateId(id);
@@ -195,11 +172,6 @@ export function validateTcpOptions(options: TcpNetworkOptions): CompleteTcpOptio
     listen: parseAddress(options.listen),
     advertise: options.advertise === undefined ? undefined : parsePeerAddress(options.advertise),
     peers,
-    commandVersion:
-      commandVersion === undefined
-        ? undefined
-        : within(0, Number.MAX_SAFE_INTEGER, "commandVersion", commandVersion),
-    onCommandVersion: options.onCommandVersion ?? ((): void => {}),
     onRefused: options.onRefused ?? ((): void => {}),
     limits: validateLimits(options),
   };

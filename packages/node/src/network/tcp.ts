@@ -114,7 +114,6 @@ export class TcpNetwork implements Network {
         this.#refusals.succeeded("incoming", node.id);
         this.#connect(node.id);
         this.#links.get(node.id)?.hurry();
-        this.#options.onCommandVersion(node.id, node.commandVersion);
         if (isNews) receiver.onPeerSeen(node);
       },
       // If this node is disconnected, too, it is time to find out whether the peer is gone.
@@ -250,13 +249,12 @@ export class TcpNetwork implements Network {
 
   /** What this node says about itself; where it is, and where its group began, may follow later. */
   #newIdentity(incarnation: Uint8Array): Identity {
-    const { id, clusterId, commandVersion } = this.#options;
+    const { id, clusterId } = this.#options;
     const addressOf = (): string | undefined => this.#advertised();
     const originOf = (): Origin | undefined => this.#book.origin;
     return {
       id,
       clusterId,
-      commandVersion,
       incarnation,
       get address() {
         return addressOf();

@@ -27,28 +27,21 @@ import { NodeRandom } from "../system/random.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { TcpNetwork } from "../network/tcp.ts";
-import {
-  type CommandVersionOptions,
-  parsePeerAddress,
-  type TcpLimits,
-} from "../network/options.ts";
+import { parsePeerAddress, type TcpLimits } from "../network/options.ts";
 
 /** The options of `startReplica`: what it needs to know, and all limits of a replica, which have defaults. */
-export interface StartOptions<Query, Answer>
-  extends
-    CommandVersionOptions,
-    Omit<
-      ReplicaOptions<Query, Answer>,
-      | "memoryBytesMax"
-      | "voters"
-      | "addresses"
-      | "address"
-      | "clusterId"
-      | "disk"
-      | "network"
-      | "clock"
-      | "random"
-    > {
+export interface StartOptions<Query, Answer> extends Omit<
+  ReplicaOptions<Query, Answer>,
+  | "memoryBytesMax"
+  | "voters"
+  | "addresses"
+  | "address"
+  | "clusterId"
+  | "disk"
+  | "network"
+  | "clock"
+  | "random"
+> {
   /**
    * The address of each node of the group, by id: `HOST:PORT` or `[IPV6]:PORT`. A record or a map that
    * includes `id` itself.
@@ -177,8 +170,6 @@ export async function startReplica<Query, Answer>(
     advertise,
     connections,
     tls,
-    commandVersion,
-    onCommandVersion,
     onRefused,
     onFlightRecord = () => {},
     ...rest
@@ -202,8 +193,6 @@ export async function startReplica<Query, Answer>(
     advertise: advertise ?? own,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls,
-    commandVersion,
-    onCommandVersion,
     onRefused,
   });
   return openInDirectory(dataDir, onFlightRecord, {

@@ -49,8 +49,6 @@ export interface Introduction {
   /** Where it says it can be reached; empty if it does not say. */
   readonly address: string;
   readonly incarnation: Uint8Array;
-  /** The newest version of commands that its state machine applies; undefined if it does not say. */
-  readonly commandVersion?: number | undefined;
   /** Where its group began; undefined if its log does not say so yet. */
   readonly origin?: Origin | undefined;
 }

@@ -6,6 +6,8 @@ import {
   type ReplicaObserver,
   type ReplicaStatus,
 } from "@quorate/node";
+import type { StoreStatus } from "@quorate/store";
+import { addStoreMetrics } from "./store.ts";
 import { EventCounters } from "./event-counters.ts";
 import { type FigureMetric, figureMetrics } from "./figures.ts";
 import type { RefusedClient } from "../http/door/connections.ts";
@@ -30,6 +32,7 @@ export class NodeMetrics {
   readonly #events: EventCounters;
   readonly #refusedClients: Counter;
   #replica: MeasuredReplica | undefined;
+  #store: { status(): StoreStatus } | undefined;
   /** The status from which all metrics of one answer are read. */
   #status: ReplicaStatus | undefined;
 
@@ -50,10 +53,12 @@ export class NodeMetrics {
     this.#addQueues();
     this.#addPeers();
     for (const metric of figureMetrics) this.#addFigure(metric);
+    addStoreMetrics(registry, () => this.#store?.status());
   }
 
-  /** From now on, the metrics are those of `replica`. */
-  watch(replica: MeasuredReplica): void {
+  /** From now on, the metrics are those of `replica`, and of its `store` if it has one. */
+  watch(replica: MeasuredReplica, store?: { status(): StoreStatus }): void {
+    this.#store = store;
     this.#replica = replica;
     const isMember = (id: NodeId): boolean => membersOf(replica.status().confState).includes(id);
     replica.subscribe((event) => this.#events.count(event, isMember));

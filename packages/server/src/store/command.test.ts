@@ -6,20 +6,9 @@ import { decodeCommand, encodeCommand, type Command } from "./command.ts";
 const bytes = (hex: string): Uint8Array =>
   new Uint8Array(Buffer.from(hex.replaceAll(" ", ""), "hex"));
 const key = fc.uint8Array({ minLength: 1, maxLength: keyBytesMax });
-const condition = fc.record({
-  isListed: fc.boolean(),
-  indexes: fc.array(fc.maxSafeNat(), { maxLength: 255 }),
-});
-const value = fc.uint8Array({ maxLength: 3000 });
 const anyCommand: fc.Arbitrary<Command> = fc.oneof(
-  fc.record(
-    { kind: fc.constant("put" as const), key, value, condition },
-    { requiredKeys: ["kind", "key", "value"] },
-  ),
-  fc.record(
-    { kind: fc.constant("delete" as const), key, condition },
-    { requiredKeys: ["kind", "key"] },
-  ),
+  fc.record({ kind: fc.constant("put" as const), key, value: fc.uint8Array({ maxLength: 3000 }) }),
+  fc.record({ kind: fc.constant("delete" as const), key }),
 );
 
 test("encodeCommand writes the bytes that the format shows", () => {
@@ -28,10 +17,6 @@ test("encodeCommand writes the bytes that the format shows", () => {
     bytes("01 01 0001 61 6869"),
   );
   expect(encodeCommand({ kind: "delete", key: a })).toEqual(bytes("01 02 0001 61"));
-  const isListed = true;
-  expect(encodeCommand({ kind: "delete", key: a, condition: { isListed, indexes: [7] } })).toEqual(
-    bytes("02 02 0001 61 01 01 0000000000000007"),
-  );
   const text = { kind: "put", key: "a", value: "hi" } as unknown as Command;
   expect(encodeCommand(text)).toEqual(bytes("01 01 0001 61 6869"));
 });
@@ -64,8 +49,6 @@ test("encodeCommand refuses what is outside the limits", () => {
   expect(() =>
     encodeCommand({ kind: "put", key: bytes("61"), value: new Uint8Array(valueBytesMax + 1) }),
   ).toThrow(RangeError);
-  const condition = { isListed: true, indexes: Array.from({ length: 256 }, (_, at) => at) };
-  expect(() => encodeCommand({ kind: "delete", key: bytes("61"), condition })).toThrow(RangeError);
 });
 
 test.each([
@@ -77,15 +60,13 @@ test.each([
   ["a key over the limit", `01 02 0401 ${"61".repeat(keyBytesMax + 1)}`],
   ["an unknown kind", "01 03 0001 61"],
   ["a delete with a value", "01 02 0001 61 62"],
-  ["a condition cut short", "02 02 0001 61 01 01 00"],
-  ["a condition of another kind", "02 02 0001 61 02 00"],
   ["a value over the limit", `01 01 0001 61 ${"00".repeat(valueBytesMax + 1)}`],
 ])("decodeCommand calls %s malformed", (_name, hex) => {
   expect(decodeCommand(bytes(hex)).kind).toBe("malformed");
 });
 
 test("decodeCommand tells a later version from a malformed command", () => {
-  expect(decodeCommand(bytes("03"))).toEqual({ kind: "unsupported", version: 3 });
+  expect(decodeCommand(bytes("02"))).toEqual({ kind: "unsupported", version: 2 });
 });
 
 test("decodeCommand never throws, and what it accepts is encoded as it was", () => {

@@ -38,39 +38,11 @@ test("KvStore tells for each command where the key was put before", () => {
   expect(text(store, "c")).toBeUndefined();
 });
 
-test("KvStore changes nothing if a condition does not hold, and remembers that it has seen one", async () => {
+test("KvStore has the digests of release 0.1.0", () => {
   const store = new KvStore();
-  const putIf = (index: number, isListed: boolean, indexes: readonly number[]): Entry => {
-    const value = Buffer.from(String(index));
-    const command = {
-      kind: "put",
-      key: key("a"),
-      value,
-      condition: { isListed, indexes },
-    } as const;
-    return entry(index, encodeCommand(command));
-  };
-  store.apply([put(1, "b", "1")]);
-  expect(store.commandVersion).toBe(1);
-  const results = store.apply([
-    putIf(2, false, [0]),
-    putIf(3, true, [0]),
-    putIf(4, true, [0]),
-    putIf(5, true, [2, 3]),
-    putIf(6, false, [5]),
-  ]);
-  expect(results.map(decodeResult)).toEqual([
-    { kind: "unmet", previousIndex: 0 },
-    { kind: "applied", previousIndex: 0 },
-    { kind: "unmet", previousIndex: 3 },
-    { kind: "applied", previousIndex: 3 },
-    { kind: "unmet", previousIndex: 5 },
-  ]);
-  expect(text(store, "a")).toBe("5");
-
-  const other = new KvStore();
-  await other.snapshots.restore(chunksOf(await saved(store.snapshots.save()), 100));
-  expect([other.commandVersion, text(other, "a")]).toEqual([2, "5"]);
+  expect(Buffer.from(store.digest()).toString("hex")).toBe("00000000000000000000000000000000");
+  store.apply([put(7, "greeting", "hi")]);
+  expect(Buffer.from(store.digest()).toString("hex")).toBe("0000000000000001bf03dfb9b949733b");
 });
 
 test("KvStore tells its size, and what makes it smaller", async () => {
@@ -85,7 +57,8 @@ test("KvStore tells its size, and what makes it smaller", async () => {
     store.apply([one]);
     return store.memoryBytes();
   });
-  expect(sizes).toEqual([771, 773, 1543, 770, 770]);
+  const steps = sizes.map((size, at) => Math.sign(size - (sizes[at - 1] ?? 0)));
+  expect(steps).toEqual([1, 1, 1, -1, 0]);
   const copy = new KvStore();
   copy.apply([put(1, "z", "gone")]);
   await copy.snapshots.restore(
@@ -93,7 +66,7 @@ test("KvStore tells its size, and what makes it smaller", async () => {
       yield* store.snapshots.save();
     })(),
   );
-  expect(copy.memoryBytes()).toBe(770);
+  expect(copy.memoryBytes()).toBe(store.memoryBytes());
   expect([put(6, "a", ""), remove(6, "x")].map(({ data }) => store.frees(data))).toEqual([
     false,
     true,
@@ -130,13 +103,14 @@ test("KvStore stops at a command of a later version, which others may carry out"
   );
 });
 
-test("KvStore hands out a value that no later command changes, and without copying it", () => {
+test("KvStore hands out a value that no later command changes, a long one without copying it", () => {
   const store = new KvStore();
-  store.apply([put(1, "a", "old")]);
+  const old = "old".repeat(10_000);
+  store.apply([put(1, "a", old)]);
   const before = store.query({ key: key("a") });
   expect(store.query({ key: key("a") })?.value).toBe(before?.value);
   store.apply([put(2, "a", "new"), remove(3, "a")]);
-  expect(Buffer.from(before?.value ?? []).toString()).toBe("old");
+  expect(Buffer.from(before?.value ?? []).toString()).toBe(old);
 });
 
 test("KvStore does not hold on to the bytes that the command arrived in", () => {

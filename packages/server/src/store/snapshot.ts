@@ -1,36 +1,8 @@
 import { RaftError, type LogIndex } from "@quorate/node";
 import { keyBytesMax, valueBytesMax } from "../api/limits.ts";
-import { commandVersion } from "./command.ts";
 
-/**
- * The encoding of the key-value store's state. Snapshots outlive the program that wrote them, so the format
- * may only change with a new version number.
- *
- * ```text
- * snapshot := version record* end
- * record   := keyBytes valueBytes modifiedIndex key value
- * end      := 0 count
- *
- * size        field          value
- * 1           version        that of the newest command that the state reflects: 1 or 2
- * 2           keyBytes       1 to 1024; 0 begins the end
- * 4           valueBytes     0 to 1,048,576
- * 8           modifiedIndex  the log index of the put, at least 1
- * keyBytes    key            any bytes; no key twice
- * valueBytes  value          any bytes
- * 2           0
- * 8           count          how many records there are
- * ```
- *
- * Numbers are big-endian; nothing follows the end. Records have no order.
- *
- * Example: `a` = `hi`, put at 7, is `01 0001 00000002 0000000000000007 61 6869 0000 0000000000000001`.
- */
 const headBytes = 14;
 const endBytes = 10;
-
-/** The size at which a chunk is handed out, in bytes. */
-const chunkBytes = 64 * 1024;
 
 /** One key of a snapshot, with one character per byte, and its value. */
 export interface KvRecord {
@@ -40,46 +12,9 @@ export interface KvRecord {
 }
 
 /**
- * Encodes `records`, the result of commands up to `version`, in chunks, which are created as they are taken.
- * Long values are not copied.
+ * Hands out the keys of a snapshot of format 1, from chunks that may be divided anywhere. Holds at most one
+ * record and one chunk.
  */
-export function* encodeSnapshot(
-  records: Iterable<KvRecord>,
-  version: number,
-): Generator<Uint8Array, undefined> {
-  let chunk = Buffer.allocUnsafe(chunkBytes);
-  let used = chunk.writeUInt8(version);
-  let count = 0;
-  for (const { name, value, modifiedIndex } of records) {
-    const isLong = value.length >= chunkBytes / 4;
-    const length = headBytes + name.length + (isLong ? 0 : value.length);
-    if (used + length > chunkBytes) {
-      yield chunk.subarray(0, used);
-      chunk = Buffer.allocUnsafe(chunkBytes);
-      used = 0;
-    }
-    used = chunk.writeUInt16BE(name.length, used);
-    used = chunk.writeUInt32BE(value.length, used);
-    used = chunk.writeBigUInt64BE(BigInt(modifiedIndex), used);
-    used += chunk.write(name, used, "latin1");
-    count += 1;
-    if (isLong) {
-      yield chunk.subarray(0, used);
-      yield value;
-      chunk = Buffer.allocUnsafe(chunkBytes);
-      used = 0;
-    } else {
-      chunk.set(value, used);
-      used += value.length;
-    }
-  }
-  yield chunk.subarray(0, used);
-  const end = Buffer.alloc(endBytes);
-  end.writeBigUInt64BE(BigInt(count), 2);
-  yield end;
-}
-
-/** Decodes a snapshot from chunks that may be divided anywhere. Holds at most one record and one chunk. */
 export class SnapshotDecoder {
   /** What has not been decoded yet, in order; joined once there is enough of it. */
   #pieces: Uint8Array[] = [];
@@ -88,12 +23,6 @@ export class SnapshotDecoder {
   #needed = 1;
   #part: "version" | "records" | "over" = "version";
   #count = 0;
-  #version = 1;
-
-  /** The version of the newest command that the state reflects, once that has been decoded. */
-  get version(): number {
-    return this.#version;
-  }
 
   /**
    * The records that `chunk` completes. Their values are copies.
@@ -138,14 +67,13 @@ export class SnapshotDecoder {
   }
 
   #readVersion(found: number, next: number): number {
-    if (found > commandVersion) {
+    if (found > 1) {
       throw new RaftError(
         "unsupported_version",
-        `the snapshot has version ${found}, this program reads version ${commandVersion}; upgrade this node`,
+        `the snapshot has version ${found}, this decoder reads version 1; restore it into a KvStore`,
       );
     }
     if (found < 1) throw malformed(`its version is ${found}`);
-    this.#version = found;
     this.#part = "records";
     return next;
   }

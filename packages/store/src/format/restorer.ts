@@ -9,7 +9,7 @@ import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
 /** No record is longer. With so many bytes at hand, one can be read without asking whether it is complete. */
-const recordBytesMax = keyBytesMax + valueBytesMax + 128;
+export const recordBytesMax: number = keyBytesMax + valueBytesMax + 128;
 
 /** Fills an empty `state` from a snapshot of any format. Throws `malformed` or `unsupported_version`. */
 export async function restoreState(
@@ -24,6 +24,19 @@ export async function restoreState(
     unread.raw(await pace.run(restorer.take(unread.take(), false)));
   }
   await pace.run(restorer.take(unread.take(), true));
+}
+
+/** Takes the first byte of a snapshot. Throws `malformed` or `unsupported_version`. */
+export function formatFrom(reader: Reader): number {
+  const format = reader.fixed(1);
+  if (format > storeFormat) {
+    throw new RaftError(
+      "unsupported_version",
+      `the snapshot has version ${format}, this program reads version ${storeFormat}; upgrade this node`,
+    );
+  }
+  if (format < 1) throw malformed("its version is 0");
+  return format;
 }
 
 class Restorer {
@@ -60,14 +73,7 @@ class Restorer {
 
   #head(reader: Reader): void {
     const state = this.#state;
-    const format = reader.fixed(1);
-    if (format > storeFormat) {
-      throw new RaftError(
-        "unsupported_version",
-        `the snapshot has version ${format}, this program reads version ${storeFormat}; upgrade this node`,
-      );
-    }
-    if (format < 1) throw malformed("its version is 0");
+    const format = formatFrom(reader);
     this.#tag = tags.lease;
     state.format = format;
     if (format === 1) return;

@@ -11,6 +11,7 @@ import { callTimeoutMs, type ClientSettings } from "./key-value-commands.ts";
 import { describeConfState } from "./member-command.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
 import type { NodeReport } from "./node-report.ts";
+import { storeLines } from "./store-lines.ts";
 
 /** The settings of `status`. */
 export interface StatusSettings extends ClientSettings {
@@ -142,14 +143,14 @@ function roleOf(status: NodeStatus): string {
   return notes.length === 0 ? name : `${name} (${notes.join(", ")})`;
 }
 
-/** The members of the group, according to the node that has applied most. */
+/** The members of the group and its store, according to the node that has applied most. */
 function groupLines(reports: readonly NodeReport[]): string[] {
   const statuses = reports.flatMap((report) => (report.kind === "reached" ? [report.status] : []));
   const [first, ...others] = statuses;
   if (first === undefined) return [];
   const newest = others.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a), first);
   const { confState, confIndex } = newest;
-  return [`${describeConfState(confState)}; since index ${confIndex}`];
+  return [`${describeConfState(confState)}; since index ${confIndex}`, ...storeLines(statuses)];
 }
 
 /** How many entries each peer is behind, according to its leader, or how much of a snapshot it has. */

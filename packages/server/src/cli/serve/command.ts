@@ -1,5 +1,6 @@
 import { Option, type Command } from "commander";
 import { parseAddress } from "@quorate/node";
+import { storeFormat } from "@quorate/store";
 import { parseCluster, parseNodeId, parsePeerAddress } from "../shell/addresses.ts";
 import { priorityOption } from "../group/commands.ts";
 import type { Done } from "../shell/exit-status.ts";
@@ -39,6 +40,7 @@ export function addServe(program: Command, done: Done): void {
   addLog(command);
   addTiming(command);
   addStorage(command);
+  addStore(command);
   addSecurity(command);
   command.addOption(
     new Option("--exit-with-parent", "stop when the parent process ends").default(false).hideHelp(),
@@ -95,6 +97,31 @@ function addTiming(command: Command): void {
     .option(
       "--no-early-elections",
       "wait for the election timeout even if the leader's process or machine is gone",
+    );
+}
+
+function addStore(command: Command): void {
+  command
+    .option(
+      "--history-count <count>",
+      "how many changes to keep for watches and older reads; the same on all nodes (at first: 100000)",
+      integer(0, 1e12),
+    )
+    .option(
+      "--history-bytes <bytes>",
+      "and how many bytes of them (at first: 64 MiB, or less with little memory)",
+      integer(0, 1e15),
+    )
+    .option(
+      "--format-max <format>",
+      "keep the group from switching to a newer format, so that an upgrade can be undone",
+      integer(1, storeFormat),
+    )
+    .option(
+      "--digest-every-count <count>",
+      "compare states after this many entries: a power of two, the same on all nodes",
+      integer(1, 2 ** 30),
+      4096,
     );
 }
 

@@ -1,8 +1,8 @@
 import type { Logger } from "pino";
 import {
-  exactlyOnce,
   formatAddress,
   heapBytesMax,
+  NodeClock,
   openSnapshotArchive,
   parseAddress,
   RaftError,
@@ -14,11 +14,9 @@ import {
   type ReplicaObserver,
   withTracing,
 } from "@quorate/node";
-import { commandVersion } from "../../store/command.ts";
-import { CommandVersions } from "../../store/command-versions.ts";
+import { StoreMember } from "@quorate/store";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../../http/server.ts";
 import type { KvReplica } from "../../http/kv-calls.ts";
-import { KvStore } from "../../store/kv-store.ts";
 import { NodeMetrics } from "../../metrics/node.ts";
 import { useNativeCrc32c } from "../shell/native-crc32c.ts";
 import { version } from "../../version.ts";
@@ -26,6 +24,7 @@ import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { logFlightRecord, recordOnSignal } from "./flight-signal.ts";
 import { logFindings } from "../logging/findings.ts";
+import { logFormat } from "../logging/format.ts";
 import { listenToHangup } from "../shell/hangup.ts";
 import { createLog, type LogFormat, type LogLevel } from "../logging/log.ts";
 import { LogOutput } from "../logging/output.ts";
@@ -75,6 +74,12 @@ export interface ServeOptions extends SecuritySettings {
   readonly reserveBytes?: number;
   /** How much memory the keys and the log may take. By default, most of what the process may use. */
   readonly memoryBytes?: number;
+  readonly digestEveryCount: number;
+  /** The newest format that this node agrees to. By default, the newest that it understands. */
+  readonly formatMax?: number;
+  /** How much history the group keeps once this node leads. By default, as much as before. */
+  readonly historyCount?: number;
+  readonly historyBytes?: number;
   /**
    * Whether to stop when the process that started this one goes away; that process must provide an IPC
    * channel.
@@ -118,9 +123,8 @@ export async function serve(options: ServeOptions): Promise<number> {
   const tracer = await registeredTracer();
   const stopping = new AbortController();
   void stop.then((reason) => stopping.abort(reason));
-  const store = new KvStore();
-  const versions = new CommandVersions(store);
-  const parts = { store, versions, observer: metrics.observer };
+  const store = newStore(options);
+  const parts = { store, observer: metrics.observer };
   const started = await start(options, log, parts, stopping.signal);
   if (started === undefined) {
     log.info({ reason: await stop }, "stopped before it had started");
@@ -128,11 +132,12 @@ export async function serve(options: ServeOptions): Promise<number> {
   }
   const replica = tracer === undefined ? started : withTracing(started, tracer);
   replica.subscribe(replicaLogger(log));
-  metrics.watch(replica);
+  metrics.watch(replica, store);
   keepRecord(replica);
   const logRefusal = refusalLogger(log);
   const { http, port } = await listen(replica, options.http, {
     ...security,
+    store,
     continueTrace: tracer?.continueTrace,
     onDefect: (err) => log.error({ err: err.cause ?? err }, "a request failed because of a bug"),
     openSnapshot: () => openSnapshotArchive(options.dataDir),
@@ -143,6 +148,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     },
   });
   const stopFindings = logFindings(() => http.status(), log);
+  const stopFormat = logFormat(() => store.status(), log);
   const clients = formatAddress({ ...options.http, port });
   log.info(
     { version, pid: process.pid, http: clients, dataDir: options.dataDir },
@@ -151,7 +157,14 @@ export async function serve(options: ServeOptions): Promise<number> {
   void warnOfOwnName({ clients: options.http.host, nodes: peerAddressOf(options).host }, log);
   const membership = (signal: AbortSignal): Promise<string | undefined> =>
     seekMembership(started, { ...roleOf(options), credentials }, log, signal);
-  return runNode({ replica, http, log, stop, membership }).finally(stopFindings);
+  return runNode({ replica, http, log, stop, membership })
+    .finally(stopFindings)
+    .finally(stopFormat);
+}
+
+function newStore({ formatMax, historyCount, historyBytes }: ServeOptions): StoreMember {
+  const history = { countMax: historyCount, bytesMax: historyBytes };
+  return new StoreMember({ clock: new NodeClock(), formatMax, history });
 }
 
 /** The role that a node is to have in its group, and whom to ask for it. */
@@ -249,8 +262,7 @@ function endOf(replica: KvReplica): Promise<StopReason> {
 
 /** What a replica is started with, and the rest of the node uses as well. */
 interface StartedParts {
-  readonly store: KvStore;
-  readonly versions: CommandVersions;
+  readonly store: StoreMember;
   readonly observer: ReplicaObserver;
 }
 
@@ -261,7 +273,7 @@ const heapShare = 0.8;
 async function start(
   options: ServeOptions,
   log: Logger,
-  { store, versions, observer }: StartedParts,
+  { store, observer }: StartedParts,
   signal: AbortSignal,
 ): Promise<KvReplica | undefined> {
   await useNativeCrc32c();
@@ -272,11 +284,11 @@ async function start(
       cluster: new Map([...options.cluster].map(([id, address]) => [id, formatAddress(address)])),
       dataDir: options.dataDir,
       clusterId: options.clusterId,
-      stateMachine: exactlyOnce(store),
-      commandVersion,
-      onCommandVersion: (peer, said) => versions.onSaid(peer, said),
+      stateMachine: store.stateMachine,
+      companion: store.companion,
+      digestEveryCount: options.digestEveryCount,
       memoryBytesMax: options.memoryBytes,
-      isMemoryFull: () => store.objectBytes > objectBytesMax,
+      isMemoryFull: () => store.machine.objectBytes > objectBytesMax,
       observer,
       signal,
       join: options.join !== undefined,

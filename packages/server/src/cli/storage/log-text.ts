@@ -8,13 +8,16 @@ import {
   type LineageStep,
   none,
 } from "@quorate/node";
-import { decodeCommand, type Condition, type DecodedCommand } from "../../store/command.ts";
+import {
+  base64,
+  describeStoreCommand,
+  describeUnreadable,
+  quoted,
+  storeCommandJson,
+} from "./command-text.ts";
 import { describeConfState, describeOrigin } from "../group/member-command.ts";
 
 /** The contents of a log, as lines for people and as JSON. */
-
-/** How much to show of a value, or of an unknown command, in bytes. */
-const valueBytesShown = 40;
 
 const widths = [11, 11, 7, 19, 12, 6, 6, 0] as const;
 
@@ -69,50 +72,6 @@ function describeCommand(data: Uint8Array): string {
     case "unsupported":
       return describeUnreadable(outer, data);
   }
-}
-
-function describeStoreCommand(data: Uint8Array): string {
-  const command = decodeCommand(data);
-  switch (command.kind) {
-    case "put": {
-      const { key, value, condition } = command;
-      return `put ${quoted(key)} = ${beginningOf(value)}${describeCondition(condition)}`;
-    }
-    case "delete":
-      return `delete ${quoted(command.key)}${describeCondition(command.condition)}`;
-    case "malformed":
-    case "unsupported":
-      return describeUnreadable(command, data);
-  }
-}
-
-function describeCondition(condition: Condition | undefined): string {
-  if (condition === undefined) return "";
-  const { isListed, indexes } = condition;
-  return `, if last put ${isListed ? "" : "not "}at ${indexes.join(" or ")}`;
-}
-
-/** A command of a program that embeds a replica, or of a later version of the key-value store. */
-function describeUnreadable(
-  found: Extract<DecodedCommand, { readonly kind: "malformed" | "unsupported" }>,
-  data: Uint8Array,
-): string {
-  const why = found.kind === "malformed" ? found.reason : `its version is ${found.version}`;
-  return `${beginningOf(data)}, not a command of this key-value store: ${why}`;
-}
-
-/** The first bytes, and how many more there are. */
-function beginningOf(bytes: Uint8Array): string {
-  const more = bytes.length - valueBytesShown;
-  return `${quoted(bytes.subarray(0, valueBytesShown))}${more > 0 ? ` and ${more} bytes` : ""}`;
-}
-
-/** Text if the bytes are valid text, otherwise hexadecimal. */
-function quoted(bytes: Uint8Array): string {
-  const text = Buffer.from(bytes).toString();
-  // Bytes that are not valid text do not survive the round trip.
-  if (Buffer.from(text).equals(bytes)) return JSON.stringify(text);
-  return `0x${Buffer.from(bytes).toString("hex")}`;
 }
 
 /** The summary at the end of `log inspect`: which node the log belongs to, and its condition. */
@@ -211,23 +170,6 @@ export function entryJson({ term, index, kind, data }: Entry): object {
   const { command: _inner, ...session } = outer;
   if (session.kind === "command") return { ...entry, session, command };
   return { ...entry, session: { ...session, key: base64(session.key) }, command };
-}
-
-function storeCommandJson(data: Uint8Array): object {
-  const command = decodeCommand(data);
-  switch (command.kind) {
-    case "put":
-      return { ...command, key: base64(command.key), value: base64(command.value) };
-    case "delete":
-      return { ...command, key: base64(command.key) };
-    case "malformed":
-    case "unsupported":
-      return command;
-  }
-}
-
-function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("base64");
 }
 
 function hex(bytes: Uint8Array | undefined): string {

@@ -13,7 +13,7 @@ import {
   type SnapshotArchive,
   type SnapshotTaken,
 } from "@quorate/node";
-import { SnapshotDecoder } from "../../store/snapshot.ts";
+import { type SnapshotSummary, summarizeSnapshot } from "@quorate/store";
 import { formatCluster } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
@@ -45,14 +45,14 @@ export async function snapshotSaveCommand(
     const part = `${path}.part-${randomBytes(4).toString("hex")}`;
     try {
       await writeFile(part, (take) => client.saveSnapshot(endpoint, take));
-      const { archive, keyCount } = await verify(part);
+      const { archive, store } = await verify(part);
       await archive.close();
       await rename(part, path);
       // Makes the name durable.
       await (await openNodeDisk(dirname(path))).syncDirectory();
       const { index, term, contentBytes: bytes } = archive.info;
       tell({ index, term, bytes });
-      print(`saved to ${path}: index ${index}, ${keyCount ?? "unknown"} keys, verified`);
+      print(`saved to ${path}: index ${index}, ${store?.keyCount ?? "unknown"} keys, verified`);
     } catch (error) {
       await rm(part, { force: true });
       throw dataDirError(error);
@@ -67,9 +67,9 @@ export async function snapshotInspectCommand(
   settings: { readonly json: boolean },
 ): Promise<number> {
   try {
-    const { archive, keyCount } = await verify(path);
+    const { archive, store } = await verify(path);
     await archive.close();
-    print(settings.json ? jsonOf(archive, keyCount) : render(archive, keyCount));
+    print(settings.json ? jsonOf(archive, store) : render(archive, store));
     return exitStatus.ok;
   } catch (error) {
     throw dataDirError(error);
@@ -82,9 +82,9 @@ export async function snapshotRestoreCommand(
   { dataDir, id, cluster, clusterId: given }: RestoreSettings,
 ): Promise<number> {
   try {
-    const { archive, keyCount } = await verify(path);
+    const { archive, store } = await verify(path);
     await archive.close();
-    if (keyCount === undefined) {
+    if (store === undefined) {
       throw new CommandError(`${path}: the state is not that of a key-value store`);
     }
     const { clusterId, index } = await restoreSnapshot({
@@ -96,7 +96,7 @@ export async function snapshotRestoreCommand(
     });
     print(
       [
-        `${dataDir} begins at index ${index} with ${keyCount} keys, for node ${id} of ${clusterId}.`,
+        `${dataDir} begins at index ${index} with ${store.keyCount} keys, for node ${id} of ${clusterId}.`,
         cluster.size === 1
           ? "Start it, then let other nodes join it, each with an empty directory and the same --cluster-id:"
           : "Do the same, from the same snapshot, for every node of the cluster. Then start each:",
@@ -114,8 +114,8 @@ export async function snapshotRestoreCommand(
 interface Verified {
   /** Must be closed. */
   readonly archive: SnapshotArchive;
-  /** How many keys the state has; undefined if it is not that of a key-value store. */
-  readonly keyCount: number | undefined;
+  /** What the state holds; undefined if it is not that of a key-value store. */
+  readonly store: SnapshotSummary | undefined;
 }
 
 /** Opens the snapshot at `path` and reads all of it. */
@@ -125,39 +125,31 @@ async function verify(path: string): Promise<Verified> {
     throw new CommandError(`there is no snapshot in ${path}`, exitStatus.notFound);
   }
   try {
-    return { archive, keyCount: await countKeys(archive) };
+    return { archive, store: await summarize(archive) };
   } catch (error) {
     await archive.close();
     throw error;
   }
 }
 
-/** Reads the content to its end, whatever it is, and counts its keys. */
-async function countKeys(archive: SnapshotArchive): Promise<number | undefined> {
+/** Reads the content to its end, whatever it is, and says what store it holds. */
+async function summarize(archive: SnapshotArchive): Promise<SnapshotSummary | undefined> {
   const chunks = archive.content()[Symbol.asyncIterator]();
-  const decoder = new SnapshotDecoder();
-  let count: number | undefined = 0;
-  const decode = async (run: () => number | Promise<number>): Promise<void> => {
-    if (count === undefined) return;
-    try {
-      count += await run();
-    } catch (error) {
-      if (!isForeign(error)) throw error;
-      count = undefined;
+  async function* state(): AsyncIterable<Uint8Array> {
+    // The sessions come first; a state from before sessions existed is read as it is.
+    yield (await readSessions(chunks)).left;
+    for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
+      yield next.value;
     }
-  };
-  // The sessions come first; a state from before sessions existed is read as it is.
-  await decode(async () => decoder.push((await readSessions(chunks)).left).length);
-  for (;;) {
-    const next = await chunks.next();
-    if (next.done === true) break;
-    await decode(() => decoder.push(next.value).length);
   }
-  await decode(() => {
-    decoder.finish();
-    return 0;
-  });
-  return count;
+  try {
+    return await summarizeSnapshot(state());
+  } catch (error) {
+    if (!isForeign(error)) throw error;
+    // Only the checksum at the end tells damage from another kind of state.
+    while ((await chunks.next()).done !== true);
+    return undefined;
+  }
 }
 
 /** Whether `error` means that a content is not that of a key-value store, rather than that it is damaged. */
@@ -166,7 +158,10 @@ function isForeign(error: unknown): boolean {
   return error.code === "malformed" || error.code === "unsupported_version";
 }
 
-function render({ path, fileBytes, info }: SnapshotArchive, keyCount: number | undefined): string {
+function render(
+  { path, fileBytes, info }: SnapshotArchive,
+  store: SnapshotSummary | undefined,
+): string {
   const { members, removed, contentBytes } = info;
   const checksum = info.checksum.toString(16).padStart(8, "0");
   const content = `${contentBytes} bytes, CRC-32C ${checksum}, verified`;
@@ -183,13 +178,28 @@ function render({ path, fileBytes, info }: SnapshotArchive, keyCount: number | u
     ["removed", removed.length === 0 ? "none" : removed.join(", ")],
     ["state", info.external ? "kept by the state machine itself" : content],
   ];
-  if (keyCount !== undefined) rows.push(["keys", String(keyCount)]);
+  if (store !== undefined) rows.push(["format", String(store.format)]);
+  if (store !== undefined && store.format > 1) {
+    const history = `with history from ${Math.max(1, store.compactedRevision)}`;
+    rows.push(["revision", `${store.revision}, ${history}`], ["leases", String(store.leaseCount)]);
+  }
+  if (store !== undefined) rows.push(["keys", String(store.keyCount)]);
   return rows.map(([name, text]) => `${name.padEnd(8)} ${text}`).join("\n");
 }
 
-function jsonOf({ path, fileBytes, info }: SnapshotArchive, keyCount: number | undefined): string {
+function jsonOf(
+  { path, fileBytes, info }: SnapshotArchive,
+  store: SnapshotSummary | undefined,
+): string {
   const id = Buffer.from(info.id).toString("hex");
-  return JSON.stringify({ path, fileBytes, ...info, id, keyCount: keyCount ?? null });
+  return JSON.stringify({
+    path,
+    fileBytes,
+    ...info,
+    id,
+    ...store,
+    keyCount: store?.keyCount ?? null,
+  });
 }
 
 /** Writes everything that `fill` provides to a new file, durably. */

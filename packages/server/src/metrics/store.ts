@@ -1,0 +1,41 @@
+import { Gauge, type Registry } from "prom-client";
+import type { StoreStatus } from "@quorate/store";
+
+const gauges: readonly (readonly [name: string, help: string, (status: StoreStatus) => number])[] =
+  [
+    ["format", "The format that the group uses.", ({ format }) => format.used],
+    ["format_max", "The newest format that this node agrees to.", ({ format }) => format.newest],
+    ["revision", "The revision of the store; 0 in format 1.", ({ revision }) => revision],
+    [
+      "compacted_revision",
+      "The revision before which the history is gone.",
+      (status) => status.compactedRevision,
+    ],
+    ["keys", "Number of keys.", ({ keyCount }) => keyCount],
+    ["leases", "Number of leases.", ({ leaseCount }) => leaseCount],
+    ["watches", "Number of watches on this node.", ({ watchCount }) => watchCount],
+    ["history_changes", "Changes of keys in the history.", ({ history }) => history.count],
+    [
+      "history_limit_changes",
+      "Limit on the changes in the history.",
+      ({ history }) => history.countMax,
+    ],
+    ["history_bytes", "Size of the history.", ({ history }) => history.bytes],
+    ["history_limit_bytes", "Limit on the size of the history.", ({ history }) => history.bytesMax],
+  ];
+
+/** Adds the metrics of a store, which have no values while `statusOf` knows none. */
+export function addStoreMetrics(registry: Registry, statusOf: () => StoreStatus | undefined): void {
+  for (const [name, help, read] of gauges) {
+    const gauge: Gauge = new Gauge({
+      name: `quorate_store_${name}`,
+      help,
+      registers: [registry],
+      collect: () => {
+        const status = statusOf();
+        if (status === undefined) gauge.remove({});
+        else gauge.set(read(status));
+      },
+    });
+  }
+}
