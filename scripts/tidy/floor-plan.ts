@@ -91,6 +91,7 @@ export const floorPlan: FloorPlan = {
     "cli/shell/",
     "cli/logging/",
     "cli/group/",
+    "cli/keys/",
     "cli/storage/",
     "cli/flight/",
     "cli/serve/",

@@ -9,8 +9,8 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ["local"], load: async () => [(await import("./local/command.ts")).addLocal] },
   { names: ["serve"], load: async () => [(await import("./serve/command.ts")).addServe] },
   {
-    names: ["put", "get", "delete"],
-    load: async () => [(await import("./group/key-value-commands.ts")).addKeyValueCommands],
+    names: ["put", "get", "delete", "list", "watch", "txn", "compact"],
+    load: async () => [(await import("./keys/commands.ts")).addStoreCommands],
   },
   { names: ["status"], load: async () => [(await import("./group/status-command.ts")).addStatus] },
   {

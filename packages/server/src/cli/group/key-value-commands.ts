@@ -1,13 +1,13 @@
 import { randomUUID } from "node:crypto";
-import type { Readable } from "node:stream";
 import { Option, type Command } from "commander";
 import { keyBytesMax, valueBytesMax } from "../../api/limits.ts";
-import { Client } from "../../client/client.ts";
+import { Client, type ClientOptions, type ClientReadOptions } from "../../client/client.ts";
 import { consistencies, timeoutMsMax, type Consistency } from "../../api/request.ts";
 import { type CredentialSettings, readCredentials } from "../shell/credentials.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer, type ClientTimeout } from "../shell/options.ts";
 import { writeOutput } from "../shell/output.ts";
+import { printableLines } from "../shell/printable.ts";
 
 /** The settings of every command that talks to servers. */
 export interface ClientSettings extends CredentialSettings {
@@ -15,26 +15,50 @@ export interface ClientSettings extends CredentialSettings {
   readonly timeoutMs: number;
 }
 
-/** The settings of a read. */
-interface GetSettings extends ClientSettings {
+/** How fresh a read must be. */
+export interface FreshnessSettings {
   readonly local: boolean;
   readonly consistency?: Consistency;
   readonly stalenessMs?: number;
+}
+
+/** The settings of a plain `get`. */
+export interface GetSettings extends ClientSettings, FreshnessSettings {
   readonly atLeast?: number;
 }
 
 /** The default and the maximum timeout of a call, in milliseconds. */
 export const callTimeoutMs: ClientTimeout = { usual: 10_000, most: timeoutMsMax };
 
-/** Adds the commands for keys and values. */
-export function addKeyValueCommands(program: Command, done: Done): void {
-  addClientOptions(program.command("put <key> <value>"), callTimeoutMs)
+/** Adds the plain commands for single keys, which need no revisions, and returns them. */
+export function addKeyValueCommands(
+  program: Command,
+  done: Done,
+): Record<"put" | "get" | "remove", Command> {
+  const put = addClientOptions(program.command("put <key> <value>"), callTimeoutMs)
     .description("store a value; - reads it from standard input")
     .action(async (key: string, value: string, settings: ClientSettings) =>
       done(await putCommand(key, value, settings)),
     );
-  addClientOptions(program.command("get <key>"), callTimeoutMs)
+  const get = addFreshness(addClientOptions(program.command("get <key>"), callTimeoutMs))
     .description("print a value")
+    .option(
+      "--at-least <index>",
+      "reflect at least the write or read that returned this index",
+      integer(0, Number.MAX_SAFE_INTEGER),
+    )
+    .action(async (key: string, settings: GetSettings) => done(await getCommand(key, settings)));
+  const remove = addClientOptions(program.command("delete <key>"), callTimeoutMs)
+    .description("remove a value")
+    .action(async (key: string, settings: ClientSettings) =>
+      done(await deleteCommand(key, settings)),
+    );
+  return { put, get, remove };
+}
+
+/** Adds the options for `FreshnessSettings`. */
+export function addFreshness(command: Command): Command {
+  return command
     .addOption(
       new Option(
         "--consistency <kind>",
@@ -50,25 +74,17 @@ export function addKeyValueCommands(program: Command, done: Done): void {
       "--staleness-ms <ms>",
       "maximum staleness of a local read",
       integer(0, Number.MAX_SAFE_INTEGER),
-    )
-    .option(
-      "--at-least <index>",
-      "reflect at least the write or read that returned this index",
-      integer(0, Number.MAX_SAFE_INTEGER),
-    )
-    .action(async (key: string, settings: GetSettings) => done(await getCommand(key, settings)));
-  addClientOptions(program.command("delete <key>"), callTimeoutMs)
-    .description("remove a value")
-    .action(async (key: string, settings: ClientSettings) =>
-      done(await deleteCommand(key, settings)),
     );
 }
 
 /** Puts `value`, or standard input if that is `-`, at `key`. */
-async function putCommand(key: string, value: string, settings: ClientSettings): Promise<number> {
+export async function putCommand(
+  key: string,
+  value: string,
+  settings: ClientSettings,
+): Promise<number> {
   const keyBytes = parseKey(key);
-  const valueBytes = value === "-" ? await readValue(process.stdin) : Buffer.from(value);
-  if (valueBytes.length > valueBytesMax) throw valueTooLarge();
+  const valueBytes = await readValue(value);
   const { index } = await withClient(settings, (client) =>
     client.put(keyBytes, valueBytes, { idempotencyKey: randomUUID() }),
   );
@@ -76,27 +92,37 @@ async function putCommand(key: string, value: string, settings: ClientSettings):
   return exitStatus.ok;
 }
 
-/** Prints the value of `key`: only its bytes, with a line end on a terminal. */
-async function getCommand(key: string, settings: GetSettings): Promise<number> {
+/** Prints the value of `key`. */
+export async function getCommand(key: string, settings: GetSettings): Promise<number> {
   const keyBytes = parseKey(key);
-  const { local, stalenessMs, atLeast } = settings;
+  const options = { ...freshnessOf(settings), atLeast: settings.atLeast };
+  const { value } = await withClient(settings, (client) => client.get(keyBytes, options));
+  if (value === undefined) return notFound(key);
+  await printValue(value);
+  return exitStatus.ok;
+}
+
+/** Prints exactly the bytes of `value`; on a terminal, something that it can show, and a line end. */
+export async function printValue(value: Uint8Array): Promise<void> {
+  await writeOutput(process.stdout.isTTY ? `${printableLines(Buffer.from(value))}\n` : value);
+}
+
+/** The options of a read. Throws `CommandError`. */
+export function freshnessOf(
+  settings: FreshnessSettings,
+): Pick<ClientReadOptions, "consistency" | "stalenessMsMax"> {
+  const { local, stalenessMs } = settings;
   // Limiting the age of a read only makes sense for a local one.
   const isLocal = local || stalenessMs !== undefined;
   const consistency = settings.consistency ?? (isLocal ? "local" : undefined);
   if (stalenessMs !== undefined && consistency !== "local") {
     throw new CommandError("--staleness-ms works with local reads only");
   }
-  const { value } = await withClient(settings, (client) =>
-    client.get(keyBytes, { consistency, stalenessMsMax: stalenessMs, atLeast }),
-  );
-  if (value === undefined) return notFound(key);
-  await writeOutput(value);
-  if (process.stdout.isTTY) process.stdout.write("\n");
-  return exitStatus.ok;
+  return { consistency, stalenessMsMax: stalenessMs };
 }
 
 /** Removes `key`. */
-async function deleteCommand(key: string, settings: ClientSettings): Promise<number> {
+export async function deleteCommand(key: string, settings: ClientSettings): Promise<number> {
   const keyBytes = parseKey(key);
   const written = await withClient(settings, (client) =>
     client.delete(keyBytes, { idempotencyKey: randomUUID() }),
@@ -113,18 +139,18 @@ export async function withClient<T>(
   settings: ClientSettings,
   call: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const { endpoints, timeoutMs } = settings;
-  const client = new Client({
-    ...readCredentials(settings),
-    endpoints,
-    timeoutMs,
-    onRetry: sayRetry,
-  });
+  const client = new Client(clientOptionsOf(settings));
   try {
     return await call(client);
   } finally {
     client.close();
   }
+}
+
+/** How to reach the servers. Throws `CommandError`. */
+export function clientOptionsOf(settings: ClientSettings): ClientOptions {
+  const { endpoints, timeoutMs } = settings;
+  return { ...readCredentials(settings), endpoints, timeoutMs, onRetry: sayRetry };
 }
 
 /** Tells the user why nothing has happened yet, and how long that may last. */
@@ -133,31 +159,36 @@ function sayRetry(reason: string, leftMs: number): void {
   process.stderr.write(`quorate: ${reason}; trying again for up to ${seconds} s\n`);
 }
 
-function parseKey(text: string): Uint8Array {
+/** The bytes of a key. Throws `CommandError`. */
+export function parseKey(text: string): Uint8Array {
   const key = Buffer.from(text);
   if (key.length >= 1 && key.length <= keyBytesMax) return key;
   throw new CommandError(`the key has ${key.length} bytes, must have 1 to ${keyBytesMax}`);
 }
 
-/** All of `input`. Stops reading once it is too long for a value. */
-async function readValue(input: Readable): Promise<Uint8Array> {
+/** The bytes of `value`, or standard input if that is `-`. */
+export function readValue(value: string): Promise<Uint8Array> {
+  return readAll(value === "-" ? process.stdin : [Buffer.from(value)], "the value", valueBytesMax);
+}
+
+/** All of `input`, which holds `what`. Throws `CommandError` as soon as it is too long. */
+export async function readAll(
+  input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  what: string,
+  bytesMax: number,
+): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of input) {
-    // No encoding was set on the stream, so it yields bytes.
-    if (!(chunk instanceof Uint8Array)) continue;
     bytes += chunk.length;
-    if (bytes > valueBytesMax) throw valueTooLarge();
+    if (bytes > bytesMax) throw new CommandError(`${what} has more than ${bytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
-function valueTooLarge(): CommandError {
-  return new CommandError(`the value has more than ${valueBytesMax} bytes`);
-}
-
-function notFound(key: string): number {
+/** Says that `key` has no value, and returns the exit status for that. */
+export function notFound(key: string): number {
   process.stderr.write(`quorate: ${key}: not found\n`);
   return exitStatus.notFound;
 }

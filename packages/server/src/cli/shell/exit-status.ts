@@ -23,6 +23,8 @@ export const exitStatus = {
   undecided: 4,
   /** A server stopped because its node was permanently removed from the group. */
   removed: 5,
+  /** The request was answered: a condition on keys does not hold. */
+  unmet: 6,
 } as const;
 
 /** Receives the exit status of the command that was run. */

@@ -1,7 +1,8 @@
 const statuses = `
 Exit status:
   0 done    1 no such key, or refused in the present state    2 wrong usage
-  3 unavailable, nothing was done    4 unknown: it was sent and may or may not take effect`;
+  3 unavailable, nothing was done    4 unknown: it was sent and may or may not take effect
+  6 a condition on keys is not met`;
 
 /** The text after the list of commands. */
 export const generalHelp: string = `
@@ -9,6 +10,8 @@ Examples:
   $ quorate local                    run a cluster of three on this machine
   $ quorate put greeting hello
   $ quorate get greeting
+  $ quorate put locks/backup me --if-absent --ttl 30
+  $ quorate watch locks/
   $ quorate status --watch
 ${statuses}`;
 
