@@ -20,6 +20,8 @@ export interface ProcessExit {
 
 /** What a run of the command finds around it. */
 export interface CommandSetting {
+  /** The command of another version. */
+  readonly program?: string | undefined;
   readonly cwd?: string;
   readonly input?: Uint8Array;
   /** Beyond the environment of the tests. */
@@ -44,7 +46,8 @@ export class CommandProcess {
     options: CommandSetting & { readonly tied?: boolean } = {},
   ) {
     this.commandLine = commandLine;
-    const words = [...(options.within ?? []), process.execPath, program, ...commandLine];
+    const { within = [], program: path = program } = options;
+    const words = [...within, process.execPath, path, ...commandLine];
     this.#child = spawn(words[0] ?? process.execPath, words.slice(1), {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },
@@ -155,11 +158,11 @@ export class ClusterNode {
     return present !== undefined && present.exit === undefined;
   }
 
-  /** Starts the process, once the one before is gone; with further options, if there are any. */
-  start(options: readonly string[] = []): void {
+  /** Starts the process, once the one before is gone; with further options, or another version's command. */
+  start(options: readonly string[] = [], other?: string): void {
     if (this.isRunning) throw new Error(`node ${this.id} is running`);
     const commandLine = [...this.#commandLine, ...options, "--exit-with-parent"];
-    this.#lives.push(new CommandProcess(commandLine, { tied: true }));
+    this.#lives.push(new CommandProcess(commandLine, { tied: true, program: other }));
   }
 
   /** Asks the process to stop, and resolves with how it ended. */
@@ -219,6 +222,13 @@ export class Cluster {
     options: readonly string[] = [],
     data?: string,
   ): Promise<Cluster> {
+    const cluster = await Cluster.prepare(count, options, data);
+    for (const node of cluster.nodes) node.start();
+    return cluster;
+  }
+
+  /** The same, with nodes that are yet to be started. */
+  static async prepare(count: number, options: readonly string[], data?: string): Promise<Cluster> {
     const directory = await mkdtemp(join(tmpdir(), "quorate-e2e-"));
     if (data !== undefined) await cp(data, directory, { recursive: true });
     const cluster = new Cluster(directory, options);
@@ -231,7 +241,7 @@ export class Cluster {
     const members = addresses.map((address, at) => `${at + 1}=${address}`).join(",");
     for (const [at, address] of addresses.entries()) {
       const place = { id: at + 1, address, http: `127.0.0.1:${ports[count + at]}` };
-      cluster.#add(place, ["--cluster", members]).start();
+      cluster.#add(place, ["--cluster", members]);
     }
     return cluster;
   }

@@ -1,0 +1,41 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { brotliCompressSync } from "node:zlib";
+import { build } from "rolldown";
+import { licensePlugin } from "rolldown-license-plugin";
+import { noticesOf } from "../bundle/notices.ts";
+import { outputOf } from "../child.ts";
+
+/** Starts the command as its launcher does, which called `runCommandLine` before there was `main`. */
+const launcher = `import * as exported from "./packages/server/src/cli/main.ts";
+const { main, runCommandLine } = { ...exported };
+if (main === undefined) process.exitCode = await runCommandLine(process.argv.slice(2));
+else await main();
+`;
+
+/**
+ * The command of `commit` as one compressed module, with the libraries that its lock file names and without
+ * the simulator. The same commit and bundler give the same bytes. Works in the empty `folder`.
+ */
+export async function packedProgram(commit: string, folder: string): Promise<Uint8Array> {
+  await outputOf("git", ["archive", "--output", join(folder, "source.tar"), commit]);
+  await outputOf("tar", ["-xf", "source.tar"], { folder });
+  await outputOf("npm", ["ci", "--ignore-scripts", "--no-audit"], { folder });
+  await writeFile(join(folder, "launcher.js"), launcher);
+  let notices = "";
+  const { output } = await build({
+    cwd: folder,
+    input: "launcher.js",
+    external: ["@node-rs/crc32", /^\.\/sim[-/]commands\.ts$/],
+    plugins: [licensePlugin({ done: (libraries) => void (notices = noticesOf(libraries)) })],
+    write: false,
+    platform: "node",
+    tsconfig: false,
+    transform: { target: "node20.19" },
+    resolve: { conditionNames: ["@quorate/source", "node", "default"] },
+    experimental: { attachDebugInfo: "none" },
+    checks: { bundlerTimings: false },
+    output: { comments: false, codeSplitting: false },
+  });
+  return brotliCompressSync(output[0].code + notices.replaceAll(/^/gm, "// "));
+}
