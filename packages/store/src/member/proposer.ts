@@ -11,6 +11,7 @@ import { Waiters } from "../group/waiters.ts";
 import { byteArrayOf } from "../model/bytes.ts";
 import type { Patience } from "../model/patience.ts";
 import type { Idempotency } from "../model/raw-store.ts";
+import { SessionClock } from "./session-clock.ts";
 
 /** How many commands of the session may be on their way: half of what it can tell apart. */
 const flyingCountMax = 512;
@@ -20,6 +21,7 @@ const onceTtlMs = 24 * 60 * 60 * 1000;
 /** Proposes commands so that each is applied at most once. */
 export class OnceProposer {
   readonly #group: Group;
+  readonly #clock: SessionClock;
   /** Those that wait for the session to open, or for room in it. */
   readonly #waiters = new Waiters();
   #session: Session | undefined;
@@ -28,6 +30,7 @@ export class OnceProposer {
 
   constructor(group: Group) {
     this.#group = group;
+    this.#clock = new SessionClock(group.clock);
   }
 
   /** Proposes `command` in this member's session, again and again until there is an answer. */
@@ -80,10 +83,12 @@ export class OnceProposer {
 
   stop(error: RaftError): void {
     this.#waiters.fail(error);
+    this.#clock.stop();
   }
 
   async #open(): Promise<void> {
-    const { replica, clock, timeoutMs } = this.#group;
+    const { replica, timeoutMs } = this.#group;
+    const clock = this.#clock;
     this.#isOpening = true;
     do {
       const opened = await openSession(replica, { clock, timeoutMs }).catch(expected);
