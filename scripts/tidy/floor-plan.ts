@@ -65,6 +65,10 @@ export const floorPlan: FloorPlan = {
     "whole/world/",
     "whole/faults/",
     "whole/checks/",
+    "whole/store/model/",
+    "whole/store/judges/",
+    "whole/store/clients/",
+    "whole/store/",
     "whole/",
   ],
   node: [

@@ -117,6 +117,7 @@ test("sim explains what it cannot do", async () => {
     [["--seed", "one"], "must be an integer"],
     [["--level", "moon"], "Allowed choices are"],
     [["--seeds", "1-2", "--trace", wrong], "--trace and --tla need a single seed"],
+    [["--service", "store"], "needs --level whole"],
     [["--level", "whole", "--seed", "1", "--tla", wrong], "of the core level"],
     [["--seed", "1", "--trace", join(directory, "no", "trace")], "ENOENT"],
     // Its trace is long enough to be written while the seed runs.

@@ -61,11 +61,17 @@ export {
   playWhole,
   shrinkWhole,
   simulateWhole,
+  type WholeService,
+  wholeServiceOf,
   type SimulateWholeOptions,
   type WholeReport,
 } from "./whole/simulate-whole.ts";
 export { parseWholeScenario } from "./whole/decisions/scenario.ts";
-export { wholeCoverageKinds, type WholeCoverageKind } from "./whole/plan/coverage.ts";
+export {
+  storeCoverageKinds,
+  wholeCoverageKinds,
+  type WholeCoverageKind,
+} from "./whole/plan/coverage.ts";
 export {
   checkHistoryText,
   type CheckTextOptions,

@@ -2,11 +2,11 @@ import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import { type RunReport, runSeed, shrinkSeed } from "./level.ts";
-import type { Level } from "./settings.ts";
+import type { Subject } from "./settings.ts";
 
 /** The task of one worker of a campaign: every `step`-th seed from `first`. */
 export interface WorkerTask {
-  readonly level: Level;
+  readonly subject: Subject;
   readonly first: number;
   readonly step: number;
   /** The last seed; may be infinite. */
@@ -36,7 +36,7 @@ const newsPeriodMs = 250;
 
 /** Runs seeds until the task is done. */
 async function work(task: WorkerTask, tell: (news: WorkerNews) => void): Promise<void> {
-  const { level, first, step, last, deadline } = task;
+  const { subject, first, step, last, deadline } = task;
   let shrinksLeft = task.shrinkCountMax;
   let news = noNews();
   let told = Date.now();
@@ -49,7 +49,7 @@ async function work(task: WorkerTask, tell: (news: WorkerNews) => void): Promise
     if (task.without.has(seed)) continue;
     news.runCount += 1;
     try {
-      const { eventCount, tickCount, coverage } = await runAlone(level, seed);
+      const { eventCount, tickCount, coverage } = await runAlone(subject, seed);
       news.eventCount += eventCount;
       news.tickCount += tickCount;
       for (const [kind, count] of coverage) {
@@ -60,7 +60,7 @@ async function work(task: WorkerTask, tell: (news: WorkerNews) => void): Promise
       news.failures.push({ seed, message });
       // What follows takes a long time.
       tellAll();
-      const text = shrinksLeft > 0 ? await shrinkSeed(level, seed) : undefined;
+      const text = shrinksLeft > 0 ? await shrinkSeed(subject, seed) : undefined;
       shrinksLeft -= 1;
       if (text !== undefined) news.scenarios.push({ seed, text });
     }
@@ -73,9 +73,9 @@ async function work(task: WorkerTask, tell: (news: WorkerNews) => void): Promise
 const strays: unknown[] = [];
 
 /** Runs one seed, and waits until the process has reported every unhandled rejection. */
-async function runAlone(level: Level, seed: number): Promise<RunReport> {
+async function runAlone(subject: Subject, seed: number): Promise<RunReport> {
   strays.length = 0;
-  const report = await runSeed(level, seed);
+  const report = await runSeed(subject, seed);
   await setImmediate();
   const [stray] = strays;
   if (stray === undefined) return report;

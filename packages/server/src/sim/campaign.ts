@@ -1,10 +1,10 @@
 import { Worker } from "node:worker_threads";
 import type { WorkerNews, WorkerTask } from "./campaign-worker.ts";
-import type { Level } from "./settings.ts";
+import type { Subject } from "./settings.ts";
 
 /** Options of a campaign. */
 export interface CampaignOptions {
-  readonly level: Level;
+  readonly subject: Subject;
   readonly first: number;
   /** May be infinite. */
   readonly last: number;
@@ -48,7 +48,7 @@ export interface Tally {
  * error of a callback, or one that ends a thread.
  */
 export async function runCampaign(options: CampaignOptions): Promise<Tally> {
-  const { level, first, last, without, lengthMs, jobCount, signal } = options;
+  const { subject, first, last, without, lengthMs, jobCount, signal } = options;
   const begin = performance.now();
   const total = { runCount: 0, eventCount: 0, tickCount: 0, failureCount: 0 };
   const coverage = new Map<string, number>();
@@ -69,7 +69,7 @@ export async function runCampaign(options: CampaignOptions): Promise<Tally> {
   const end = new AbortController();
   const both = AbortSignal.any([signal, end.signal]);
   const common = {
-    level,
+    subject,
     last,
     without,
     step: jobCount,

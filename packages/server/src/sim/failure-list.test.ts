@@ -54,7 +54,9 @@ test("files that cannot be read or written are a usage error that names them", (
 test("a report tells the first failures in full, and keeps all", () => {
   const path = join(directory, "list.jsonl");
   const told: string[] = [];
-  const report = new FailureReport("core", new FailureList(path), (text) => told.push(text));
+  const report = new FailureReport({ level: "core" }, new FailureList(path), (text) =>
+    told.push(text),
+  );
   for (let seed = 1; seed <= 11; seed++) report.tell(seed, `seed ${seed}: I1\ntick n1`);
   report.keep(2, "level core\n");
   expect(told[9]).toMatch(/^seed 10: I1\ntick n1\ncommit \S+$/);

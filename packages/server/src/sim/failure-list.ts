@@ -2,11 +2,10 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } fr
 import { dirname, join, parse } from "node:path";
 import { CommandError, exitStatus } from "../cli/shell/exit-status.ts";
 import { onFile } from "./on-file.ts";
-import { type Level, levels } from "./settings.ts";
+import { levels, services, type Subject } from "./settings.ts";
 
 /** A seed that failed. */
-export interface Failure {
-  readonly level: Level;
+export interface Failure extends Subject {
   readonly seed: number;
   /** The version of the code that failed. */
   readonly commit: string;
@@ -41,8 +40,7 @@ export class FailureList {
 
   /** Adds a failure, unless its seed is already in the list. */
   add(failure: Failure): void {
-    const { level, seed } = failure;
-    if (this.read().some((known) => known.level === level && known.seed === seed)) return;
+    if (this.read().some((known) => isSameRun(known, failure))) return;
     onFile(this.#path, () => {
       mkdirSync(dirname(this.#path), { recursive: true });
       appendFileSync(this.#path, `${JSON.stringify(failure)}\n`);
@@ -57,10 +55,10 @@ export class FailureList {
   }
 
   /** Saves a scenario and returns the path of its file. */
-  keepScenario(level: Level, seed: number, text: string): string {
+  keepScenario(kind: string, seed: number, text: string): string {
     const { dir, name, ext } = parse(this.#path);
     const folder = join(dir, ext === "" ? `${name}-scenarios` : name);
-    const path = join(folder, `${level}-${seed}.txt`);
+    const path = join(folder, `${kind}-${seed}.txt`);
     onFile(path, () => {
       mkdirSync(folder, { recursive: true });
       writeFileSync(path, text);
@@ -69,13 +67,22 @@ export class FailureList {
   }
 }
 
+/** Whether two failures are of the same run. */
+export function isSameRun(one: Failure, other: Failure): boolean {
+  const isStore = one.service === "store";
+  return (
+    one.level === other.level && one.seed === other.seed && isStore === (other.service === "store")
+  );
+}
+
 function parseFailure(line: string): Failure | undefined {
-  const { level, seed, commit, what } = parseObject(line);
+  const { level, service, seed, commit, what } = parseObject(line);
   const known = levels.find((candidate) => candidate === level);
   if (known === undefined || typeof seed !== "number" || !Number.isSafeInteger(seed)) {
     return undefined;
   }
-  return { level: known, seed, commit: textOf(commit), what: textOf(what) };
+  const named = services.find((candidate) => candidate === service);
+  return { level: known, service: named, seed, commit: textOf(commit), what: textOf(what) };
 }
 
 function parseObject(line: string): Readonly<Record<string, unknown>> {

@@ -1,22 +1,23 @@
 import { execFileSync } from "node:child_process";
 import { version } from "../version.ts";
 import type { FailureList } from "./failure-list.ts";
-import type { Level } from "./settings.ts";
+import { subjectOf } from "./level.ts";
+import type { Subject } from "./settings.ts";
 
 /** How many failures of a campaign are reported in full. */
 const fullCountMax = 10;
 
 /** Reports failures: what went wrong, where, how to repeat each, and where its smallest scenario is. */
 export class FailureReport {
-  readonly #level: Level;
+  readonly #subject: Subject;
   readonly #list: FailureList;
   readonly #print: (text: string) => void;
   #toldCount = 0;
   /** Determined once, and only if something fails. */
   #commit: string | undefined;
 
-  constructor(level: Level, list: FailureList, print: (text: string) => void) {
-    this.#level = level;
+  constructor(subject: Subject, list: FailureList, print: (text: string) => void) {
+    this.#subject = subject;
     this.#list = list;
     this.#print = print;
   }
@@ -25,7 +26,7 @@ export class FailureReport {
   tell(seed: number, message: string): void {
     const what = firstLine(message);
     this.#commit ??= commitOf();
-    const failure = { level: this.#level, seed, commit: this.#commit, what };
+    const failure = { ...subjectOf(this.#subject, seed), seed, commit: this.#commit, what };
     this.#toldCount += 1;
     const isFull = this.#toldCount <= fullCountMax;
     this.#print(isFull ? `${message}\ncommit ${failure.commit}` : what);
@@ -34,7 +35,8 @@ export class FailureReport {
 
   /** Saves the smallest scenario of a seed that failed, and reports where. */
   keep(seed: number, scenario: string): void {
-    const path = this.#list.keepScenario(this.#level, seed, scenario);
+    const { level, service } = subjectOf(this.#subject, seed);
+    const path = this.#list.keepScenario(service === "store" ? service : level, seed, scenario);
     this.#print(`seed ${seed}, smallest scenario: ${path}`);
   }
 }

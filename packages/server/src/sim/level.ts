@@ -10,10 +10,12 @@ import {
   shrinkWhole,
   simulate,
   simulateWhole,
+  storeCoverageKinds,
   wholeCoverageKinds,
+  wholeServiceOf,
 } from "@quorate/sim";
 import { CommandError } from "../cli/shell/exit-status.ts";
-import type { Level } from "./settings.ts";
+import type { Level, Subject } from "./settings.ts";
 import type { TraceFiles } from "./trace-files.ts";
 
 /** The result of one run. */
@@ -44,13 +46,23 @@ export interface ScenarioEnd {
   readonly message: string | undefined;
 }
 
+/** What one seed of a campaign simulates. */
+export function subjectOf({ level, service }: Subject, seed: number): Subject {
+  return level === "core" ? { level } : { level, service: service ?? wholeServiceOf(seed) };
+}
+
 /**
  * Runs one seed. Throws if the run fails, and throws a `CommandError` if there is a problem with the files
  * of its viewer.
  */
-export async function runSeed(level: Level, seed: number, viewer: Viewer = {}): Promise<RunReport> {
+export async function runSeed(
+  subject: Subject,
+  seed: number,
+  viewer: Viewer = {},
+): Promise<RunReport> {
   const { writer, files } = viewer;
-  if (level === "whole") return simulateWhole(seed, { writer });
+  const { level, service } = subjectOf(subject, seed);
+  if (level === "whole") return simulateWhole(seed, { writer, service });
   const observe = files && (({ options }: Plan): readonly Observer[] => files.observers(options));
   try {
     return simulate(seed, { writer, observe, raft: files?.raft });
@@ -61,8 +73,9 @@ export async function runSeed(level: Level, seed: number, viewer: Viewer = {}): 
 }
 
 /** The smallest scenario in which a failed seed still fails, as text; undefined if none was found. */
-export async function shrinkSeed(level: Level, seed: number): Promise<string | undefined> {
-  return level === "core" ? (await shrink(seed))?.text : shrinkWhole(seed);
+export async function shrinkSeed(subject: Subject, seed: number): Promise<string | undefined> {
+  const { level, service } = subjectOf(subject, seed);
+  return level === "core" ? (await shrink(seed))?.text : shrinkWhole(seed, undefined, service);
 }
 
 /** The level of a scenario. */
@@ -90,6 +103,8 @@ export async function playText(text: string, viewer: Viewer = {}): Promise<Scena
 }
 
 /** Everything that must have occurred in a range of runs on this level for their success to mean anything. */
-export function kindsOf(level: Level): readonly string[] {
-  return level === "core" ? coverageKinds : wholeCoverageKinds;
+export function kindsOf({ level, service }: Subject): readonly string[] {
+  if (level === "core") return coverageKinds;
+  if (service === undefined) return [...new Set([...wholeCoverageKinds, ...storeCoverageKinds])];
+  return service === "store" ? storeCoverageKinds : wholeCoverageKinds;
 }

@@ -4,9 +4,18 @@ export const levels = ["core", "whole"] as const;
 /** One level of simulation. */
 export type Level = (typeof levels)[number];
 
-/** The settings of `quorate sim`. */
-export interface SimSettings {
+/** What whole replicas can run. */
+export const services = ["registers", "store"] as const;
+
+/** What is simulated. */
+export interface Subject {
   readonly level: Level;
+  /** Only at the whole level. @default the seed decides */
+  readonly service?: (typeof services)[number] | undefined;
+}
+
+/** The settings of `quorate sim`. */
+export interface SimSettings extends Subject {
   readonly seed?: number;
   readonly seeds?: SeedRange;
   readonly minutes?: number;

@@ -28,7 +28,11 @@ export type InvariantNumber =
   | "I14"
   | "I15"
   | "I16"
-  | "I17";
+  | "I17"
+  | "I18"
+  | "I19"
+  | "I20"
+  | "I21";
 
 /** Something happened that must never happen. */
 export class Violation extends Error {

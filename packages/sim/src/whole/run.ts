@@ -10,12 +10,13 @@ import { judgeCalls } from "./judges/verdict.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { demandWholeLiveness } from "./checks/liveness.ts";
 import type { Mischief, WholePlan } from "./plan/plan.ts";
-import { WholeWorld } from "./world/world.ts";
+import { WholeWorld, type WholeWorldOptions } from "./world/world.ts";
 
 /** The options of one run. */
 export interface WholeRunOptions<Query, Answer> {
   readonly plan: WholePlan;
   readonly app: App<Query, Answer>;
+  readonly service?: WholeWorldOptions<Query, Answer>["service"];
   /** What goes wrong: drawn and recorded, or a list to replay. */
   readonly trouble:
     | { readonly kind: "draw"; readonly mischief: Mischief }
@@ -45,9 +46,9 @@ const checkPointCount = 5;
 export async function runWhole<Query, Answer>(
   options: WholeRunOptions<Query, Answer>,
 ): Promise<WholeRun> {
-  const { plan, app, trouble, writer } = options;
+  const { plan, app, trouble, writer, service } = options;
   const script = trouble.kind === "replay" ? trouble.decisions : undefined;
-  const world = new WholeWorld(plan, app, { script, writer });
+  const world = new WholeWorld(plan, app, { script, writer, service });
   let failure: Error | undefined;
   try {
     await play(world, options);
@@ -80,11 +81,13 @@ async function play<Query, Answer>(
     checkApart(world);
   }
   maker?.end();
-  await demandWholeLiveness(world);
+  const calm = await demandWholeLiveness(world);
+  if (calm !== undefined) await world.service?.settle(calm);
   checkApart(world);
   await checkDisks(world);
   checkExplanations(world);
-  await judgeCalls(app, world.log.commands, world.callers.records);
+  if (world.service === undefined) await judgeCalls(app, world.log.commands, world.callers.records);
+  else world.service.judge();
   judgeOperations(world.founders, world.ids, world.group, world.operators.records);
   await judge?.(world);
 }

@@ -9,7 +9,10 @@ import { runWhole, type WholeRun, type WholeRunOptions } from "./run.ts";
 import type { WholeScenario } from "./decisions/scenario.ts";
 
 /** The setup in which scenarios are run. */
-export type Setup<Query, Answer> = Pick<WholeRunOptions<Query, Answer>, "app" | "judge" | "writer">;
+export type Setup<Query, Answer> = Pick<
+  WholeRunOptions<Query, Answer>,
+  "app" | "service" | "judge" | "writer"
+>;
 
 /** Runs the world of a scenario, with exactly its decisions. */
 export function replay<Query, Answer>(
@@ -115,11 +118,11 @@ class Shrinker<Query, Answer> {
         result = candidate;
       }
     };
-    const { nodes, seed, lengthMs } = small.plan;
-    await keepIfFails({ ...result, plan: { ...calmWholePlan, nodes, seed, lengthMs } });
+    const { nodes, seed, lengthMs, store } = small.plan;
+    await keepIfFails({ ...result, plan: { ...calmWholePlan, nodes, seed, lengthMs, store } });
     const calm = new Map<string, number>(Object.entries(calmWholePlan));
     for (const [name, value] of calm) {
-      if (name === "seed" || name === "nodes" || name === "lengthMs") continue;
+      if (["seed", "nodes", "lengthMs", "store"].includes(name)) continue;
       await keepIfFails({
         ...result,
         plan: { ...result.plan, ...Object.fromEntries([[name, value]]) },
@@ -148,7 +151,7 @@ function lastOf(decisions: readonly Decision[]): Microseconds {
 /** Redirects calls for other nodes to one of the first `count`. */
 function movedInto(count: number): (decision: Decision) => Decision {
   return (decision) => {
-    if (decision.kind !== "at" || decision.what.kind !== "call") return decision;
+    if (decision.kind !== "at" || !("number" in decision.what)) return decision;
     if (isSpare(decision.what.node)) return decision;
     const node = ((decision.what.node - 1) % count) + 1;
     return { ...decision, what: { ...decision.what, node } };

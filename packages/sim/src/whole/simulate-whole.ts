@@ -2,13 +2,23 @@ import { SimFailure } from "../world/simulate.ts";
 import { kvApp, judgeKvHistory } from "./apps/kv-app.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { nameWholeFailure } from "./failure.ts";
-import { drawMischief, drawWholePlan } from "./plan/plan.ts";
+import { drawMischief, drawWholePlan, type WholePlan } from "./plan/plan.ts";
 import { runWhole, type WholeRun } from "./run.ts";
 import { labelsOf, parseWholeScenario, printWholeScenario } from "./decisions/scenario.ts";
 import { replay, shrinkDecisions, type Setup } from "./shrink.ts";
+import { Draw } from "../engine/draw.ts";
+import { storeApp } from "./store/app.ts";
+import { errandLabelOf } from "./store/clients/errands.ts";
+import { drawStoreMischief, drawStorePlan } from "./store/plan.ts";
+import { StoreService } from "./store/service.ts";
 
-/** How to observe a whole-level run. */
+/** What whole replicas run: a few registers, or the store with its transactions, watches and leases. */
+export type WholeService = "registers" | "store";
+
+/** The options of a whole-level run. */
 export interface SimulateWholeOptions {
+  /** @default "registers" */
+  readonly service?: WholeService | undefined;
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
 }
@@ -25,14 +35,29 @@ export interface WholeReport {
   readonly coverage: ReadonlyMap<WholeCoverageKind, number>;
 }
 
-/** The service that is run: a few registers, which are also checked for linearizability. */
-const setup = {
+/** A few registers, which are also checked for linearizability. */
+const registers = {
   app: kvApp,
   judge: ({ callers }) => judgeKvHistory(callers.records),
 } satisfies Setup<{ readonly key: number }, number>;
 
+/** Calls `use` with what the replicas of a plan run. */
+function withSetup<T>(plan: WholePlan, use: <Query, Answer>(setup: Setup<Query, Answer>) => T): T {
+  if (plan.store === 0) return use(registers);
+  return use({ app: storeApp, service: (world) => new StoreService(world) });
+}
+
+function planOf(seed: number, service: WholeService = "registers"): WholePlan {
+  return service === "store" ? drawStorePlan(seed) : drawWholePlan(seed);
+}
+
+/** The service of a seed in a campaign that runs both: each has half of the seeds. */
+export function wholeServiceOf(seed: number): WholeService {
+  return new Draw(seed, 32).pick(["registers", "store"] as const);
+}
+
 /**
- * Runs whole replicas of a register service in the world that `seed` draws: first with faults, while all
+ * Runs whole replicas of a service in the world that `seed` draws: first with faults, while all
  * judges are watching, and then with a majority healed, until that has converged. Throws `SimFailure`.
  *
  * Everything happens within promise jobs: nothing else in the program runs until it is over. An unhandled
@@ -40,11 +65,11 @@ const setup = {
  */
 export async function simulateWhole(
   seed: number,
-  { writer }: SimulateWholeOptions = {},
+  { writer, service }: SimulateWholeOptions = {},
 ): Promise<WholeReport> {
-  const plan = drawWholePlan(seed);
-  const run = await record(seed, writer);
-  if (run.failure !== undefined) throw await failureOf(seed, run.failure);
+  const plan = planOf(seed, service);
+  const run = await record(plan, writer);
+  if (run.failure !== undefined) throw await failureOf(plan, run.failure);
   const { hash, eventCount, simulatedMs, coverage } = run;
   return { seed, hash, eventCount, tickCount: Math.floor(simulatedMs / plan.tickMs), coverage };
 }
@@ -53,18 +78,25 @@ export async function simulateWhole(
  * The smallest scenario in which `seed` still fails in the same way, as text; undefined if it does not fail.
  * `trialCountMax` limits the number of candidates that are run; the default is 2000.
  */
-export async function shrinkWhole(seed: number, trialCountMax = 2000): Promise<string | undefined> {
-  const { failure, decisions } = await record(seed);
+export async function shrinkWhole(
+  seed: number,
+  trialCountMax = 2000,
+  service?: WholeService,
+): Promise<string | undefined> {
+  const plan = planOf(seed, service);
+  const { failure, decisions } = await record(plan);
   if (failure === undefined) return undefined;
   const expect = nameWholeFailure(failure);
-  const plan = drawWholePlan(seed);
-  const shrunk = await shrinkDecisions(plan, decisions, expect, setup, trialCountMax);
+  const shrunk = await withSetup(plan, (setup) =>
+    shrinkDecisions(plan, decisions, expect, setup, trialCountMax),
+  );
   if (shrunk === undefined) return undefined;
-  const again = await replay(shrunk, setup);
+  const again = await withSetup(plan, (setup) => replay(shrunk, setup));
   const what = (again.failure ?? failure).message.split("\n")[0] ?? "";
+  const labelOf = withSetup(plan, ({ app }) => labelsOf(app, seed));
   return printWholeScenario(
     { ...shrunk, comments: [what, `Found with seed ${seed}.`] },
-    labelsOf(kvApp, seed),
+    (decision) => errandLabelOf(seed, decision) ?? labelOf(decision),
   );
 }
 
@@ -74,28 +106,33 @@ export async function shrinkWhole(seed: number, trialCountMax = 2000): Promise<s
  */
 export async function playWhole(
   text: string,
-  { writer }: SimulateWholeOptions = {},
+  { writer }: Pick<SimulateWholeOptions, "writer"> = {},
 ): Promise<{ readonly outcome: string; readonly expect: string; readonly failure?: Error }> {
   const scenario = parseWholeScenario(text);
-  const { failure } = await replay(scenario, { ...setup, writer });
+  const { failure } = await withSetup(scenario.plan, (setup) =>
+    replay(scenario, { ...setup, writer }),
+  );
   const { expect } = scenario;
   if (failure === undefined) return { outcome: "holds", expect };
   return { outcome: nameWholeFailure(failure), expect, failure };
 }
 
-function record(seed: number, writer?: (line: string) => void): Promise<WholeRun> {
-  const plan = drawWholePlan(seed);
-  const mischief = drawMischief(plan);
-  return runWhole({ ...setup, plan, writer, trouble: { kind: "draw", mischief } });
+function record(plan: WholePlan, writer?: (line: string) => void): Promise<WholeRun> {
+  const mischief = plan.store === 0 ? drawMischief(plan) : drawStoreMischief(plan);
+  return withSetup(plan, (setup) =>
+    runWhole({ ...setup, plan, writer, trouble: { kind: "draw", mischief } }),
+  );
 }
 
 /** How many lines of its trace a failure includes. */
 const tailLineCount = 40;
 
 /** Runs a failed seed again to record what happened. */
-async function failureOf(seed: number, failure: Error): Promise<SimFailure> {
+async function failureOf(plan: WholePlan, failure: Error): Promise<SimFailure> {
+  const { seed } = plan;
+  const service: WholeService = plan.store === 0 ? "registers" : "store";
   const lines: string[] = [];
-  const again = await record(seed, (line) => {
+  const again = await record(plan, (line) => {
     lines.push(line);
     if (lines.length > 2 * tailLineCount) lines.splice(0, tailLineCount);
   });
@@ -104,7 +141,7 @@ async function failureOf(seed: number, failure: Error): Promise<SimFailure> {
     `seed ${seed}: ${failure.name}: ${failure.message}`,
     ...(isSame ? [] : ["and not again when repeated: the simulation is not deterministic"]),
     ...lines.slice(-tailLineCount),
-    `repeat it with: npm run sim -- --level whole --seed ${seed} --print`,
+    `repeat it with: npm run sim -- --level whole --service ${service} --seed ${seed} --print`,
   ].join("\n");
   return new SimFailure(seed, message, failure);
 }

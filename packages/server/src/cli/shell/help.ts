@@ -114,6 +114,7 @@ export const simHelp = `
 Examples:
   $ quorate sim --seeds 1-1000
   $ quorate sim --minutes 30 --jobs 2
+  $ quorate sim --level whole --service store --minutes 5
   $ quorate sim --seed 17 --print
   $ quorate sim --replay sim-failures/core-17.txt --print
 

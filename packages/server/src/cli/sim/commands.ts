@@ -1,5 +1,5 @@
 import { Option, type Command } from "commander";
-import { levels, parseSeedRange, seedMax, type SimSettings } from "../../sim/settings.ts";
+import { levels, parseSeedRange, seedMax, services, type SimSettings } from "../../sim/settings.ts";
 import type { Done } from "../shell/exit-status.ts";
 import { type CheckSettings, formats, models } from "./check-settings.ts";
 import { checkHelp, simHelp } from "../shell/help.ts";
@@ -11,6 +11,11 @@ export function addSim(program: Command, done: Done): void {
     .command("sim")
     .description("search for bugs in Quorate itself, in simulated clusters drawn from seeds")
     .addOption(new Option("--level <level>", "what to simulate").choices(levels).default("core"))
+    .addOption(
+      new Option("--service <name>", "what whole replicas run; by default the seed decides")
+        .choices(services)
+        .conflicts("replay"),
+    )
     .option("--seeds <A-B>", "run these seeds; 1-1000 by default", checked(parseSeedRange))
     .addOption(
       new Option("--seed <seed>", "run one seed")

@@ -3,11 +3,11 @@ import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { ScenarioError } from "@quorate/sim";
 import { runCampaign, type Tally } from "../../sim/campaign.ts";
-import { FailureList } from "../../sim/failure-list.ts";
+import { FailureList, isSameRun } from "../../sim/failure-list.ts";
 import { FailureReport, firstLine } from "../../sim/failure-report.ts";
 import { kindsOf, levelOf, playText, runSeed, shrinkSeed, type Viewer } from "../../sim/level.ts";
 import { onFile } from "../../sim/on-file.ts";
-import type { Level, SimSettings } from "../../sim/settings.ts";
+import type { SimSettings, Subject } from "../../sim/settings.ts";
 import { TraceFiles } from "../../sim/trace-files.ts";
 import { decodeText } from "../../api/text.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
@@ -25,6 +25,9 @@ export async function simCommand(settings: SimSettings): Promise<number> {
     const what = "--trace and --tla need a single seed or scenario of the core level";
     throw new CommandError(what, exitStatus.usage);
   }
+  if (settings.service !== undefined && level !== "whole") {
+    throw new CommandError("--service needs --level whole", exitStatus.usage);
+  }
   if (!isOne) return campaign(settings);
   const files = new TraceFiles(settings);
   const viewer: Viewer = settings.print === true ? { writer: print, files } : { files };
@@ -37,9 +40,10 @@ export async function simCommand(settings: SimSettings): Promise<number> {
 }
 
 async function runOne(seed: number, settings: SimSettings, viewer: Viewer): Promise<number> {
-  const { level, shrink, failures, tla } = settings;
+  const { level, service, shrink, failures, tla } = settings;
+  const subject = { level, service };
   try {
-    const { hash, eventCount, tickCount } = await runSeed(level, seed, viewer);
+    const { hash, eventCount, tickCount } = await runSeed(subject, seed, viewer);
     print(`seed ${seed}: ${eventCount} events in ${tickCount} ticks, hash ${hash}`);
     return exitStatus.ok;
   } catch (error) {
@@ -50,9 +54,9 @@ async function runOne(seed: number, settings: SimSettings, viewer: Viewer): Prom
       );
       return exitStatus.failed;
     }
-    const report = new FailureReport(level, new FailureList(failures), print);
+    const report = new FailureReport(subject, new FailureList(failures), print);
     report.tell(seed, messageOf(error));
-    const text = shrink ? await shrinkSeed(level, seed) : undefined;
+    const text = shrink ? await shrinkSeed(subject, seed) : undefined;
     if (text !== undefined) report.keep(seed, text);
     return exitStatus.failed;
   }
@@ -71,7 +75,8 @@ async function replayScenario(path: string, text: string, viewer: Viewer): Promi
 }
 
 async function campaign(settings: SimSettings): Promise<number> {
-  const { level, minutes, jobs, failures, shrink } = settings;
+  const { level, service, minutes, jobs, failures, shrink } = settings;
+  const subject = { level, service };
   const list = new FailureList(failures);
   // Searches somewhere new every time, unless seeds are given; a seed that fails is printed.
   const anywhere = { first: Math.floor(Math.random() * 2 ** 40), last: Number.POSITIVE_INFINITY };
@@ -79,15 +84,15 @@ async function campaign(settings: SimSettings): Promise<number> {
   const stop = new AbortController();
   const onInterrupt = (): void => stop.abort();
   process.once("SIGINT", onInterrupt);
-  const progress = new Progress(level);
-  const report = new FailureReport(level, list, (text) => {
+  const progress = new Progress(subject);
+  const report = new FailureReport(subject, list, (text) => {
     progress.clear();
     print(text);
   });
   try {
-    const failing = await tryAgain(level, list, stop.signal);
+    const failing = await tryAgain(subject, list, stop.signal);
     const tally = await runCampaign({
-      level,
+      subject,
       ...range,
       without: failing,
       lengthMs: minutes === undefined ? Number.POSITIVE_INFINITY : minutes * 60_000,
@@ -99,7 +104,7 @@ async function campaign(settings: SimSettings): Promise<number> {
       onProgress: (now) => progress.show(now),
     });
     progress.clear();
-    summarize(level, range.first, tally);
+    summarize(subject, range.first, tally);
     if (failing.size > 0) print(`${failing.size} of ${failures} still fail`);
     return tally.failureCount + failing.size > 0 ? exitStatus.failed : exitStatus.ok;
   } finally {
@@ -109,41 +114,43 @@ async function campaign(settings: SimSettings): Promise<number> {
 
 /** Runs the seeds that failed in earlier campaigns. Forgets those that are fixed, and returns the rest. */
 async function tryAgain(
-  level: Level,
+  subject: Subject,
   list: FailureList,
   signal: AbortSignal,
 ): Promise<ReadonlySet<number>> {
-  const ofLevel = list.read().filter((failure) => failure.level === level);
-  const failing = new Set(ofLevel.map(({ seed }) => seed));
-  const mended = new Set<number>();
-  for (const seed of failing) {
+  const failing = new Set<number>();
+  for (const failure of list.read()) {
+    // Lists of earlier versions name no service.
+    const { level, seed, service = "registers" } = failure;
+    if (level !== subject.level || service !== (subject.service ?? service)) continue;
     // An interrupt can be noticed only between two runs.
     await setImmediate();
-    if (signal.aborted) break;
-    try {
-      await runSeed(level, seed);
-      mended.add(seed);
-      print(`seed ${seed} failed before, but passes now`);
-    } catch (error) {
-      print(`failed before, and still fails: ${firstLine(messageOf(error))}`);
+    if (signal.aborted) {
+      failing.add(seed);
+      continue;
     }
+    try {
+      await runSeed({ level, service }, seed);
+    } catch (error) {
+      failing.add(seed);
+      print(`failed before, and still fails: ${firstLine(messageOf(error))}`);
+      continue;
+    }
+    print(`seed ${seed} failed before, but passes now`);
+    list.remove((known) => isSameRun(known, failure));
   }
-  if (mended.size > 0) {
-    list.remove((failure) => failure.level === level && mended.has(failure.seed));
-  }
-  for (const seed of mended) failing.delete(seed);
   return failing;
 }
 
-function summarize(level: Level, first: number, tally: Tally): void {
+function summarize(subject: Subject, first: number, tally: Tally): void {
   const { runCount, eventCount, tickCount, elapsedMs, failureCount, coverage } = tally;
   const seconds = elapsedMs / 1000;
   print(
-    `${level}: ${runCount} seeds from ${first} in ${seconds.toFixed(1)} s, ` +
+    `${subject.level}: ${runCount} seeds from ${first} in ${seconds.toFixed(1)} s, ` +
       `${rate(runCount, seconds / 60)} seeds/min, ${rate(eventCount, seconds)} events/s, ` +
       `${(tickCount / ticksPerHour).toFixed(1)} simulated hours, ${failureCount} failed`,
   );
-  const missing = kindsOf(level).filter((kind) => !coverage.has(kind));
+  const missing = kindsOf(subject).filter((kind) => !coverage.has(kind));
   for (const [kind, count] of [...coverage].sort(([a], [b]) => (a < b ? -1 : 1))) {
     print(`  ${kind.padEnd(40)} ${count}`);
   }
@@ -155,11 +162,11 @@ const ticksPerHour = 36_000;
 
 /** One line with the progress of a campaign, updated repeatedly. */
 class Progress {
-  readonly #level: Level;
+  readonly #subject: Subject;
   #shown = 0;
 
-  constructor(level: Level) {
-    this.#level = level;
+  constructor(subject: Subject) {
+    this.#subject = subject;
   }
 
   show({ runCount, elapsedMs, eventCount, tickCount, failureCount, coverage }: Tally): void {
@@ -168,10 +175,10 @@ class Progress {
     if (now < this.#shown + (isTerminal ? 500 : 30_000)) return;
     this.#shown = now;
     const seconds = elapsedMs / 1000;
-    const kinds = kindsOf(this.#level);
+    const kinds = kindsOf(this.#subject);
     const seen = kinds.filter((kind) => coverage.has(kind)).length;
     const line =
-      `${this.#level} ${seconds.toFixed(0)} s: ${runCount} seeds, ` +
+      `${this.#subject.level} ${seconds.toFixed(0)} s: ${runCount} seeds, ` +
       `${rate(runCount, seconds / 60)}/min, ${rate(eventCount, seconds)} events/s, ` +
       `${(tickCount / ticksPerHour).toFixed(1)} simulated h, ` +
       `${seen} of ${kinds.length} kinds seen, ${failureCount} failed`;

@@ -6,6 +6,7 @@ import { probeClient, probeNumberOf } from "../world/probe-call.ts";
 import { uncaughtStray } from "./divergence.ts";
 import { settleRot } from "./rot-verdict.ts";
 import { usPerMs } from "../ports/timeline.ts";
+import type { Calm } from "../world/service.ts";
 import type { WholeWorld } from "../world/world.ts";
 
 /** Why a healed group did not recover in time. */
@@ -28,6 +29,12 @@ export type WholeStall =
   | "not-converged"
   /** A replica with an altered state is still running. */
   | "stray-not-caught"
+  /** All members understand a newer format of the store, and do not use it. */
+  | "format-not-switched"
+  /** A client of the store still waits: for an answer, or for changes that it watches. */
+  | "errand-not-finished"
+  /** A lease lasts much longer than its time to live. */
+  | "lease-not-ended"
   /** A damaged disk was neither repaired nor refused. */
   | "rot-not-settled";
 
@@ -47,11 +54,11 @@ export class WholeLivenessFailure extends Error {
  * run and follow one leader, all earlier calls must have ended, a write and a read must succeed at each
  * member, all members must have applied the same entries, and removed nodes must have stopped. If operators
  * changed the members, or disks are damaged, all nodes are healed, and those that can be repaired must run
- * first. Throws `WholeLivenessFailure`.
+ * first. Returns undefined if no majority is left. Throws `WholeLivenessFailure`.
  */
 export async function demandWholeLiveness<Query, Answer>(
   world: WholeWorld<Query, Answer>,
-): Promise<void> {
+): Promise<Calm | undefined> {
   if (world.hosts.some(({ damage, isRemoved }) => damage === "rotten" && !isRemoved)) {
     world.heal(world.ids);
     const open = await settleRot(world, boundMs(world) * usPerMs);
@@ -62,7 +69,7 @@ export async function demandWholeLiveness<Query, Answer>(
   const healed = chooseHealed(world);
   if (healed === undefined) {
     world.coverage.count("healed-without-majority");
-    return;
+    return undefined;
   }
   const others = world.born.length - world.born.filter((id) => healed.includes(id)).length;
   world.coverage.count(others === 0 ? "healed-all" : "healed-majority");
@@ -92,14 +99,14 @@ export async function demandWholeLiveness<Query, Answer>(
     if (members === undefined) {
       // The changes that operators had started are complete, and leave too few members with intact disks.
       world.coverage.count("healed-without-majority");
-      return;
+      return undefined;
     }
     const stall = stallOf(world, members, past, probes);
     if (stall === undefined) break;
     if (world.timeline.now - start <= boundUs) continue;
     if (isCutShort(world, members)) {
       world.coverage.count("healed-without-majority");
-      return;
+      return undefined;
     }
     const ticks = Math.ceil(boundUs / usPerMs / world.plan.tickMs);
     const states = [...world.statuses.values()].map((status) => describeStatus(status));
@@ -107,6 +114,8 @@ export async function demandWholeLiveness<Query, Answer>(
   }
   const stray = await uncaughtStray(world, healed, boundUs);
   if (stray !== undefined) throw new WholeLivenessFailure("stray-not-caught", stray);
+  const members = membersAmong(world, healed);
+  return members && { members, boundMs: boundMs(world) };
 }
 
 /** Calls and operations that were in progress at the healed nodes. */

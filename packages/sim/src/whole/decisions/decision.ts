@@ -87,6 +87,8 @@ export type Happening =
   | { readonly kind: "cut"; readonly links: readonly Link[]; readonly forMs: number }
   | { readonly kind: "clog"; readonly links: readonly Link[]; readonly forMs: number }
   | { readonly kind: "reset"; readonly links: readonly Link[] }
+  /** A client of the store begins at a node; the number determines what it does. */
+  | { readonly kind: "errand"; readonly node: NodeId; readonly number: number }
   /** Client `client` makes the call with this `number` to a node; the number determines the request. */
   | {
       readonly kind: "call";
@@ -208,6 +210,8 @@ function parseHappening(kind: string, fields: Fields): Happening {
       return { kind, links: fields.links("links"), forMs: forMs() };
     case "reset":
       return { kind, links: fields.links("links") };
+    case "errand":
+      return { kind, node: node(), number: fields.number("number") };
     case "call": {
       const timeoutMs = fields.number("timeoutMs");
       const number = fields.number("number");

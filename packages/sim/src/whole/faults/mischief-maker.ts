@@ -9,6 +9,7 @@ import {
   type TrapKind,
   trappedCalls,
 } from "../decisions/decision.ts";
+import { drawErrands } from "./draw-errands.ts";
 import { drawOperation } from "./draw-operation.ts";
 import { drawRot } from "./draw-rot.ts";
 import type { FrameFate } from "../ports/network-host.ts";
@@ -62,6 +63,8 @@ export class MischiefMaker<Query, Answer> {
     if (profile === "bit-rot") this.#rotLater();
     else if (profile !== "honest") this.#damage.begin(profile);
     if (this.#world.plan.othersAreFull === 1) this.#fillLater();
+    if (this.#world.plan.store === 0) return;
+    drawErrands(this.#world, (delay, choose) => this.#after(delay, () => this.#perform(choose())));
   }
 
   /** Makes no more decisions. */

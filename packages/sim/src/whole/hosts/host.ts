@@ -125,7 +125,7 @@ export class Host<Query, Answer> {
     coverage.count(this.#memory.bytes === 0 ? "start-on-empty-disk" : "start-on-log");
     openReplica<Query, Answer>({
       ...replicaOptionsOf(plan, id, this.damage === "apart" ? [id] : this.#world.founders),
-      stateMachine: this.#world.newMachine(life),
+      ...this.#world.newProgram(life, clock),
       disk,
       network: network.network(life),
       clock,

@@ -1,4 +1,4 @@
-import type { Replica } from "@quorate/runtime";
+import type { Replica, ReplicaOptions } from "@quorate/runtime";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { TimedDisk } from "../ports/timed-disk.ts";
 import type { Life } from "../ports/timeline.ts";
@@ -14,3 +14,9 @@ export interface Process<Query, Answer> {
   isClosing?: true;
   replica: Replica<Query, Answer> | undefined;
 }
+
+/** What a process gives its replica to run. */
+export type Program<Query, Answer> = Pick<
+  ReplicaOptions<Query, Answer>,
+  "stateMachine" | "companion"
+>;

@@ -1,10 +1,12 @@
 import type { NodeId } from "@quorate/core";
-import type { ReplicaEvent, ReplicaStatus, StateMachine } from "@quorate/runtime";
+import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import type { DiskCall } from "../ports/timed-disk.ts";
 import type { Life, Timeline } from "../ports/timeline.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
+import type { SkewedClock } from "../ports/skewed-clock.ts";
+import type { Program } from "./process.ts";
 
 /** What a host needs from its world. */
 export interface HostWorld<Query, Answer> {
@@ -16,7 +18,7 @@ export interface HostWorld<Query, Answer> {
   readonly timeline: Timeline;
   readonly network: FrameNetwork;
   readonly coverage: WholeCoverage;
-  newMachine(life: Life): StateMachine<Query, Answer>;
+  newProgram(life: Life, clock: SkewedClock): Program<Query, Answer>;
   /** A replica has started with this status. */
   started(node: NodeId, status: ReplicaStatus): void;
   /** A replica could not start. */

@@ -81,8 +81,8 @@ export class OneLog<Query, Answer> {
   machine(
     node: NodeId,
     onApplied: (entries: readonly Entry[]) => void,
+    machine: StateMachine<Query, Answer> = this.#app.stateMachine(),
   ): StateMachine<Query, Answer> {
-    const machine = this.#app.stateMachine();
     this.#machines.set(node, machine);
     let count = 0;
     const check = (entries: readonly Entry[], results: readonly Uint8Array[]): void => {

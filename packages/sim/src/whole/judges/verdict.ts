@@ -23,12 +23,20 @@ export async function judgeCalls<Query, Answer>(
   commands: readonly Committed[],
   records: readonly CallRecord<Query, Answer>[],
 ): Promise<void> {
+  judgeOrder(commands, records);
+  await judgeModel(app, commands, records);
+}
+
+/** All of `judgeCalls` that needs no model. */
+export function judgeOrder<Query, Answer>(
+  commands: readonly Committed[],
+  records: readonly CallRecord<Query, Answer>[],
+): void {
   judgePlaces(commands, records);
   judgeOrigins(commands, records);
   judgeRealTime(records);
   judgeTokens(records);
   judgeStaleness(records);
-  await judgeModel(app, commands, records);
 }
 
 /** Every acknowledged write is at the position that its client was told. */

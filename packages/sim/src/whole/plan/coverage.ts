@@ -118,8 +118,47 @@ const happenings = [
   "healed-all",
 ] as const;
 
+const storeHappenings = [
+  "store-put",
+  "store-delete",
+  "store-write",
+  "store-write-replayed",
+  "store-entry-shared",
+  "store-read",
+  "store-read-old",
+  "store-scan-in-pages",
+  "store-compact",
+  "store-limit-history",
+  "store-grant",
+  "store-revoke",
+  "store-expire",
+  "store-expire-in-vain",
+  "store-upgrade",
+  "store-upgrade-with-keys",
+  "store-compacted",
+  "store-future_revision",
+  "store-key_not_found",
+  "store-lease_not_found",
+  "store-lease_exists",
+  "store-invalid_argument",
+  "store-unsupported_version",
+  "lease-renewed",
+  "lease-renewed-too-late",
+  "lease-on-time-after-election",
+  "watch-current",
+  "watch-behind",
+  "watch-resumed",
+  "watch-from-future",
+  "watch-compacted",
+  "watch-over-snapshot",
+] as const;
+
 /** Something that must have occurred in a range of whole-level runs. */
-export type WholeCoverageKind = FaultName | OperationName | (typeof happenings)[number];
+export type WholeCoverageKind =
+  | FaultName
+  | OperationName
+  | (typeof happenings)[number]
+  | (typeof storeHappenings)[number];
 
 /** Everything that must have occurred in a range of whole-level runs, or the range proves little. */
 export const wholeCoverageKinds: readonly WholeCoverageKind[] = [
@@ -128,7 +167,16 @@ export const wholeCoverageKinds: readonly WholeCoverageKind[] = [
   ...happenings,
 ];
 
-const known: ReadonlySet<string> = new Set(wholeCoverageKinds);
+/** What only the clients and the state of the registers bring about. */
+const ofRegisters = /^(session-|stray|diverged|write-repeated|read-at-least|read-bounded)/;
+
+/** The same for runs of the store. */
+export const storeCoverageKinds: readonly WholeCoverageKind[] = [
+  ...wholeCoverageKinds.filter((kind) => !ofRegisters.test(kind)),
+  ...storeHappenings,
+];
+
+const known: ReadonlySet<string> = new Set([...wholeCoverageKinds, ...storeHappenings]);
 
 /** Counts what occurs in a run. */
 export class WholeCoverage {

@@ -1,11 +1,12 @@
 import { type NodeId, quorum } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
+import { calmStorePlan, type StorePlan } from "./store-plan.ts";
 
 /**
  * Everything about one world that is decided before it starts, except for what goes wrong. All values are
  * numbers, so that they can be written as text; switches are 0 or 1.
  */
-export interface WholePlan {
+export interface WholePlan extends StorePlan {
   /** Determines everything that is not a recorded decision. */
   readonly seed: number;
   readonly nodes: number;
@@ -219,6 +220,7 @@ export function drawWholePlan(seed: number): WholePlan {
   const snapshotChunkBytes = draw.pick([7, 64, 64, 100_000]);
   const room = drawRoom(seed);
   return {
+    ...calmStorePlan,
     seed,
     nodes,
     spares: draw.pick([0, 1, 2, 3, 3]),
@@ -342,6 +344,7 @@ export function drawMischief(plan: WholePlan): Mischief {
 
 /** A plan without faults or unusual options. It provides everything that a scenario does not mention. */
 export const calmWholePlan: WholePlan = {
+  ...calmStorePlan,
   seed: 1,
   nodes: 3,
   spares: 0,

@@ -32,7 +32,7 @@ export interface CallRequest {
 }
 
 /** The abort signal of a client that stops waiting. */
-class Patience implements AbortSignalLike {
+export class Patience implements AbortSignalLike {
   aborted = false;
   readonly #listeners = new Set<() => void>();
 

@@ -38,6 +38,8 @@ export function perform<Query, Answer>(
     case "call":
       world.callers.make(what);
       return;
+    case "errand":
+      return;
     case "change":
     case "transfer":
     case "snapshot":
@@ -66,7 +68,7 @@ export function perform<Query, Answer>(
 
 type HappeningToHost = Exclude<
   Happening,
-  Operation | { readonly kind: "call" | "cut" | "clog" | "reset" | "stray" }
+  Operation | { readonly kind: "call" | "errand" | "cut" | "clog" | "reset" | "stray" }
 >;
 
 function performOn<Query, Answer>(

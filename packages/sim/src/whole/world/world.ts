@@ -1,5 +1,5 @@
-import { assert, confStateOf, type Message, type NodeId } from "@quorate/core";
-import type { ReplicaEvent, ReplicaStatus, StateMachine } from "@quorate/runtime";
+import { assert, confStateOf, type Entry, type Message, type NodeId } from "@quorate/core";
+import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { Violation } from "../../jury/judge.ts";
 import { messageKinds } from "../../engine/message-kind.ts";
 import { Trace } from "../../engine/trace.ts";
@@ -8,7 +8,8 @@ import type { CallRecord } from "../apps/call.ts";
 import { Callers } from "./callers.ts";
 import { type Decision, formatDecision, type Happening } from "../decisions/decision.ts";
 import { Decisions } from "../decisions/decisions.ts";
-import { durable } from "../hosts/durable-store.ts";
+import { asPlanned } from "../hosts/planned-machine.ts";
+import type { Program } from "../hosts/process.ts";
 import { FrameJury } from "../judges/frame-jury.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
 import type { FrameFate, Link, NetworkEvent } from "../ports/network-host.ts";
@@ -20,8 +21,8 @@ import { mayDiffer } from "./divergence.ts";
 import { type OperationRecord, Operators } from "./operators.ts";
 import { perform } from "./perform.ts";
 import { scatter } from "../ports/scatter.ts";
-import { trueRatePerMille } from "../ports/skewed-clock.ts";
-import { slowed } from "../apps/slow-machine.ts";
+import { type SkewedClock, trueRatePerMille } from "../ports/skewed-clock.ts";
+import type { Service } from "./service.ts";
 import { type DiskCall, diskCalls } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, Timeline, usPerMs } from "../ports/timeline.ts";
 import { WholeCoverage } from "../plan/coverage.ts";
@@ -29,7 +30,9 @@ import { spareIdBase, type WholePlan } from "../plan/plan.ts";
 import type { Frame } from "@quorate/wire";
 
 /** How to observe a world, and what it replays. */
-export interface WholeWorldOptions {
+export interface WholeWorldOptions<Query, Answer> {
+  /** Creates the service, before any process starts. */
+  readonly service?: ((world: WholeWorld<Query, Answer>) => Service<Query, Answer>) | undefined;
   /** The decisions to replay. Without them, the world's owner makes decisions, which are recorded. */
   readonly script?: readonly Decision[] | undefined;
   /** Receives every line of the trace. */
@@ -60,6 +63,7 @@ export class WholeWorld<Query, Answer> {
   readonly group: GroupShadow;
   readonly callers: Callers<Query, Answer>;
   readonly operators: Operators<Query, Answer>;
+  readonly service: Service<Query, Answer> | undefined;
   readonly deadConnectionUs: Microseconds;
   readonly connectUs: Microseconds;
   readonly lookupUs: Microseconds;
@@ -76,7 +80,7 @@ export class WholeWorld<Query, Answer> {
   constructor(
     plan: WholePlan,
     app: App<Query, Answer>,
-    { script, writer }: WholeWorldOptions = {},
+    { script, writer, service }: WholeWorldOptions<Query, Answer> = {},
   ) {
     this.plan = plan;
     this.seed = plan.seed;
@@ -108,6 +112,7 @@ export class WholeWorld<Query, Answer> {
     this.operators = new Operators(this);
     this.hosts = this.ids.map((id) => new Host(id, this));
     this.#hostOf = new Map(this.hosts.map((host) => [host.id, host]));
+    this.service = service?.(this);
     for (const id of this.founders) this.host(id).start();
     if (script !== undefined) this.#schedule(script);
   }
@@ -146,6 +151,7 @@ export class WholeWorld<Query, Answer> {
   async advance(): Promise<void> {
     const life = await this.timeline.advance();
     if (life !== undefined) this.#look(life.node);
+    this.service?.advanced();
     if (this.#broken !== undefined) throw this.#broken;
   }
 
@@ -155,6 +161,7 @@ export class WholeWorld<Query, Answer> {
     this.decisions.record(this.timeline.now, what);
     this.trace.line(() => formatDecision({ kind: "at", at: this.timeline.now, what }));
     perform(this, what);
+    this.service?.performed(what);
   }
 
   /** Undoes something later, unless the world was healed meanwhile, which undoes everything. */
@@ -193,40 +200,20 @@ export class WholeWorld<Query, Answer> {
 
   // Called by hosts.
 
-  newMachine(life: Life): StateMachine<Query, Answer> {
+  newProgram(life: Life, clock: SkewedClock): Program<Query, Answer> {
     const { node } = life;
     let isFirst = true;
-    const log = this.host(node).damage === "apart" ? this.otherLog : this.log;
-    const machine = log.machine(node, (entries) => {
+    const host = this.host(node);
+    const log = host.damage === "apart" ? this.otherLog : this.log;
+    const onApplied = (entries: readonly Entry[]): void => {
       if (isFirst && entries.length > 1) this.coverage.count("log-replayed");
       isFirst = false;
       for (const { index, term } of entries) this.trace.mix(index + 4096 * term + (node << 24));
       this.trace.line(() => `${this.#clock()} n${node} applies ${entries.length}`);
-    });
-    const { applyUsMax } = this.plan;
-    const lasting = this.#lasting(machine, life);
-    if (applyUsMax === 0) return lasting;
-    this.coverage.count("slow-machine");
-    return slowed(lasting, {
-      timeline: this.timeline,
-      life,
-      delay: (number) => scatter(applyUsMax, this.seed, 78, node, number),
-      broken: (error) => this.broken(error),
-    });
-  }
-
-  /** Makes the machine durable if the plan says so. */
-  #lasting(machine: StateMachine<Query, Answer>, life: Life): StateMachine<Query, Answer> {
-    const { snapshots } = machine;
-    if (snapshots?.kind !== "memory" || this.plan.durableMachine === 0) return machine;
-    const { node } = life;
-    const { durable: store } = this.host(node);
-    const { diskUsMax } = this.plan;
-    const choose = (bound: number, number: number): number =>
-      scatter(bound, this.seed, 79, node, number);
-    this.coverage.count("durable-machine");
-    const { timeline } = this;
-    return durable(machine, snapshots, { store, timeline, life, syncUs: diskUsMax, choose });
+    };
+    const program = this.service?.open(life, clock);
+    const machine = log.machine(node, onApplied, program?.stateMachine);
+    return { ...program, stateMachine: asPlanned(this, machine, life, host.durable) };
   }
 
   started(id: NodeId, status: ReplicaStatus): void {

@@ -1,0 +1,27 @@
+import { Draw } from "../../engine/draw.ts";
+import type { Happening } from "../decisions/decision.ts";
+import { electionMsOf } from "../plan/plan.ts";
+import { isHeld } from "../plan/store-plan.ts";
+import { type Microseconds, usPerMs } from "../ports/timeline.ts";
+import type { WholeWorld } from "../world/world.ts";
+
+/** Decides when clients of the store begin, and when the nodes that hold its format back are restarted. */
+export function drawErrands<Query, Answer>(
+  world: WholeWorld<Query, Answer>,
+  after: (delay: Microseconds, choose: () => Happening) => void,
+): void {
+  const { plan } = world;
+  const draw = new Draw(plan.seed, 31);
+  const electionMs = electionMsOf(plan);
+  for (let number = draw.pick([50, 100, 150]); number > 0; number--) {
+    after(1 + draw.below(plan.lengthMs * usPerMs), () => {
+      const up = world.born.filter((id) => world.host(id).replica !== undefined);
+      return { kind: "errand", node: draw.pick(up.length > 0 ? up : world.ids), number };
+    });
+  }
+  for (const node of world.ids.filter((id) => isHeld(plan, id))) {
+    after((plan.heldMs + draw.below(3 * electionMs)) * usPerMs, () => {
+      return { kind: "close", node, downMs: draw.between(1, electionMs) };
+    });
+  }
+}

@@ -1,0 +1,33 @@
+/** The part of a plan that concerns the store. */
+export interface StorePlan {
+  /** 1 if the group runs the store; otherwise nothing else here matters. */
+  readonly store: number;
+  /** The nodes that have `formatMax: 1` if they start before `heldMs`: bit `id - 1` for each. */
+  readonly heldBits: number;
+  readonly heldMs: number;
+  // Options of the members: see `StoreMemberOptions`.
+  readonly historyCountMax: number;
+  readonly historyBytesMax: number;
+  readonly sliceEffort: number;
+  readonly watchQueueCountMax: number;
+  readonly pageCountMax: number;
+  readonly batchBytesMax: number;
+}
+
+/** No store, and nothing unusual if a scenario asks for one. */
+export const calmStorePlan: StorePlan = {
+  store: 0,
+  heldBits: 0,
+  heldMs: 0,
+  historyCountMax: 40,
+  historyBytesMax: 1_000_000,
+  sliceEffort: 1000,
+  watchQueueCountMax: 1000,
+  pageCountMax: 1000,
+  batchBytesMax: 1000,
+};
+
+/** Whether a node keeps its group at format 1 at first. */
+export function isHeld({ heldBits }: StorePlan, id: number): boolean {
+  return (heldBits >> (id - 1)) % 2 === 1;
+}

@@ -1,0 +1,99 @@
+import { RaftError } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import { Violation } from "../../../jury/judge.ts";
+import { Deadline, refusalDefect } from "../../judges/settlement.ts";
+import type { SkewedClock } from "../../ports/skewed-clock.ts";
+import type { Life } from "../../ports/timeline.ts";
+import { type Called, textOf, verdicts } from "../judges/call.ts";
+import type { Scene } from "./scene.ts";
+
+/** One call to a process. */
+export interface Call<T> {
+  /** Describes it in the trace. */
+  readonly what: unknown;
+  readonly options: CallOptions;
+  readonly make: () => Promise<T>;
+  /** Throws if the call must not end like this. */
+  readonly judge: (told: T | RaftError, called: Called) => void;
+}
+
+/** How a call to a store can fail, besides the ways of a write to a replica. */
+const codes = new Set([...verdicts, "unsupported_version", "session_expired"]);
+
+/** The way to one process. Calls wait while that is paused, and must otherwise end in time. */
+export class Line {
+  readonly life: Life;
+  readonly clock: SkewedClock;
+  readonly #scene: Scene;
+  readonly #pending = new Set<(error: RaftError) => void>();
+  #isCut = false;
+
+  constructor(scene: Scene, life: Life, clock: SkewedClock) {
+    this.#scene = scene;
+    this.life = life;
+    this.clock = clock;
+  }
+
+  /** Ends all calls, with unknown outcomes, and takes no more. */
+  cut(): void {
+    this.#isCut = true;
+    for (const reject of this.#pending) {
+      reject(new RaftError("closed", "the connection is lost", { outcome: "unknown" }));
+    }
+    this.#pending.clear();
+  }
+
+  /** Makes a call, and judges it in the moment in which it ends. */
+  call<T>(call: Call<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#pending.add(reject);
+      if (this.#isCut) {
+        this.cut();
+        return;
+      }
+      const { world, ledger } = this.#scene;
+      world.timeline.reach(this.life, "call", () => {
+        const called = { ...ledger.now(), place: ledger.steps.length };
+        const deadline = new Deadline(
+          this.clock,
+          call.options.timeoutMs ?? world.plan.callTimeoutMs,
+        );
+        const end = (told: T | RaftError): void => {
+          if (!this.life.isAlive || !this.#pending.delete(reject)) return;
+          this.#judge(call, told, called, deadline);
+          if (told instanceof RaftError) reject(told);
+          else resolve(told);
+        };
+        const fail = (error: unknown): void => {
+          if (error instanceof RaftError) end(error);
+          else
+            throw new Violation(
+              "contract",
+              `${textOf(call.what)} is rejected with ${String(error)}`,
+            );
+        };
+        call
+          .make()
+          .then(end, fail)
+          .catch((error: unknown) => world.broken(error));
+      });
+    });
+  }
+
+  #judge<T>(call: Call<T>, told: T | RaftError, called: Called, deadline: Deadline): void {
+    const { world, ledger } = this.#scene;
+    world.trace.mix(2 * called.place + Number(told instanceof RaftError));
+    world.trace.line(() => {
+      const what = `${textOf(call.what)} of @${called.worldMs}ms`;
+      const answer = told instanceof RaftError ? `${told.message} (${told.outcome})` : textOf(told);
+      return `@${ledger.now().worldMs}ms n${this.life.node} answers ${what}: ${answer}`;
+    });
+    let defect = this.life.isPaused ? undefined : deadline.defect;
+    if (told instanceof RaftError) {
+      world.coverage.countKnown(`store-${told.code}`);
+      if (!codes.has(told.code)) defect ??= refusalDefect("write", told);
+    }
+    if (defect !== undefined) throw defect;
+    call.judge(told, called);
+  }
+}

@@ -1,0 +1,273 @@
+import { confStateOf, newEntry, RaftError } from "@quorate/core";
+import { encodeSessionCommand } from "@quorate/runtime";
+import {
+  CompactedError,
+  encodeStoreCommand,
+  type KeyValue,
+  prefixRange,
+  type RawChange,
+  type Step,
+} from "@quorate/store";
+import { beforeEach, describe, expect, test } from "vitest";
+import { GroupShadow } from "../../judges/group-shadow.ts";
+import { Ledger } from "../model/ledger.ts";
+import type { Called } from "./call.ts";
+import { FastestClock } from "./fastest-clock.ts";
+import { FormatJudge } from "./format.ts";
+import { LeaseJudge } from "./leases.ts";
+import { judgePlainCall } from "./plain.ts";
+import { judgeLeaseList, judgeRange, judgeScan, statesFor } from "./reads.ts";
+import { judgeStatus } from "./status.ts";
+import { WatchJudge } from "./watches.ts";
+import { WriteJudge } from "./writes.ts";
+
+const limits = { countMax: 100, bytesMax: 100_000 };
+const id = "0000000000000001";
+const all = prefixRange("");
+let nowMs: number;
+let ledger: Ledger;
+let leases: LeaseJudge;
+
+beforeEach(() => {
+  nowMs = 0;
+  ledger = new Ledger(() => ({ worldMs: nowMs, fastestMs: nowMs }));
+  leases = new LeaseJudge(ledger);
+  commit({ kind: "upgrade", limits });
+});
+
+/** Gives each step an entry of its own, so that the first puts have their indexes as revisions. */
+function commit(step: Step): void {
+  const index = ledger.steps.length + 1;
+  const command = encodeStoreCommand([step]);
+  const once = { kind: "once", stamp: 0, ttlMs: 1, key: Uint8Array.of(index), command } as const;
+  const data = step.kind === "upgrade" ? command : encodeSessionCommand(once);
+  for (const each of ledger.take(newEntry({ term: 1, index }, "command", data)))
+    leases.stepped(each);
+}
+
+const call = (): Called => ({ ...ledger.now(), place: ledger.steps.length });
+const put = (key: string): Step => ({ kind: "write", operation: { kind: "put", key, value: "v" } });
+const pageOf = (revision: number, ...entries: KeyValue[]) => ({
+  revision,
+  entries,
+  more: false,
+  count: undefined,
+});
+
+function entryOf(key: string, index: number): KeyValue {
+  return {
+    key,
+    value: "v",
+    createRevision: index,
+    modRevision: index,
+    version: 1,
+    lease: "",
+    index,
+  };
+}
+
+describe("a read", () => {
+  test("may miss a write only if it began before, or asks for no more", () => {
+    const early = call();
+    commit(put("a"));
+    nowMs = 10;
+    const local = { consistency: "local" } as const;
+    judgeRange(statesFor(ledger, early, {}), all, pageOf(1));
+    judgeRange(statesFor(ledger, call(), local), all, pageOf(1));
+    for (const options of [{}, { ...local, atLeast: 2 }, { ...local, stalenessMsMax: 9 }]) {
+      expect(() => judgeRange(statesFor(ledger, call(), options), all, pageOf(1))).toThrow("I18");
+    }
+  });
+
+  test("is refused only below the compacted revision", () => {
+    commit(put("a"));
+    commit({ kind: "compact", revision: 2 });
+    const error = new CompactedError(2);
+    judgeRange([ledger.state], { ...all, revision: 1 }, error);
+    expect(() => judgeRange([ledger.state], { ...all, revision: 2 }, error)).toThrow("I18");
+  });
+
+  test("in pages has one revision", () => {
+    commit(put("a"));
+    commit(put("b"));
+    const scan = (revision: number): void => {
+      judgeScan(ledger.statesSince(0), all, [
+        pageOf(revision, entryOf("a", 2)),
+        pageOf(revision, entryOf("b", 3)),
+      ]);
+    };
+    scan(3);
+    expect(() => scan(2)).toThrow("I18");
+  });
+
+  test("of format 1 finds what was there at its index", () => {
+    commit(put("a"));
+    const read = { number: 1, call: { kind: "read", query: { key: Uint8Array.of(97) } } } as const;
+    const miss = (index: number): void => {
+      judgePlainCall(ledger, { ...read, ending: { kind: "answered", index, answer: undefined } });
+    };
+    miss(1);
+    expect(() => miss(2)).toThrow("I18");
+  });
+
+  test("of the status has the figures of the model", () => {
+    const format = { used: 2, newest: 2, waitsFor: [] };
+    const counts = { keyCount: 0, leaseCount: 0, watchCount: 0, compactedRevision: 0 };
+    const status = { ...counts, format, revision: 1, history: { ...limits, count: 0, bytes: 0 } };
+    judgeStatus(1, status, ledger.state);
+    expect(() => judgeStatus(1, { ...status, revision: 0 }, ledger.state)).toThrow("I18");
+  });
+});
+
+describe("WriteJudge", () => {
+  const written = {
+    revision: 2,
+    index: 2,
+    isReplay: false,
+    result: { kind: "put", previous: undefined },
+  } as const;
+
+  test("wants the model's result, from a step of the write's own during its call", () => {
+    const judge = new WriteJudge(ledger);
+    const [one, other] = [judge.called(put("a")), judge.called(put("a"))];
+    commit(put("a"));
+    expect(() => judge.ended(judge.called(put("a")), written)).toThrow("no such write");
+    expect(() => judge.ended(one, { ...written, revision: 3 })).toThrow("I18");
+    judge.ended(one, written);
+    expect(() => judge.ended(other, written)).toThrow("no such write");
+  });
+
+  test("lets attempts whose outcomes are unknown be applied once", () => {
+    const judge = new WriteJudge(ledger);
+    judge.called(put("a"), "key");
+    judge.called(put("a"), "key");
+    commit(put("a"));
+    judge.finish();
+    commit(put("a"));
+    expect(() => judge.finish()).toThrow("I17");
+  });
+
+  test("finds a write that was said not to be applied, and a refusal that is not true", () => {
+    const judge = new WriteJudge(ledger);
+    judge.ended(judge.called(put("a")), new RaftError("unavailable", ""));
+    commit(put("a"));
+    expect(() => judge.finish()).toThrow("I17");
+    expect(() => judge.ended(judge.called(put("a")), new RaftError("key_not_found", ""))).toThrow(
+      "I18",
+    );
+  });
+});
+
+describe("WatchJudge", () => {
+  const a: RawChange = { kind: "put", entry: entryOf("a", 2), previous: undefined };
+  const b: RawChange = { ...a, entry: entryOf("b", 3) };
+  let judge: WatchJudge;
+  const report = (revision: number, ...changes: RawChange[]): void => {
+    judge.reported({ changes, revision, isCurrent: false }, 0);
+  };
+
+  beforeEach(() => {
+    judge = new WatchJudge(ledger, call(), all, 1);
+    commit(put("a"));
+    commit(put("b"));
+  });
+
+  test("finds changes that are missing, out of order or repeated", () => {
+    expect(() => report(3, b)).toThrow("I19");
+    expect(() => report(3, b, a)).toThrow("I19");
+    report(2, a);
+    expect(() => report(3, a, b)).toThrow("I19");
+  });
+
+  test("finds a revision that is divided", () => {
+    report(3, a, b);
+    commit({ kind: "write", operation: { kind: "delete", ...all } });
+    const gone = ["a", "b"].map((key): RawChange => {
+      return {
+        ...a,
+        kind: "delete",
+        entry: { ...entryOf(key, 4), value: "", createRevision: 0, version: 0 },
+      };
+    });
+    for (const revision of [3, 4])
+      expect(() => report(revision, ...gone.slice(0, 1))).toThrow("I19");
+    report(4, ...gone);
+  });
+
+  test("finds progress that is ahead or goes back, and a stale beginning", () => {
+    expect(() => judge.progressed(2)).toThrow("I19");
+    expect(() => judge.reported({ changes: [a], revision: 2, isCurrent: true }, 3)).toThrow(
+      "current",
+    );
+    report(3, a, b);
+    expect(() => judge.progressed(4)).toThrow("does not exist");
+    expect(() => judge.progressed(2)).toThrow("goes back");
+    expect(() => new WatchJudge(ledger, call(), all, 2)).toThrow("not current");
+  });
+
+  test("believes in a compaction only if the next changes are gone", () => {
+    commit({ kind: "compact", revision: 2 });
+    for (const revision of [2, 3]) expect(() => judge.compacted(revision)).toThrow("I19");
+    commit({ kind: "compact", revision: 3 });
+    judge.compacted(3);
+  });
+});
+
+describe("LeaseJudge", () => {
+  const expireAt = (ms: number): void => {
+    nowMs = ms;
+    commit({ kind: "expire", id, serial: 1, term: 1 });
+  };
+
+  beforeEach(() => {
+    commit({ kind: "grant", id, ttlMs: 100 });
+    leases.assured(call(), id, 100);
+    nowMs = 50;
+  });
+
+  test("finds a lease that expires early, or is said to be over", () => {
+    expect(() => leases.assured(call(), id, 0)).toThrow("said to be over");
+    expect(() => expireAt(99)).toThrow("1.000 ms early");
+  });
+
+  test("counts from the call of a renewal, however late that is acknowledged", () => {
+    const renewal = call();
+    expireAt(100);
+    expect(() => leases.assured(renewal, id, 100)).toThrow("50.000 ms early");
+    expect(() => leases.assured(call(), id, 100)).toThrow("no such lease");
+  });
+
+  test("finds wrong keys of a lease, and a wrong list of leases", () => {
+    const state = { ttlMs: 100, leftMs: 50, keys: [] };
+    leases.seen(call(), id, true, state);
+    expect(() => leases.seen(call(), id, true, { ...state, keys: ["a"] })).toThrow("I18");
+    expect(() => judgeLeaseList([ledger.state], { after: "", limit: 1 }, [])).toThrow("I18");
+  });
+});
+
+test("FastestClock adds up rates and jumps", () => {
+  const world = { now: 0 };
+  const clock = new FastestClock(world);
+  world.now = 10_000;
+  clock.setRate(4000);
+  clock.jump(5);
+  world.now = 20_000;
+  expect(clock.now()).toBe(55);
+});
+
+test("FormatJudge wants all to agree who are not excused, and a majority", () => {
+  const switchWith = (willing: number[], excused: number[]): void => {
+    const judge = new FormatJudge();
+    for (const node of willing) judge.agrees(node);
+    for (const node of excused) judge.excuse(node);
+    for (const step of ledger.steps) judge.stepped(step);
+    judge.agrees(3);
+    judge.finish(new GroupShadow(confStateOf([1, 2, 3])));
+  };
+  switchWith([1, 2], [3]);
+  expect(() => switchWith([1, 2], [])).toThrow("node 3 has not agreed");
+  expect(() => switchWith([1], [2, 3])).toThrow("node 2 has not agreed");
+  ledger = new Ledger(ledger.now);
+  commit(put("a"));
+  expect(() => switchWith([1, 2, 3], [])).toThrow("in format 1");
+});

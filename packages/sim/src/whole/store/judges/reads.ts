@@ -1,0 +1,73 @@
+import { RaftError } from "@quorate/core";
+import type { LeaseId, RangeRequest, RawPage, ScanRequest, StoreReadOptions } from "@quorate/store";
+import { Violation } from "../../../jury/judge.ts";
+import type { Ledger } from "../model/ledger.ts";
+import { rangeOf } from "../model/range.ts";
+import { orRefusal, type State } from "../model/state.ts";
+import { agrees, type Called, textOf, verdicts } from "./call.ts";
+
+/** The states in which a read that ends now may have been answered. */
+export function statesFor(
+  ledger: Ledger,
+  called: Called,
+  options: StoreReadOptions,
+): readonly State[] {
+  const { consistency, atLeast = 0, stalenessMsMax = Infinity } = options;
+  const seen = ledger.steps.filter(({ time }) => time.worldMs < called.worldMs - stalenessMsMax);
+  const states = ledger.statesSince(consistency === "local" ? seen.length : called.place);
+  return states.filter(({ revision }) => revision >= atLeast);
+}
+
+/** I18: a read was told what the model says in one of `states`. */
+function judgeRead(
+  states: readonly State[],
+  request: unknown,
+  told: unknown,
+  read: (state: State) => unknown,
+): void {
+  if (told instanceof RaftError && !verdicts.has(told.code)) return;
+  const expected = (state: State): unknown => orRefusal(() => read(state));
+  if (states.findLast((state) => agrees(told, expected(state), state)) !== undefined) return;
+  const last = states.at(-1);
+  throw new Violation(
+    "I18",
+    `the read ${textOf(request)} is told ${textOf(told)}, which is not true of any revision from ` +
+      `${states[0]?.revision} on; the last has ${textOf(last && expected(last))}`,
+  );
+}
+
+/** Judges a read of keys. */
+export function judgeRange(
+  states: readonly State[],
+  request: RangeRequest,
+  told: RawPage | RaftError,
+): void {
+  judgeRead(states, request, told, (state) => {
+    return { ...rangeOf(state, request), revision: state.revision };
+  });
+}
+
+/** Judges all pages of a scan, by the states in which it may have begun. */
+export function judgeScan(
+  states: readonly State[],
+  request: ScanRequest,
+  pages: readonly RawPage[],
+): void {
+  const entries = pages.flatMap((page) => page.entries);
+  const revisions = [...new Set(pages.map((page) => page.revision))];
+  judgeRead(states, request, { entries, revisions }, (state) => {
+    return { entries: rangeOf(state, request).entries, revisions: [state.revision] };
+  });
+}
+
+/** Judges a list of leases. */
+export function judgeLeaseList(
+  states: readonly State[],
+  request: { readonly after: LeaseId; readonly limit: number },
+  told: readonly LeaseId[] | RaftError,
+): void {
+  judgeRead(states, request, told, ({ leases }) => {
+    const ids = leases.map(({ id }) => id).filter((id) => id > request.after);
+    return ids.sort().slice(0, request.limit);
+  });
+}

@@ -1,0 +1,105 @@
+import { membersOf, type NodeId } from "@quorate/core";
+import type { KvAnswer, KvQuery } from "@quorate/store";
+import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
+import { electionMsOf, type WholePlan } from "../plan/plan.ts";
+import { usPerMs } from "../ports/timeline.ts";
+import type { Calm } from "../world/service.ts";
+import type { WholeWorld } from "../world/world.ts";
+import { outcomeOf } from "./clients/client.ts";
+import type { JudgedStore } from "./clients/judged-store.ts";
+import { textOf } from "./judges/call.ts";
+import type { Ledger } from "./model/ledger.ts";
+
+/** A store whose group has recovered. */
+interface Recovered {
+  readonly world: WholeWorld<KvQuery, KvAnswer>;
+  readonly ledger: Ledger;
+  readonly stores: ReadonlyMap<NodeId, JudgedStore>;
+  readonly errands: ReadonlySet<number>;
+}
+
+/**
+ * Within a bounded time, a group whose members all run must switch its format, all clients must have had
+ * their answers and their changes, and all leases must have ended. Throws `WholeLivenessFailure`.
+ */
+export async function demandStoreLiveness(
+  store: Recovered,
+  { members, boundMs }: Calm,
+): Promise<void> {
+  const { world, ledger, stores, errands } = store;
+  const demand = async (stall: WholeStall, isDone: () => boolean): Promise<void> => {
+    if (await passTime(world, boundMs, isDone)) return;
+    const left = textOf({ errands: [...errands], leases: ledger.state.leases });
+    throw new WholeLivenessFailure(stall, `${Math.ceil(boundMs)} ms without faults leave ${left}`);
+  };
+  if (
+    ledger.state.format === 1 &&
+    membersOf(world.group.newest).every((id) => members.includes(id))
+  ) {
+    for (const id of members) {
+      if (stores.get(id)?.member.status().format.newest !== 1) continue;
+      world.host(id).crash("kill", 0);
+      world.host(id).start();
+    }
+    await demand("format-not-switched", () => ledger.state.format > 1);
+  }
+  await demand("errand-not-finished", () => errands.size === 0);
+  await demand("lease-not-ended", () => ledger.state.leases.length === 0);
+  if (ledger.state.format > 1 && isPunctual(world.plan)) await timeLease(store);
+}
+
+/** Whether a healed world does everything in a short time that is known. */
+function isPunctual(plan: WholePlan): boolean {
+  const isFast = Math.max(plan.frameUsMax, plan.diskUsMax, plan.applyUsMax) <= 2000;
+  return isFast && plan.narrowPerMille + plan.diskBytes === 0;
+}
+
+/** How late a lease may end in such a world, in milliseconds. */
+const lateMsMax = 300;
+
+/** A lease ends on time, although the leader changes shortly before. */
+async function timeLease({ world, ledger, stores }: Recovered): Promise<void> {
+  const id = "1".repeat(16);
+  const electionMs = electionMsOf(world.plan);
+  const ttlMs = 2 * lateMsMax + 2 * electionMs;
+  const all = [...stores.values()];
+  const watched = (call: Promise<unknown> | undefined): void => {
+    if (call !== undefined) outcomeOf(call).catch((error: unknown) => world.broken(error));
+  };
+  const isKnown = (): boolean =>
+    all.every(({ member }) => member.machine.view?.leases.get(id) !== undefined);
+  watched(all[0]?.grant(id, ttlMs));
+  if (!(await passTime(world, ttlMs, isKnown))) return;
+  const countOf = (kind: "leader-changed" | "snapshot-restored" | "members-changed"): number =>
+    world.coverage.counts.get(kind) ?? 0;
+  // After these, a member cannot know when the lease was renewed.
+  const doubtCount = (): number => countOf("snapshot-restored") + countOf("members-changed");
+  const [doubtsBefore, changesBefore] = [doubtCount(), countOf("leader-changed")];
+  await passTime(world, ttlMs - 2 * electionMs);
+  const next = world.group.newest.voters.find(
+    (node) => stores.has(node) && !world.leaders.includes(node),
+  );
+  if (next !== undefined)
+    world.operators.begin({ kind: "transfer", node: next, to: next, timeoutMs: 0 });
+  await passTime(world, 2 * electionMs);
+  const changeCount = countOf("leader-changed");
+  const isLed = world.leaders.some((node) => stores.has(node));
+  if (
+    await passTime(world, lateMsMax, () => ledger.state.leases.every((lease) => lease.id !== id))
+  ) {
+    if (changeCount > changesBefore) world.coverage.count("lease-on-time-after-election");
+  } else if (isLed && changeCount === countOf("leader-changed") && doubtsBefore === doubtCount()) {
+    throw new WholeLivenessFailure("lease-not-ended", `lease ${id} is ${lateMsMax} ms late`);
+  }
+}
+
+/** Lets the world go on for `ms`, or until something `isDone`. Returns whether it is. */
+async function passTime(
+  world: Recovered["world"],
+  ms: number,
+  isDone = (): boolean => false,
+): Promise<boolean> {
+  const endAt = world.timeline.now + ms * usPerMs;
+  while (!isDone() && world.timeline.now < endAt) await world.advance();
+  return isDone();
+}

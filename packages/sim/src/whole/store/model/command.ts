@@ -1,0 +1,102 @@
+import type { EntryId, LogIndex } from "@quorate/core";
+import { byteStringOf, type OperationResult, type PlainCommand, type Step } from "@quorate/store";
+import { type Lease, Refusal, type State } from "./state.ts";
+import { isInvalid, NaiveTransaction } from "./transaction.ts";
+
+/** What an entry, or a part of one, asks of the store. */
+export type Command = Step | PlainCommand;
+
+/** What a command has done. */
+export interface Effect {
+  readonly state: State;
+  readonly result?: OperationResult;
+}
+
+/** The specification of the store: what `command` does in an entry. Throws a `Refusal`. */
+export function carryOut(state: State, command: Command, entry: EntryId): Effect {
+  if (command.kind === "write") {
+    if (isInvalid(command.operation)) throw new Refusal("invalid_argument");
+    const transaction = new NaiveTransaction(state, entry.index);
+    const result = transaction.run(command.operation);
+    return { state: withinLimits(transaction.state), result };
+  }
+  return { state: withinLimits(stateAfter(state, command, entry)) };
+}
+
+function stateAfter(
+  state: State,
+  command: Exclude<Command, { readonly kind: "write" }>,
+  { term, index }: EntryId,
+): State {
+  const lease = state.leases.find(({ id }) => "id" in command && id === command.id);
+  switch (command.kind) {
+    case "put":
+    case "delete":
+      return afterPlain(state, command, index);
+    case "upgrade": {
+      if (state.format > 1) return state;
+      const { keys } = state;
+      const revision = keys.length === 0 ? 1 : index;
+      const moments = [{ revision, keys, changes: [] }];
+      const compactedRevision = keys.length === 0 ? 0 : revision;
+      return { ...state, format: 2, limits: command.limits, revision, compactedRevision, moments };
+    }
+    case "compact":
+      if (command.revision <= state.compactedRevision) throw new Refusal("compacted");
+      if (command.revision > state.revision) throw new Refusal("future_revision");
+      return { ...state, compactedRevision: command.revision };
+    case "limit-history":
+      return { ...state, limits: command.limits };
+    case "grant": {
+      if (lease !== undefined) throw new Refusal("lease_exists");
+      const serial = state.grantCount + 1;
+      const leases = [...state.leases, { id: command.id, ttlMs: command.ttlMs, serial }];
+      return { ...state, leases, grantCount: serial };
+    }
+    case "revoke":
+      if (lease === undefined) throw new Refusal("lease_not_found");
+      return without(state, lease, index);
+    case "expire":
+      return lease?.serial === command.serial && term === command.term
+        ? without(state, lease, index)
+        : state;
+  }
+}
+
+function afterPlain(state: State, command: PlainCommand, index: LogIndex): State {
+  const transaction = new NaiveTransaction(state, index);
+  transaction.run({ ...command, key: byteStringOf(command.key) });
+  if (state.format > 1) return transaction.state;
+  const keys = transaction.state.keys.map((key) => {
+    return { ...key, createRevision: key.index, modRevision: key.index, version: 1 };
+  });
+  return { ...state, keys };
+}
+
+function without(state: State, lease: Lease, index: LogIndex): State {
+  const transaction = new NaiveTransaction(state, index);
+  transaction.delete((key) => key.lease === lease.id);
+  return { ...transaction.state, leases: state.leases.filter((each) => each !== lease) };
+}
+
+/** How much history a store has, as `HistoryLimits` counts it. */
+export function historyOf(state: State): { readonly count: number; readonly bytes: number } {
+  const sizes = state.moments
+    .filter(({ revision }) => revision >= state.compactedRevision)
+    .flatMap(({ changes }) => changes)
+    .map(({ entry, previous }) => entry.key.length + (previous?.value.length ?? 0) + 256);
+  return { count: sizes.length, bytes: sizes.reduce((sum, size) => sum + size, 0) };
+}
+
+/** Drops the changes of the oldest revisions, but never those of the newest. */
+function withinLimits(state: State): State {
+  const { limits, moments, compactedRevision } = state;
+  const { count, bytes } = historyOf(state);
+  if (count <= limits.countMax && bytes <= limits.bytesMax) return state;
+  const [, second] = moments.filter(
+    ({ revision, changes }) => revision >= compactedRevision && changes.length > 0,
+  );
+  return second === undefined
+    ? state
+    : withinLimits({ ...state, compactedRevision: second.revision });
+}

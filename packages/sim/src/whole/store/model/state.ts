@@ -1,0 +1,73 @@
+import type { ErrorCode } from "@quorate/core";
+import {
+  type HistoryLimits,
+  type KeyValue,
+  type LeaseId,
+  type RawChange,
+  type Revision,
+} from "@quorate/store";
+
+/** A key in the model, where all bytes are strings. */
+export type Key = KeyValue & { readonly value: string };
+
+/** What a revision changed, and all keys after it, in order. */
+export interface Moment {
+  readonly revision: Revision;
+  readonly keys: readonly Key[];
+  readonly changes: readonly RawChange[];
+}
+
+/** A lease. One that is granted again under the same id is another object. */
+export interface Lease {
+  readonly id: LeaseId;
+  readonly ttlMs: number;
+  /** The number of its grant. */
+  readonly serial: number;
+}
+
+/** A whole store. It never changes: each command makes a new one. */
+export interface State {
+  readonly format: number;
+  readonly revision: Revision;
+  readonly compactedRevision: Revision;
+  /** In order. */
+  readonly keys: readonly Key[];
+  /** Every revision that there ever was, compacted or not. */
+  readonly moments: readonly Moment[];
+  readonly leases: readonly Lease[];
+  readonly grantCount: number;
+  readonly limits: HistoryLimits;
+}
+
+/** The store before the first command. */
+export const firstState: State = {
+  format: 1,
+  revision: 0,
+  compactedRevision: 0,
+  keys: [],
+  moments: [],
+  leases: [],
+  grantCount: 0,
+  limits: { countMax: 100_000, bytesMax: 64 * 1024 * 1024 },
+};
+
+/** The model refuses a request, and changes nothing. */
+export class Refusal extends Error {
+  override readonly name = "Refusal";
+  readonly code: ErrorCode;
+
+  constructor(code: ErrorCode) {
+    super(code);
+    this.code = code;
+  }
+}
+
+/** What `work` returns, or the refusal that it throws. */
+export function orRefusal<T>(work: () => T): T | Refusal {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof Refusal) return error;
+    throw error;
+  }
+}

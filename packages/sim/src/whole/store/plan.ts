@@ -1,0 +1,75 @@
+import { Draw } from "../../engine/draw.ts";
+import {
+  calmWholePlan,
+  electionMsOf,
+  drawMischief,
+  drawWholePlan,
+  type Mischief,
+  type WholePlan,
+} from "../plan/plan.ts";
+
+/** About how many times larger the state of the store is than that of the registers. */
+const stateFactor = 10;
+
+/** Draws the plan of a seed for a group that runs the store. */
+export function drawStorePlan(seed: number): WholePlan {
+  const plan = isEased(seed) ? eased(drawWholePlan(seed)) : drawWholePlan(seed);
+  const draw = new Draw(seed, 30);
+  return {
+    ...plan,
+    store: 1,
+    heldBits: draw.chance(250) ? draw.below(2 ** 13) : 0,
+    heldMs: draw.below(Math.floor(plan.lengthMs / 3)),
+    historyCountMax: draw.pick([1, 5, 20, 40]),
+    historyBytesMax: draw.pick([1000, 5000, 1_000_000, 1_000_000]),
+    sliceEffort: draw.pick([1, 10, 1000]),
+    watchQueueCountMax: draw.pick([1, 3, 1000]),
+    pageCountMax: draw.pick([1, 3, 1000]),
+    batchBytesMax: draw.pick([40, 1000, 1000]),
+    snapshotChunkBytes: plan.snapshotChunkBytes * stateFactor,
+    snapshotWindowBytes: plan.snapshotWindowBytes * stateFactor,
+    snapshotBytesPerSecond: plan.snapshotBytesPerSecond * stateFactor,
+  };
+}
+
+/** Draws what goes wrong. Errands do most of the work, so only one client makes calls of format 1. */
+export function drawStoreMischief(plan: WholePlan): Mischief {
+  const mischief = drawMischief(plan);
+  const faultGapMs = Math.max(mischief.faultGapMs, isEased(plan.seed) ? mischief.faultMs : 0);
+  return {
+    ...mischief,
+    faultGapMs,
+    clients: 1,
+    callGapMs: Math.max(mischief.callGapMs, 5 * plan.tickMs),
+  };
+}
+
+function isEased(seed: number): boolean {
+  return new Draw(seed, 33).chance(750);
+}
+
+/** Most plans let few writes through. This one has the same faults, but gets work done between them. */
+function eased(plan: WholePlan): WholePlan {
+  const {
+    proposalCountMax,
+    readCountMax,
+    unpersistedBytesMax,
+    unappliedBytesMax,
+    uncommittedBytesMax,
+  } = calmWholePlan;
+  const usMax = 20 * electionMsOf(plan);
+  return {
+    ...plan,
+    lengthMs: 40 * electionMsOf(plan),
+    proposalCountMax,
+    readCountMax,
+    unpersistedBytesMax,
+    unappliedBytesMax,
+    uncommittedBytesMax,
+    frameUsMax: Math.min(plan.frameUsMax, usMax),
+    diskUsMax: Math.min(plan.diskUsMax, usMax),
+    applyUsMax: Math.min(plan.applyUsMax, usMax),
+    lookupMs: 0,
+    narrowPerMille: 0,
+  };
+}

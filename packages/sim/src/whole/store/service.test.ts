@@ -1,0 +1,89 @@
+import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
+import { afterEach, expect, test, vi } from "vitest";
+import type { Decision } from "../decisions/decision.ts";
+import { parseWholeScenario, printWholeScenario } from "../decisions/scenario.ts";
+import { storeCoverageKinds } from "../plan/coverage.ts";
+import { calmWholePlan } from "../plan/plan.ts";
+import { SkewedClock } from "../ports/skewed-clock.ts";
+import { runWhole } from "../run.ts";
+import { replay, type Setup, shrinkDecisions } from "../shrink.ts";
+import { simulateWhole } from "../simulate-whole.ts";
+import { storeApp } from "./app.ts";
+import { errandLabelOf } from "./clients/errands.ts";
+import { drawStoreMischief, drawStorePlan } from "./plan.ts";
+import { StoreService } from "./service.ts";
+
+const setup: Setup<KvQuery, KvAnswer> = {
+  app: storeApp,
+  service: (world) => new StoreService(world),
+};
+const plan = { ...calmWholePlan, store: 1, nodes: 1 };
+const decisions = Array.from({ length: 30 }, (_, number): Decision => {
+  return { kind: "at", at: 400_000 + 10_000 * number, what: { kind: "errand", node: 1, number } };
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+test(
+  "seeds of the store go on until its clients have met with everything",
+  { timeout: 0 },
+  async () => {
+    const unseen = new Set(storeCoverageKinds.filter((kind) => /^(store|watch|lease)-/.test(kind)));
+    unseen.delete("store-expire-in-vain");
+    for (let seed = 1; unseen.size > 0 && seed <= 200; seed++) {
+      const { coverage } = await simulateWhole(seed, { service: "store" });
+      for (const kind of coverage.keys()) unseen.delete(kind);
+    }
+    expect([...unseen]).toEqual([]);
+  },
+);
+
+test("the decisions of a run of the store, written down and played, give the same run", async () => {
+  const drawn = { ...drawStorePlan(4), lengthMs: 2000 };
+  const run = await runWhole({
+    ...setup,
+    plan: drawn,
+    trouble: { kind: "draw", mischief: drawStoreMischief(drawn) },
+  });
+  const text = printWholeScenario({
+    comments: [],
+    expect: "holds",
+    plan: drawn,
+    decisions: run.decisions,
+  });
+  expect(await replay(parseWholeScenario(text), setup)).toMatchObject({
+    hash: run.hash,
+    failure: undefined,
+  });
+});
+
+test("a failure of the store shrinks to the errand that shows it", async () => {
+  vi.spyOn(StoreMember.prototype, "renew").mockResolvedValue(1_000_000);
+  const small = await shrinkDecisions(plan, decisions, "I20", setup, 30);
+  expect(small?.decisions.map((each) => errandLabelOf(plan.seed, each))).toEqual(["hold a lease"]);
+});
+
+test("a watch that starves fails the run", async () => {
+  vi.spyOn(StoreMember.prototype, "watch").mockReturnValue(new Promise(() => {}));
+  const { failure } = await replay({ plan, decisions }, setup);
+  expect(failure?.message).toContain("errand-not-finished");
+});
+
+test.each([
+  ["format-not-switched", 0],
+  ["lease-not-ended", 500],
+])("members that are too slow fail with %s", async (stall, ratePerMille) => {
+  class Slow extends StoreService {
+    override open(
+      ...[life, clock]: Parameters<StoreService["open"]>
+    ): ReturnType<StoreService["open"]> {
+      if (ratePerMille === 0) return { stateMachine: super.open(life, clock).stateMachine };
+      return super.open(life, new SkewedClock(this.world.timeline, life, 1, ratePerMille));
+    }
+  }
+  const { failure } = await replay(
+    { plan, decisions: [] },
+    { ...setup, service: (world) => new Slow(world) },
+  );
+  expect(failure?.message).toContain(stall);
+});
