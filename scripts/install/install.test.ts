@@ -117,6 +117,13 @@ describe("a project that installs the tarball of quorate", () => {
     expect(await node(folder, "both.mjs")).toBe("-2 100 -1 config/new\n");
   });
 
+  test("gets connectStore without loading HTTP until it is called", async () => {
+    const program = `[require("quorate").connectStore.name,
+      process.moduleLoadList.includes("NativeModule _http_client")].join()`;
+    writeFileSync(join(folder, "lazy.cjs"), `console.log(${program})`);
+    expect(await node(folder, "lazy.cjs")).toBe("connectStore,false\n");
+  });
+
   test("starts put from one small file", () => {
     const code = readFileSync(join(installed, "dist/key-value-main.js"), "utf8");
     expect(code).not.toMatch(/\b(from ?|import ?\(?)"\./);

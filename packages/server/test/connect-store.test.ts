@@ -1,11 +1,22 @@
 import { type IncomingMessage, request as forward, type ServerResponse } from "node:http";
+import { openStore } from "@quorate/node";
 import { CompactedError, prefixRange, type RawWatch } from "@quorate/store";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { connectStore } from "../src/client/store/connect.ts";
+import { createHttpServer } from "../src/http/server.ts";
+import { storeSuite } from "../../node/test/store-suite.ts";
 import { cleanUp, deadEnd, stranger } from "./client-fixture.ts";
 import { connected, type Served, served } from "./served-store.ts";
 
 afterEach(cleanUp);
+
+storeSuite("connectStore", async () => {
+  const store = await openStore({ inMemory: true });
+  onTestFinished(() => store.close());
+  const server = createHttpServer(store.replica, { store: store.raw });
+  onTestFinished(() => server.close());
+  return connected([`http://127.0.0.1:${await server.listen("127.0.0.1", 0)}`]);
+});
 
 /** A proxy before `node`. It passes an answer on unless `meddle` returns true. */
 function proxy(

@@ -63,7 +63,11 @@ export function answerClientError(error: Error & { code?: string }, socket: Dupl
     socket.destroy();
     return;
   }
-  const refusal = new ApiError(clientErrorCode(error.code), "the request could not be read");
+  const advice = error.code === "HPE_INVALID_URL" ? ": percent-encode its path and query" : "";
+  const refusal = new ApiError(
+    clientErrorCode(error.code),
+    `the request could not be read${advice}`,
+  );
   const { body } = errorAnswer(refusal);
   const head = [
     `HTTP/1.1 ${refusal.status} ${refusal.code}`,
