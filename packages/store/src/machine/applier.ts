@@ -135,7 +135,9 @@ export class Applier {
 
   *#write(operation: Operation, index: LogIndex): Work<OperationResult> {
     const start = this.state.history.end;
-    const result = yield* new Execution(this.state, index, this.#pace).run(operation);
+    const execution = new Execution(this.state, index, this.#pace);
+    const result =
+      operation.kind === "put" ? execution.put(operation) : yield* execution.run(operation);
     yield* this.#commit(start);
     return result;
   }

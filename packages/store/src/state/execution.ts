@@ -38,7 +38,7 @@ export class Execution {
     const { end } = history;
     try {
       if (operation.kind === "transaction") yield* this.#decide(operation);
-      return operation.kind === "put" ? this.#put(operation) : yield* this.#perform(operation);
+      return yield* this.#perform(operation);
     } catch (error) {
       while (history.end > end) {
         this.#state.undo();
@@ -71,7 +71,7 @@ export class Execution {
   *#perform(operation: Operation): Work<OperationResult> {
     switch (operation.kind) {
       case "put":
-        return this.#put(operation);
+        return this.put(operation);
       case "delete":
         return yield* this.#delete(operation);
       case "range": {
@@ -91,7 +91,8 @@ export class Execution {
     }
   }
 
-  #put(put: PutOperation): OperationResult {
+  /** The same as `run` for a put, which is too short to yield. */
+  put(put: PutOperation): OperationResult {
     const state = this.#state;
     const { keepValue = false, keepLease = false, lease: id = noLease } = put;
     const before = state.keys.get(put.key);

@@ -40,9 +40,14 @@ export class Hash implements Hashed {
   /** The last word is padded with zeros: add the length separately. */
   bytes(bytes: Bytes): this {
     const whole = bytes.length & ~3;
-    for (let at = 0; at < whole; at += 4) {
-      const high = (byteAt(bytes, at) << 24) | (byteAt(bytes, at + 1) << 16);
-      this.word(high | (byteAt(bytes, at + 2) << 8) | byteAt(bytes, at + 3));
+    if (typeof bytes === "string") {
+      for (let at = 0; at < whole; at += 4) {
+        const high = (bytes.charCodeAt(at) << 24) | (bytes.charCodeAt(at + 1) << 16);
+        this.word(high | (bytes.charCodeAt(at + 2) << 8) | bytes.charCodeAt(at + 3));
+      }
+    } else {
+      const words = new DataView(bytes.buffer, bytes.byteOffset, whole);
+      for (let at = 0; at < whole; at += 4) this.word(words.getInt32(at));
     }
     let word = 0;
     for (let at = whole; at < bytes.length; at++) word = (word << 8) | byteAt(bytes, at);

@@ -50,6 +50,9 @@ export class Tree<Item extends Keyed> {
   readonly #measure: Measure<Item>;
   #owner: object = {};
   #root: Node<Item>;
+  /** The places on the way to `#sought`, from the root down: a key is often set right after it was read. */
+  readonly #path: number[] = [];
+  #sought: string | undefined;
 
   /** By default, every item weighs 1. */
   constructor(measure: Measure<Item> = counting) {
@@ -72,22 +75,32 @@ export class Tree<Item extends Keyed> {
 
   get(key: string): Item | undefined {
     let node = this.#root;
-    while (node.children !== undefined) node = at(node.children, childFor(node, key));
+    let depth = 0;
+    for (; node.children !== undefined; depth++) {
+      const below = childFor(node, key);
+      this.#path[depth] = below;
+      node = at(node.children, below);
+    }
     const place = placeFor(node, key);
+    this.#path[depth] = place;
+    this.#sought = key;
     return node.keys[place] === key ? node.items[place] : undefined;
   }
 
   /** Adds `item`, in place of any that has its key. */
   set(item: Item): void {
+    if (item.key !== this.#sought) this.get(item.key);
+    this.#sought = undefined;
     const root = this.#own(this.#root);
     this.#root = root;
-    this.#set(root, item);
+    this.#set(root, item, 0);
     if (root.keys.length <= widthMax) return;
     const right = this.#split(root);
     this.#root = this.#newNode(["", at(right.keys, 0)], [], [root, right]);
   }
 
   delete(key: string): void {
+    this.#sought = undefined;
     this.#root = this.#own(this.#root);
     this.#delete(this.#root, key);
     if (this.#root.children?.length === 1) this.#root = at(this.#root.children, 0);
@@ -99,11 +112,11 @@ export class Tree<Item extends Keyed> {
   }
 
   /** Returns by how much the weight grew. */
-  #set(node: Node<Item>, item: Item): number {
+  #set(node: Node<Item>, item: Item, depth: number): number {
     const { key } = item;
+    const place = this.#path[depth] ?? 0;
     let growth: number;
     if (node.children === undefined) {
-      const place = placeFor(node, key);
       growth = this.#measure.weightOf(item);
       if (node.keys[place] === key) {
         growth -= this.#measure.weightOf(at(node.items, place));
@@ -113,10 +126,9 @@ export class Tree<Item extends Keyed> {
         node.items.splice(place, 0, item);
       }
     } else {
-      const place = childFor(node, key);
       const child = this.#own(at(node.children, place));
       node.children[place] = child;
-      growth = this.#set(child, item);
+      growth = this.#set(child, item, depth + 1);
       this.#narrow(node.keys, node.children, place);
     }
     node.weight += growth;
