@@ -6,11 +6,14 @@ import type { CodeSplittingOptions } from "rolldown";
 export const codeChunks: CodeSplittingOptions = chunksOf({
   core: /packages\/core\/src\//,
   wire: /packages\/wire\/src\//,
-  wal: /packages\/wal\/src\/index\./,
+  wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   "runtime-clients": /packages\/runtime\/src\/clients\./,
   runtime: /packages\/runtime\/src\/index\./,
-  "node-clients": /packages\/(node\/src\/clients\.|store\/src\/model\/)/,
-  node: /packages\/(node|store)\/src\/(?!testing|addresses\/free-ports)/,
+  // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
+  "store-front": /packages\/store\/src\/(model|front)\//,
+  store: /packages\/store\/src\//,
+  "node-clients": /packages\/node\/src\/clients\./,
+  node: /packages\/node\/src\/(?!testing|addresses\/free-ports)/,
   client: /packages\/server\/src\/((client|api)\/(?!store)|version|http\/door\/tokens)/,
   "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
   shell:
