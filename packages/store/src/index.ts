@@ -5,7 +5,7 @@ export type { StoreEntry } from "./front/entries.ts";
 export type { KeySelection, StoreKey } from "./front/keys.ts";
 export type { Lease, LeaseOptions } from "./front/lease.ts";
 export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing.ts";
-export type { Store } from "./front/store.ts";
+export type { Store } from "./facade/store.ts";
 export type {
   StepResult,
   StoreCondition,
@@ -21,7 +21,7 @@ export type {
   StorePutOptions,
 } from "./front/writes.ts";
 export type { StorePlatform } from "./front/platform.ts";
-export { storeOn } from "./front/view.ts";
+export { storeOn } from "./facade/view.ts";
 export type { ReplicatedReplica } from "./typed/caller.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./typed/command.ts";
 export type {

@@ -2,30 +2,30 @@ import type { CallOptions } from "@quorate/runtime";
 import type { Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { RawStore } from "../model/raw-store.ts";
-import { checkFields, checkInteger, readFields, writeFields } from "./checks.ts";
-import { codecOf, type ValueFormat } from "./codec.ts";
-import { Connection, type StoreWriteOptions } from "./connection.ts";
-import { Entries, type StoreEntry, type Untyped } from "./entries.ts";
-import { keyOf, type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
-import { holdLease, type Lease, type LeaseOptions } from "./lease.ts";
+import { checkFields, checkInteger, readFields, writeFields } from "../front/checks.ts";
+import { codecOf, type ValueFormat } from "../front/codec.ts";
+import { Connection, type StoreWriteOptions } from "../front/connection.ts";
+import { Entries, type StoreEntry, type Untyped } from "../front/entries.ts";
+import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
+import { holdLease, type Lease, type LeaseOptions } from "../front/lease.ts";
 import {
   type Listing,
   PagedListing,
   type StoreGetOptions,
   type StoreListOptions,
-} from "./listing.ts";
-import { disposable, type StorePlatform } from "./platform.ts";
+} from "../front/listing.ts";
+import { disposable, type StorePlatform } from "../front/platform.ts";
 import type { Store } from "./store.ts";
-import { type StoreTransaction, transact, type TransactionResult } from "./transaction.ts";
-import { update } from "./update.ts";
-import { beginWatch, type StoreWatchOptions, type Watch } from "./watch.ts";
+import { type StoreTransaction, transact, type TransactionResult } from "../front/transaction.ts";
+import { update } from "../front/update.ts";
+import { beginWatch, type StoreWatchOptions, type Watch } from "../front/watch.ts";
 import {
   type StoreDeleted,
   type StoreDeleteOptions,
   type StorePut,
   type StorePutOptions,
   Writes,
-} from "./writes.ts";
+} from "../front/writes.ts";
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
 export function storeOn(platform: StorePlatform, raw: RawStore): Store {

@@ -3,16 +3,21 @@ import type { Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { RawStore } from "../model/raw-store.ts";
 import type { ArgumentSchema } from "../typed/definition.ts";
-import type { ValueCodec } from "./codec.ts";
-import type { StoreWriteOptions } from "./connection.ts";
-import type { StoreEntry, Untyped } from "./entries.ts";
-import type { KeySelection, StoreKey } from "./keys.ts";
-import type { Lease, LeaseOptions } from "./lease.ts";
-import type { Listing, StoreGetOptions, StoreListOptions } from "./listing.ts";
-import type { Disposes } from "./platform.ts";
-import type { StoreTransaction, TransactionResult } from "./transaction.ts";
-import type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "./watch.ts";
-import type { StoreDeleted, StoreDeleteOptions, StorePut, StorePutOptions } from "./writes.ts";
+import type { ValueCodec } from "../front/codec.ts";
+import type { StoreWriteOptions } from "../front/connection.ts";
+import type { StoreEntry, Untyped } from "../front/entries.ts";
+import type { KeySelection, StoreKey } from "../front/keys.ts";
+import type { Lease, LeaseOptions } from "../front/lease.ts";
+import type { Listing, StoreGetOptions, StoreListOptions } from "../front/listing.ts";
+import type { Disposes } from "../front/platform.ts";
+import type { StoreTransaction, TransactionResult } from "../front/transaction.ts";
+import type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "../front/watch.ts";
+import type {
+  StoreDeleted,
+  StoreDeleteOptions,
+  StorePut,
+  StorePutOptions,
+} from "../front/writes.ts";
 
 /**
  * Ordered keys with values and revisions, the same for a member of the group and for a client. Values are
