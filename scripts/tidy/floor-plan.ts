@@ -42,6 +42,7 @@ export const floorPlan: FloorPlan = {
     "drafts/",
     "typed/",
     "front/",
+    "locks/",
     "facade/",
   ],
   sim: [

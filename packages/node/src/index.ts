@@ -204,6 +204,16 @@ export type {
   StatePath,
 } from "@quorate/store";
 export { type MemberStore, openStore, type OpenStoreOptions } from "./store/open.ts";
+export type {
+  JoinOptions,
+  LeadOptions,
+  Lock,
+  LockOptions,
+  Participant,
+  Participants,
+  Presence,
+  Tenure,
+} from "@quorate/store";
 export { storeOver } from "./store/over.ts";
 export {
   CompactedError,

@@ -20,7 +20,17 @@ export type {
   StorePut,
   StorePutOptions,
 } from "./front/writes.ts";
-export type { StorePlatform } from "./front/platform.ts";
+export type {
+  JoinOptions,
+  LeadOptions,
+  Lock,
+  LockOptions,
+  Participant,
+  Participants,
+  Presence,
+  Tenure,
+} from "./locks/coordination.ts";
+export type { Flow, StorePlatform } from "./front/platform.ts";
 export { storeOn } from "./facade/view.ts";
 export type { ReplicatedReplica } from "./typed/caller.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./typed/command.ts";

@@ -1,5 +1,6 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
-import { type RawStore, type Store, storeOn } from "@quorate/store";
+import { type Flow, type RawStore, type Store, storeOn } from "@quorate/store";
 import { NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
 
@@ -11,6 +12,7 @@ export function storeOver(raw: RawStore): Store {
     encodeText: bytesOf,
     decodeText: textOf,
     newAbortController,
+    newFlow,
   };
   return storeOn(platform, raw);
 }
@@ -22,6 +24,23 @@ function bytesOf(text: string): string {
 function textOf(bytes: string | Uint8Array): string {
   if (typeof bytes === "string") return Buffer.from(bytes, "latin1").toString();
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+}
+
+function newFlow<Value>(): Flow<Value> {
+  const storage = new AsyncLocalStorage<Value>();
+  let runningCount = 0;
+  return {
+    current: () => storage.getStore(),
+    async run(value, work) {
+      runningCount += 1;
+      try {
+        return await storage.run(value, work);
+      } finally {
+        // Before Node.js 24, a storage that is enabled slows down every promise of the process.
+        if (--runningCount === 0) storage.disable();
+      }
+    },
+  };
 }
 
 /** After a pause of the process, code may ask the signal before the timer that aborts it has had its turn. */

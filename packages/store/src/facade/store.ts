@@ -1,4 +1,5 @@
 import type { CallOptions } from "@quorate/runtime";
+import type { Coordination } from "../locks/coordination.ts";
 import type { Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { RawStore } from "../model/raw-store.ts";
@@ -24,7 +25,7 @@ import type {
  * JSON, unless `as` says otherwise. Calls reject with a `RaftError`, whose `outcome` says whether a write may
  * have taken effect.
  */
-export interface Store<Value = Untyped> extends Disposes {
+export interface Store<Value = Untyped> extends Coordination, Disposes {
   /** The same store in terms of bytes. */
   readonly raw: RawStore;
 

@@ -1,4 +1,6 @@
 import type { CallOptions } from "@quorate/runtime";
+import type { Coordination } from "../locks/coordination.ts";
+import { coordinationOn } from "../locks/coordinator.ts";
 import type { Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { RawStore } from "../model/raw-store.ts";
@@ -29,11 +31,13 @@ import {
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
 export function storeOn(platform: StorePlatform, raw: RawStore): Store {
-  return viewOf(new Connection(raw, platform), "json");
+  const connection = new Connection(raw, platform);
+  return viewOf(connection, coordinationOn(connection), "json");
 }
 
-function viewOf(connection: Connection, format: ValueFormat): Store {
-  return disposable(new StoreView(connection, format), () => connection.close());
+function viewOf(connection: Connection, coordination: Coordination, format: ValueFormat): Store {
+  const view = Object.assign(new StoreView(connection, coordination, format), coordination);
+  return disposable(view, () => connection.close());
 }
 
 const noOptions = {};
@@ -41,11 +45,13 @@ const noOptions = {};
 /** A connection with one format of values. */
 class StoreView {
   readonly #connection: Connection;
+  readonly #coordination: Coordination;
   readonly #entries: Entries;
   readonly #writes: Writes;
 
-  constructor(connection: Connection, format: ValueFormat) {
+  constructor(connection: Connection, coordination: Coordination, format: ValueFormat) {
     this.#connection = connection;
+    this.#coordination = coordination;
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
     this.#writes = new Writes(connection, this.#entries);
   }
@@ -130,7 +136,7 @@ class StoreView {
   }
 
   as(format: ValueFormat): Store {
-    return viewOf(this.#connection, format);
+    return viewOf(this.#connection, this.#coordination, format);
   }
 
   close(): Promise<void> {

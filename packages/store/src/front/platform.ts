@@ -23,6 +23,14 @@ export interface StorePlatform {
   decodeText(bytes: Bytes): string;
   /** If it can, the signal calls `refresh` before it says whether it is aborted. */
   newAbortController(refresh?: () => void): Aborter;
+  /** Without this, the re-entry of a lock is noticed only at its deadline. */
+  newFlow?<Value>(): Flow<Value>;
+}
+
+/** A value that follows code through its `await`s and callbacks, as with `AsyncLocalStorage`. */
+export interface Flow<Value> {
+  run<T>(value: Value, work: () => Promise<T>): Promise<T>;
+  current(): Value | undefined;
 }
 
 type DisposeKey = SymbolConstructor extends { readonly asyncDispose: infer Key extends symbol }
