@@ -23,8 +23,9 @@ import { measureStore } from "./store/measure-store.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
 
-const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up] [--store]
-                            [--growth] [--typed] [--peers] [--minutes N] [--record] [--json FILE] [--dir DIR]
+const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
+                            [--growth] [--store] [--typed] [--peers]
+                            [--minutes N] [--record] [--json FILE] [--dir DIR]
        npm run bench -- --history
        npm run bench -- --charts [--json FILE]...
 

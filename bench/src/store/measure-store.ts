@@ -45,9 +45,12 @@ export async function measureStore(dir: string, isQuick: boolean): Promise<Figur
   const ports = await freePorts(6);
   const bare = [1, 2, 3].map((id) => new Member("bare", id, dir, ports.slice(0, 3)));
   const store = [1, 2, 3].map((id) => new Member("store", id, dir, ports.slice(3)));
-  const figures = await measureGroup(at(bare, 0), store, isQuick ? 2 : 7).finally(() =>
-    Promise.all([...bare, ...store].map((member) => member.kill())),
-  );
+  let figures: Figure[];
+  try {
+    figures = await measureGroup(at(bare, 0), store, isQuick ? 2 : 7);
+  } finally {
+    await Promise.all([...bare, ...store].map((member) => member.kill()));
+  }
   return [...figures, ...(await measureLarge(join(dir, "large"), isQuick ? 100_000 : 1_000_000))];
 }
 
