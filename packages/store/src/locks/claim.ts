@@ -146,7 +146,10 @@ export class Claim {
       const shut: Operation = { kind: "put", key: this.#gate, value: "null", lease: lease.id };
       const operation = this.#state === "present" ? remove : transaction([], [shut, remove]);
       await persist(connection.platform.clock, lease.signal, () =>
-        connection.write(operation, {}).catch((cause: unknown) => {
+        connection.write(operation, {}).catch(async (cause: unknown) => {
+          // A group without memory refuses the gate, but still deletes.
+          if (operation !== remove && hasCode(cause, "busy"))
+            await connection.write(remove, {}).catch(() => {});
           // Whatever the reason: while the lease is renewed, the key would keep everybody out.
           throw new RaftError("unavailable", "the key is not deleted yet", { cause });
         }),
