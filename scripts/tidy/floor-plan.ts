@@ -98,6 +98,7 @@ export const floorPlan: FloorPlan = {
     "cli/logging/",
     "cli/group/",
     "cli/keys/",
+    "cli/locks/",
     "cli/storage/",
     "cli/flight/",
     "cli/serve/",

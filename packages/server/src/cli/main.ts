@@ -12,6 +12,10 @@ export const commandGroups: readonly CommandGroup[] = [
     names: ["put", "get", "delete", "list", "watch", "txn", "compact"],
     load: async () => [(await import("./keys/commands.ts")).addStoreCommands],
   },
+  {
+    names: ["lock", "lead"],
+    load: async () => [(await import("./locks/commands.ts")).addLockCommands],
+  },
   { names: ["status"], load: async () => [(await import("./group/status-command.ts")).addStatus] },
   {
     names: ["member", "transfer", "forget-leader"],

@@ -25,6 +25,8 @@ export const exitStatus = {
   removed: 5,
   /** The request was answered: a condition on keys does not hold. */
   unmet: 6,
+  /** A command was ended because its lock was lost. */
+  lost: 7,
 } as const;
 
 /** Receives the exit status of the command that was run. */

@@ -10,8 +10,9 @@ Examples:
   $ quorate local                    run a cluster of three on this machine
   $ quorate put greeting hello
   $ quorate get greeting
-  $ quorate put locks/backup me --if-absent --ttl 30
-  $ quorate watch locks/
+  $ quorate put workers/a me --if-absent --ttl 30
+  $ quorate watch workers/
+  $ quorate lock backup -- ./backup.sh
   $ quorate status --watch
 ${statuses}`;
 

@@ -1,0 +1,113 @@
+import { spawn } from "node:child_process";
+import { constants } from "node:os";
+import { CommandError } from "../shell/exit-status.ts";
+
+/**
+ * A process between this one and the command, since one that is killed or stopped can end nothing. It ends
+ * the command's process group when told to, or when this process is gone or silent. It is text so that it
+ * starts quickly, however this file is bundled.
+ */
+const keeperSource = `
+const tell = (report, then = () => {}) => process.send(report, then);
+for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => {});
+process.once("message", ({ argv, env, graceMs, silenceMs }) => {
+  let child, isLost = false;
+  const kill = (name) => { try { process.kill(-child.pid, name); } catch {} };
+  const finish = (report) => { kill("SIGKILL"); tell({ ...report, isLost }, () => process.exit()); };
+  const end = () => {
+    if (isLost) return;
+    isLost = true;
+    kill("SIGTERM");
+    setTimeout(kill, graceMs, "SIGKILL");
+  };
+  let silence = setTimeout(() => process.exit(), silenceMs);
+  const start = () => {
+    child = require("node:child_process").spawn(argv[0], argv.slice(1), { env, stdio: "inherit", detached: true });
+    child.on("error", ({ code }) => finish({ failure: code }));
+    child.on("exit", (status, signal) => finish({ status, signal }));
+    tell({ pid: child.pid });
+    clearTimeout(silence);
+    silence = setTimeout(end, silenceMs);
+  };
+  process.on("disconnect", end).on("message", (order) => {
+    if (order === "alive") silence.refresh();
+    else if (order === "end") end();
+    else if (order !== "start") kill(order);
+    else try { start(); } catch ({ code }) { finish({ failure: code }); }
+  });
+  tell({ isReady: true });
+});`;
+
+/** What the keeper has told. */
+interface Report {
+  readonly isReady?: boolean;
+  readonly pid?: number;
+  readonly failure?: string;
+  readonly status?: number | null;
+  readonly signal?: NodeJS.Signals | null;
+  readonly isLost?: boolean;
+}
+
+/** A command that runs only while a lock is held. */
+export interface Kept {
+  /** Its exit status as a shell has it; undefined if it was ended since the lock was no longer certain. */
+  readonly ended: Promise<number | undefined>;
+  pass(signal: NodeJS.Signals): void;
+}
+
+/** The exit status of a process that `signal` has ended. */
+export function statusAfter(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+/** Runs `argv` until `held` aborts, which is the signal of a lock with `ttlMs`. */
+export function keep(
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+  held: AbortSignal,
+  ttlMs: number,
+): Kept {
+  const keeper = spawn(process.execPath, ["-e", keeperSource], {
+    detached: true,
+    env: { ...process.env, NODE_OPTIONS: "" },
+    stdio: ["inherit", "inherit", "inherit", "ipc"],
+  });
+  let report: Report = {};
+  const early: NodeJS.Signals[] = [];
+  const send = (order: string | object): void => void keeper.send(order, () => {});
+  const beat = (): void => send(held.aborted ? "end" : "alive");
+  const timer = setInterval(beat, ttlMs / 20);
+  held.addEventListener("abort", beat);
+  // A lease is renewed by 0.35 of its time, and its signal aborts at 0.82.
+  send({ argv, env, graceMs: 0.1 * ttlMs, silenceMs: 0.5 * ttlMs });
+  keeper.on("message", (told: Report) => {
+    report = { ...report, ...told };
+    if (told.isReady !== true) return;
+    // The keeper may have taken long to start.
+    if (held.aborted) keeper.kill("SIGKILL");
+    else for (const order of ["start", ...early]) send(order);
+  });
+  const ended = new Promise(
+    (resolve, reject) => void keeper.on("close", resolve).on("error", reject),
+  )
+    .then(() => statusOf(report, argv))
+    .finally(() => clearInterval(timer));
+  return {
+    ended,
+    pass: (signal) => (report.isReady === true ? send(signal) : void early.push(signal)),
+  };
+}
+
+function statusOf(report: Report, [name]: readonly string[]): number | undefined {
+  const { pid, failure, status, signal, isLost } = report;
+  if (failure === "ENOENT") throw new CommandError(`${name}: command not found`, 127);
+  if (failure !== undefined) throw new CommandError(`${name}: cannot be run (${failure})`, 126);
+  if (isLost === false) return status ?? statusAfter(signal ?? "SIGKILL");
+  try {
+    // The keeper itself was killed.
+    if (isLost === undefined && pid !== undefined) process.kill(-pid, "SIGKILL");
+  } catch {
+    // So was the command.
+  }
+  return undefined;
+}
