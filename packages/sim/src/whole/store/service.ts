@@ -170,6 +170,6 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
       });
       companion.start({ replica, node, ask });
     };
-    return { start, answer: (request) => companion.answer(request), stop: () => companion.stop() };
+    return { ...companion, start };
   }
 }
