@@ -19,12 +19,13 @@ import { measureFailoverPeers } from "./peers/failover-peers.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
 import { measureWholePeers } from "./peers/whole-peers.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
+import { measureLocks } from "./store/measure-locks.ts";
 import { measureStore } from "./store/measure-store.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
-                            [--growth] [--store] [--typed] [--peers]
+                            [--growth] [--store] [--locks] [--typed] [--peers]
                             [--minutes N] [--record] [--json FILE] [--dir DIR]
        npm run bench -- --history
        npm run bench -- --charts [--json FILE]...
@@ -37,6 +38,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --catch-up   followers that are up to 10,000,000 entries, 200 terms or a snapshot of 1 GiB behind
   --growth     cost per entry as the log and the group grow, and memory as time goes by
   --store      the store beside a bare replica; its reads and watches; 1,000,000 keys and leases
+  --locks      locks and leaders; beside redlock, if redis-server is installed
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
@@ -73,6 +75,7 @@ interface Choice {
   readonly whole: boolean;
   readonly failover: boolean;
   readonly store: boolean;
+  readonly locks: boolean;
   readonly counts: boolean;
   readonly "catch-up": boolean;
   readonly growth: boolean;
@@ -91,6 +94,7 @@ async function main(): Promise<void> {
       whole: { type: "boolean", default: false },
       failover: { type: "boolean", default: false },
       store: { type: "boolean", default: false },
+      locks: { type: "boolean", default: false },
       counts: { type: "boolean", default: false },
       "catch-up": { type: "boolean", default: false },
       growth: { type: "boolean", default: false },
@@ -153,7 +157,7 @@ interface Values extends Omit<Choice, "minutes"> {
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, counts, growth, typed, "catch-up": catchUp } = values;
-  if (values.peers && (counts || catchUp || growth || typed || values.store)) {
+  if (values.peers && (counts || catchUp || growth || typed || values.store || values.locks)) {
     throw new Error("--peers is about --core, --whole and --failover alone");
   }
   const isAll = !(
@@ -164,7 +168,8 @@ function choiceOf(values: Values): Choice {
     catchUp ||
     growth ||
     typed ||
-    values.store
+    values.store ||
+    values.locks
   );
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) throw new Error(`--minutes takes a number above 0, not ${values.minutes}`);
@@ -212,6 +217,9 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
   }
   if (choice.store) {
     figures.push(...(await withRunDir(choice.dir, (dir) => measureStore(dir, choice.quick))));
+  }
+  if (choice.locks) {
+    figures.push(...(await withRunDir(choice.dir, (dir) => measureLocks(dir, choice.quick))));
   }
   if (choice.typed) {
     for (const count of [1e3, 1e5, 1e6]) figures.push(...(await measureTypedState(count)));

@@ -7,7 +7,7 @@ import type { Figure } from "../figure.ts";
 import { Samples } from "../samples.ts";
 
 /** A process with a replica, which does one of its tasks at a time. */
-class Member {
+export class Member {
   readonly #child: ChildProcess;
   readonly #exit: Promise<unknown>;
   readonly #started: Promise<unknown>;
@@ -144,7 +144,8 @@ async function measureLarge(dir: string, count: number): Promise<Figure[]> {
   return figures;
 }
 
-function figureOf(name: string, unit: string, values: readonly number[]): Figure {
+/** The median of `values`, as a figure of the store. */
+export function figureOf(name: string, unit: string, values: readonly number[]): Figure {
   const { median: value, min, max } = new Samples(values);
   const isRate = unit === "/s";
   return {

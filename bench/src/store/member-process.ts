@@ -1,6 +1,7 @@
 import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/core";
 import { openStore, startReplica, type StateMachine, useCrc32c } from "@quorate/node";
+import { lockTasks } from "./lock-tasks.ts";
 import { bareTasks, storeTasks } from "./tasks.ts";
 
 const [kind, id, dataDir = "", role, ...addresses] = process.argv.slice(2);
@@ -21,7 +22,7 @@ const stateMachine: StateMachine<never, undefined> = {
 useCrc32c((bytes, seed) => crc32c(bytes, seed));
 const store = kind === "store" ? await openStore(options) : undefined;
 const tasks = store
-  ? storeTasks(store)
+  ? { ...storeTasks(store), ...lockTasks(store) }
   : bareTasks(await startReplica({ ...options, stateMachine }));
 tasks["add"] = async (port = 0) => {
   await store?.replica.members.add({ id: 2, address: `127.0.0.1:${port}`, as: "learner" });
