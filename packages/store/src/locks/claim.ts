@@ -148,8 +148,9 @@ export class Claim {
       await persist(connection.platform.clock, lease.signal, () =>
         connection.write(operation, {}).catch(async (cause: unknown) => {
           // A group without memory refuses the gate, but still deletes.
-          if (operation !== remove && hasCode(cause, "busy"))
+          if (operation !== remove && hasCode(cause, "busy")) {
             await connection.write(remove, {}).catch(() => {});
+          }
           // Whatever the reason: while the lease is renewed, the key would keep everybody out.
           throw new RaftError("unavailable", "the key is not deleted yet", { cause });
         }),

@@ -84,7 +84,7 @@ export class Claims {
       const options = { outcome: "not-applied", cause } as const;
       wait.abort(new RaftError(code, `${how} for ${attempt.awaited()}`, options));
     };
-    const expire = (): void => giveUp("unavailable", `waited ${limitMs} ms`, failure);
+    const expire = (): void => giveUp("unavailable", `waited ${shown(limitMs)} ms`, failure);
     const timer = limitMs === undefined ? undefined : platform.clock.setTimer(limitMs, expire);
     const unlisten = onAbort(signal, (cause) => giveUp("aborted", "aborted while waiting", cause));
     const leave = onAbort(this.closing, (reason) => wait.abort(reason));

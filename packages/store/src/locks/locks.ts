@@ -56,8 +56,9 @@ export class Locks {
     if (typeof options === "function") throw invalid("to run a function, use withLock(name, work)");
     checkFields("the options of a lock", options, lockFields);
     const { holders = 1, ttlMs = 10_000, signal, timeoutMs = waits ? 60_000 : 5000 } = options;
-    if (holders > holdersMax)
+    if (holders > holdersMax) {
       throw invalid(`holders must be at most ${holdersMax}: got ${holders}`);
+    }
     if (this.#flow?.current()?.some((call) => call.isRunning && call.name === name) === true) {
       throw invalid(
         `this code runs within withLock(${shown(name)}), and locks are not re-entrant: ` +

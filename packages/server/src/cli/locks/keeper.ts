@@ -8,6 +8,7 @@ import { CommandError } from "../shell/exit-status.ts";
  * starts quickly, however this file is bundled.
  */
 const keeperSource = `
+const { spawn } = require("node:child_process");
 const tell = (report, then = () => {}) => process.send(report, then);
 for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => {});
 process.once("message", ({ argv, env, graceMs, silenceMs }) => {
@@ -22,7 +23,7 @@ process.once("message", ({ argv, env, graceMs, silenceMs }) => {
   };
   let silence = setTimeout(() => process.exit(), silenceMs);
   const start = () => {
-    child = require("node:child_process").spawn(argv[0], argv.slice(1), { env, stdio: "inherit", detached: true });
+    child = spawn(argv[0], argv.slice(1), { env, stdio: "inherit", detached: true });
     child.on("error", ({ code }) => finish({ failure: code }));
     child.on("exit", (status, signal) => finish({ status, signal }));
     tell({ pid: child.pid });
@@ -98,7 +99,7 @@ export function keep(
   };
 }
 
-function statusOf(report: Report, [name]: readonly string[]): number | undefined {
+function statusOf(report: Report, [name = ""]: readonly string[]): number | undefined {
   const { pid, failure, status, signal, isLost } = report;
   if (failure === "ENOENT") throw new CommandError(`${name}: command not found`, 127);
   if (failure !== undefined) throw new CommandError(`${name}: cannot be run (${failure})`, 126);
