@@ -185,6 +185,9 @@ function refusalCases(open: Open): void {
           (wrong) => ["transaction", wrong] as const,
         ),
         ["get", "a", { consistency: "strong" }],
+        ["get", "a", null],
+        ["get", "a", 5000],
+        ["get", "a", { local: true }],
         ["update", "a", 1],
         ["update", "a", () => {}],
       ];

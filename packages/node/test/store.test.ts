@@ -72,6 +72,7 @@ test("a store alone grows once it has a cluster, and then needs it", async () =>
 
 test("a watch that has ended leaves nothing in its member", async () => {
   const store = await open({ inMemory: true });
+  expect(store.status().revision).toBe(1);
   store.watch().close();
   const watch = store.watch();
   await store.put("a", 1);

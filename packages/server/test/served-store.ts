@@ -48,6 +48,7 @@ export async function group(formats: readonly number[] = [2]): Promise<[Member, 
       stateMachine,
       companion,
       tickMs: 20,
+      leadsAlone: true,
       segmentBytes: 1024 * 1024,
     });
     onTestFinished(() => member.close());

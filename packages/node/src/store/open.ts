@@ -1,5 +1,5 @@
 import { type NodeId, RaftError, shown } from "@quorate/core";
-import type { Replica } from "@quorate/runtime";
+import { checkWanted, type Replica } from "@quorate/runtime";
 import {
   type HistoryLimits,
   type KvAnswer,
@@ -45,8 +45,6 @@ export type OpenStoreOptions = StoreSettings &
 
 /** The store of a member of the group. */
 export interface MemberStore extends Store {
-  /** With `replica`, what `createHttpServer` needs to serve this store to clients. */
-  readonly raw: Store["raw"] & Pick<MemberStore, "status">;
   /** For members, leadership, snapshots and events. */
   readonly replica: Replica<KvQuery, KvAnswer>;
   /** The revision, the numbers of keys, leases and watches, and the format, as this member knows them. */
@@ -90,9 +88,12 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
       : startReplica({ ...settings, cluster, dataDir }));
     // The member knows only the replica within, which does not release the directory.
     member.close = () => replica.close();
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `raw` is what the store was made of
-    const store = storeOver(member) as Store & { readonly raw: StoreMember };
-    return Object.assign(store, { replica, status: () => member.status() });
+    if (cluster === undefined && formatMax !== 1) {
+      // So that its status and local reads are current. If it cannot lead, its calls will say why.
+      await member.range({ key: "\0" }, { signal: options.signal }).catch(() => {});
+      checkWanted(options.signal);
+    }
+    return Object.assign(storeOver(member), { replica, status: () => member.status() });
   } catch (error) {
     await member.close();
     throw error;

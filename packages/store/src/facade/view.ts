@@ -7,7 +7,7 @@ import type { RawStore } from "../model/raw-store.ts";
 import { checkFields, checkInteger, readFields, writeFields } from "../front/checks.ts";
 import { codecOf, type ValueFormat } from "../front/codec.ts";
 import { Connection, type StoreWriteOptions } from "../front/connection.ts";
-import { Entries, type StoreEntry, type Untyped } from "../front/entries.ts";
+import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
 import { holdLease, type Lease, type LeaseOptions } from "../front/lease.ts";
 import {
@@ -61,11 +61,17 @@ class StoreView {
   }
 
   async get(key: StoreKey, options: StoreGetOptions = noOptions): Promise<StoreEntry | undefined> {
-    checkFields("the options of get", options, readFields);
+    // A local read takes under a microsecond, so the usual case skips what it can.
+    for (const name in options) {
+      if (name !== "consistency") checkFields("the options of get", options, readFields);
+    }
     const entries = this.#entries;
-    const request = { key: keyOf(entries.platform, key), revision: options.revision };
-    const found = (await this.raw.range(request, options)).entries[0];
-    return found && entries.withValue(found, entries.decode(found));
+    const bytes = keyOf(entries.platform, key);
+    const page = await this.raw.range({ key: bytes, revision: options?.revision }, options);
+    const found = page.entries[0];
+    if (found === undefined) return undefined;
+    const value = entries.decode(found);
+    return bytes === key ? entryOf(bytes, found, value) : entries.withValue(found, value);
   }
 
   put(key: StoreKey, value: unknown, options: StorePutOptions = noOptions): Promise<StorePut> {

@@ -71,9 +71,7 @@ export class Entries {
 
   withValue<Value>(raw: Omit<KeyValue, "value">, value: Value): StoreEntry<Value> {
     const { key, keyBytes } = this.name(raw.key);
-    const { modRevision: revision, createRevision, version } = raw;
-    const lease = raw.lease === noLease ? undefined : raw.lease;
-    const entry = { key, value, revision, createRevision, version, lease };
+    const entry = entryOf(key, raw, value);
     return keyBytes === undefined ? entry : { ...entry, keyBytes };
   }
 
@@ -87,6 +85,17 @@ export class Entries {
       });
     }
   }
+}
+
+/** The entry for `raw`, whose key and value are decoded already. */
+export function entryOf<Value>(
+  key: string,
+  raw: Omit<KeyValue, "value">,
+  value: Value,
+): StoreEntry<Value> {
+  const { modRevision: revision, createRevision, version } = raw;
+  const lease = raw.lease === noLease ? undefined : raw.lease;
+  return { key, value, revision, createRevision, version, lease };
 }
 
 function explained(code: RaftError["code"], what: string, error: unknown): RaftError {
