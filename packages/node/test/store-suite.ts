@@ -133,65 +133,70 @@ function valueCases(open: Open): void {
   });
 }
 
+function wrongCalls(): (readonly [
+  "put" | "get" | "delete" | "update" | "transaction",
+  ...unknown[],
+])[] {
+  const values = [
+    undefined,
+    Number.NaN,
+    1n,
+    { n: 1n },
+    new Map(),
+    new Date(),
+    Buffer.of(1),
+    () => {},
+    Promise.resolve(),
+  ];
+  const options = [
+    5000,
+    null,
+    { ttl: 1 },
+    { ttlMs: 0 },
+    { ifAbsent: 1 },
+    { ifRevision: "2" },
+    { lease: {} },
+    { idempotencyKey: "" },
+    { timeoutMs: -1 },
+  ];
+  const selections = [
+    undefined,
+    null,
+    "",
+    {},
+    [],
+    { prefix: undefined },
+    { from: "", end: "b" },
+    { key: "a", prefix: "" },
+  ];
+  const conditions = [
+    { key: "a" },
+    { key: "a", revision: undefined },
+    { key: "a", version: 1, is: "==" },
+  ];
+  return [
+    ...values.map((value) => ["put", "a", value] as const),
+    ...options.map((wrong) => ["put", "a", 1, wrong] as const),
+    ...["", 1, "\ud800"].map((key) => ["put", key, 1] as const),
+    ...selections.map((keys) => ["delete", keys] as const),
+    ...conditions.map((condition) => ["transaction", { if: [condition] }] as const),
+    ...[undefined, { if: {} }, { else: [{ set: "a" }] }].map(
+      (wrong) => ["transaction", wrong] as const,
+    ),
+    ["get", "a", { consistency: "strong" }],
+    ["get", "a", null],
+    ["get", "a", 5000],
+    ["get", "a", { local: true }],
+    ["update", "a", 1],
+    ["update", "a", () => {}],
+  ];
+}
+
 function refusalCases(open: Open): void {
   test("refuses mistakes, and writes nothing", async () => {
     const store = await open();
     const { revision } = await store.put("a", 1);
-    const values = [
-      undefined,
-      Number.NaN,
-      1n,
-      { n: 1n },
-      new Map(),
-      new Date(),
-      Buffer.of(1),
-      open,
-      Promise.resolve(),
-    ];
-    const options = [
-      5000,
-      null,
-      { ttl: 1 },
-      { ttlMs: 0 },
-      { ifAbsent: 1 },
-      { ifRevision: "2" },
-      { lease: {} },
-      { idempotencyKey: "" },
-      { timeoutMs: -1 },
-    ];
-    const selections = [
-      undefined,
-      null,
-      "",
-      {},
-      [],
-      { prefix: undefined },
-      { from: "", end: "b" },
-      { key: "a", prefix: "" },
-    ];
-    const conditions = [
-      { key: "a" },
-      { key: "a", revision: undefined },
-      { key: "a", version: 1, is: "==" },
-    ];
-    const calls: (readonly ["put" | "get" | "delete" | "update" | "transaction", ...unknown[]])[] =
-      [
-        ...values.map((value) => ["put", "a", value] as const),
-        ...options.map((wrong) => ["put", "a", 1, wrong] as const),
-        ...["", 1, "\ud800"].map((key) => ["put", key, 1] as const),
-        ...selections.map((keys) => ["delete", keys] as const),
-        ...conditions.map((condition) => ["transaction", { if: [condition] }] as const),
-        ...[undefined, { if: {} }, { else: [{ set: "a" }] }].map(
-          (wrong) => ["transaction", wrong] as const,
-        ),
-        ["get", "a", { consistency: "strong" }],
-        ["get", "a", null],
-        ["get", "a", 5000],
-        ["get", "a", { local: true }],
-        ["update", "a", 1],
-        ["update", "a", () => {}],
-      ];
-    for (const [at, [method, ...args]] of calls.entries()) {
+    for (const [at, [method, ...args]] of wrongCalls().entries()) {
       await expect(Reflect.apply(store[method], store, args), `call ${at}`).rejects.toMatchObject({
         code: "invalid_argument",
       });

@@ -4,6 +4,7 @@ import {
   type HistoryLimits,
   type KvAnswer,
   type KvQuery,
+  type RawStore,
   type Store,
   StoreMember,
   type StoreStatus,
@@ -45,6 +46,8 @@ export type OpenStoreOptions = StoreSettings &
 
 /** The store of a member of the group. */
 export interface MemberStore extends Store {
+  /** The same store in terms of bytes, which `createHttpServer` can serve. */
+  readonly raw: RawStore & { status(): StoreStatus };
   /** For members, leadership, snapshots and events. */
   readonly replica: Replica<KvQuery, KvAnswer>;
   /** The revision, the numbers of keys, leases and watches, and the format, as this member knows them. */
@@ -93,7 +96,11 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
       await member.range({ key: "\0" }, { signal: options.signal }).catch(() => {});
       checkWanted(options.signal);
     }
-    return Object.assign(storeOver(member), { replica, status: () => member.status() });
+    return Object.assign(storeOver(member), {
+      raw: member,
+      replica,
+      status: () => member.status(),
+    });
   } catch (error) {
     await member.close();
     throw error;

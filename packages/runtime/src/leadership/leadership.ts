@@ -27,6 +27,8 @@ export interface LeadershipHost extends Preferences {
 export interface LeadershipTiming {
   readonly tickMs: number;
   readonly electionTimeoutTicks: Ticks;
+  /** Whether the only voter skips its first election timeout. */
+  readonly leadsAlone?: boolean;
 }
 
 /** How many election timeouts a write may take before the disk counts as stuck. */
@@ -72,10 +74,15 @@ export class Leadership {
   /** Why it gives up the leadership of a term. */
   #reason: { readonly term: Term; readonly end: LeadershipEnd } | undefined;
   #lastEnd: LeadershipEnd | undefined;
+  #mayLeadAlone: boolean;
 
-  constructor({ tickMs, electionTimeoutTicks }: LeadershipTiming, host: LeadershipHost) {
+  constructor(
+    { tickMs, electionTimeoutTicks, leadsAlone = false }: LeadershipTiming,
+    host: LeadershipHost,
+  ) {
     const timeoutMs = electionTimeoutTicks * tickMs;
     this.#host = host;
+    this.#mayLeadAlone = leadsAlone;
     this.#priority = new LeadershipPriority(electionTimeoutTicks, host);
     this.#diskWatch = new DiskWatch(stuckTimeouts * electionTimeoutTicks);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
@@ -101,6 +108,17 @@ export class Leadership {
    */
   get hasTransferred(): boolean {
     return this.#transferTerm === this.#host.node.term;
+  }
+
+  /** Campaigns if this node has started as the only voter. */
+  leadIfAlone(): void {
+    if (!this.#mayLeadAlone) return;
+    const { node } = this.#host;
+    const { role, voters } = node.status();
+    const isAlone = role === "follower" && voters.length === 1 && voters[0] === node.id;
+    if (isAlone) node.campaign();
+    // It stays a follower until it has applied the changes of members in its log.
+    this.#mayLeadAlone = isAlone && node.role === "follower";
   }
 
   /** Watches a write to the log, and returns its result. */

@@ -12,7 +12,6 @@ import { checkCallOptions } from "../options/call.ts";
 import { interruptionOf } from "../api/failure.ts";
 import { figuresOf, type FigureSources } from "../observe/figures.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
-import { campaignIfAlone } from "../leadership/alone.ts";
 import { transferLeadership } from "../leadership/calls.ts";
 import type { Receiver } from "../api/ports.ts";
 import type {
@@ -79,7 +78,6 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #removedBy: NodeId = none;
   /** True until `start`, as if a pump were already scheduled: nothing is sent before the network is open. */
   #pumpIsDue = true;
-  #mayLeadAlone: boolean;
   #closing: Promise<void> | undefined;
   readonly #roleWatch: RoleWatch;
   readonly #sources: FigureSources;
@@ -88,7 +86,6 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const { node, log, store } = opened;
     this.id = node.id;
     this.#options = options;
-    this.#mayLeadAlone = options.leadsAlone;
     this.#node = node;
     this.#log = log;
     this.#store = store;
@@ -302,9 +299,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#pumpIsDue = false;
     if (isOver(this.#state)) return;
     const { members, outbox, diskQueue, applyQueue, applyBacklog, reads } = this.#parts;
-    if (this.#mayLeadAlone && this.#state.kind === "running") {
-      this.#mayLeadAlone = campaignIfAlone(this.#node);
-    }
+    if (this.#state.kind === "running") this.#parts.leadership.leadIfAlone();
     members.observe();
     applyBacklog.count();
     if (!this.#isSilent()) reads.request();

@@ -44,34 +44,37 @@ const noOptions = {};
 
 /** A connection with one format of values. */
 class StoreView {
+  readonly raw: RawStore;
   readonly #connection: Connection;
   readonly #coordination: Coordination;
   readonly #entries: Entries;
   readonly #writes: Writes;
 
   constructor(connection: Connection, coordination: Coordination, format: ValueFormat) {
+    this.raw = connection.raw;
     this.#connection = connection;
     this.#coordination = coordination;
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
     this.#writes = new Writes(connection, this.#entries);
   }
 
-  get raw(): RawStore {
-    return this.#connection.raw;
-  }
-
-  async get(key: StoreKey, options: StoreGetOptions = noOptions): Promise<StoreEntry | undefined> {
-    // A local read takes under a microsecond, so the usual case skips what it can.
-    for (const name in options) {
-      if (name !== "consistency") checkFields("the options of get", options, readFields);
+  /** A local read takes about a microsecond, so the usual case skips what it can, even `await`. */
+  get(key: StoreKey, options: StoreGetOptions = noOptions): Promise<StoreEntry | undefined> {
+    try {
+      for (const name in options) {
+        if (name !== "consistency") checkFields("the options of get", options, readFields);
+      }
+      const entries = this.#entries;
+      const bytes = keyOf(entries.platform, key);
+      return this.raw.range({ key: bytes, revision: options?.revision }, options).then((page) => {
+        const found = page.entries[0];
+        if (found === undefined) return undefined;
+        const value = entries.decode(found);
+        return bytes === key ? entryOf(bytes, found, value) : entries.withValue(found, value);
+      });
+    } catch (error) {
+      return Promise.reject(error instanceof Error ? error : new Error(String(error)));
     }
-    const entries = this.#entries;
-    const bytes = keyOf(entries.platform, key);
-    const page = await this.raw.range({ key: bytes, revision: options?.revision }, options);
-    const found = page.entries[0];
-    if (found === undefined) return undefined;
-    const value = entries.decode(found);
-    return bytes === key ? entryOf(bytes, found, value) : entries.withValue(found, value);
   }
 
   put(key: StoreKey, value: unknown, options: StorePutOptions = noOptions): Promise<StorePut> {

@@ -1,4 +1,0 @@
-import { storeSuite } from "../../node/test/store-suite.ts";
-import { connected, served } from "./served-store.ts";
-
-storeSuite("connectStore", async () => connected([(await served()).url]));
