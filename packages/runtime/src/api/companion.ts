@@ -24,6 +24,8 @@ export interface CompanionHost<Query, Answer> {
   readonly replica: Replica<Query, Answer>;
   /** The node's place in the group at this very moment, at no cost. */
   readonly node: Pick<RaftNode, "id" | "role" | "term" | "leader" | "confState" | "confIndex">;
+  /** The disk space that is set aside for a snapshot on a full disk: see `ReplicaOptions`. */
+  readonly reserveBytes: number;
   /**
    * Asks the companion of the member `to`, once. Rejects at once with `unavailable` if that member is not
    * connected, and with `unknown_message` if it has no companion.

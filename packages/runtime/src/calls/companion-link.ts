@@ -24,10 +24,11 @@ export class CompanionLink<Query, Answer> {
     this.#host = host;
   }
 
-  start(replica: Replica<Query, Answer>): void {
+  start(replica: Replica<Query, Answer>, reserveBytes: number): void {
     this.#isRunning = true;
     this.#companion?.start({
       replica,
+      reserveBytes,
       node: this.#host.node,
       ask: (to, request, timeoutMs) =>
         new Promise((resolve, reject) => {

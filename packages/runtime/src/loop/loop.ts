@@ -107,7 +107,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     );
     this.#pumpIsDue = false;
     this.#parts.diskRoom.start();
-    this.#parts.companion.start(this);
+    this.#parts.companion.start(this, this.#options.reserveBytes);
     this.#wake();
   }
 

@@ -38,6 +38,17 @@ export class Group {
     return this.end === undefined && this.node.role === "leader" ? this.node.term : none;
   }
 
+  /**
+   * How many bytes of history this member has room for. History is in every snapshot, and a full disk
+   * recovers only if a snapshot fits into its reserve.
+   */
+  get historyRoom(): number {
+    const { bytesMax = Infinity } = this.replica.status().memory;
+    const { reserveBytes } = this.#host;
+    const diskBytes = reserveBytes === 0 ? Infinity : Math.max(256 * 1024, reserveBytes / 4);
+    return Math.floor(Math.min(bytesMax / 16, diskBytes));
+  }
+
   /** Resolves once the state is as fresh as a read with `options` needs it. */
   async catchUp(options?: ReadOptions): Promise<void> {
     await this.replica.read(noKey, options);

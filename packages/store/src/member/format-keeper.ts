@@ -105,8 +105,7 @@ export class FormatKeeper {
       this.#waitsFor.length === 0 && group.agreed((id) => said.get(id) ?? 0) >= formatMax;
     const isSame = group.ledTerm === ledTerm && group.replica.members.list().index === index;
     if (ledTerm === none || !isSame || !isAgreed) return false;
-    const { bytesMax: memoryBytes = Infinity } = group.replica.status().memory;
-    const bytesMax = Math.min(historyDefault.bytesMax, Math.floor(memoryBytes / 16));
+    const bytesMax = Math.min(historyDefault.bytesMax, group.historyRoom);
     await group.propose([
       { kind: "upgrade", limits: this.#wished({ ...historyDefault, bytesMax }) },
     ]);

@@ -29,7 +29,7 @@ export interface StoreMemberOptions {
   /**
    * How much history the group keeps. This member sets it whenever it becomes the leader.
    *
-   * @default 100,000 changes and 64 MiB, but at most a sixteenth of the first leader's `memoryBytesMax`
+   * @default 100,000 changes and 16 MiB; less if the first leader has little memory, or a small reserve
    */
   readonly history?: { readonly [Name in keyof HistoryLimits]?: number | undefined } | undefined;
   /** The default timeout of a call, in milliseconds. @default 5000 */

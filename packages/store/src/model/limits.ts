@@ -26,8 +26,8 @@ export interface HistoryLimits {
   readonly bytesMax: number;
 }
 
-/** What a group keeps unless it is told otherwise, or has little memory. */
-export const historyDefault: HistoryLimits = { countMax: 100_000, bytesMax: 64 * 1024 * 1024 };
+/** What a group keeps unless it is told otherwise, or has little memory or disk. */
+export const historyDefault: HistoryLimits = { countMax: 100_000, bytesMax: 16 * 1024 * 1024 };
 
 /** The newest format of commands, results, snapshots and digests that this version understands. */
 export const storeFormat = 2;

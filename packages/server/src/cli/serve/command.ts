@@ -109,7 +109,7 @@ function addStore(command: Command): void {
     )
     .option(
       "--history-bytes <bytes>",
-      "and how many bytes of them (at first: 64 MiB, or less with little memory)",
+      "and how many bytes of them (at first: 16 MiB, or less with little room)",
       integer(0, 1e15),
     )
     .option(

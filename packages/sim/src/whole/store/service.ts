@@ -168,7 +168,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
         if (kind !== "snapshot-restored" || member.status().watchCount === 0) return;
         this.world.coverage.count("watch-over-snapshot");
       });
-      companion.start({ replica, node, ask });
+      companion.start({ ...host, ask });
     };
     return { ...companion, start };
   }

@@ -48,7 +48,7 @@ export const firstState: State = {
   moments: [],
   leases: [],
   grantCount: 0,
-  limits: { countMax: 100_000, bytesMax: 64 * 1024 * 1024 },
+  limits: { countMax: 100_000, bytesMax: 16 * 1024 * 1024 },
 };
 
 /** The model refuses a request, and changes nothing. */
