@@ -105,8 +105,7 @@ test("log inspect --json is a line for each thing", async () => {
     .map((line): unknown => JSON.parse(line));
   expect(lines[0]).toMatchObject({ kind: "segment", sequence: 1, bytes: 4096 });
   const entries = lines.filter((line) => JSON.stringify(line).startsWith('{"kind":"entry",'));
-  // The first entries are those of every new leader and group, and the opening of the session.
-  expect(entries[3]).toMatchObject({
+  expect(entries.find((entry) => JSON.stringify(entry).includes("Z3JlZXRpbmc="))).toMatchObject({
     entryKind: "command",
     bytes: 46,
     session: { kind: "command", sequence: expect.any(Number) as number },

@@ -283,7 +283,12 @@ test("serve logs elections and leaders, and nothing for each entry", async () =>
   const node = start(options);
   await until("the node is ready", isReady(http));
   // What a process writes arrives some time later.
-  for (const line of ['"message":"election started"', '"message":"node 1 leads"', " serves"]) {
+  for (const line of [
+    '"message":"election started"',
+    '"message":"node 1 leads"',
+    " serves",
+    "uses format 2",
+  ]) {
     await until(`${line} is logged`, () => node.stdout.includes(line));
   }
   const before = node.stdout;

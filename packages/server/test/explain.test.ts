@@ -21,7 +21,7 @@ async function below(cluster: Cluster, options: readonly string[] = []): Promise
   const result = await runHere(["status", "--endpoints", cluster.endpoints.join(","), ...options]);
   expect(result.exit.status).toBe(0);
   const lines = result.stdout.trimEnd().split("\n");
-  return lines.slice(lines.findIndex((line) => line.startsWith("voters ")) + 1);
+  return lines.slice(lines.findIndex((line) => line.startsWith("store: ")) + 1);
 }
 
 async function statusOf(node: ClusterNode, index?: number): Promise<NodeStatus> {

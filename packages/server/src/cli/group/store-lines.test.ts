@@ -1,0 +1,26 @@
+import { type FormatStatus, StoreMachine, type StoreStatus } from "@quorate/store";
+import { expect, test } from "vitest";
+import { storeLines } from "./store-lines.ts";
+
+function storeOf(format: FormatStatus): StoreStatus {
+  return { ...new StoreMachine().figures(), watchCount: 0, format };
+}
+
+const waitsFor = [2, 3, 4, 5].map((id) => ({ id, newest: id === 4 ? 0 : 1 }));
+const statuses = [
+  { id: 1, appliedIndex: 9, store: storeOf({ used: 1, newest: 2, waitsFor }) },
+  { id: 2, appliedIndex: 9 },
+  { id: 3, appliedIndex: 9, store: storeOf({ used: 1, newest: 1, waitsFor: [] }) },
+];
+
+test("storeLines has a remedy for each node that holds the format back", () => {
+  expect(storeLines(statuses)[2]).toContain(
+    "Upgrade node 2. Restart node 3 without --format-max. Start node 4, or remove it. " +
+      "Upgrade node 5, or restart it without --format-max.",
+  );
+});
+
+test("storeLines believes no node that has not yet applied the switch", () => {
+  const ahead = { id: 4, appliedIndex: 10, store: storeOf({ used: 2, newest: 2, waitsFor: [] }) };
+  expect(storeLines([...statuses, ahead])).toEqual([expect.stringContaining("store: format 2")]);
+});
