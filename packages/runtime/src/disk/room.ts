@@ -135,8 +135,10 @@ export class DiskRoom {
    * with `disk_full` if there is still no room.
    */
   async append(append: Append): Promise<void> {
+    // A snapshot may release the reserve at any moment, and a whole segment would take it away.
+    const makesDo = this.#host.log.isShortOfRoom && this.#host.isStoring();
     try {
-      await this.#host.append(append, { untilRoom: () => this.#untilRoom() });
+      await this.#host.append(append, { makesDo, untilRoom: () => this.#untilRoom() });
     } catch (error) {
       if (!isDiskFull(error) || this.#isStopped) throw error;
       await this.#appendInNeed(append);
