@@ -66,10 +66,11 @@ export class Attempts {
     });
   }
 
-  /** Resolves when it is time for another attempt. */
-  async pause(): Promise<void> {
+  /** Resolves when it is time for another attempt, or at the deadline. */
+  async pause({ deadline }: Patience): Promise<void> {
+    const { clock, retryMs } = this.#host;
     await new Promise<void>((resolve) => {
-      this.#host.clock.setTimer(this.#host.retryMs, resolve);
+      clock.setTimer(Math.min(retryMs, Math.max(1, deadline - clock.now())), resolve);
     });
   }
 }

@@ -185,7 +185,7 @@ class ReplicaSession implements Session {
       }
       // A caller that has given up finds out at its next attempt.
       if (this.#identity !== expired || patience.signal?.aborted === true) return;
-      if (this.#isReopening) await this.#attempts.pause();
+      if (this.#isReopening) await this.#attempts.pause(patience);
       else await this.#reopen(patience);
     }
   }
