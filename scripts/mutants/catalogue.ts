@@ -18,6 +18,10 @@ import { roomMutants } from "./room-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
+import { formatMutants } from "./store/formats.ts";
+import { expiryMutants } from "./store/leases.ts";
+import { transactionMutants } from "./store/transactions.ts";
+import { watchMutants } from "./store/watches.ts";
 import { streamMutants } from "./stream-mutants.ts";
 import { successionMutants } from "./succession-mutants.ts";
 import { transferMutants } from "./transfer-mutants.ts";
@@ -51,4 +55,8 @@ export const catalogue: readonly Mutant[] = [
   ...stuckMutants,
   ...roomMutants,
   ...spotMutants,
+  ...transactionMutants,
+  ...watchMutants,
+  ...expiryMutants,
+  ...formatMutants,
 ];

@@ -1,5 +1,5 @@
 /** The id of a row in the catalogue of pitfalls: a letter for the subject, and a number. */
-export type RowId = `${"E" | "R" | "D" | "S" | "M" | "L"}${number}`;
+export type RowId = `${"E" | "R" | "D" | "S" | "M" | "L" | "K"}${number}`;
 
 /**
  * What a bug violates. ES: election safety. LC: leader completeness. LM: log matching. SMS: state machine
@@ -33,8 +33,11 @@ interface Described {
 
 /** A bug that the simulator must find. */
 export interface SimulatedMutant extends Described {
-  /** `core`: nodes and hosts in a synchronous world. `whole`: also replicas, the log and the wire format. */
-  readonly level: "core" | "whole";
+  /**
+   * `core`: nodes and hosts in a synchronous world. `whole`: also replicas, the log and the wire format.
+   * `store`: whole replicas that run the store.
+   */
+  readonly level: "core" | "whole" | "store";
   /** Whether the exhaustive search of small worlds must find it, too. */
   readonly explored: boolean;
 }

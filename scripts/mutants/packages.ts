@@ -4,7 +4,7 @@ import { root } from "../tree.ts";
 import { transpile } from "./transpile.ts";
 
 /** The packages that make up the simulator. */
-const names = ["core", "wire", "wal", "runtime", "sim"] as const;
+const names = ["core", "wire", "wal", "runtime", "store", "sim"] as const;
 
 /** The text of a source file, by its path from the root of the repository. */
 export function readSource(path: string): string {
@@ -39,7 +39,12 @@ export class Build {
     for (const name of names) {
       const below = join(folder, "node_modules/@quorate", name);
       mkdirSync(below, { recursive: true });
-      cpSync(join(root, "packages", name, "package.json"), join(below, "package.json"));
+      // A package that is only ever bundled names nothing but its source.
+      const manifest = readSource(`packages/${name}/package.json`).replaceAll(
+        /"@quorate\/source": "\.\/src\/(\w+)\.ts"/g,
+        '"node": "./dist/$1.js"',
+      );
+      writeFileSync(join(below, "package.json"), manifest);
     }
     for (const [path, script] of this.#scripts) {
       const [, name = "", , ...rest] = path.split("/");

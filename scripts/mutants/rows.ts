@@ -142,6 +142,36 @@ const clients: readonly Row[] = [
   row("L14", "another command at the same index answers the client"),
 ];
 
+const store: readonly Row[] = [
+  row("K1", "a transaction is checked wrongly before it enters the log"),
+  row("K2", "absent keys or ranges are compared wrongly"),
+  row("K3", "the parts of a transaction see the wrong state"),
+  row("K4", "a transaction does not fail as a whole"),
+  row("K5", "revisions are counted wrongly"),
+  row("K6", "a compaction takes too much, or is not refused"),
+  row("K7", "the revision or the state is another after a restart"),
+  row("K8", "a read of the store is stale or torn"),
+  row("K9", "a local read needs a leader"),
+  row("K10", "a write is said not to be applied, or is applied again"),
+  row("K11", "bytes are compared as text"),
+  row("K12", "a watch begins at the wrong revision"),
+  row("K13", "a watch divides or repeats a revision"),
+  row("K14", "a watch goes back in time"),
+  row("K15", "a watch is wrong at the compacted revision"),
+  row("K16", "previous values or filters are wrong"),
+  row("K17", "progress is ahead of the changes"),
+  row("K18", "a slow reader loses changes, or costs without a limit"),
+  row("K19", "a watch misses what came in a snapshot"),
+  row("K20", "a renewal is acknowledged that may not hold"),
+  row("K21", "a new leader ends a lease early"),
+  row("K22", "an outdated expiry takes effect"),
+  row("K23", "a lease outlives its time"),
+  row("K24", "the keys or the limits of a lease are wrong"),
+  row("K25", "a format is used that a member has not agreed to"),
+  row("K26", "the switch of format is not one point in the log"),
+  row("K27", "a format is never switched"),
+];
+
 /** All rows of the catalogue of pitfalls. */
 export const rows: readonly Row[] = [
   ...elections,
@@ -150,4 +180,5 @@ export const rows: readonly Row[] = [
   ...snapshots,
   ...membership,
   ...clients,
+  ...store,
 ];

@@ -5,7 +5,7 @@ import { setImmediate } from "node:timers/promises";
  * A process that runs seeds of the simulator next to it, from several starts, each until the first seed that
  * fails, and prints one line of JSON for each start. Arguments: `simulate` or `simulateWhole`, the maximum
  * number of seeds from each start, and the starts. `exploreStandard` takes no seeds: each start is one
- * exploration.
+ * exploration. A service may follow the function: `simulateWhole:store`.
  */
 
 /** The result for one start. */
@@ -25,10 +25,11 @@ export interface FailureReport {
   readonly label: string | undefined;
 }
 
-type Simulate = (...seed: readonly number[]) => unknown;
+type Simulate = (seed?: number, options?: { readonly service: string | undefined }) => unknown;
 
 async function main(): Promise<void> {
-  const [, , name = "simulate", most = "0", ...starts] = process.argv;
+  const [, , what = "simulate", most = "0", ...starts] = process.argv;
+  const [name = "", service] = what.split(":");
   const simulate = await load(name);
   if (simulate === undefined) {
     process.stdout.write(`${JSON.stringify({ absent: name })}\n`);
@@ -36,7 +37,8 @@ async function main(): Promise<void> {
   }
   for (const start of starts.map(Number)) {
     const explore = (): unknown => simulate();
-    const judge = name === "exploreStandard" ? explore : simulate;
+    const judge =
+      name === "exploreStandard" ? explore : (seed?: number) => simulate(seed, { service });
     const report = await runStart(judge, start, Number(most));
     process.stdout.write(`${JSON.stringify(report)}\n`);
   }

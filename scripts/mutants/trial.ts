@@ -23,6 +23,7 @@ export const fullRange: Range = { starts: [1, 1001, 2001, 3001, 4001], seedCount
 const functions = {
   core: "simulate",
   whole: "simulateWhole",
+  store: "simulateWhole:store",
   explored: "exploreStandard",
 } as const;
 

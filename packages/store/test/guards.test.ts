@@ -1,0 +1,231 @@
+import { setImmediate } from "node:timers/promises";
+import { confStateOf, type ErrorCode, newEntry, type NodeId, RaftError } from "@quorate/core";
+import { ManualClock } from "@quorate/runtime/testing";
+import { describe, expect, test } from "vitest";
+import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
+import { encodePlainCommand } from "../src/format/plain.ts";
+import { decodeNumbers, encodeNumbers, encodeQuestion } from "../src/format/question.ts";
+import { StoreMember } from "../src/member/member.ts";
+import { historyDefault, ttlMsMax } from "../src/model/limits.ts";
+import type { Operation } from "../src/model/operations.ts";
+
+// Coincidences that a whole group seldom meets with: here the test plays the replica and the other members.
+
+const id = "0000000000000001";
+const upgrade: Step = { kind: "upgrade", limits: historyDefault };
+const grant: Step = { kind: "grant", id, ttlMs: 1000 };
+const put = (key: string): Operation => ({ kind: "put", key, value: "" });
+const write = (operation: Operation): Step => ({ kind: "write", operation });
+
+class Stage {
+  readonly clock = new ManualClock();
+  readonly member = new StoreMember({ clock: this.clock, tuning: { watchQueueCountMax: 2 } });
+  readonly node = {
+    id: 1,
+    role: "follower",
+    term: 1,
+    leader: 2,
+    confState: confStateOf([1, 2, 3]),
+    confIndex: 0,
+  };
+  readonly proposed: string[] = [];
+  /** What another member answers. */
+  answer: (node: NodeId) => number | ErrorCode = () => "unavailable";
+  /** What happens while the member makes sure that its state is current. */
+  onRead: () => void = () => {};
+  #listener: (event: { kind: string }) => void = () => {};
+  #index = 0;
+
+  constructor(...steps: readonly Step[]) {
+    const { node } = this;
+    const { companion } = this.member;
+    const members = () => node.confState.voters.map((each) => ({ id: each, incarnation: "known" }));
+    const replica = {
+      subscribe: (listener: (event: { kind: string }) => void) => (this.#listener = listener),
+      status: () => ({ memory: {} }),
+      members: { list: () => ({ index: node.confIndex, members: members() }) },
+      read: async () => this.onRead(),
+      propose: async (bytes: Uint8Array) => {
+        const command = decodeStoreCommand(bytes);
+        if (command.kind === "steps") this.proposed.push(...command.steps.map(({ kind }) => kind));
+        this.apply(bytes);
+      },
+    };
+    const ask = async (to: NodeId, request: Uint8Array): Promise<Uint8Array> => {
+      if (to === node.id) return companion.answer(request);
+      const answer = this.answer(to);
+      if (typeof answer === "string") throw new RaftError(answer, "");
+      return encodeNumbers([answer]);
+    };
+    this.apply(...steps);
+    // eslint-disable-next-line typescript/no-unsafe-type-assertion -- It has all that a member uses.
+    companion.start({ replica, node, ask, reserveBytes: 0 } as never);
+  }
+
+  apply(...commands: readonly (Step | Uint8Array)[]): void {
+    for (const command of commands) {
+      const data = command instanceof Uint8Array ? command : encodeStoreCommand([command]);
+      this.member.machine.applyNow([
+        newEntry({ term: this.node.term, index: ++this.#index }, "command", data),
+      ]);
+    }
+  }
+
+  become(change: Partial<Stage["node"]>): void {
+    Object.assign(this.node, change);
+    this.#listener({ kind: "role-changed" });
+  }
+
+  async pass(ms: number): Promise<void> {
+    for (let passed = 0; passed < ms; passed += 50) {
+      this.clock.advance(50);
+      await setImmediate();
+    }
+  }
+
+  /** What the member answers about the lease; nothing if it fails. */
+  async asked(kind: "renew" | "age"): Promise<number[]> {
+    return this.member.companion
+      .answer(encodeQuestion({ kind, ids: [id] }))
+      .then(decodeNumbers, () => []);
+  }
+}
+
+const leading = { role: "leader", leader: 1, term: 2 };
+const changed = { confState: confStateOf([1, 2, 3, 4]), confIndex: 9 };
+type Twist = readonly [string, (stage: Stage) => unknown];
+
+test.each<Twist>([
+  ["no majority notes it", (stage) => (stage.answer = () => "unavailable")],
+  [
+    "the leader is deposed",
+    (stage) => (stage.onRead = () => stage.become({ role: "follower", term: 3 })),
+  ],
+  ["the members change", (stage) => (stage.onRead = () => stage.become(changed))],
+  [
+    "the old voters miss it",
+    (stage) => stage.become({ confState: { ...confStateOf([1, 2]), votersOutgoing: [1, 3] } }),
+  ],
+])("a renewal is not acknowledged if %s", async (_, twist) => {
+  const stage = new Stage(upgrade, grant);
+  stage.become(leading);
+  stage.answer = (node) => (node === 2 ? 0 : "unavailable");
+  expect(await stage.asked("renew")).toHaveLength(1);
+  twist(stage);
+  expect(await stage.asked("renew")).toEqual([]);
+});
+
+describe("a new leader", () => {
+  async function proposedAfter(twist: Twist[1]): Promise<readonly string[]> {
+    const stage = new Stage(upgrade, grant);
+    await stage.pass(900);
+    stage.answer = () => stage.clock.now();
+    twist(stage);
+    stage.become(leading);
+    await stage.pass(400);
+    return stage.proposed;
+  }
+
+  test("ends a lease on time if a majority has heard of no renewal", async () => {
+    expect(await proposedAfter(() => {})).toEqual(["expire"]);
+  });
+
+  test.each<Twist>([
+    [
+      "another has heard of a renewal",
+      (stage) => (stage.answer = (node) => (node === 2 ? 200 : "unavailable")),
+    ],
+    ["the voters are new", (stage) => stage.become(changed)],
+    ["its log has new voters", (stage) => (stage.onRead = () => stage.become(changed))],
+  ])("lets a lease last if %s", async (_, twist) => {
+    expect(await proposedAfter(twist)).toEqual([]);
+  });
+});
+
+test("a member that does not know a lease yet says that it may just have been renewed", async () => {
+  const stage = new Stage(upgrade);
+  await stage.pass(100);
+  expect(await stage.asked("age")).toEqual([0]);
+});
+
+test("an expiry counts only for its own grant, in its own term", () => {
+  const stage = new Stage(upgrade, grant, { kind: "revoke", id }, grant);
+  stage.become({ term: 2 });
+  stage.apply(
+    { kind: "expire", id, serial: 1, term: 2 },
+    { kind: "expire", id, serial: 2, term: 1 },
+  );
+  expect(stage.member.status().leaseCount).toBe(1);
+  stage.apply({ kind: "expire", id, serial: 2, term: 2 });
+  expect(stage.member.status().leaseCount).toBe(0);
+});
+
+test("a time to live has a limit", () => {
+  expect(() => encodeStoreCommand([{ kind: "grant", id, ttlMs: ttlMsMax + 1 }])).toThrow("ttlMs");
+});
+
+describe("the format", () => {
+  const plain = encodePlainCommand({ kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(1) });
+
+  async function formatAfter(twist: Twist[1]): Promise<number> {
+    const stage = new Stage();
+    stage.answer = (node) => (node === 2 ? 2 : "unavailable");
+    twist(stage);
+    stage.become(leading);
+    await stage.pass(100);
+    return stage.member.machine.format;
+  }
+
+  function growWhileAsked(stage: Stage): void {
+    stage.answer = (node) => {
+      Object.assign(stage.node, changed);
+      return node === 4 ? 1 : 2;
+    };
+  }
+
+  test("of a new store is switched by a majority", async () => {
+    expect(await formatAfter(() => {})).toBe(2);
+  });
+
+  test.each<Twist>([
+    ["no majority answers", (stage) => (stage.answer = () => "unavailable")],
+    ["an absent member may have keys", (stage) => stage.apply(plain)],
+    ["the leader has yet to apply keys", (stage) => (stage.onRead = () => stage.apply(plain))],
+    [
+      "a member is too old to be asked",
+      (stage) => (stage.answer = (node) => (node === 2 ? 2 : "unknown_message")),
+    ],
+    ["a member is added meanwhile", growWhileAsked],
+  ])("stays if %s", async (_, twist) => {
+    expect(await formatAfter(twist)).toBe(1);
+  });
+
+  test("is switched only once", () => {
+    expect(new Stage(upgrade, write(put("a")), upgrade).member.status().revision).toBe(2);
+  });
+});
+
+test("a nested comparison does not see the writes before it", () => {
+  const transaction = { kind: "transaction", comparisons: [], failure: [] } as const;
+  const comparisons = [{ key: "a", target: "version", is: "=", operand: 0 }] as const;
+  const success = [put("a"), { ...transaction, comparisons, success: [put("b")] }];
+  expect(new Stage(upgrade, write({ ...transaction, success })).member.status().keyCount).toBe(2);
+});
+
+test("a local read needs no leader", async () => {
+  const stage = new Stage(upgrade);
+  stage.onRead = () => expect.unreachable();
+  expect(await stage.member.range({ key: "a" }, { consistency: "local" })).toMatchObject({
+    revision: 1,
+  });
+});
+
+test("a watch says nothing of what it filters out, and queues no more than its limit", async () => {
+  const stage = new Stage(upgrade, write(put("a")));
+  const watch = await stage.member.watch({ key: "a", only: "put" });
+  await watch.next();
+  stage.apply(write({ kind: "delete", key: "a" }));
+  const next = watch.next();
+  stage.apply(write(put("a")), write(put("a")), write(put("a")));
+  expect((await next)?.changes).toHaveLength(2);
+});

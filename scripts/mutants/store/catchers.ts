@@ -1,0 +1,13 @@
+import type { SimulatedMutant, TestedMutant } from "../mutant.ts";
+
+/** For a bug that seeds of the store must find. */
+export const simulated: Pick<SimulatedMutant, "level" | "explored"> = {
+  level: "store",
+  explored: false,
+};
+
+/** For one that takes a coincidence, or that no answer shows. */
+export const guarded: Pick<TestedMutant, "level" | "tests"> = {
+  level: "unit",
+  tests: ["packages/store/test/guards.test.ts"],
+};

@@ -1,0 +1,242 @@
+import type { Mutant } from "../mutant.ts";
+import { guarded, simulated } from "./catchers.ts";
+
+const applier = "packages/store/src/machine/applier.ts";
+const command = "packages/store/src/format/command.ts";
+const execution = "packages/store/src/state/execution.ts";
+const expiry = "packages/store/src/leases/expiry.ts";
+const group = "packages/store/src/group/group.ts";
+const machine = "packages/store/src/machine/machine.ts";
+const member = "packages/store/src/member/member.ts";
+const renewals = "packages/store/src/leases/renewals.ts";
+const times = "packages/store/src/leases/times.ts";
+
+/** Bugs in the renewal and the expiry of the store's leases. */
+export const expiryMutants: readonly Mutant[] = [
+  {
+    id: "K20-renewal-known-to-the-leader-alone",
+    rows: ["K20"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: renewals,
+        find: 'if (kind === "renew") await group.poll',
+        replace: "if (false) await group.poll",
+      },
+    ],
+    why: "No follower hears of a renewal, so the next leader ends the lease early.",
+  },
+  {
+    id: "K20-notes-not-awaited",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [
+      {
+        file: renewals,
+        find: 'await group.poll({ kind: "note", ids }, () => true);',
+        replace: 'group.poll({ kind: "note", ids }, () => true).catch(expected);',
+      },
+    ],
+    why: "A renewal is acknowledged before a majority has noted it.",
+  },
+  {
+    id: "K20-renewed-by-a-deposed-leader",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: renewals, find: "await group.catchUp();", replace: "" }],
+    why: "A leader renews without making sure that it still leads.",
+  },
+  {
+    id: "K20-renewed-across-terms",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: renewals, find: "group.ledTerm !== ledTerm || ", replace: "" }],
+    why: "A leader that is deposed during a renewal acknowledges it.",
+  },
+  {
+    id: "K20-renewed-across-configurations",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: renewals, find: " || group.node.confIndex !== confIndex", replace: "" }],
+    why: "The notes of a majority count although the members have changed since.",
+  },
+  {
+    id: "K20-doomed-lease-renewed",
+    rows: ["K20"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: renewals, find: "timing.doomedIn === ledTerm", replace: "false" }],
+    why: "A lease is renewed while its expiry is on the way into the log.",
+  },
+  {
+    id: "K20-one-majority-of-two",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: group, find: "votersOutgoing.length > 0 ?", replace: "false ?" }],
+    why: "In a joint configuration, the notes of the new voters are enough.",
+  },
+  {
+    id: "K21-new-leader-asks-nobody",
+    rows: ["K21"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: expiry, find: "doubtful.length > 0", replace: "false" }],
+    why: "A new leader ends leases by what it has heard itself.",
+  },
+  {
+    id: "K21-oldest-answer-counts",
+    rows: ["K21"],
+    property: "LIN",
+    ...guarded,
+    patches: [
+      {
+        file: expiry,
+        find: "group.agreed((id) => answers.get(id)?.[place] ?? 0)",
+        replace: "Math.max(...[...answers.values()].map((ages) => ages[place]))",
+      },
+    ],
+    why: "A new leader believes the member that has heard the least.",
+  },
+  {
+    id: "K21-unknown-lease-is-old",
+    rows: ["K21"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: times, find: "?.heardAt ?? now", replace: "?.heardAt ?? -1e9" }],
+    why: "A member that has yet to apply a grant says that the lease was not renewed.",
+  },
+  {
+    id: "K21-new-voters-know-it-all",
+    rows: ["K21"],
+    property: "LIN",
+    ...guarded,
+    patches: [
+      {
+        file: expiry,
+        find: "Math.max(this.#confSince, now - ageIn(answers, place))",
+        replace: "now - ageIn(answers, place)",
+      },
+    ],
+    why: "A majority is believed about the time before its configuration.",
+  },
+  {
+    id: "K21-outdated-voters-asked",
+    rows: ["K21"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: expiry, find: "await group.catchUp();", replace: "" }],
+    why: "A new leader asks before it has applied the newest configuration.",
+  },
+  {
+    id: "K22-expiry-of-an-earlier-term",
+    rows: ["K22"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: applier, find: " && step.term === term", replace: "" }],
+    why: "An expiry that a deposed leader has forwarded ends the lease.",
+  },
+  {
+    id: "K22-expiry-of-an-earlier-grant",
+    rows: ["K22"],
+    property: "LIN",
+    ...guarded,
+    patches: [
+      { file: applier, find: "lease?.serial === step.serial", replace: "lease !== undefined" },
+    ],
+    why: "A late expiry ends a new lease with the same id.",
+  },
+  {
+    id: "K23-election-extends-leases",
+    rows: ["K23"],
+    property: "LIVE",
+    ...simulated,
+    patches: [
+      {
+        file: expiry,
+        find: "Math.max(this.#confSince, now - ageIn(answers, place))",
+        replace: "now",
+      },
+    ],
+    why: "A new leader gives every lease its full time again.",
+  },
+  {
+    id: "K23-restored-leases-have-no-time",
+    rows: ["K23"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: machine,
+        find: "for (const lease of some) this.#observer.onGranted(lease);",
+        replace: "",
+      },
+    ],
+    why: "Nobody keeps the time of the leases in a snapshot.",
+  },
+  {
+    id: "K23-missing-lease-renewed",
+    rows: ["K23"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: member, find: "patience)) ?? 0", replace: "patience)) ?? 1" }],
+    why: "The renewal of a lease that is over succeeds.",
+  },
+  {
+    id: "K24-put-keeps-the-lease",
+    rows: ["K24"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: execution,
+        find: "old !== undefined && keepLease ?",
+        replace: "old !== undefined && lease === noLease ?",
+      },
+    ],
+    why: "A put without a lease leaves the key attached.",
+  },
+  {
+    id: "K24-keys-expire-one-by-one",
+    rows: ["K24"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: applier,
+        find: "      state.change(state.keys.get(key),",
+        replace:
+          "if (state.history.end > start) state.revision += 1;\n" +
+          "state.change(state.keys.get(key),",
+      },
+    ],
+    why: "Each key of a lease is deleted at a revision of its own.",
+  },
+  {
+    id: "K24-keys-expire-out-of-order",
+    rows: ["K24"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: applier,
+        find: "yield* keysOfLease(state, lease.key, this.#pace)",
+        replace: "(yield* keysOfLease(state, lease.key, this.#pace)).reverse()",
+      },
+    ],
+    why: "The keys of a lease are not deleted in order.",
+  },
+  {
+    id: "K24-any-time-to-live",
+    rows: ["K24"],
+    property: "CRASH",
+    ...guarded,
+    patches: [{ file: command, find: "step.ttlMs, 1, ttlMsMax", replace: "step.ttlMs, 1" }],
+    why: "A lease may be longer than a snapshot can say.",
+  },
+];

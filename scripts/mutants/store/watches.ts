@@ -1,0 +1,215 @@
+import type { Mutant } from "../mutant.ts";
+import { guarded, simulated } from "./catchers.ts";
+
+const member = "packages/store/src/member/member.ts";
+const watcher = "packages/store/src/watches/watcher.ts";
+
+/** Bugs in the store's watches. */
+export const watchMutants: readonly Mutant[] = [
+  {
+    id: "K12-watch-begins-in-the-past",
+    rows: ["K12"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      { file: member, find: "if (from === 0) await group.catchUp(patience.left);", replace: "" },
+    ],
+    why: "A watch from now begins wherever its node happens to be.",
+  },
+  {
+    id: "K12-first-revision-skipped",
+    rows: ["K12"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: member, find: ": from - 1)", replace: ": from)" }],
+    why: "A watch begins after the revision that it names.",
+  },
+  {
+    id: "K13-revision-divided",
+    rows: ["K13"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: watcher,
+        find: "isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision",
+        replace: "isFull",
+      },
+    ],
+    why: "A full batch ends in the middle of a revision.",
+  },
+  {
+    id: "K13-last-revision-repeated",
+    rows: ["K13"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: watcher,
+        find: "positionOf(view, this.#told + 1)",
+        replace: "positionOf(view, this.#told)",
+      },
+    ],
+    why: "A watch that catches up repeats the last revision that it reported.",
+  },
+  {
+    id: "K14-future-watch-gets-old-changes",
+    rows: ["K14"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: watcher, find: "change.after.modRevision <= this.#told || ", replace: "" }],
+    why: "A watch of a future revision reports earlier changes.",
+  },
+  {
+    id: "K14-watch-goes-back",
+    rows: ["K14"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: watcher,
+        find: "Math.max(this.#told, Math.min(this.#heardUntil, this.#host.revision))",
+        replace: "Math.min(this.#heardUntil, this.#host.revision)",
+      },
+    ],
+    why: "A watch that resumes at a node that is behind goes back to its revision.",
+  },
+  {
+    id: "K15-compacted-changes-skipped",
+    rows: ["K15"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: watcher, find: "this.#told + 1 >= view.compactedRevision", replace: "true" }],
+    why: "A watch silently skips what was compacted.",
+  },
+  {
+    id: "K15-compacted-too-soon",
+    rows: ["K15"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: watcher,
+        find: "this.#told + 1 >= view.compactedRevision",
+        replace: "this.#told >= view.compactedRevision",
+      },
+    ],
+    why: "A watch from exactly the compacted revision is ended.",
+  },
+  {
+    id: "K15-delete-lost-at-the-edge",
+    rows: ["K15"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: watcher,
+        find: "const isWanted = key",
+        replace:
+          "const isWanted = (change.after.version > 0 || modRevision > view.compactedRevision) && key",
+      },
+    ],
+    why: "A watch from the compacted revision misses its deletes.",
+  },
+  {
+    id: "K16-delete-without-previous",
+    rows: ["K16"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: watcher,
+        find: "this.#request.previous === true",
+        replace: "this.#request.previous === true && change.after.version > 0",
+      },
+    ],
+    why: "Only puts carry the previous value.",
+  },
+  {
+    id: "K16-filter-forgotten",
+    rows: ["K16"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: watcher, find: " && this.#wants(change);", replace: ";" }],
+    why: "A watch that catches up forgets its filter.",
+  },
+  {
+    id: "K16-empty-batches",
+    rows: ["K16"],
+    property: "AVAIL",
+    ...guarded,
+    patches: [
+      {
+        file: watcher,
+        find: "isCurrent && !this.#isCurrent ?",
+        replace: "isCurrent && (!this.#isCurrent || revision > this.#told) ?",
+      },
+      { file: watcher, find: "if (!isNews) continue;", replace: "" },
+    ],
+    why: "A change that is filtered out makes an empty batch.",
+  },
+  {
+    id: "K17-progress-ahead-of-the-queue",
+    rows: ["K17"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: watcher, find: " && this.#queue.changes.length === 0;", replace: ";" }],
+    why: "Progress names revisions whose changes still wait for the reader.",
+  },
+  {
+    id: "K17-progress-ahead-of-the-history",
+    rows: ["K17"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      { file: watcher, find: "revision: modRevision - 1,", replace: "revision: view.revision," },
+    ],
+    why: "A batch from the history names the newest revision, although more is to come.",
+  },
+  {
+    id: "K18-slow-reader-loses-changes",
+    rows: ["K18"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: watcher,
+        find: "queueCountMax)) this.stopListening();",
+        replace: "queueCountMax)) return;",
+      },
+    ],
+    why: "What does not fit into the queue is dropped.",
+  },
+  {
+    id: "K18-slow-reader-starves",
+    rows: ["K18"],
+    property: "LIVE",
+    ...simulated,
+    patches: [
+      { file: watcher, find: "this.#heardUntil < Infinity || this.#told", replace: "this.#told" },
+    ],
+    why: "A watch whose queue was full never listens again.",
+  },
+  {
+    id: "K18-queue-without-a-limit",
+    rows: ["K18"],
+    property: "CRASH",
+    ...guarded,
+    patches: [
+      {
+        file: watcher,
+        find: "this.#shown(change), this.#host.queueCountMax",
+        replace: "this.#shown(change), Infinity",
+      },
+    ],
+    why: "The changes for a slow reader pile up without a limit.",
+  },
+  {
+    id: "K19-snapshot-skips-changes",
+    rows: ["K19"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: member, find: "watches.onRestoring();", replace: "" }],
+    why: "A watch misses the changes that its node gets in a snapshot.",
+  },
+];
