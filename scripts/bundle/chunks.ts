@@ -14,7 +14,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   store: /packages\/store\/src\//,
   "node-clients": /packages\/node\/src\/clients\./,
   node: /packages\/node\/src\/(?!testing|addresses\/free-ports)/,
-  client: /packages\/server\/src\/((client|api)\/(?!store)|version|http\/door\/tokens)/,
+  client: /packages\/server\/src\/((client|api)\/(?!store|loopback)|version|http\/door\/tokens)/,
   "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
   shell:
     /node_modules\/(commander|picocolors)\/|src\/sim\/settings|src\/cli\/shell\/(help|hangup|exit-status)\./,

@@ -43,6 +43,7 @@ export const floorPlan: FloorPlan = {
     "typed/",
     "front/",
     "locks/",
+    "jobs/",
     "facade/",
   ],
   sim: [
@@ -94,6 +95,7 @@ export const floorPlan: FloorPlan = {
     "http/door/",
     "http/",
     "metrics/",
+    "environment/",
     "cli/shell/",
     "cli/logging/",
     "cli/group/",

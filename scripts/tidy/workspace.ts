@@ -72,7 +72,7 @@ export const packageRules: readonly PackageRule[] = [
       "@quorate/runtime",
       "@quorate/store",
     ],
-    mayUse: ["@opentelemetry/api"],
+    mayUse: ["@opentelemetry/api", "croner"],
   },
   {
     folder: "packages/server",

@@ -25,3 +25,4 @@ export {
 } from "@quorate/runtime/clients";
 export { storeOver } from "./store/over.ts";
 export type { Store } from "@quorate/store";
+export { jobPlatform } from "./store/jobs.ts";

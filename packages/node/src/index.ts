@@ -215,6 +215,15 @@ export type {
   Tenure,
 } from "@quorate/store";
 export { storeOver } from "./store/over.ts";
+export type {
+  Job,
+  JobAttempt,
+  JobOptions,
+  JobRun,
+  JobStatus,
+  JobTrouble,
+  JobWork,
+} from "@quorate/store";
 export {
   CompactedError,
   type HistoryLimits,

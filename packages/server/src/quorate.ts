@@ -2,3 +2,5 @@
 export * from "@quorate/node";
 export { connectStore } from "./client/store/connect.ts";
 export type { ConnectStoreOptions } from "./client/store/options.ts";
+export { schedule } from "./environment/schedule.ts";
+export { defaultStore } from "./environment/store.ts";

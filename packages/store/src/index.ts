@@ -30,7 +30,7 @@ export type {
   Presence,
   Tenure,
 } from "./locks/coordination.ts";
-export type { Flow, StorePlatform } from "./front/platform.ts";
+export type { Flow, JobPlatform, StorePlatform } from "./front/platform.ts";
 export { storeOn } from "./facade/view.ts";
 export type { ReplicatedReplica } from "./typed/caller.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./typed/command.ts";
@@ -116,3 +116,13 @@ export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machi
 export { StoreMember } from "./member/member.ts";
 export type { StoreMemberOptions, StoreTuning } from "./member/options.ts";
 export { checkOperation, checkRangeRequest } from "./model/rules.ts";
+export type {
+  Job,
+  JobAttempt,
+  JobOptions,
+  JobRun,
+  JobStatus,
+  JobTrouble,
+  JobWork,
+} from "./jobs/job.ts";
+export { jobSettingsOf } from "./jobs/settings.ts";

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { type Flow, type RawStore, type Store, storeOn } from "@quorate/store";
 import { NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
+import { jobPlatform } from "./jobs.ts";
 
 /** The `Store` over `raw`: what `openStore` and `connectStore` are made with. Closing it closes `raw`. */
 export function storeOver(raw: RawStore): Store {
@@ -13,6 +14,7 @@ export function storeOver(raw: RawStore): Store {
     decodeText: textOf,
     newAbortController,
     newFlow,
+    jobs: jobPlatform(),
   };
   return storeOn(platform, raw);
 }

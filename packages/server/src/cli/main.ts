@@ -16,6 +16,7 @@ export const commandGroups: readonly CommandGroup[] = [
     names: ["lock", "lead"],
     load: async () => [(await import("./locks/commands.ts")).addLockCommands],
   },
+  { names: ["jobs"], load: async () => [(await import("./keys/jobs.ts")).addJobs] },
   { names: ["status"], load: async () => [(await import("./group/status-command.ts")).addStatus] },
   {
     names: ["member", "transfer", "forget-leader"],

@@ -19,6 +19,7 @@ import type {
   StorePut,
   StorePutOptions,
 } from "../front/writes.ts";
+import type { Job, JobOptions, JobStatus, JobWork } from "../jobs/job.ts";
 
 /**
  * Ordered keys with values and revisions, the same for a member of the group and for a client. Values are
@@ -82,6 +83,15 @@ export interface Store<Value = Untyped> extends Coordination, Disposes {
 
   /** Takes a lease, and renews it until it is revoked or lost, or the store is closed. */
   lease(options?: LeaseOptions): Promise<Lease>;
+
+  /**
+   * Runs `work` at the times of `cron`, in one of all the processes that schedule `name`. Without `retries`,
+   * no slot starts twice. Throws `invalid_argument` or `closed`; later errors go to `onError`.
+   */
+  schedule(cron: string, name: string, work: JobWork, options?: JobOptions): Job;
+
+  /** The jobs of the group, with their last run and next slot. */
+  jobs(options?: CallOptions): Promise<JobStatus[]>;
 
   /** Forgets the history before `revision`. Rejects with `compacted` if it is gone, or `future_revision`. */
   compact(revision: Revision, options?: StoreWriteOptions): Promise<void>;

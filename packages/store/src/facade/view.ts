@@ -4,7 +4,7 @@ import { coordinationOn } from "../locks/coordinator.ts";
 import type { Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { RawStore } from "../model/raw-store.ts";
-import { checkFields, checkInteger, readFields, writeFields } from "../front/checks.ts";
+import { callFields, checkFields, checkInteger, readFields, writeFields } from "../front/checks.ts";
 import { codecOf, type ValueFormat } from "../front/codec.ts";
 import { Connection, type StoreWriteOptions } from "../front/connection.ts";
 import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
@@ -28,6 +28,10 @@ import {
   type StorePutOptions,
   Writes,
 } from "../front/writes.ts";
+import type { Job, JobStatus } from "../jobs/job.ts";
+import { listJobs } from "../jobs/records.ts";
+import { scheduleJob } from "../jobs/scheduler.ts";
+import type { JobDefinition } from "../jobs/settings.ts";
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
 export function storeOn(platform: StorePlatform, raw: RawStore): Store {
@@ -129,6 +133,15 @@ class StoreView {
 
   lease(options: LeaseOptions = noOptions): Promise<Lease> {
     return holdLease(this.#connection, options);
+  }
+
+  schedule(...definition: JobDefinition): Job {
+    return scheduleJob(this.#connection, definition);
+  }
+
+  async jobs(options: CallOptions = noOptions): Promise<JobStatus[]> {
+    checkFields("the options of jobs", options, callFields);
+    return listJobs(this.raw, options);
   }
 
   async compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {

@@ -25,6 +25,21 @@ export interface StorePlatform {
   newAbortController(refresh?: () => void): Aborter;
   /** Without this, the re-entry of a lock is noticed only at its deadline. */
   newFlow?<Value>(): Flow<Value>;
+  /** Without this, no job can be scheduled. */
+  readonly jobs?: JobPlatform;
+}
+
+/** The first slot of a job after a time, both in milliseconds since 1970; undefined if there is none. */
+export type SlotAfter = (time: number) => number | undefined;
+
+/** What jobs need. */
+export interface JobPlatform {
+  /** Names this process to people. */
+  readonly process: string;
+  /** Must not depend on the machine's own time zone. Throws `invalid_argument`. */
+  readonly slotsOf: (cron: string, timezone: string) => SlotAfter;
+  /** Shows an error that nobody has asked to hear of. */
+  readonly print: (error: unknown, job: { name: string; slot?: number | undefined }) => void;
 }
 
 /** A value that follows code through its `await`s and callbacks, as with `AsyncLocalStorage`. */

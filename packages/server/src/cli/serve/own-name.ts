@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import type { Logger } from "pino";
-import { isLoopback } from "./security.ts";
+import { isLoopback } from "../../api/loopback.ts";
 
 /** Finds the address that a name stands for on this machine, and on which a server listens. */
 export type FindAddress = (host: string) => Promise<{ readonly address: string }>;

@@ -1,7 +1,7 @@
-import { BlockList, isIP } from "node:net";
 import { Option, type Command } from "commander";
 import type { Logger } from "pino";
 import type { Address, PeerTlsOptions, RaftError, TlsChange } from "@quorate/node";
+import { isLoopback } from "../../api/loopback.ts";
 import type { ClientCredentials } from "../../client/credentials.ts";
 import type { HttpServerOptions } from "../../http/server.ts";
 import { connectionRoom } from "./connection-room.ts";
@@ -84,17 +84,6 @@ export function addSecurity(command: Command): void {
       integer(1, 86_400_000),
       75_000,
     );
-}
-
-const loopback = new BlockList();
-loopback.addSubnet("127.0.0.0", 8);
-loopback.addAddress("::1", "ipv6");
-
-/** Whether `host` can be reached only from this machine. */
-export function isLoopback(host: string): boolean {
-  const family = isIP(host);
-  if (family === 0) return /^localhost\.?$/i.test(host);
-  return loopback.check(host, family === 4 ? "ipv4" : "ipv6");
 }
 
 /**

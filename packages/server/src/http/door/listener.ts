@@ -144,7 +144,8 @@ function listenAt(server: NetServer, host: string, port: number): Promise<number
     // A server that is closed while it starts to listen reports only that.
     const onClose = (): void => reject(new ApiError("closed", "the server was closed"));
     server.once("error", reject).once("close", onClose);
-    server.listen({ host, port }, () => {
+    // A worker of `cluster` would otherwise share the port with the other members.
+    server.listen({ host, port, exclusive: true }, () => {
       server.off("error", reject).off("close", onClose);
       resolve(portOf(server.address()));
     });

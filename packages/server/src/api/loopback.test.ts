@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isLoopback } from "./security.ts";
+import { isLoopback } from "./loopback.ts";
 
 test("isLoopback knows this machine however it is written, and nothing else", () => {
   const own = ["localhost", "LOCALHOST", "localhost.", "127.0.0.1", "127.9.9.9", "::1"];

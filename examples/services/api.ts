@@ -1,0 +1,40 @@
+// An API server of three processes, with one configuration, one rate limit and one scheduler.
+import cluster from "node:cluster";
+import { createServer, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
+import { defaultStore } from "quorate";
+
+if (cluster.isPrimary) {
+  process.env["QUORATE_CLUSTER"] ??= "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
+  for (let count = 0; count < 3; count++) cluster.fork();
+  // The new worker becomes the member whose directory is free.
+  cluster.on("exit", () => setTimeout(() => cluster.fork(), 1000));
+} else {
+  const store = await defaultStore();
+
+  store.schedule(process.env["WINDOW"] ?? "* * * * *", "new window", async () => {
+    await store.put("used", 0);
+    console.log(`${process.pid} begins a new window`);
+  });
+
+  const answer = async (request: IncomingMessage): Promise<[number, string]> => {
+    if (request.method === "PUT" && request.url === "/limit") {
+      const limit = Number.parseInt(await text(request), 10);
+      if (!(limit >= 0)) return [400, "the limit must be a number"];
+      await store.put("config/limit", limit);
+      return [200, `the limit is ${limit}`];
+    }
+    const limit = (await store.get<number>("config/limit"))?.value ?? 10;
+    const used = await store.update<number>("used", (count = 0) => count + 1);
+    return used.value > limit ? [429, "too many requests"] : [200, `hello from ${process.pid}`];
+  };
+
+  const server = createServer((request, response) => {
+    answer(request).then(
+      ([status, body]) => response.writeHead(status).end(`${body}\n`),
+      (error: unknown) => response.writeHead(503).end(`${String(error)}\n`),
+    );
+  });
+  const port = Number(process.env["PORT"] ?? 3000);
+  server.listen(port, "127.0.0.1", () => console.log(`${process.pid} listens on ${port}`));
+}

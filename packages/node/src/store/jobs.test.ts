@@ -1,0 +1,40 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { jobPlatform } from "./jobs.ts";
+
+const { slotsOf } = jobPlatform();
+
+test.for([
+  ["30 2 * * *", "UTC", "03-28T23:00", "03-29T02:30 03-30T02:30"],
+  ["30 2 * * *", "Europe/Berlin", "03-28T23:00", "03-29T01:00 03-30T00:30"],
+  ["30 2,14 * * *", "Europe/Berlin", "10-24T23:00", "10-25T00:30 10-25T13:30"],
+  ["30 * * * *", "Europe/Berlin", "10-25T00:00", "10-25T00:30 10-25T01:30 10-25T02:30"],
+  ["30 * * * *", "Europe/Berlin", "03-29T00:00", "03-29T00:30 03-29T01:30"],
+  ["45 1 * * *", "Australia/Lord_Howe", "04-04T13:00", "04-04T14:45 04-05T15:15"],
+  ["0 0 * January Sunday", "UTC", "01-03T20:00", "01-04T00:00"],
+] as const)(
+  "%s in %s has the same slots from any moment, on any machine",
+  ([cron, zone, from, to]) => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const slots = to.split(" ").map((time) => Date.parse(`2026-${time}Z`));
+    for (const own of ["Europe/Berlin", "America/New_York"]) {
+      vi.stubEnv("TZ", own);
+      const slotAfter = slotsOf(cron, zone);
+      for (let time = Date.parse(`2026-${from}Z`); time < Math.max(...slots); time += 1_800_000) {
+        for (const at of [time - 1, time]) {
+          expect(slotAfter(at)).toBe(slots.find((slot) => slot > at));
+        }
+      }
+    }
+  },
+);
+
+test.for([
+  ["", "UTC"],
+  ["61 * * * *", "UTC"],
+  ["0 0 30 2 *", "UTC"],
+  ["2030-01-01T00:00:00", "UTC"],
+  ["* * * * *", "Europe/Atlantis"],
+  ["* * * * *", ""],
+] as const)("%j in %j is refused", ([cron, zone]) => {
+  expect(() => slotsOf(cron, zone)).toThrow(/cannot schedule/);
+});

@@ -1,0 +1,37 @@
+import { hostname } from "node:os";
+import { Cron } from "croner";
+import { RaftError, shown } from "@quorate/core";
+import type { JobPlatform } from "@quorate/store";
+
+const longNames =
+  /\b(january|february|march|april|june|july|august|september|october|november|december|[a-z]{3,6}day)\b/gi;
+
+/** What jobs need of this process. */
+export function jobPlatform(): JobPlatform {
+  return { process: `${hostname()}:${process.pid}`, slotsOf, print };
+}
+
+function slotsOf(cron: string, timezone: string): ReturnType<JobPlatform["slotsOf"]> {
+  try {
+    if (typeof timezone !== "string" || timezone === "") throw new Error("the zone has no name");
+    // Croner would take it for a date.
+    if (cron.includes(":")) throw new Error("a time is written as in 30 2 * * *");
+    const pattern = cron.replaceAll(longNames, (name) => name.slice(0, 3));
+    const zone = timezone === "UTC" ? { utcOffset: 0 } : { timezone };
+    const slots = new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard", sloppyRanges: true });
+    if (slots.nextRun(new Date(0)) === null) throw new Error("there is no such day");
+    return (time) => slots.nextRun(new Date(time))?.getTime();
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const message = `cannot schedule ${shown(cron)} in the time zone ${shown(timezone)}: ${reason}`;
+    throw new RaftError("invalid_argument", message, { cause });
+  }
+}
+
+function print(...[error, { name, slot }]: Parameters<JobPlatform["print"]>): void {
+  const when =
+    slot === undefined ? " cannot run here for now" : `, slot ${new Date(slot).toJSON()}`;
+  const what = error instanceof RaftError ? error.message : error;
+  // oxlint-disable-next-line no-console -- a job without onError must not fail in silence
+  console.error("quorate: job %j%s:", name, when, what);
+}
