@@ -79,8 +79,9 @@ async function timeLease({ world, ledger, stores }: Recovered): Promise<void> {
   const next = world.group.newest.voters.find(
     (node) => stores.has(node) && !world.leaders.includes(node),
   );
-  if (next !== undefined)
+  if (next !== undefined) {
     world.operators.begin({ kind: "transfer", node: next, to: next, timeoutMs: 0 });
+  }
   await passTime(world, 2 * electionMs);
   const changeCount = countOf("leader-changed");
   const isLed = world.leaders.some((node) => stores.has(node));

@@ -1,3 +1,4 @@
+import { RaftError } from "@quorate/core";
 import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import { afterEach, expect, test, vi } from "vitest";
 import type { Decision } from "../decisions/decision.ts";
@@ -62,6 +63,15 @@ test("a failure of the store shrinks to the errand that shows it", async () => {
   const small = await shrinkDecisions(plan, decisions, "I20", setup, 30);
   expect(small?.decisions.map((each) => errandLabelOf(plan.seed, each))).toEqual(["hold a lease"]);
 });
+
+test.each([new TypeError("oops"), new RaftError("invalid_options", "oops")])(
+  "a call that is rejected with %s fails the run",
+  async (error) => {
+    vi.spyOn(StoreMember.prototype, "range").mockRejectedValue(error);
+    const { failure } = await replay({ plan, decisions }, setup);
+    expect(failure?.message).toContain("oops");
+  },
+);
 
 test("a watch that starves fails the run", async () => {
   vi.spyOn(StoreMember.prototype, "watch").mockReturnValue(new Promise(() => {}));

@@ -121,8 +121,9 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
         for (const entry of entries) this.#take(entry);
         const check = (results: readonly Uint8Array[]): readonly Uint8Array[] => {
           const last = entries.at(-1);
-          if (last !== undefined)
+          if (last !== undefined) {
             judgeStatus(node, member.status(), this.ledger.stateAt(last.index));
+          }
           return results;
         };
         const results = machine.apply(entries);
@@ -142,8 +143,9 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
           `@${time.worldMs}ms entry ${entry.index}, revision ${state.revision}: ${textOf(command)}`,
       );
       coverage.countKnown(`store-${command.kind}${state === before ? "-in-vain" : ""}`);
-      if (state.format > before.format && state.keys.length > 0)
+      if (state.format > before.format && state.keys.length > 0) {
         coverage.count("store-upgrade-with-keys");
+      }
       this.#format.stepped(step);
       this.leases.stepped(step);
     }

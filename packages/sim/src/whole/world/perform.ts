@@ -37,7 +37,7 @@ export function perform<Query, Answer>(
   switch (what.kind) {
     case "call":
       world.callers.make(what);
-      return;
+      break;
     case "errand":
       return;
     case "change":

@@ -118,8 +118,9 @@ export class JudgedStore implements RawStore {
       options,
       make: () => this.member.lease(id, options),
       judge: (told, called) => {
-        if (!(told instanceof RaftError))
+        if (!(told instanceof RaftError)) {
           this.#scene.leases.seen(called, id, options.keys === true, told);
+        }
       },
     });
   }
@@ -143,9 +144,9 @@ export class JudgedStore implements RawStore {
       judge: (told, called) => {
         const begin = (after: Revision): WatchJudge =>
           new WatchJudge(this.#scene.ledger, called, request, after);
-        if (told instanceof CompactedError)
+        if (told instanceof CompactedError) {
           begin((request.from ?? 0) - 1).compacted(told.compactedRevision);
-        else if (!(told instanceof RaftError)) judge = begin(told.revision);
+        } else if (!(told instanceof RaftError)) judge = begin(told.revision);
       },
     });
     assert(judge !== undefined, "a watch that has begun has a judge");
@@ -169,8 +170,9 @@ export class JudgedStore implements RawStore {
           make: () => watch.next(),
           judge: (told) => {
             if (told instanceof CompactedError) judge.compacted(told.compactedRevision);
-            else if (told !== undefined && !(told instanceof RaftError))
+            else if (told !== undefined && !(told instanceof RaftError)) {
               judge.reported(told, revision);
+            }
           },
         });
       },
@@ -193,8 +195,9 @@ export class JudgedStore implements RawStore {
       writes.ended(write, told);
       if (request.kind !== "grant" || told instanceof RaftError) return;
       // What is repeated lasts from an earlier call.
-      if (idempotency === undefined || !told.isReplay)
+      if (idempotency === undefined || !told.isReplay) {
         leases.assured(called, request.id, request.ttlMs);
+      }
     };
     return this.line.call({ what: request, options, make, judge });
   }

@@ -66,11 +66,12 @@ export class Line {
         };
         const fail = (error: unknown): void => {
           if (error instanceof RaftError) end(error);
-          else
+          else {
             throw new Violation(
               "contract",
               `${textOf(call.what)} is rejected with ${String(error)}`,
             );
+          }
         };
         call
           .make()

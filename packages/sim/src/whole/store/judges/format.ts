@@ -26,8 +26,9 @@ export class FormatJudge {
   /** The ledger has a new step. */
   stepped({ command: { kind }, index, before }: Step): void {
     if (before.format > 1 || kind === "put" || kind === "delete") return;
-    if (kind !== "upgrade")
+    if (kind !== "upgrade") {
       throw new Violation("I21", `the log has a ${kind} at ${index}, in format 1`);
+    }
     this.#switchIndex = index;
   }
 

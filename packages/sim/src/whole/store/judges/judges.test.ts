@@ -2,6 +2,8 @@ import { confStateOf, newEntry, RaftError } from "@quorate/core";
 import { encodeSessionCommand } from "@quorate/runtime";
 import {
   CompactedError,
+  encodePlainCommand,
+  encodePlainResult,
   encodeStoreCommand,
   type KeyValue,
   prefixRange,
@@ -41,8 +43,9 @@ function commit(step: Step): void {
   const command = encodeStoreCommand([step]);
   const once = { kind: "once", stamp: 0, ttlMs: 1, key: Uint8Array.of(index), command } as const;
   const data = step.kind === "upgrade" ? command : encodeSessionCommand(once);
-  for (const each of ledger.take(newEntry({ term: 1, index }, "command", data)))
+  for (const each of ledger.take(newEntry({ term: 1, index }, "command", data))) {
     leases.stepped(each);
+  }
 }
 
 const call = (): Called => ({ ...ledger.now(), place: ledger.steps.length });
@@ -119,6 +122,30 @@ describe("a read", () => {
   });
 });
 
+test("a write of format 1 is told its revision", () => {
+  const command = encodePlainCommand({
+    kind: "put",
+    key: Uint8Array.of(1),
+    value: Uint8Array.of(1),
+  });
+  ledger.take(newEntry({ term: 1, index: 2 }, "command", command));
+  const tell = (revision: number): void => {
+    const result = encodePlainResult({ kind: "applied", previousIndex: 0, revision });
+    judgePlainCall(ledger, {
+      number: 1,
+      call: { kind: "write", command },
+      ending: { kind: "applied", index: 2, result },
+    });
+  };
+  tell(2);
+  expect(() => tell(3)).toThrow("I18");
+});
+
+test("the ledger refuses a command that cannot be read", () => {
+  const entry = newEntry({ term: 1, index: 2 }, "command", Uint8Array.of(1));
+  expect(() => ledger.take(entry)).toThrow("malformed");
+});
+
 describe("WriteJudge", () => {
   const written = {
     revision: 2,
@@ -135,6 +162,15 @@ describe("WriteJudge", () => {
     expect(() => judge.ended(one, { ...written, revision: 3 })).toThrow("I18");
     judge.ended(one, written);
     expect(() => judge.ended(other, written)).toThrow("no such write");
+  });
+
+  test("wants a repetition to be called one", () => {
+    const judge = new WriteJudge(ledger);
+    const write = judge.called(put("a"), "key");
+    commit(put("a"));
+    judge.ended(write, written);
+    judge.ended(judge.called(put("a"), "key"), { ...written, isReplay: true });
+    expect(() => judge.ended(judge.called(put("a"), "key"), written)).toThrow("is not told so");
   });
 
   test("lets attempts whose outcomes are unknown be applied once", () => {
@@ -179,6 +215,10 @@ describe("WatchJudge", () => {
     expect(() => report(3, a, b)).toThrow("I19");
   });
 
+  test("finds a batch without news", () => {
+    expect(() => report(1)).toThrow("says nothing");
+  });
+
   test("finds a revision that is divided", () => {
     report(3, a, b);
     commit({ kind: "write", operation: { kind: "delete", ...all } });
@@ -189,8 +229,9 @@ describe("WatchJudge", () => {
         entry: { ...entryOf(key, 4), value: "", createRevision: 0, version: 0 },
       };
     });
-    for (const revision of [3, 4])
+    for (const revision of [3, 4]) {
       expect(() => report(revision, ...gone.slice(0, 1))).toThrow("I19");
+    }
     report(4, ...gone);
   });
 

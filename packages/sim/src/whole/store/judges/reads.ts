@@ -32,7 +32,7 @@ function judgeRead(
   throw new Violation(
     "I18",
     `the read ${textOf(request)} is told ${textOf(told)}, which is not true of any revision from ` +
-      `${states[0]?.revision} on; the last has ${textOf(last && expected(last))}`,
+      `${textOf(states[0]?.revision)} on; the last has ${textOf(last && expected(last))}`,
   );
 }
 

@@ -16,6 +16,7 @@ export function judgeStatus(node: NodeId, status: StoreStatus, state: State): vo
     leaseCount: state.leases.length,
     history: { ...state.limits, ...historyOf(state) },
   });
-  if (told !== expected)
+  if (told !== expected) {
     throw new Violation("I18", `node ${node} has ${told}, and not ${expected}`);
+  }
 }

@@ -1,11 +1,5 @@
 import type { ErrorCode } from "@quorate/core";
-import {
-  type HistoryLimits,
-  type KeyValue,
-  type LeaseId,
-  type RawChange,
-  type Revision,
-} from "@quorate/store";
+import type { HistoryLimits, KeyValue, LeaseId, RawChange, Revision } from "@quorate/store";
 
 /** A key in the model, where all bytes are strings. */
 export type Key = KeyValue & { readonly value: string };

@@ -75,8 +75,9 @@ export class NaiveTransaction {
     if (previous === undefined && (keepValue === true || keepLease === true)) {
       throw new Refusal("key_not_found");
     }
-    if (lease !== "" && !leases.some(({ id }) => id === lease))
+    if (lease !== "" && !leases.some(({ id }) => id === lease)) {
       throw new Refusal("lease_not_found");
+    }
     const old = previous ?? absent;
     const entry: Key = {
       key,
