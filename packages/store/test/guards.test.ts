@@ -1,5 +1,12 @@
 import { setImmediate } from "node:timers/promises";
-import { confStateOf, type ErrorCode, newEntry, type NodeId, RaftError } from "@quorate/core";
+import {
+  confStateOf,
+  type ErrorCode,
+  membersOf,
+  newEntry,
+  type NodeId,
+  RaftError,
+} from "@quorate/core";
 import { ManualClock } from "@quorate/runtime/testing";
 import { describe, expect, test } from "vitest";
 import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
@@ -33,19 +40,23 @@ class Stage {
   answer: (node: NodeId) => number | ErrorCode = () => "unavailable";
   /** What happens while the member makes sure that its state is current. */
   onRead: () => void = () => {};
+  /** What happens before a proposal is applied. */
+  onPropose: () => void = () => {};
   #listener: (event: { kind: string }) => void = () => {};
   #index = 0;
 
   constructor(...steps: readonly Step[]) {
     const { node } = this;
     const { companion } = this.member;
-    const members = () => node.confState.voters.map((each) => ({ id: each, incarnation: "known" }));
+    const members = () =>
+      membersOf(node.confState).map((each) => ({ id: each, incarnation: "known" }));
     const replica = {
       subscribe: (listener: (event: { kind: string }) => void) => (this.#listener = listener),
       status: () => ({ memory: {} }),
       members: { list: () => ({ index: node.confIndex, members: members() }) },
       read: async () => this.onRead(),
       propose: async (bytes: Uint8Array) => {
+        this.onPropose();
         const command = decodeStoreCommand(bytes);
         if (command.kind === "steps") this.proposed.push(...command.steps.map(({ kind }) => kind));
         this.apply(bytes);
@@ -58,7 +69,6 @@ class Stage {
       return encodeNumbers([answer]);
     };
     this.apply(...steps);
-    // eslint-disable-next-line typescript/no-unsafe-type-assertion -- It has all that a member uses.
     companion.start({ replica, node, ask, reserveBytes: 0 } as never);
   }
 
@@ -84,7 +94,7 @@ class Stage {
   }
 
   /** What the member answers about the lease; nothing if it fails. */
-  async asked(kind: "renew" | "age"): Promise<number[]> {
+  async asked(kind: "renew" | "note" | "age"): Promise<number[]> {
     return this.member.companion
       .answer(encodeQuestion({ kind, ids: [id] }))
       .then(decodeNumbers, () => []);
@@ -95,7 +105,19 @@ const leading = { role: "leader", leader: 1, term: 2 };
 const changed = { confState: confStateOf([1, 2, 3, 4]), confIndex: 9 };
 type Twist = readonly [string, (stage: Stage) => unknown];
 
+function timeOut(): never {
+  throw new RaftError("deadline_exceeded", "", { outcome: "unknown" });
+}
+
+function replaceWhileNoted(stage: Stage): void {
+  stage.answer = () => {
+    stage.onRead = timeOut;
+    return 0;
+  };
+}
+
 test.each<Twist>([
+  ["another is elected before the notes arrive", replaceWhileNoted],
   ["no majority notes it", (stage) => (stage.answer = () => "unavailable")],
   [
     "the leader is deposed",
@@ -113,6 +135,38 @@ test.each<Twist>([
   expect(await stage.asked("renew")).toHaveLength(1);
   twist(stage);
   expect(await stage.asked("renew")).toEqual([]);
+});
+
+test("a renewal finds a lease over whose expiry is committed meanwhile", async () => {
+  const stage = new Stage(upgrade, grant);
+  stage.become(leading);
+  stage.answer = () => 0;
+  stage.onRead = () => stage.apply({ kind: "expire", id, serial: 1, term: 2 });
+  expect(await stage.asked("renew")).toEqual([0]);
+});
+
+test("a follower counts the age of a lease from its last note", async () => {
+  const stage = new Stage(upgrade, grant);
+  await stage.pass(100);
+  await stage.asked("note");
+  await stage.pass(50);
+  expect(await stage.asked("age")).toEqual([50]);
+});
+
+test("an expiry with an unknown outcome stops renewals for that term, and no longer", async () => {
+  const askAgain = [1];
+  const stage = new Stage(upgrade, grant);
+  stage.become(leading);
+  stage.answer = () => 0;
+  stage.onPropose = timeOut;
+  await stage.pass(1100);
+  expect(await stage.asked("renew")).toEqual(askAgain);
+  await stage.pass(200);
+  expect(await stage.asked("renew")).toEqual(askAgain);
+  stage.onPropose = () => {};
+  stage.become({ term: 4 });
+  await stage.pass(200);
+  expect(stage.proposed).toEqual([]);
 });
 
 describe("a new leader", () => {
@@ -183,6 +237,18 @@ describe("the format", () => {
     };
   }
 
+  function deposeWhileAsked(stage: Stage): void {
+    stage.answer = () => {
+      Object.assign(stage.node, { role: "follower", term: 3 });
+      return 2;
+    };
+  }
+
+  function addOldLearner(stage: Stage): void {
+    stage.node.confState = { ...stage.node.confState, learners: [4] };
+    stage.answer = (node) => (node === 4 ? 1 : 2);
+  }
+
   test("of a new store is switched by a majority", async () => {
     expect(await formatAfter(() => {})).toBe(2);
   });
@@ -196,8 +262,18 @@ describe("the format", () => {
       (stage) => (stage.answer = (node) => (node === 2 ? 2 : "unknown_message")),
     ],
     ["a member is added meanwhile", growWhileAsked],
+    ["the leader is deposed meanwhile", deposeWhileAsked],
+    ["a learner says no", addOldLearner],
+    [
+      "a member is slow to answer",
+      (stage) => (stage.answer = (node) => (node === 2 ? 2 : "deadline_exceeded")),
+    ],
   ])("stays if %s", async (_, twist) => {
     expect(await formatAfter(twist)).toBe(1);
+  });
+
+  test("must be switched before its commands take effect", () => {
+    expect(new Stage(write(put("a"))).member.status().keyCount).toBe(0);
   });
 
   test("is switched only once", () => {
@@ -210,6 +286,12 @@ test("a nested comparison does not see the writes before it", () => {
   const comparisons = [{ key: "a", target: "version", is: "=", operand: 0 }] as const;
   const success = [put("a"), { ...transaction, comparisons, success: [put("b")] }];
   expect(new Stage(upgrade, write({ ...transaction, success })).member.status().keyCount).toBe(2);
+});
+
+test("a compaction leaves nothing of a deleted key", () => {
+  const stage = new Stage(upgrade, write(put("a")), write({ kind: "delete", key: "a" }));
+  stage.apply(write(put("b")), { kind: "compact", revision: 4 });
+  expect(stage.member.machine.view?.keys.get("a")).toBeUndefined();
 });
 
 test("a local read needs no leader", async () => {

@@ -3,6 +3,7 @@ import { guarded, simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
 const keeper = "packages/store/src/member/format-keeper.ts";
+const parts = "packages/store/src/member/parts.ts";
 const writes = "packages/store/src/member/writes.ts";
 
 /** Bugs in how a group begins to use a new format. */
@@ -76,6 +77,52 @@ export const formatMutants: readonly Mutant[] = [
     why: "A new leader takes the store for new before it has applied its log.",
   },
   {
+    id: "K25-silent-member-passed-over",
+    rows: ["K25"],
+    property: "CRASH",
+    ...guarded,
+    patches: [{ file: keeper, find: 'answer.code === "unavailable"', replace: "true" }],
+    why: "A member that is connected but slow counts as absent.",
+  },
+  {
+    id: "K25-learners-not-asked",
+    rows: ["K25"],
+    property: "CRASH",
+    ...guarded,
+    patches: [
+      {
+        file: keeper,
+        find: "members.map(hear)",
+        replace: "members.filter(({ id }) => group.node.confState.voters.includes(id)).map(hear)",
+      },
+    ],
+    why: "Only voters are asked.",
+  },
+  {
+    id: "K25-switched-by-a-deposed-leader",
+    rows: ["K25"],
+    property: "CRASH",
+    ...guarded,
+    patches: [{ file: keeper, find: "group.ledTerm === ledTerm && ", replace: "" }],
+    why: "A leader that is deposed while it asks forwards the switch.",
+  },
+  {
+    id: "K25-switched-by-a-follower",
+    rows: ["K25"],
+    property: "CRASH",
+    ...guarded,
+    patches: [{ file: keeper, find: "ledTerm === none || ", replace: "" }],
+    why: "A follower proposes the switch, by the members that it knows of.",
+  },
+  {
+    id: "K25-held-member-agrees",
+    rows: ["K25"],
+    property: "CRASH",
+    ...simulated,
+    patches: [{ file: parts, find: "[this.#formatMax]", replace: "[2]" }],
+    why: "A member agrees to more than its `formatMax`.",
+  },
+  {
     id: "K26-write-before-the-switch",
     rows: ["K26"],
     property: "CRASH",
@@ -102,6 +149,16 @@ export const formatMutants: readonly Mutant[] = [
     why: "Revisions begin at 1, below those of the keys that exist.",
   },
   {
+    id: "K26-applied-before-the-switch",
+    rows: ["K26"],
+    property: "SMS",
+    ...guarded,
+    patches: [
+      { file: applier, find: 'state.format === 1 && step.kind !== "upgrade"', replace: "false" },
+    ],
+    why: "A command of the new format takes effect in the old one.",
+  },
+  {
     id: "K27-members-asked-once",
     rows: ["K27"],
     property: "LIVE",
@@ -114,5 +171,13 @@ export const formatMutants: readonly Mutant[] = [
       },
     ],
     why: "A leader that has heard a no never asks again.",
+  },
+  {
+    id: "K27-new-group-waits-for-all",
+    rows: ["K27"],
+    property: "LIVE",
+    ...guarded,
+    patches: [{ file: keeper, find: "isBlank || incarnation", replace: "incarnation" }],
+    why: "A new group does not work until all its members run.",
   },
 ];

@@ -82,6 +82,61 @@ export const expiryMutants: readonly Mutant[] = [
     why: "In a joint configuration, the notes of the new voters are enough.",
   },
   {
+    id: "K20-confirmed-before-the-notes",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [
+      { file: renewals, find: "await group.catchUp();", replace: "" },
+      {
+        file: renewals,
+        find: 'if (kind === "renew") await',
+        replace: 'await group.catchUp();\nif (kind === "renew") await',
+      },
+    ],
+    why: "A leader makes sure that it leads before a majority has the notes, and not after.",
+  },
+  {
+    id: "K20-notes-of-a-minority",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: group, find: "if (!hasMajority()) throw", replace: "if (false) throw" }],
+    why: "A renewal is acknowledged once all voters have answered or failed to.",
+  },
+  {
+    id: "K20-note-not-taken",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: renewals, find: 'kind !== "look"', replace: 'kind === "renew"' }],
+    why: "A follower acknowledges a note without taking it.",
+  },
+  {
+    id: "K20-late-expiry-overlooked",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [
+      {
+        file: renewals,
+        find: "await group.catchUp();",
+        replace:
+          "const known = new Map(ids.map((id) => [id, times.get(id)]));\nawait group.catchUp();",
+      },
+      { file: renewals, find: "timing = times.get(id)", replace: "timing = known.get(id)" },
+    ],
+    why: "A new leader renews a lease that its predecessor's last entry ends.",
+  },
+  {
+    id: "K20-expiry-taken-back",
+    rows: ["K20"],
+    property: "LIN",
+    ...guarded,
+    patches: [{ file: expiry, find: "one.doomedIn === term || ", replace: "" }],
+    why: "A leader renews a lease again after an expiry whose outcome is unknown.",
+  },
+  {
     id: "K21-new-leader-asks-nobody",
     rows: ["K21"],
     property: "LIN",
@@ -134,6 +189,17 @@ export const expiryMutants: readonly Mutant[] = [
     why: "A new leader asks before it has applied the newest configuration.",
   },
   {
+    id: "K21-restored-leases-are-old",
+    rows: ["K21"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      { file: machine, find: "onGranted(lease);", replace: "onGranted({ ...lease, at: -1e9 });" },
+      { file: member, find: "times.add(lease, ", replace: "times.add(lease, lease.at ?? " },
+    ],
+    why: "A member takes the leases in a snapshot for long unrenewed.",
+  },
+  {
     id: "K22-expiry-of-an-earlier-term",
     rows: ["K22"],
     property: "LIN",
@@ -150,6 +216,16 @@ export const expiryMutants: readonly Mutant[] = [
       { file: applier, find: "lease?.serial === step.serial", replace: "lease !== undefined" },
     ],
     why: "A late expiry ends a new lease with the same id.",
+  },
+  {
+    id: "K22-decision-of-an-earlier-term",
+    rows: ["K22"],
+    property: "LIN",
+    ...guarded,
+    patches: [
+      { file: expiry, find: "one.doomedIn === term || ", replace: "one.doomedIn !== none || " },
+    ],
+    why: "A leader that is elected again ends a lease that another has renewed since.",
   },
   {
     id: "K23-election-extends-leases",
@@ -186,6 +262,20 @@ export const expiryMutants: readonly Mutant[] = [
     ...simulated,
     patches: [{ file: member, find: "patience)) ?? 0", replace: "patience)) ?? 1" }],
     why: "The renewal of a lease that is over succeeds.",
+  },
+  {
+    id: "K23-missing-lease-shown",
+    rows: ["K23"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: member,
+        find: "leftMs === undefined) return undefined",
+        replace: "leftMs === undefined) return { ttlMs: 0, leftMs: 0, keys: [] }",
+      },
+    ],
+    why: "A lease that is over is shown as one without time left.",
   },
   {
     id: "K24-put-keeps-the-lease",
@@ -238,5 +328,27 @@ export const expiryMutants: readonly Mutant[] = [
     ...guarded,
     patches: [{ file: command, find: "step.ttlMs, 1, ttlMsMax", replace: "step.ttlMs, 1" }],
     why: "A lease may be longer than a snapshot can say.",
+  },
+  {
+    id: "K24-id-granted-twice",
+    rows: ["K24"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: applier, find: "state.leases.get(step.id) !== undefined", replace: "false" }],
+    why: "A grant takes over an id that is in use.",
+  },
+  {
+    id: "K24-id-as-a-number",
+    rows: ["K24"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: applier,
+        find: "key: step.id,",
+        replace: 'key: parseInt(step.id, 16).toString(16).padStart(16, "0"),',
+      },
+    ],
+    why: "The id of a lease keeps only 53 bits.",
   },
 ];

@@ -64,6 +64,20 @@ export const transactionMutants: readonly Mutant[] = [
     why: "The two branches of a transaction may not write the same key.",
   },
   {
+    id: "K1-two-puts-taken",
+    rows: ["K1"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: rules,
+        find: 'one.kind !== "put" ||',
+        replace: 'one.kind !== "put" || other.kind === "put" ||',
+      },
+    ],
+    why: "A transaction may put a key twice.",
+  },
+  {
     id: "K2-absent-value-is-empty",
     rows: ["K2"],
     property: "LIN",
@@ -229,6 +243,14 @@ export const transactionMutants: readonly Mutant[] = [
       },
     ],
     why: "Exactly the compacted revision is refused.",
+  },
+  {
+    id: "K6-tombstones-kept",
+    rows: ["K6"],
+    property: "CRASH",
+    ...guarded,
+    patches: [{ file: state, find: "keys.delete(after.key);", replace: ";" }],
+    why: "Deleted keys take memory for good.",
   },
   {
     id: "K7-revision-from-the-keys",
