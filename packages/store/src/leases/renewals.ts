@@ -27,6 +27,8 @@ export class Renewals {
   readonly #open = new Map<Kind, Round>();
   /** Ends the wait of each round that is on its way. */
   readonly #asked = new Set<(answer: readonly number[]) => void>();
+  /** The same for each round that has yet to leave. */
+  readonly #unsent = new Set<(answer: readonly number[]) => void>();
   #pendingCount = 0;
 
   constructor(group: Group, times: LeaseTimes) {
@@ -61,6 +63,11 @@ export class Renewals {
     for (const giveUp of this.#asked) giveUp([]);
   }
 
+  /** The member has ended. */
+  stop(): void {
+    for (const giveUp of [...this.#unsent, ...this.#asked]) giveUp([]);
+  }
+
   /** Answers a question about leases. */
   async answer({ kind, ids }: Question): Promise<number[]> {
     const group = this.#group;
@@ -89,7 +96,9 @@ export class Renewals {
     if (open !== undefined && open.ids.length < questionLeaseCountMax) return open;
     const ids: LeaseId[] = [];
     const answer = new Promise<readonly number[]>((resolve) => {
+      this.#unsent.add(resolve);
       this.#group.clock.defer(() => {
+        this.#unsent.delete(resolve);
         if (this.#open.get(kind)?.ids === ids) this.#open.delete(kind);
         void this.#send({ kind, ids }, resolve);
       });

@@ -70,6 +70,7 @@ export class MemberParts {
     this.group.end = error;
     this.views.stop(error);
     this.#proposer.stop(error);
+    this.renewals.stop();
     this.#observe();
     return error;
   }
