@@ -157,10 +157,12 @@ export class JudgedStore implements RawStore {
   async close(): Promise<void> {}
 
   #judged(request: WatchRequest, watch: RawWatch, judge: WatchJudge): RawWatch {
+    const { line } = this;
     return {
       get revision() {
-        judge.progressed(watch.revision);
-        return watch.revision;
+        const { revision } = watch;
+        line.afterAnswers(() => judge.progressed(revision));
+        return revision;
       },
       next: () => {
         const { revision } = this.member.status();

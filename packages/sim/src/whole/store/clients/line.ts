@@ -43,6 +43,13 @@ export class Line {
     this.#pending.clear();
   }
 
+  /** Calls `judge` after the judges of calls whose promises have already settled, unless those are lost. */
+  afterAnswers(judge: () => void): void {
+    Promise.resolve()
+      .then(() => (this.life.isAlive && !this.#isCut ? judge() : undefined))
+      .catch((error: unknown) => this.#scene.world.broken(error));
+  }
+
   /** Makes a call, and judges it in the moment in which it ends. */
   call<T>(call: Call<T>): Promise<T> {
     return new Promise((resolve, reject) => {
