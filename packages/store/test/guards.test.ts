@@ -294,6 +294,15 @@ test("a compaction leaves nothing of a deleted key", () => {
   expect(stage.member.machine.view?.keys.get("a")).toBeUndefined();
 });
 
+test("a renewal that has yet to leave ends with the member", async () => {
+  const { member, clock } = new Stage(upgrade, grant);
+  const renewal = member.renew(id).catch((error: unknown) => error);
+  member.companion.stop();
+  await setImmediate();
+  expect(clock.timerCount).toBe(0);
+  expect(await renewal).toMatchObject({ code: "closed" });
+});
+
 test("a local read needs no leader", async () => {
   const stage = new Stage(upgrade);
   stage.onRead = () => expect.unreachable();
