@@ -357,7 +357,8 @@ export const transactionMutants: readonly Mutant[] = [
       {
         file: writes,
         find: "caller.reject(error)",
-        replace: 'caller.reject(new RaftError("unavailable", ""))',
+        replace:
+          'caller.reject(Object.assign(error, { code: "unavailable", outcome: "not-applied" }))',
       },
     ],
     why: "A write that may have been applied is reported as unavailable.",
