@@ -5,5 +5,6 @@ export { explainGroup } from "./explain/group.ts";
 export type { Finding, Severity } from "./api/finding.ts";
 export type { MemberOrNew } from "./api/member-wish.ts";
 export { Names } from "./network/names.ts";
+export { Attempts } from "./sessions/attempts.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { encodeSessionCommand, onceKeyBytesMax } from "./sessions/command.ts";

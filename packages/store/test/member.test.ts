@@ -5,7 +5,7 @@ import {
   type RawWatch,
   type WatchBatch,
 } from "@quorate/store";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Members } from "./members.ts";
 
 const put = (key: string, lease = ""): Operation => ({ kind: "put", key, value: "v", lease });
@@ -50,6 +50,23 @@ test("more writes than a session holds wait for their turn", async () => {
   );
   expect(written.map(({ revision }) => revision)).toEqual(written.map((_, place) => place + 2));
 });
+
+test.each([undefined, { kind: "once", key: "k" } as const])(
+  "a write outlasts the loss of its leader, with the idempotency %j",
+  async (idempotency) => {
+    const group = await Members.ready();
+    const [{ store }] = group.followers;
+    await group.done(store.write(put("a")));
+    const { leader } = group;
+    const { machine } = leader.store;
+    vi.spyOn(machine, "apply").mockImplementationOnce((entries) => {
+      group.hub.isolate(leader.id);
+      return machine.applyNow(entries);
+    });
+    const writing = store.write(put("a"), { idempotency, timeoutMs: 20_000 });
+    expect(await group.done(writing)).toMatchObject({ revision: 3 });
+  },
+);
 
 test("a scan stays at its revision while the keys are deleted and the history goes", async () => {
   const group = await Members.ready({ tuning, history: { countMax: 0 } });

@@ -6,6 +6,7 @@ import {
   openSession,
   type Session,
 } from "@quorate/runtime";
+import { Attempts } from "@quorate/runtime/clients";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import { byteArrayOf } from "../model/bytes.ts";
@@ -17,11 +18,14 @@ import { SessionClock } from "./session-clock.ts";
 const flyingCountMax = 512;
 /** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
 const onceTtlMs = 24 * 60 * 60 * 1000;
+/** How long to wait before another attempt, in milliseconds. */
+const retryMs = 20;
 
 /** Proposes commands so that each is applied at most once. */
 export class OnceProposer {
   readonly #group: Group;
   readonly #clock: SessionClock;
+  readonly #attempts: Attempts;
   /** Those that wait for the session to open, or for room in it. */
   readonly #waiters = new Waiters();
   #session: Session | undefined;
@@ -31,6 +35,7 @@ export class OnceProposer {
   constructor(group: Group) {
     this.#group = group;
     this.#clock = new SessionClock(group.clock);
+    this.#attempts = new Attempts({ replica: group.replica, clock: this.#clock, retryMs });
   }
 
   /** Proposes `command` in this member's session, again and again until there is an answer. */
@@ -53,7 +58,7 @@ export class OnceProposer {
     }
   }
 
-  /** Proposes `command` once, under a name by which the caller can repeat it. */
+  /** Proposes `command` under a name by which the caller can repeat it. */
   async named(command: Uint8Array, name: Idempotency, patience: Patience): Promise<AppliedOnce> {
     const stamp = Math.max(0, Math.floor(this.#group.clock.wall()));
     const bytes = encodeSessionCommand(
@@ -61,7 +66,13 @@ export class OnceProposer {
         ? { kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key), command }
         : { ...name, stamp, command },
     );
-    const { index, result } = await this.#group.replica.propose(bytes, patience.left);
+    const { signal, timeoutMs } = patience.left;
+    const deadline = this.#clock.now() + timeoutMs;
+    // Whoever has a session of their own repeats its commands too, perhaps at another member.
+    const { index, result } =
+      name.kind === "once"
+        ? (await this.#attempts.make(() => bytes, { deadline, signal })).applied
+        : await this.#group.replica.propose(bytes, { signal, timeoutMs });
     const outcome = decodeSessionResult(result);
     switch (outcome?.kind) {
       case "applied":
@@ -94,7 +105,7 @@ export class OnceProposer {
       const opened = await openSession(replica, { clock, timeoutMs }).catch(expected);
       if (!(opened instanceof RaftError)) this.#session = opened;
       else if (opened.outcome === "unknown" || opened.code === "unavailable") {
-        await this.#group.sleep(20);
+        await this.#group.sleep(retryMs);
       } else this.#waiters.fail(opened);
     } while (this.#session === undefined && this.#waiters.count > 0);
     this.#isOpening = false;
