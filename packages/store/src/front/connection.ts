@@ -12,8 +12,9 @@ import type { StorePlatform } from "./platform.ts";
 /** Options of a write to a store. */
 export interface StoreWriteOptions extends CallOptions {
   /**
-   * 1 to 64 bytes that no other write has. For a day, any process can repeat the write with them, and gets
-   * the first result. A write takes effect at most once without this too.
+   * 1 to 64 bytes that no other write has. For a day, or until 65,536 other keys and sessions have followed,
+   * any process can repeat the write with them, and gets the first result. A write takes effect at most once
+   * without this too.
    */
   readonly idempotencyKey?: string | Uint8Array | undefined;
 }

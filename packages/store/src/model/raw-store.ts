@@ -13,7 +13,7 @@ export interface StoreReadOptions extends Omit<ReadOptions, "atLeast"> {
 
 /** How a repeated write is recognized. */
 export type Idempotency =
-  /** By a key of 1 to 64 bytes that no other write has. It is remembered for a day. */
+  /** By a key of 1 to 64 bytes that no other write has. It is remembered for up to a day. */
   | { readonly kind: "once"; readonly key: ByteString }
   /** By its number in a session. All writes of the session below `floor` have been answered. */
   | {
