@@ -32,13 +32,13 @@ export function checkOperation(operation: Operation): void {
 /** Checks a read of keys. */
 export function checkRangeRequest(request: RangeRequest): void {
   checkRange(request);
-  checkWhole("revision", request.revision ?? 0);
-  checkWhole("limit", request.limit ?? 0);
-  checkWhole("bytesMax", request.bytesMax ?? 0);
-  checkWhole("modRevisionMin", request.modRevisionMin ?? 0);
-  checkWhole("modRevisionMax", request.modRevisionMax ?? 0);
-  checkWhole("createRevisionMin", request.createRevisionMin ?? 0);
-  checkWhole("createRevisionMax", request.createRevisionMax ?? 0);
+  checkOptional("revision", request.revision);
+  checkOptional("limit", request.limit);
+  checkOptional("bytesMax", request.bytesMax);
+  checkOptional("modRevisionMin", request.modRevisionMin);
+  checkOptional("modRevisionMax", request.modRevisionMax);
+  checkOptional("createRevisionMin", request.createRevisionMin);
+  checkOptional("createRevisionMax", request.createRevisionMax);
   if (request.sortBy !== undefined) checkChoice("sortBy", request.sortBy, sortTargets);
   if (request.count !== undefined) checkChoice("count", request.count, ["also", "only"]);
 }
@@ -90,6 +90,10 @@ function totalOf(operation: Operation, room: number): number {
   let total = comparisons.length;
   for (const inner of [...success, ...failure]) total += 1 + totalOf(inner, room - longest);
   return total;
+}
+
+function checkOptional(name: string, value = 0): void {
+  checkWhole(name, value);
 }
 
 function checkFields(operation: Operation): void {
