@@ -27,10 +27,12 @@ export function* findRange(view: View, request: RangeRequest, pace: Pace): Work<
       !isInBounds(version, request) || all.push(version) > 0;
     yield* eachKey(view, request, pace, keep, revision);
     const sign = descending ? -1 : 1;
-    const compare = (one: Version, other: Version): number =>
-      sign *
-      (sortBy === "value" ? compareBytes(one.value, other.value) : one[sortBy] - other[sortBy]);
-    for (const version of yield* sorted(all, compare, pace)) {
+    const compare = (one: Version, other: Version): number => {
+      if (sortBy !== "value") return sign * (one[sortBy] - other[sortBy]);
+      pace.add(Math.min(one.value.length, other.value.length) / 256);
+      return sign * compareBytes(one.value, other.value);
+    };
+    for (const version of yield* sorted(all, compare, pace, sortBy === "value" ? 2 : undefined)) {
       if (!page.add(version)) break;
       if (pace.spend(0.25)) yield;
     }

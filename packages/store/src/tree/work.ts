@@ -71,19 +71,20 @@ export function atOnce<Result>(work: Work<Result>): Result {
   }
 }
 
-/** `items` in order; equal ones keep theirs. */
+/** `items` in order; equal ones keep theirs. Up to `runMax` are sorted without a rest. */
 export function* sorted<Item extends object>(
   items: readonly Item[],
   compare: (one: Item, other: Item) => number,
   pace: Pace,
+  runMax = 256,
 ): Work<Item[]> {
-  if (items.length <= 256) {
+  if (items.length <= runMax) {
     if (pace.spend(items.length)) yield;
     return items.toSorted(compare);
   }
   const half = items.length >> 1;
-  const left = yield* sorted(items.slice(0, half), compare, pace);
-  const right = yield* sorted(items.slice(half), compare, pace);
+  const left = yield* sorted(items.slice(0, half), compare, pace, runMax);
+  const right = yield* sorted(items.slice(half), compare, pace, runMax);
   const merged: Item[] = [];
   let taken = 0;
   for (const one of left) {
