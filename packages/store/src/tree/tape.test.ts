@@ -1,0 +1,41 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { Tape, type TapeView } from "./tape.ts";
+
+interface Item {
+  readonly serial: number;
+}
+
+const step = fc.tuple(
+  fc.constantFrom("push", "push", "pop", "shift", "view"),
+  fc.oneof(fc.constantFrom(1, 511, 512, 513, 1024), fc.nat(2000)),
+);
+
+const textOf = (items: Item[]): string => items.map(({ serial }) => serial).join();
+const itemsOf = (view: TapeView<Item>): Item[] =>
+  Array.from({ length: view.end - view.start }, (_, place) => view.at(view.start + place));
+
+test("a Tape holds what an array would, and its views never change", () => {
+  const holds = fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), (steps) => {
+    const tape = new Tape<Item>();
+    const model: Item[] = [];
+    const views: { view: TapeView<Item>; text: string }[] = [];
+    let serial = 0;
+    for (const [kind, length] of steps) {
+      if (kind === "view") views.push({ view: tape.view(), text: textOf(model) });
+      else if (kind === "push") {
+        const items = Array.from({ length }, () => ({ serial: ++serial }));
+        model.push(...items);
+        for (const item of items) tape.push(item);
+      } else {
+        const unseen = tape.end - (views.at(-1)?.view.end ?? 0);
+        const kept = Math.max(0, model.length - Math.min(length, unseen));
+        const taken = kind === "shift" ? model.splice(0, length) : model.splice(kept).toReversed();
+        expect(textOf(taken.map(() => tape[kind]()))).toBe(textOf(taken));
+      }
+    }
+    expect(textOf(itemsOf(tape))).toBe(textOf(model));
+    for (const { view, text } of views) expect(textOf(itemsOf(view))).toBe(text);
+  });
+  fc.assert(holds, { numRuns: 50 });
+});

@@ -1,0 +1,46 @@
+import { readFileSync } from "node:fs";
+import { at, newEntry } from "@quorate/core";
+import { encodePlainCommand, encodeStoreCommand, StoreMachine } from "@quorate/store";
+import { expect, test } from "vitest";
+
+const page = readFileSync(new URL("../FORMAT.md", import.meta.url), "utf8");
+const bytesOf = (hex: string): Uint8Array =>
+  Uint8Array.from(Buffer.from(hex.replaceAll(" ", ""), "hex"));
+const examples = [...page.matchAll(/is `(0[\da-f ]+)`/g)].map((match) => bytesOf(at(match, 1)));
+
+function apply(machine: StoreMachine, index: number, command: Uint8Array): Uint8Array {
+  return at(machine.applyNow([newEntry({ term: 1, index }, "command", command)]), 0);
+}
+
+async function snapshotOf(machine: StoreMachine): Promise<Uint8Array> {
+  const bytes: number[] = [];
+  for await (const chunk of machine.snapshots.save()) bytes.push(...chunk);
+  return Uint8Array.from(bytes);
+}
+
+test("a put of format 1 has the command, result and snapshot of FORMAT.md", async () => {
+  const machine = new StoreMachine();
+  const command = encodePlainCommand({ kind: "put", key: bytesOf("61"), value: bytesOf("6869") });
+  expect(command).toEqual(examples[0]);
+  apply(machine, 5, command);
+  expect(apply(machine, 6, command)).toEqual(bytesOf("01 00 0000000000000005"));
+  expect(await snapshotOf(machine)).toEqual(
+    bytesOf("01 0001 00000002 0000000000000006 61 6869 0000 0000000000000001"),
+  );
+});
+
+test("a put of format 2 has the command, result and snapshot of FORMAT.md", async () => {
+  const machine = new StoreMachine();
+  const operation = { kind: "put", key: "a", value: "hi" } as const;
+  const command = encodeStoreCommand([{ kind: "write", operation }]);
+  expect(apply(machine, 4, bytesOf("02 03 01 8008"))).toEqual(bytesOf("02 02 00 01"));
+  expect([command, apply(machine, 5, command)]).toEqual(examples.slice(1));
+  expect(apply(machine, 6, at(examples, 0))).toEqual(
+    bytesOf("02 00 0000000000000005 0000000000000003"),
+  );
+  expect(await snapshotOf(machine)).toEqual(
+    bytesOf(
+      "02 03 03 00 01 8008 02 0161 026869 02 02 01 00 05 03 0161 026869 02 03 02 00 06 04 01",
+    ),
+  );
+});
