@@ -32,7 +32,8 @@ export type InvariantNumber =
   | "I18"
   | "I19"
   | "I20"
-  | "I21";
+  | "I21"
+  | "I22";
 
 /** Something happened that must never happen. */
 export class Violation extends Error {

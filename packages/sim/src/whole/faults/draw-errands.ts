@@ -1,7 +1,7 @@
 import { Draw } from "../../engine/draw.ts";
 import type { Happening } from "../decisions/decision.ts";
 import { electionMsOf } from "../plan/plan.ts";
-import { isHeld } from "../plan/store-plan.ts";
+import { contestNumberMin, isHeld } from "../plan/store-plan.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { WholeWorld } from "../world/world.ts";
 
@@ -17,6 +17,12 @@ export function drawErrands<Query, Answer>(
     after(1 + draw.below(plan.lengthMs * usPerMs), () => {
       const up = world.born.filter((id) => world.host(id).replica !== undefined);
       return { kind: "errand", node: draw.pick(up.length > 0 ? up : world.ids), number };
+    });
+  }
+  const contests = new Draw(plan.seed, 37);
+  for (let count = contests.pick([0, 0, 3]); count > 0; count--) {
+    after(1 + contests.below(Math.ceil(0.7 * plan.lengthMs) * usPerMs), () => {
+      return { kind: "errand", node: contests.pick(world.born), number: contestNumberMin + count };
     });
   }
   for (const node of world.ids.filter((id) => isHeld(plan, id))) {

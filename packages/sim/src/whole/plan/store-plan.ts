@@ -27,6 +27,9 @@ export const calmStorePlan: StorePlan = {
   batchBytesMax: 1000,
 };
 
+/** Errands from this number on contend for locks. They are long, so only some runs have them. */
+export const contestNumberMin = 1000;
+
 /** Whether a node keeps its group at format 1 at first. */
 export function isHeld({ heldBits }: StorePlan, id: number): boolean {
   return (heldBits >> (id - 1)) % 2 === 1;

@@ -11,6 +11,7 @@ interface SkewedTimer {
   /** According to this clock. */
   readonly dueAt: Microseconds;
   readonly callback: () => void;
+  readonly isCounted: boolean;
 }
 
 /** The time of day when a world starts, in milliseconds since 1970. */
@@ -54,7 +55,17 @@ export class SkewedClock implements Clock {
 
   /** The number of active timers. */
   get timerCount(): number {
-    return this.#timers.size;
+    return [...this.#timers].filter(({ isCounted }) => isCounted).length;
+  }
+
+  /** The same clock for a program beside the replica, whose timers may outlast that and are not counted. */
+  get beside(): Clock {
+    return {
+      now: () => this.now(),
+      wall: () => this.wall(),
+      setTimer: (delayMs, callback) => this.setTimer(delayMs, callback, false),
+      defer: (callback) => this.defer(callback),
+    };
   }
 
   now(): number {
@@ -74,9 +85,9 @@ export class SkewedClock implements Clock {
     return wallStartMs + (this.#show() + this.#wallAhead + missed) / usPerMs;
   }
 
-  setTimer(delayMs: number, callback: () => void): Timer {
+  setTimer(delayMs: number, callback: () => void, isCounted = true): Timer {
     const delay = Math.ceil(Math.max(0, delayMs) * usPerMs);
-    const timer = { dueAt: this.#show() + delay, callback };
+    const timer = { dueAt: this.#show() + delay, callback, isCounted };
     this.#timers.add(timer);
     this.#arm(timer);
     return { cancel: () => this.#timers.delete(timer) };

@@ -29,7 +29,9 @@ test(
   "seeds of the store go on until its clients have met with everything",
   { timeout: 0 },
   async () => {
-    const unseen = new Set(storeCoverageKinds.filter((kind) => /^(store|watch|lease)-/.test(kind)));
+    const unseen = new Set(
+      storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock)-/.test(kind)),
+    );
     unseen.delete("store-expire-in-vain");
     for (let seed = 1; unseen.size > 0 && seed <= 200; seed++) {
       const { coverage } = await simulateWhole(seed, { service: "store" });

@@ -34,6 +34,10 @@ export class Line {
     this.clock = clock;
   }
 
+  get isCut(): boolean {
+    return this.#isCut;
+  }
+
   /** Ends all calls, with unknown outcomes, and takes no more. */
   cut(): void {
     this.#isCut = true;
