@@ -43,7 +43,7 @@ test("LeaseTimes hands out leases in the order in which a sorted list would", ()
       }
     }
   });
-  fc.assert(holds, { numRuns: 4, unbiased: true });
+  fc.assert(holds, { numRuns: 4, plugins: [fc.unbiased()] });
 });
 
 test("putBack keeps a doomed lease due whatever was heard, and drops one from before clear", () => {

@@ -31,7 +31,7 @@ test("a RangeIndex finds what a filter would, also if items are added or deleted
       } else for (const set of [index, model]) set[kind === "delete" ? kind : "add"](item);
     }
   });
-  fc.assert(holds, { numRuns: 10, unbiased: true });
+  fc.assert(holds, { numRuns: 10, plugins: [fc.unbiased()] });
 });
 
 test("a RangeIndex does not overflow the stack when all watch the same key", () => {
