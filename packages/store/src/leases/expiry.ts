@@ -17,6 +17,8 @@ export class Expiry {
   /** The term that this member leads, or `none`. No earlier leader renewed anything after `#ledSince`. */
   #term: Term = none;
   #ledSince = 0;
+  /** The last term in which this member, as the leader, has applied all that earlier ones had committed. */
+  #caughtUpIn: Term = none;
   /** The configuration. Renewals before `#confSince` may be known only to a majority of an earlier one. */
   #confIndex: LogIndex | undefined;
   #confSince = 0;
@@ -50,7 +52,9 @@ export class Expiry {
     this.observe();
     const due = this.#times.takeDue(this.#group.clock.now(), batchCount);
     try {
-      if (this.#term !== none) await this.#expire(due, this.#term);
+      const term = this.#term;
+      if (term !== none)
+        await (term === this.#caughtUpIn ? this.#expire(due, term) : this.#catchUp(term));
     } catch (error) {
       expected(error);
       await this.#group.sleep(retryMs);
@@ -58,6 +62,16 @@ export class Expiry {
     this.#times.putBack(due);
     this.#isWorking = false;
     this.observe();
+  }
+
+  /**
+   * Afterwards, the configuration is at least as new as any that earlier leaders have used, and no snapshot
+   * is about to replace the timings, and with them what this leader has decided.
+   */
+  async #catchUp(term: Term): Promise<void> {
+    const group = this.#group;
+    await group.catchUp();
+    this.#caughtUpIn = term;
   }
 
   async #expire(due: readonly Timing[], term: Term): Promise<void> {
@@ -78,8 +92,6 @@ export class Expiry {
   /** Learns when earlier leaders may last have renewed these leases. */
   async #inquire(timings: readonly Timing[]): Promise<void> {
     const group = this.#group;
-    // Afterwards, the configuration is at least as new as any that they have used.
-    await group.catchUp();
     const ageIn = (answers: Answers, place: number): number =>
       group.agreed((id) => answers.get(id)?.[place] ?? 0);
     const answers = await group.poll({ kind: "age", ids: timings.map(({ key }) => key) }, (some) =>
