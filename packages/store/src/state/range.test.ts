@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { Driven, put } from "../../test/driven.ts";
 import { Pace } from "../tree/work.ts";
 import { findRange } from "./range.ts";
 import { State } from "./state.ts";
@@ -14,3 +15,13 @@ test("findRange rests between the comparisons of long values", async () => {
   expect(found.entries.map(({ key }) => key).join("")).toBe("abcdefgh");
   expect(rest.mock.calls.length).toBeGreaterThanOrEqual(7);
 });
+
+test.each([{}, { end: "z" }, { end: "z", count: "only" }] as const)(
+  "findRange counts the way back through the versions of a key as effort: %j",
+  (request) => {
+    const { view } = new Driven(Array.from({ length: 1000 }, () => put("a")));
+    const pace = new Pace(20);
+    Array.from(findRange(view, { ...request, key: "a", revision: 2 }, pace));
+    expect(pace.spend(0)).toBe(true);
+  },
+);

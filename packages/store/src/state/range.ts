@@ -11,7 +11,7 @@ const newest: Revision = Infinity;
 
 /** Answers `request`. Throws `compacted` or `future_revision`. */
 export function* findRange(view: View, request: RangeRequest, pace: Pace): Work<RangeResult> {
-  if (request.end === undefined) return findKey(view, request);
+  if (request.end === undefined) return findKey(view, request, pace);
   const revision = revisionOf(view, request);
   const count = request.count && (yield* countKeys(view, request, revision, pace));
   if (request.count === "only") return { entries: [], more: false, count };
@@ -41,8 +41,8 @@ export function* findRange(view: View, request: RangeRequest, pace: Pace): Work<
 }
 
 /** The same for a request without an `end`. */
-export function findKey(view: View, request: RangeRequest): RangeResult {
-  const found = versionAt(view, view.keys.get(request.key), revisionOf(view, request));
+export function findKey(view: View, request: RangeRequest, pace?: Pace): RangeResult {
+  const found = versionAt(view, view.keys.get(request.key), revisionOf(view, request), pace);
   const count = request.count && (found === undefined ? 0 : 1);
   const isShown = found !== undefined && request.count !== "only" && isInBounds(found, request);
   return { entries: isShown ? [shownOf(found, request)] : [], more: false, count };
@@ -64,7 +64,7 @@ export function* eachKey(
       : view.keys.walk({ from: range.key, to: range.end, descending, skips });
   for (const some of parts) {
     for (const one of some) {
-      const version = versionAt(view, one, revision);
+      const version = versionAt(view, one, revision, pace);
       if (version !== undefined && !visit(version)) return;
       if (pace.spend(0.5)) yield;
     }
@@ -80,7 +80,7 @@ function* countKeys(view: View, range: KeyRange, revision: Revision, pace: Pace)
     return true;
   };
   for (const some of view.keys.walk({ from: range.key, to: endOf(range), skips })) {
-    for (const one of some) if (versionAt(view, one, revision) !== undefined) count += 1;
+    for (const one of some) if (versionAt(view, one, revision, pace) !== undefined) count += 1;
     if (pace.spend(some.length / 4)) yield;
   }
   return count;

@@ -44,10 +44,12 @@ export function versionAt(
   view: View,
   newest: Version | undefined,
   revision: Revision,
+  pace?: Pace,
 ): Version | undefined {
   let version = newest;
   while (version !== undefined && version.modRevision > revision) {
     version = view.history.at(version.position).before;
+    pace?.add(0.05);
   }
   return live(version);
 }
