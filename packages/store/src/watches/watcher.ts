@@ -4,6 +4,7 @@ import { endOf, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
 import { type Change, live } from "../state/version.ts";
 import { positionOf, type View } from "../state/view.ts";
+import type { Summary } from "../tree/tree.ts";
 import type { Pace, Work } from "../tree/work.ts";
 import type { Ranged } from "./range-index.ts";
 
@@ -188,7 +189,8 @@ export class Watcher implements RawWatch, Ranged {
     const { pace, queueCountMax } = this.#host;
     const found = new Queue();
     const { changes } = found;
-    for (let position = positionOf(view, this.#told + 1); position < history.end; position++) {
+    const start = (yield* this.#hasMissed(view)) ? positionOf(view, this.#told + 1) : history.end;
+    for (let position = start; position < history.end; position++) {
       const change = history.at(position);
       const { key, modRevision } = change.after;
       const isWanted = key >= this.from && key < this.to && this.#wants(change);
@@ -198,6 +200,17 @@ export class Watcher implements RawWatch, Ranged {
       if (pace.spend(isWanted ? 2 : 0.25)) yield;
     }
     return { changes, revision: view.revision, isCurrent: view.revision >= this.#host.revision };
+  }
+
+  /** Whether any of its keys has a newer version or tombstone. After a snapshot, all watches ask at once. */
+  *#hasMissed({ keys }: View): Work<boolean> {
+    const told = this.#told;
+    const skips = ({ stamp }: Summary): boolean => stamp <= told;
+    for (const some of keys.walk({ from: this.from, to: this.to, skips })) {
+      if (some.some(({ modRevision }) => modRevision > told)) return true;
+      if (this.#host.pace.spend(2)) yield;
+    }
+    return false;
   }
 
   #wants(change: Change): boolean {
