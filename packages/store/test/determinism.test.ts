@@ -1,0 +1,127 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { type Step, writeStep } from "../src/format/command.ts";
+import { encodePlainCommand } from "../src/format/plain.ts";
+import { Writer } from "../src/format/writer.ts";
+import { StoreMachine } from "../src/machine/machine.ts";
+import { byteArrayOf } from "../src/model/bytes.ts";
+import { endOfKeys } from "../src/model/keys.ts";
+import type { Operation } from "../src/model/operations.ts";
+import { countings, relations, sortTargets } from "../src/model/rules.ts";
+import { Pace } from "../src/tree/work.ts";
+import { entryOf, put, when } from "./driven.ts";
+
+const of = fc.constantFrom;
+const key = of("a", "b", "c", "d", "k50", "\xff");
+const end = of(undefined, undefined, "c", "k7", endOfKeys);
+const value = of("", "v", "x".repeat(300));
+const ids = ["00000000000000aa", "00000000000000ff"];
+const id = of(...ids);
+const revision = fc.nat(25);
+const previous = fc.boolean();
+const limits = fc.record({ countMax: of(0, 3, 150, 1000), bytesMax: of(2000, 1e6, 1e7) });
+const simple: fc.Arbitrary<Operation> = fc.oneof(
+  fc.record({ kind: of("put"), key, value, lease: of("", ...ids), previous }),
+  fc.record({ kind: of("put"), key, value: of(""), keepValue: previous, keepLease: previous }),
+  fc.record({ kind: of("delete"), key, end, previous }),
+  fc.record({
+    kind: of("range"),
+    key,
+    end,
+    revision,
+    count: of(...countings),
+    sortBy: of(...sortTargets),
+  }),
+);
+const comparison = fc.record({
+  key,
+  end,
+  is: of(...relations),
+  target: of("version", "modRevision"),
+  operand: fc.nat(3),
+});
+const branch = fc.array(simple, { maxLength: 3 });
+const many = Array.from({ length: 100 }, (_, number) => put(`k${number}`));
+const operation = fc.oneof(
+  { arbitrary: simple, weight: 6 },
+  {
+    arbitrary: fc.tuple(comparison, branch, branch).map(([one, yes, no]) => when([one], yes, no)),
+    weight: 4,
+  },
+  simple.map((last) => when([], [...many, last])),
+);
+const step: fc.Arbitrary<Step> = fc.oneof(
+  { arbitrary: fc.record({ kind: of("write"), operation }), weight: 10 },
+  { arbitrary: fc.record({ kind: of("grant", "revoke"), id, ttlMs: of(5) }), weight: 3 },
+  fc.record({ kind: of("expire"), id, serial: fc.nat(3), term: of(1) }),
+  fc.record({ kind: of("compact"), revision }),
+  fc.record({ kind: of("limit-history", "upgrade"), limits }),
+);
+const plain = fc
+  .record({ kind: of("put", "delete"), key: key.map(byteArrayOf), value: value.map(byteArrayOf) })
+  .map(encodePlainCommand);
+const steps = fc.array(step, { minLength: 1, maxLength: 3 }).map(unchecked);
+const logs = fc
+  .tuple(
+    fc.array(plain, { maxLength: 3 }),
+    limits,
+    fc.array(fc.oneof(plain, { arbitrary: steps, weight: 6 }), { maxLength: 30, size: "max" }),
+  )
+  .map(([old, first, rest]) => [...old, unchecked([{ kind: "upgrade", limits: first }]), ...rest]);
+
+/** A command that may break the rules. */
+function unchecked(some: Step[]): Uint8Array {
+  const writer = new Writer();
+  for (const one of some) writeStep(writer, one);
+  return writer.take();
+}
+
+type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
+async function* cut(chunks: Chunks, size: number): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; at += size) yield chunk.subarray(at, at + size);
+  }
+}
+
+async function textOf(chunks: Chunks): Promise<string> {
+  let text = "";
+  for await (const chunk of chunks) text += Buffer.from(chunk).toString("hex");
+  return text;
+}
+
+function summaryOf(machine: StoreMachine): unknown {
+  return [machine.digest(), machine.figures(), machine.memoryBytes()];
+}
+
+test("results, digests and snapshots depend neither on restores nor on slices", async () => {
+  const points = fc.array(fc.nat(33));
+  const sizes = of(1, 7, 50, 2000);
+  const property = fc.asyncProperty(logs, points, sizes, async (log, restoresAt, size) => {
+    const steady = new StoreMachine();
+    const restored = new StoreMachine(new Pace(size, { defer: queueMicrotask }));
+    const saved: [unread: Chunks, text: string][] = [];
+    for (const [place, command] of log.entries()) {
+      if (restoresAt.includes(place)) {
+        await restored.snapshots.restore(cut(restored.snapshots.save(), 13 * size));
+        saved.push([steady.snapshots.save(), await textOf(restored.snapshots.save())]);
+      }
+      const entries = [entryOf(place + 1, command)];
+      const results = await restored.apply(entries);
+      expect(await textOf(results)).toBe(await textOf(steady.applyNow(entries)));
+      expect(summaryOf(restored)).toEqual(summaryOf(steady));
+    }
+    for (const [unread, text] of saved) expect(await textOf(unread)).toBe(text);
+  });
+  await fc.assert(property, { numRuns: 60 });
+});
+
+test("a snapshot is restored whose records are as long as they can be", async () => {
+  const [one, other] = [new StoreMachine(), new StoreMachine()];
+  const long = put("k".repeat(1024), "v".repeat(1024 * 1024));
+  const upgrade: Step = { kind: "upgrade", limits: { countMax: 3, bytesMax: 1e9 } };
+  const writes = Array.from({ length: 5 }, (): Step => ({ kind: "write", operation: long }));
+  one.applyNow([entryOf(1, unchecked([upgrade, ...writes]))]);
+  await other.snapshots.restore(cut(one.snapshots.save(), 50_001));
+  expect(summaryOf(other)).toEqual(summaryOf(one));
+});
