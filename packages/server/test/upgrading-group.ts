@@ -107,14 +107,14 @@ export class UpgradingGroup {
   }
 }
 
-/** Writes the command into a temporary file. One default is changed, for which 0.1.0 has no option. */
+/** Writes the command into a temporary file, with frequent digests: 0.1.0 has no option for them. */
 async function unpack(packed: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-earlier-"));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const text = brotliDecompressSync(await readFile(packed)).toString();
-  const parts = text.split("digestEveryCount ?? 4096");
-  expect(parts.length).toBe(2);
+  const parts = text.split(/4096(?<=(?:digestEveryCount \?\? |"--digest-every-count .*)4096)/);
+  expect(parts.length).toBeGreaterThan(1);
   const path = join(folder, "quorate.mjs");
-  await writeFile(path, parts.join(`digestEveryCount ?? ${digestEveryCount}`));
+  await writeFile(path, parts.join(String(digestEveryCount)));
   return path;
 }
