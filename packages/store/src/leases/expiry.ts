@@ -53,8 +53,9 @@ export class Expiry {
     const due = this.#times.takeDue(this.#group.clock.now(), batchCount);
     try {
       const term = this.#term;
-      if (term !== none)
+      if (term !== none) {
         await (term === this.#caughtUpIn ? this.#expire(due, term) : this.#catchUp(term));
+      }
     } catch (error) {
       expected(error);
       await this.#group.sleep(retryMs);
