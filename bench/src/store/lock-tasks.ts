@@ -53,18 +53,24 @@ async function timed(count: number, step: () => Promise<unknown>): Promise<numbe
 async function handOver(store: MemberStore, count: number, waiters: number): Promise<number[]> {
   const name = `queue-${performance.now()}`;
   const ending = new AbortController();
-  const options = { ttlMs: 600_000, signal: ending.signal };
-  const queue: Promise<Lock>[] = [];
+  const options = { ttlMs: 600_000, timeoutMs: 600_000, signal: ending.signal };
+  const queue: Promise<void>[] = [];
   const times: number[] = [];
+  // Calls that are made together may reach the group in any order.
+  let onHeld: ((lock: Lock) => void) | undefined;
+  const wait = async (): Promise<void> => {
+    const next = await storeOver(store.raw).lock(name, options);
+    onHeld?.(next);
+  };
+  const held = (): Promise<Lock> => new Promise((resolve) => void (onHeld = resolve));
   let lock = await store.lock(name);
   while (times.length < count) {
-    while (queue.length < waiters) queue.push(storeOver(store.raw).lock(name, options));
+    while (queue.length < waiters + times.length) queue.push(wait());
     while ((await store.count(`_quorate/locks/${name}/`)) <= waiters);
     do await store.get("lone");
     while (store.status().watchCount < waiters);
     const startMs = performance.now();
-    await lock.release();
-    lock = (await queue.shift()) ?? lock;
+    [lock] = await Promise.all([held(), lock.release()]);
     times.push(performance.now() - startMs);
   }
   ending.abort();

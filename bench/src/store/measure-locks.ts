@@ -40,9 +40,9 @@ async function measureCosts(leader: Member, follower: Member, rounds: number): P
   await leader.ask("lead");
   const writes: number[] = [];
   const locks: number[] = [];
-  for (let round = 0; round <= rounds; round++) {
-    writes.push(...(await leader.ask("put", 200)));
-    locks.push(...(await leader.ask("lock", 200)));
+  for (let round = 0; round <= 20 * rounds; round++) {
+    writes.push(...(await leader.ask("put", 10)));
+    locks.push(...(await leader.ask("lock", 10)));
   }
   const [alone = 0] = await leader.ask("handOver", 100, 1);
   const crowded = await leader.ask("handOver", 100, 1000);
