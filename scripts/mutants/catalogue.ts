@@ -20,6 +20,7 @@ import { snapshotMutants } from "./snapshot-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { formatMutants } from "./store/formats.ts";
 import { expiryMutants } from "./store/leases.ts";
+import { lockMutants } from "./store/locks.ts";
 import { transactionMutants } from "./store/transactions.ts";
 import { watchMutants } from "./store/watches.ts";
 import { streamMutants } from "./stream-mutants.ts";
@@ -59,4 +60,5 @@ export const catalogue: readonly Mutant[] = [
   ...watchMutants,
   ...expiryMutants,
   ...formatMutants,
+  ...lockMutants,
 ];

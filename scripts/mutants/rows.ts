@@ -170,6 +170,9 @@ const store: readonly Row[] = [
   row("K25", "a format is used that a member has not agreed to"),
   row("K26", "the switch of format is not one point in the log"),
   row("K27", "a format is never switched"),
+  row("K28", "a lock has too many holders"),
+  row("K29", "a fence does not grow"),
+  row("K30", "the key of a lock is left behind"),
 ];
 
 /** All rows of the catalogue of pitfalls. */

@@ -14,7 +14,7 @@ async function group() {
         random: new SeededRandom(id),
         encodeText: String,
         decodeText: String,
-        newAbortController: () => new AbortController(),
+        newAbortController,
       },
       store,
     ),
@@ -22,6 +22,16 @@ async function group() {
   const [a, b, c] = [at(stores, 0), at(stores, 1), at(stores, 2)];
   const done = <T>(call: Promise<T>): Promise<T> => members.done(call);
   return { members, a, b, c, done, keyCount: () => done(c.count("_quorate/locks/")) };
+}
+
+function newAbortController(refresh?: () => void): AbortController {
+  const controller = new AbortController();
+  const get = (): boolean => {
+    refresh?.();
+    return Reflect.get(AbortSignal.prototype, "aborted", controller.signal);
+  };
+  Object.defineProperty(controller.signal, "aborted", { get });
+  return controller;
 }
 
 function cutOff(store: Store): () => void {
@@ -121,6 +131,18 @@ test.each(["early", "late"])(
     await done(a.withLock("x", () => {}));
     await done(a.raw.write(at(write.mock.calls, 0)[0]));
     expect([await keyCount(), other.signal.aborted]).toEqual([1, false]);
+  },
+);
+
+test.each(["now", "wall"] as const)(
+  "a pause that %s shows aborts before any timer",
+  async (time) => {
+    const { members, a, done } = await group();
+    const { signal } = await done(a.lock("x"));
+    const later = members.clock[time]() + 8200;
+    expect(signal.aborted).toBe(false);
+    vi.spyOn(members.clock, time).mockReturnValue(later);
+    expect(signal.aborted).toBe(true);
   },
 );
 

@@ -1,0 +1,53 @@
+import type { Mutant } from "../mutant.ts";
+import { simulated } from "./catchers.ts";
+
+const claim = "packages/store/src/locks/claim.ts";
+const queues = "packages/store/src/locks/queues.ts";
+
+/** Bugs in locks and leaders. */
+export const lockMutants: readonly Mutant[] = [
+  {
+    id: "K28-waiter-passes-the-holder",
+    rows: ["K28"],
+    property: "LIN",
+    ...simulated,
+    patches: [
+      { file: queues, find: "entries.length <= holders", replace: "entries.length <= holders + 1" },
+    ],
+    why: "A waiter miscounts those ahead of it, and holds the lock beside them.",
+  },
+  {
+    id: "K28-signal-waits-for-its-timer",
+    rows: ["K28"],
+    property: "LIN",
+    level: "unit",
+    tests: ["packages/store/test/locks.test.ts"],
+    patches: [{ file: claim, find: "() => void shared.lease.signal", replace: "" }],
+    why: "A holder that was paused believes in its lock until a timer has run.",
+  },
+  {
+    id: "K29-fence-counted-by-each-store",
+    rows: ["K29"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: queues, find: "fence: revision", replace: "fence: this.#serial" }],
+    why: "Fences grow only within one process.",
+  },
+  {
+    id: "K30-waiter-leaves-its-key",
+    rows: ["K30"],
+    property: "LIVE",
+    ...simulated,
+    patches: [{ file: claim, find: "await this.#putting?.catch(() => {});", replace: "" }],
+    why: "A caller that gives up while its put is on the way keeps everybody out.",
+  },
+  {
+    id: "K30-late-put-passes-the-gate",
+    rows: ["K30"],
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/store/test/locks.test.ts"],
+    patches: [{ file: claim, find: "[shut, remove]", replace: "[remove]" }],
+    why: "A put without an answer lands after its delete, and stays as long as the lease.",
+  },
+];
