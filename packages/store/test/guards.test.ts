@@ -12,7 +12,7 @@ import { describe, expect, test } from "vitest";
 import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { decodeNumbers, encodeNumbers, encodeQuestion } from "../src/format/question.ts";
-import { StoreMember } from "../src/member/member.ts";
+import { StoreMachine, StoreMember } from "../src/member/member.ts";
 import { historyDefault, ttlMsMax } from "../src/model/limits.ts";
 import type { Operation } from "../src/model/operations.ts";
 
@@ -202,6 +202,22 @@ test("a member that does not know a lease yet says that it may just have been re
   expect(await stage.asked("age")).toEqual([0]);
 });
 
+test("the age of a lease in a snapshot counts from its arrival", async () => {
+  const source = new StoreMachine();
+  source.applyNow([
+    { term: 1, index: 1, kind: "command", data: encodeStoreCommand([upgrade, grant]) },
+  ]);
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield* source.snapshots.save();
+  }
+  const stage = new Stage(upgrade, grant);
+  await stage.pass(100);
+  await stage.member.machine.snapshots.restore(chunks());
+  await stage.pass(500);
+  const [ageMs] = await stage.asked("age");
+  expect(ageMs).toBeLessThanOrEqual(500);
+});
+
 test("an expiry counts only for its own grant, in its own term", () => {
   const stage = new Stage(upgrade, grant, { kind: "revoke", id }, grant);
   stage.become({ term: 2 });
@@ -274,6 +290,13 @@ describe("the format", () => {
 
   test("must be switched before its commands take effect", () => {
     expect(new Stage(write(put("a"))).member.status().keyCount).toBe(0);
+  });
+
+  test("is not switched by a follower", async () => {
+    const stage = new Stage();
+    stage.answer = () => 2;
+    await stage.pass(100);
+    expect(stage.proposed).toEqual([]);
   });
 
   test("is switched only once", () => {

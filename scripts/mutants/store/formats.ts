@@ -12,7 +12,7 @@ export const formatMutants: readonly Mutant[] = [
     id: "K25-majority-switches-the-format",
     rows: ["K25"],
     property: "CRASH",
-    ...simulated,
+    ...guarded,
     patches: [{ file: keeper, find: "this.#waitsFor.length === 0 && group", replace: "group" }],
     why: "A majority switches the format against a member that says no.",
   },

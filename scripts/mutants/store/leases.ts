@@ -17,7 +17,7 @@ export const expiryMutants: readonly Mutant[] = [
     id: "K20-renewal-known-to-the-leader-alone",
     rows: ["K20"],
     property: "LIN",
-    ...simulated,
+    ...guarded,
     patches: [
       {
         file: renewals,
@@ -192,7 +192,7 @@ export const expiryMutants: readonly Mutant[] = [
     id: "K21-restored-leases-are-old",
     rows: ["K21"],
     property: "LIN",
-    ...simulated,
+    ...guarded,
     patches: [
       { file: machine, find: "onGranted(lease);", replace: "onGranted({ ...lease, at: -1e9 });" },
       { file: member, find: "times.add(lease, ", replace: "times.add(lease, lease.at ?? " },
