@@ -8,6 +8,7 @@ import {
   encodeQuestion,
   encodeStoreCommand,
   StoreMachine,
+  summarizeSnapshot,
 } from "@quorate/node/testing";
 import { join, type Target, target } from "./target.ts";
 
@@ -57,6 +58,11 @@ export async function newOrderedStoreTargets(): Promise<readonly Target[]> {
     target(applyAndRestore, commands, { codes: [], share: 0.1 }),
     target(decodeStoreResult, apply(new StoreMachine(), commands)),
     target(restoreStore, [await saved(machine)], { codes, share: 0.2 }),
+    target((bytes) => summarizeSnapshot(chunksOf(bytes)), [await saved(machine)], {
+      name: "summarizeSnapshot",
+      codes,
+      share: 0.2,
+    }),
     target(decodeQuestion, [encodeQuestion({ kind: "renew", ids: [id] })], {
       encode: encodeQuestion,
     }),
@@ -87,9 +93,10 @@ async function saved(machine: StoreMachine): Promise<Uint8Array> {
 
 async function restoreStore(bytes: Uint8Array): Promise<StoreMachine> {
   const machine = new StoreMachine();
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield bytes;
-  }
-  await machine.snapshots.restore(chunks());
+  await machine.snapshots.restore(chunksOf(bytes));
   return machine;
+}
+
+async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
 }

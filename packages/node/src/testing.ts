@@ -42,4 +42,5 @@ export {
   encodeQuestion,
   encodeStoreCommand,
   StoreMachine,
+  summarizeSnapshot,
 } from "@quorate/store";
