@@ -10,7 +10,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   "runtime-clients": /packages\/runtime\/src\/clients\./,
   runtime: /packages\/runtime\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
-  "store-front": /packages\/store\/src\/(model|front)\//,
+  "store-front": /packages\/store\/src\/(model|front|locks|jobs|facade)\//,
   store: /packages\/store\/src\//,
   "node-clients": /packages\/node\/src\/clients\./,
   node: /packages\/node\/src\/(?!testing|addresses\/free-ports)/,
