@@ -19,6 +19,7 @@ import { sessionMutants } from "./session-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { formatMutants } from "./store/formats.ts";
+import { jobMutants } from "./store/jobs.ts";
 import { expiryMutants } from "./store/leases.ts";
 import { lockMutants } from "./store/locks.ts";
 import { transactionMutants } from "./store/transactions.ts";
@@ -61,4 +62,5 @@ export const catalogue: readonly Mutant[] = [
   ...expiryMutants,
   ...formatMutants,
   ...lockMutants,
+  ...jobMutants,
 ];

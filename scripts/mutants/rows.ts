@@ -173,6 +173,8 @@ const store: readonly Row[] = [
   row("K28", "a lock has too many holders"),
   row("K29", "a fence does not grow"),
   row("K30", "the key of a lock is left behind"),
+  row("K31", "a slot of a job starts twice"),
+  row("K32", "a wrong clock silences a job"),
 ];
 
 /** All rows of the catalogue of pitfalls. */

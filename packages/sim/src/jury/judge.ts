@@ -33,7 +33,8 @@ export type InvariantNumber =
   | "I19"
   | "I20"
   | "I21"
-  | "I22";
+  | "I22"
+  | "I23";
 
 /** Something happened that must never happen. */
 export class Violation extends Error {

@@ -1,7 +1,7 @@
 import { Draw } from "../../engine/draw.ts";
 import type { Happening } from "../decisions/decision.ts";
 import { electionMsOf } from "../plan/plan.ts";
-import { contestNumberMin, isHeld } from "../plan/store-plan.ts";
+import { contestNumberMin, isHeld, jobErrandNumber } from "../plan/store-plan.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { WholeWorld } from "../world/world.ts";
 
@@ -23,6 +23,12 @@ export function drawErrands<Query, Answer>(
   for (let count = contests.pick([0, 0, 3]); count > 0; count--) {
     after(1 + contests.below(Math.ceil(0.7 * plan.lengthMs) * usPerMs), () => {
       return { kind: "errand", node: contests.pick(world.born), number: contestNumberMin + count };
+    });
+  }
+  const jobs = new Draw(plan.seed, 38);
+  if (jobs.chance(250)) {
+    after(1 + jobs.below(Math.ceil(0.4 * plan.lengthMs) * usPerMs), () => {
+      return { kind: "errand", node: jobs.pick(world.born), number: jobErrandNumber };
     });
   }
   for (const node of world.ids.filter((id) => isHeld(plan, id))) {

@@ -148,6 +148,8 @@ const storeHappenings = [
   "lock-held",
   "lock-led",
   "lock-lost",
+  "job-started",
+  "job-retried",
   "watch-current",
   "watch-behind",
   "watch-resumed",

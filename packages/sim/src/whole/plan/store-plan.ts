@@ -30,6 +30,9 @@ export const calmStorePlan: StorePlan = {
 /** Errands from this number on contend for locks. They are long, so only some runs have them. */
 export const contestNumberMin = 1000;
 
+/** The errand that schedules a job, which is long, too. */
+export const jobErrandNumber = 2000;
+
 /** Whether a node keeps its group at format 1 at first. */
 export function isHeld({ heldBits }: StorePlan, id: number): boolean {
   return (heldBits >> (id - 1)) % 2 === 1;

@@ -30,7 +30,7 @@ test(
   { timeout: 0 },
   async () => {
     const unseen = new Set(
-      storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock)-/.test(kind)),
+      storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock|job)-/.test(kind)),
     );
     unseen.delete("store-expire-in-vain");
     for (let seed = 1; unseen.size > 0 && seed <= 200; seed++) {

@@ -1,9 +1,10 @@
 import { RaftError } from "@quorate/core";
 import { Draw } from "../../../engine/draw.ts";
 import type { Decision } from "../../decisions/decision.ts";
-import { contestNumberMin } from "../../plan/store-plan.ts";
+import { contestNumberMin, jobErrandNumber } from "../../plan/store-plan.ts";
 import { type Client, outcomeOf } from "./client.ts";
 import { contend } from "./contender.ts";
+import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
 
 /** One kind of client. */
@@ -34,6 +35,7 @@ const errandStream = 3_000_000;
 /** The errand with this number in the world of `seed`, and the source of its choices. */
 export function errandOf(seed: number, number: number): Errand & { readonly draw: Draw } {
   const draw = new Draw(seed, errandStream + number);
+  if (number === jobErrandNumber) return { label: "run a job", weight: 0, run: schedule, draw };
   if (number >= contestNumberMin) {
     return { label: "contend for a lock", weight: 0, run: contend, draw };
   }

@@ -1,0 +1,65 @@
+import type { Mutant } from "../mutant.ts";
+
+/** Bugs in scheduled jobs. */
+export const jobMutants: readonly Mutant[] = [
+  {
+    id: "K31-claim-unconditional",
+    rows: ["K31"],
+    property: "LIN",
+    level: "store",
+    explored: false,
+    patches: [
+      {
+        file: "packages/store/src/jobs/scheduler.ts",
+        find: '[{ key, target: "modRevision", is: "=", operand: revision }]',
+        replace: "[]",
+      },
+    ],
+    why: "A claim overwrites whatever was written since its read: two processes run the slot.",
+  },
+  {
+    id: "K31-spent-slots-forgotten",
+    rows: ["K31"],
+    property: "LIN",
+    level: "store",
+    explored: false,
+    patches: [
+      {
+        file: "packages/store/src/jobs/slots.ts",
+        find: "slot >= from && slot <= to",
+        replace: "false",
+      },
+    ],
+    why: "When clocks go back, slots that have run are due again.",
+  },
+  {
+    id: "K31-success-retried",
+    rows: ["K31"],
+    property: "LIN",
+    level: "store",
+    explored: false,
+    patches: [
+      {
+        file: "packages/store/src/jobs/moves.ts",
+        find: 'ended.outcome !== "succeeded" && ',
+        replace: "",
+      },
+    ],
+    why: "A slot uses up its retries although it has succeeded.",
+  },
+  {
+    id: "K32-no-way-back",
+    rows: ["K32"],
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/store/test/jobs.test.ts"],
+    patches: [
+      {
+        file: "packages/store/src/jobs/moves.ts",
+        find: "return nextSlot < slot ?",
+        replace: "return false ?",
+      },
+    ],
+    why: "A job stays in the future to which a wrong clock has taken it.",
+  },
+];
