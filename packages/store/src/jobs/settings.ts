@@ -56,7 +56,8 @@ export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition):
   if (typeof onError !== "function") throw invalid("onError must be a function");
   const report = async (error: unknown, slot?: number): Promise<void> => {
     try {
-      await Promise.resolve(onError(error, { name, slot }));
+      const heard: unknown = onError(error, { name, slot });
+      await heard;
     } catch (failure) {
       platform.print(failure, { name, slot });
     }
