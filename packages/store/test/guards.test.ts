@@ -12,7 +12,8 @@ import { describe, expect, test } from "vitest";
 import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { decodeNumbers, encodeNumbers, encodeQuestion } from "../src/format/question.ts";
-import { StoreMachine, StoreMember } from "../src/member/member.ts";
+import { StoreMachine } from "../src/machine/machine.ts";
+import { StoreMember } from "../src/member/member.ts";
 import { historyDefault, ttlMsMax } from "../src/model/limits.ts";
 import type { Operation } from "../src/model/operations.ts";
 
