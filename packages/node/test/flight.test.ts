@@ -92,6 +92,7 @@ test("a node whose core has a bug leaves a record, by which it fails again", asy
   await leader.acknowledged(1);
   // As after a loss: the leader repeats what it does not know to have arrived.
   leader.append(2);
+  await until("the bug has ended the node", () => node.process.exitCode !== null);
   expect(await node.exit).toBe(1);
   const path = join(dataDir, "flight-1.qfr");
   expect(node.output()).toContain("wrote a flight record");

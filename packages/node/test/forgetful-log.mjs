@@ -13,7 +13,7 @@ if (isMainThread) register(import.meta.url);
 export async function load(url, context, next) {
   const loaded = await next(url, context);
   const source = String(loaded.source);
-  return /^(class Log|\w+ Log = class)\b/m.test(source)
+  return /^(class Log|\w+ Log ?= ?class)\b/m.test(source)
     ? { ...loaded, source: source + bug }
     : loaded;
 }
