@@ -41,6 +41,8 @@ async function settled(
   const cluster = await Cluster.start(count, options);
   await cluster.settled();
   const leader = await cluster.leader();
+  // Otherwise a node that is down may also be reported for holding the format back.
+  await until("it uses format 2", async () => (await statusOf(leader)).store?.format.used === 2);
   return { cluster, leader, followers: cluster.nodes.filter((node) => node !== leader) };
 }
 
