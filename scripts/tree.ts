@@ -32,5 +32,5 @@ export function readTree(folder: string = root): readonly SourceText[] {
 }
 
 function isText(path: string): boolean {
-  return /(\.(ts|js|mjs|json|md)|\bLICENSE)$/.test(path) && !path.endsWith("package-lock.json");
+  return /(\.(tsx?|js|mjs|json|md)|\bLICENSE)$/.test(path) && !path.endsWith("package-lock.json");
 }

@@ -12,7 +12,13 @@ export const pureFolders: readonly string[] = [
 ];
 
 /** The folders whose tests use real files, sockets and processes, and often wait for them. */
-export const realFolders: readonly string[] = ["packages/node", "packages/server", "bench", "fuzz"];
+export const realFolders: readonly string[] = [
+  "packages/node",
+  "packages/server",
+  "packages/dashboard",
+  "bench",
+  "fuzz",
+];
 
 /**
  * The path from the root that a word of the command line stands for: `wal` → `packages/wal`, and

@@ -112,4 +112,11 @@ export const floorPlan: FloorPlan = {
 };
 
 /** The files directly in `src/` that other packages import. They may import from every room. */
-export const entryFiles: readonly string[] = ["index.ts", "clients.ts", "testing.ts", "quorate.ts"];
+export const entryFiles: readonly string[] = [
+  "index.ts",
+  "clients.ts",
+  "testing.ts",
+  "quorate.ts",
+  "main.tsx",
+  "worker.ts",
+];

@@ -71,7 +71,7 @@ function isText(node: ts.Node): boolean {
 
 /** Whether a file is hand-written TypeScript. */
 export function isTypeScript({ path }: SourceText): boolean {
-  return path.endsWith(".ts") && !path.endsWith(".d.ts");
+  return /\.tsx?$/.test(path) && !path.endsWith(".d.ts");
 }
 
 /** Whether a file is a test, or exists only for tests. */

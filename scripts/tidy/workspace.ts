@@ -85,7 +85,7 @@ export const packageRules: readonly PackageRule[] = [
     folder: "packages/dashboard",
     name: "@quorate/dashboard",
     pure: false,
-    mayImport: ["@quorate/core", "@quorate/sim"],
+    mayImport: ["@quorate/core", "@quorate/runtime", "@quorate/sim"],
     mayUse: undefined,
   },
 ];

@@ -80,6 +80,13 @@ export {
   findingKey,
   type Severity,
 } from "./api/finding.ts";
+export type {
+  GroupUpdate,
+  LoadSample,
+  MemberSilence,
+  MemberUpdate,
+  ReportedEvent,
+} from "./api/group-update.ts";
 export type { ReplicaEvent } from "./api/replica-event.ts";
 export type { CompleteMemoryOptions, MemoryOptions } from "./options/memory.ts";
 export type { MemberOrNew, MemberWish, NewMember } from "./api/member-wish.ts";

@@ -32,8 +32,8 @@ export interface Audience {
   readonly writer?: ((line: string) => void) | undefined;
   /** These are told everything that the judges are told. */
   readonly observers?: readonly Observer[] | undefined;
-  /** Receives every step that is taken. */
-  readonly recorder?: ((step: Step) => void) | undefined;
+  /** Receives every step that is taken, and the stage as it is before that step. */
+  readonly recorder?: ((step: Step, stage: Stage) => void) | undefined;
 }
 
 /**
@@ -52,7 +52,7 @@ export class Stage implements Surroundings, Disks {
   readonly ids: readonly NodeId[];
   /** Receives every message that is sent. */
   onSent: (message: Message) => void = () => {};
-  readonly #recorder: ((step: Step) => void) | undefined;
+  readonly #recorder: Audience["recorder"];
   #readCount = 0;
 
   constructor(cast: Cast, { writer, observers = [], recorder }: Audience = {}) {
@@ -86,7 +86,7 @@ export class Stage implements Surroundings, Disks {
 
   /** Takes a step, which must be possible. Returns the answer if the step is a client's call. */
   take(step: Step): Answer | undefined {
-    this.#recorder?.(step);
+    this.#recorder?.(step, this);
     this.trace.mix(stepKinds.indexOf(step.kind) + 32 * step.node);
     this.trace.line(() => describeStep(step));
     const node = this.node(step.node);
