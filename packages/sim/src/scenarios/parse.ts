@@ -33,16 +33,28 @@ export function parseScenario(text: string): Scenario {
   const head = new Head();
   const comments: string[] = [];
   const lines: Line[] = [];
+  const blocks: { readonly before: number; readonly rows: string[] }[] = [];
+  let isInBlock = false;
   const rows = text.split("\n");
   for (const [offset, row] of rows.entries()) {
     const words = new Words(row, offset + 1);
-    if (words.verb === "#") comments.push(words.text);
-    else if (words.verb !== "" && !head.take(words, lines.length > 0)) {
+    if (words.verb === "#") {
+      comments.push(words.text);
+      if (!isInBlock) blocks.push({ before: lines.length, rows: [] });
+      blocks.at(-1)?.rows.push(words.text);
+    } else if (head.take(words, lines.length > 0)) {
+      // The comments so far belong to the head.
+      blocks.length = 0;
+    } else if (words.verb !== "") {
       for (const line of parseLine(words, head.hosts.length)) lines.push(line);
       if (lines.length > lineCountMax) words.fail(`more than ${lineCountMax} steps`);
     }
+    isInBlock = words.verb === "#";
   }
-  return { comments, ...head.end(rows.length), lines };
+  const notes = blocks.map((block) => {
+    return { before: block.before, text: block.rows.join(" ").replaceAll(/\s+/g, " ").trim() };
+  });
+  return { comments, ...head.end(rows.length), lines, ...(notes.length > 0 ? { notes } : {}) };
 }
 
 /** Everything before the first step: who takes part, and how. */

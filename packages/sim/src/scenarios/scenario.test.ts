@@ -80,6 +80,31 @@ test("what a scenario does not say is as usual", () => {
   expect(scenario).toEqual(expected);
 });
 
+test("each block of comments after the head is a note, which knows the line that follows it", () => {
+  const { comments, notes } = parseScenario(`# The head.
+node n1 pipelined memory
+# Still the head.
+expect holds
+# It starts,
+#
+#   and waits.
+start n1 seed=1
+tick n1 count=3
+
+# It crashes.
+
+# Really.
+crash n1
+# The end.`);
+  expect(notes).toEqual([
+    { before: 0, text: "It starts, and waits." },
+    { before: 4, text: "It crashes." },
+    { before: 4, text: "Really." },
+    { before: 5, text: "The end." },
+  ]);
+  expect(comments).toHaveLength(8);
+});
+
 const nodes = (count: number): string =>
   Array.from({ length: count }, (_, offset) => `node n${offset + 1} simple memory`).join("\n");
 

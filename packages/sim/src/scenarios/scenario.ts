@@ -44,6 +44,11 @@ export interface Scenario {
   /** The failure at the end, or "holds". */
   readonly expect: string;
   readonly lines: readonly Line[];
+  /**
+   * Each block of comments after the head, as one line; missing if there is none. `before` is the offset in
+   * `lines` of the line that follows it, or their number at the end. They are among the `comments` too.
+   */
+  readonly notes?: readonly { readonly before: number; readonly text: string }[];
 }
 
 /** A line for a step that was taken. */
