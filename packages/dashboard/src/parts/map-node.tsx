@@ -1,0 +1,83 @@
+import { none } from "@quorate/core";
+import type { JSX } from "preact";
+import type { SceneNode } from "../scene/scene.ts";
+import { termClass } from "./format.ts";
+import { moveTo, nodeRadius, type Point } from "./ring.ts";
+
+interface Props {
+  readonly node: SceneNode;
+  readonly role: string;
+  readonly point: Point;
+  /** Whether to show its timer and its vote. */
+  readonly isDetailed: boolean;
+  readonly isSelected: boolean;
+  readonly onSelect: (() => void) | undefined;
+}
+
+/** One node of the map, with its role and term. */
+export function MapNode(props: Props): JSX.Element {
+  const { node, role, point, isDetailed, isSelected, onSelect } = props;
+  const { id, presence, status } = node;
+  const isUp = presence === "up" && status !== undefined;
+  const isLeader = isUp && status.role === "leader";
+  const vote = isDetailed ? voteOf(node) : "";
+  const facts = [`node ${id}`, role, isUp ? `term ${status.term}` : "", vote];
+  const control = onSelect && {
+    tabindex: 0,
+    "aria-pressed": isSelected,
+    onClick: onSelect,
+    onKeyDown: (event: KeyboardEvent) => {
+      if (event.key !== "Enter" && event.key !== " ") return;
+      event.preventDefault();
+      onSelect();
+    },
+  };
+  // Labels are on the side that faces away from the links.
+  const labelY = point.y < -1 ? -nodeRadius - (vote === "" ? 15 : 32) : nodeRadius + 25;
+  return (
+    <g
+      class={`node ${presence} ${isLeader ? "leads" : ""} ${termClass(status?.term ?? 0)}`}
+      transform={moveTo(point)}
+      role={control ? "button" : "img"}
+      aria-label={facts.filter((fact) => fact !== "").join(", ")}
+      {...control}
+    >
+      <circle class={isSelected ? "halo selected" : "halo"} r={nodeRadius + 10} />
+      {isDetailed && isUp && !isLeader && (
+        <circle
+          class="timer"
+          r={nodeRadius + 4.5}
+          pathLength={1}
+          transform="rotate(-90)"
+          stroke-dashoffset={Math.min(1, status.electionElapsedTicks / status.electionTimeoutTicks)}
+        />
+      )}
+      {isLeader && <circle class="lead" r={nodeRadius + 4.5} />}
+      <circle class="body" r={nodeRadius} />
+      {presence === "down" && <path class="cross" d="M-20-20 20 20M20-20-20 20" />}
+      <text class={id < 1000 ? "name" : "name long"} y={isUp ? 0 : 6}>{`n${id}`}</text>
+      {isUp && <text class="term" y={15}>{`term ${status.term}`}</text>}
+      <text class="role" y={labelY}>
+        {isLeader ? "★ leader" : role}
+      </text>
+      {vote !== "" && (
+        <text class="vote" y={labelY + 17}>
+          {vote}
+        </text>
+      )}
+    </g>
+  );
+}
+
+/** The votes that a node has collected, or else the one that it gave. */
+function voteOf({ presence, status, votes }: SceneNode): string {
+  if (presence !== "up" || status === undefined) return "";
+  if (status.role !== "follower" && votes.length > 0) {
+    const noun = status.role === "pre-candidate" ? "pre-vote" : "vote";
+    // The voters of a leader may no longer be those who elected it.
+    if (status.role === "leader") return `${votes.length} ${noun}${votes.length > 1 ? "s" : ""}`;
+    const count = votes.filter((id) => status.voters.includes(id)).length;
+    return `${count} of ${status.voters.length} ${noun}s`;
+  }
+  return status.vote === none ? "" : `voted for n${status.vote}`;
+}
