@@ -5,6 +5,8 @@ import type { CodeSplittingOptions } from "rolldown";
 /** Code that is mostly loaded together. */
 export const codeChunks: CodeSplittingOptions = chunksOf({
   core: /packages\/core\/src\//,
+  // All that the dashboard's worker needs to start.
+  "sim-stage": /packages\/sim\/src\/(engine|jury|judges|conduct|plan|stage|world|scenarios)\//,
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   "runtime-clients": /packages\/runtime\/src\/clients\./,

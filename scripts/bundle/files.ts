@@ -1,10 +1,14 @@
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { type BuildOptions, build, type Plugin, type PreRenderedChunk } from "rolldown";
 import { licensePlugin } from "rolldown-license-plugin";
 import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
 import { codeChunks, typeChunks } from "./chunks.ts";
 import { minified, withoutBlanks } from "./compact.ts";
+import { packDashboard } from "./dashboard.ts";
 import { noticesOf } from "./notices.ts";
+import { type BuiltPage, builtPage } from "./page.ts";
 import { aliasOf, loneProgram, programs, stemOf, subpaths } from "./subpaths.ts";
 
 /** A path from the root of the repository, and what the file there contains. */
@@ -15,7 +19,7 @@ const sources = Object.fromEntries(subpaths.map((subpath) => [stemOf(subpath), s
 /** All files that users get and that nobody writes by hand. Rejects at any warning of the bundler. */
 export async function builtFiles(): Promise<readonly BuiltFile[]> {
   const bundled = await Promise.all([
-    code(),
+    builtPage().then(code),
     bundle({ input: loneProgram, plugins: [compact()], output: { comments: false } }),
     declarations(),
   ]);
@@ -23,11 +27,18 @@ export async function builtFiles(): Promise<readonly BuiltFile[]> {
 }
 
 /** One module for each subpath, and chunks that they share: so there is one `RaftError` for all. */
-function code(): Promise<readonly BuiltFile[]> {
+function code(page: BuiltPage): Promise<readonly BuiltFile[]> {
   return bundle({
     input: { ...sources, ...programs },
     external: isOptional,
-    plugins: [withoutUnused(), notices(), requireAnywhere(), compact()],
+    plugins: [
+      withoutUnused(),
+      rawText(),
+      notices(page),
+      requireAnywhere(),
+      compact(),
+      dashboard(page),
+    ],
     output: {
       comments: false,
       minifyInternalExports: false,
@@ -92,9 +103,42 @@ function compact(): Plugin {
   };
 }
 
-function notices(): Plugin {
+/** Makes a module of the text of a file, for `import text from "./story.txt?raw"`, as Vite does. */
+function rawText(): Plugin {
+  const id = /\?raw$/;
+  return {
+    name: "raw-text",
+    resolveId: {
+      filter: { id },
+      handler: (specifier, importer = "") => join(dirname(importer), specifier),
+    },
+    load: {
+      filter: { id },
+      handler: (path) => ({ code: readFileSync(path.replace(id, ""), "utf8"), moduleType: "text" }),
+    },
+  };
+}
+
+/** Puts the page, and the chunks that only its worker loads, into one compressed file. */
+function dashboard(page: BuiltPage): Plugin {
+  return {
+    name: "dashboard",
+    generateBundle(_, files) {
+      const chunks = Object.values(files).filter((file) => file.type === "chunk");
+      const { bytes, packed } = packDashboard(page.files, chunks);
+      for (const name of packed) Reflect.deleteProperty(files, name);
+      this.emitFile({ type: "asset", fileName: "dashboard.br", source: bytes });
+    },
+  };
+}
+
+function notices(page: BuiltPage): Plugin {
   return licensePlugin({
-    done(libraries, context) {
+    done(bundled, context) {
+      const byName = new Map(
+        [...bundled, ...page.libraries].map((each) => [`${each.name} ${each.version}`, each]),
+      );
+      const libraries = [...byName.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
       context.emitFile({ type: "asset", fileName: "NOTICES.md", source: noticesOf(libraries) });
     },
   });

@@ -9,6 +9,8 @@ const inputs = [
   "package-lock.json",
   "packages/a/package.json",
   "packages/a/src/room/a.ts",
+  "packages/dashboard/index.html",
+  ...["tsx", "css", "txt", "svg"].map((ending) => `packages/dashboard/src/room/a.${ending}`),
   "scripts/bundle/files.ts",
 ];
 const others = ["packages/a/src/a.test.ts", "packages/a/test/a.ts", "packages/a/dist/a.d.ts"];

@@ -2,6 +2,9 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
+const sources =
+  /((?<!\.test)\.ts|\/package\.json|^packages\/dashboard\/.*\.(tsx|css|html|txt|svg))$/;
+
 /** A hash of all that the bundle is made from in the repository at `root`. Times of files do not count. */
 export function fingerprintOf(root: string): string {
   const hash = createHash("sha256");
@@ -10,7 +13,7 @@ export function fingerprintOf(root: string): string {
       const path = `${folder}/${entry.name}`;
       if (entry.isDirectory()) {
         if (!["node_modules", "dist", "test"].includes(entry.name)) visit(path);
-      } else if (entry.isFile() && /((?<!\.test)\.ts|\/package\.json)$/.test(path)) add(path);
+      } else if (entry.isFile() && sources.test(path)) add(path);
     }
   };
   const add = (path: string): void => {

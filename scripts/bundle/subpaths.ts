@@ -42,6 +42,7 @@ export const subpaths: readonly Subpath[] = [
 export const programs: Readonly<Record<string, string>> = {
   main: "packages/server/src/cli/main.ts",
   "campaign-worker": "packages/server/src/sim/campaign-worker.ts",
+  "dashboard-worker": "packages/dashboard/src/worker.ts",
 };
 
 /** A program that shares no chunks, since each file that it had to load would slow its start. */

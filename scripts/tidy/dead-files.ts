@@ -30,6 +30,8 @@ export function noDeadFiles(files: readonly SourceText[]): readonly Finding[] {
 function doorsOf(file: SourceText, byPath: ReadonlyMap<string, SourceText>): readonly string[] {
   if (/^examples\/[^/]+\/[^/]+\.ts$/.test(file.path)) return [file.path];
   if (/^[^/]+\.config\.ts$/.test(file.path)) return [file.path];
+  // index.html loads it.
+  if (file.path === "packages/dashboard/src/main.tsx") return [file.path];
   if (posix.basename(file.path) !== "package.json") return [];
   const folder = posix.dirname(file.path);
   const manifest = readManifest(file);

@@ -102,6 +102,7 @@ export const floorPlan: FloorPlan = {
     "cli/keys/",
     "cli/locks/",
     "cli/storage/",
+    "cli/dashboard/",
     "cli/flight/",
     "cli/serve/",
     "cli/local/",

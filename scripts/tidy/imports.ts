@@ -111,8 +111,9 @@ export function packageOrder(file: SourceText): readonly Finding[] {
   return findings;
 }
 
-/** Whether the file at `path` is a test helper of a package that `rule` may import. */
+/** Whether the file at `path` is a test helper of a package that `rule` may import, or one that it names. */
 function helpsTestsAbove(rule: PackageRule, path: string): boolean {
+  if (rule.testsMayImport?.some((start) => path.startsWith(start))) return true;
   const other = packageOf(path);
   if (other === undefined || !rule.mayImport.includes(other.name)) return false;
   return path.startsWith(`${other.folder}/test/`);

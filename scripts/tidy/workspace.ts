@@ -7,6 +7,8 @@ export interface PackageRule {
   readonly pure: boolean;
   /** The packages of this repository that it may import. */
   readonly mayImport: readonly string[];
+  /** The beginnings of further paths that its tests may import. */
+  readonly testsMayImport?: readonly string[];
   /** The external packages that it may import; undefined for all those in its manifest. */
   readonly mayUse: readonly string[] | undefined;
 }
@@ -86,6 +88,7 @@ export const packageRules: readonly PackageRule[] = [
     name: "@quorate/dashboard",
     pure: false,
     mayImport: ["@quorate/core", "@quorate/runtime", "@quorate/sim"],
+    testsMayImport: ["packages/server/test/", "scripts/chromium.ts"],
     mayUse: undefined,
   },
 ];

@@ -14,6 +14,8 @@ export type StoreResource =
 export type Resource =
   | StoreResource
   | { readonly kind: "status" }
+  /** A file of the dashboard, by its path from the page; there may be no such file. */
+  | { readonly kind: "page"; readonly file: string }
   | { readonly kind: "health" }
   | { readonly kind: "readiness" }
   /** The metrics for Prometheus. */
@@ -48,6 +50,7 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
   renewal: ["PUT"],
   history: ["GET", "HEAD", "PUT", "DELETE"],
   status: ["GET", "HEAD"],
+  page: ["GET", "HEAD"],
   health: ["GET", "HEAD"],
   readiness: ["GET", "HEAD"],
   metrics: ["GET", "HEAD"],
@@ -107,7 +110,10 @@ export function resourceOf(path: string): Resource | undefined {
       return { kind: "metrics" };
     case "/readyz":
       return { kind: "readiness" };
+    case "/":
+      return { kind: "page", file: "index.html" };
     default:
+      if (path.startsWith("/assets/")) return { kind: "page", file: path.slice(1) };
       return path.startsWith(keyPrefix)
         ? { kind: "key", key: path.slice(keyPrefix.length) }
         : (sessionIn(path) ?? leaseIn(path));

@@ -18,6 +18,7 @@ import {
 } from "./admin-calls.ts";
 import { ApiError } from "../api/error.ts";
 import { jsonAnswer, type HttpAnswer } from "./answer.ts";
+import type { HttpPage } from "./page.ts";
 import { Readiness } from "./readiness.ts";
 import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refusal.ts";
 import {
@@ -54,6 +55,7 @@ export interface AnswersOptions {
   readonly copyCountMax: number;
   readonly bodyBytesMax: number;
   readonly metrics: HttpServerMetrics | undefined;
+  readonly page: HttpPage | undefined;
   readonly store: ServedStore | undefined;
   readonly watches: HttpWatches;
   /** The status of the replica and of what serves it. */
@@ -107,6 +109,8 @@ export class Answers {
       case "readiness":
         if (this.#options.isDraining()) throw stopping();
         return this.#readiness.answer(consistencyOf(new URLSearchParams(query)));
+      case "page":
+        return this.#options.page?.answer(request, resource.file) ?? refusePage();
       case "metrics":
         refuseQuery(query);
         return this.#answerWithMetrics();
@@ -271,6 +275,10 @@ const calls: Record<"members" | "leader" | "snapshot" | "sessions", PostCall> = 
   snapshot: takeSnapshot,
   sessions: openSession,
 };
+
+function refusePage(): never {
+  throw new ApiError("unknown_path", "this node serves no dashboard");
+}
 
 /** Whether a request asks for a file, rather than for anything at all. */
 function acceptsFile({ headers }: IncomingMessage): boolean {

@@ -9,6 +9,8 @@ import { Answers, type HttpServerMetrics, idleMs, stopping } from "./answers.ts"
 import { type DoorLimits, HttpDoor } from "./door/door.ts";
 import { HttpConnections } from "./door/connections.ts";
 import { HttpListener, type HttpTlsOptions } from "./door/listener.ts";
+import { loadPageFiles } from "./page-files.ts";
+import { HttpPage } from "./page.ts";
 import { answerClientError } from "./refusal.ts";
 import { methodOf, timeoutMsMax } from "../api/request.ts";
 import type { KvReplica } from "./kv-calls.ts";
@@ -86,6 +88,12 @@ export interface HttpServerOptions extends DoorLimits {
    * @default there are no metrics
    */
   readonly metrics?: HttpServerMetrics;
+  /**
+   * Whether to serve the dashboard at `/`. Its files need no token or certificate.
+   *
+   * @default true
+   */
+  readonly dashboard?: boolean | undefined;
   /**
    * How many copies of snapshots and flight records may be in progress at once; more are refused as `busy`.
    *
@@ -196,6 +204,7 @@ class KvHttpServer implements HttpServer {
       openSnapshot: options.openSnapshot ?? (async () => undefined),
       copyCountMax: options.snapshotCountMax ?? 4,
       metrics: options.metrics,
+      page: options.dashboard === false ? undefined : new HttpPage(() => loadPageFiles("here")),
       bodyBytesMax: options.bodyBytesMax ?? bodyBytesFor(replica),
       status: () => this.status(),
       isDraining: () => this.#draining,

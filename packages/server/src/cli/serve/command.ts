@@ -34,6 +34,7 @@ export function addServe(program: Command, done: Done): void {
       "the name of the group, the same on all nodes; nodes of other groups are refused",
       "default",
     )
+    .option("--no-dashboard", "do not serve the dashboard at the address in --http")
     .addHelpText("after", serveHelp)
     .action(async (options: ServeOptions) => done(await serve(options)));
   addMembership(command);

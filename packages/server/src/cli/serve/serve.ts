@@ -47,6 +47,8 @@ export interface ServeOptions extends SecuritySettings {
   /** The first nodes, including `id`, and where they listen for one another; when joining, only this one. */
   readonly cluster: ReadonlyMap<NodeId, Address>;
   readonly http: Address;
+  /** Whether to serve the dashboard there. By default, it is served. */
+  readonly dashboard?: boolean;
   readonly dataDir: string;
   readonly clusterId: string;
   /** Whether to join an existing group, and which nodes to ask to be added. */
@@ -137,6 +139,7 @@ export async function serve(options: ServeOptions): Promise<number> {
   const logRefusal = refusalLogger(log);
   const { http, port } = await listen(replica, options.http, {
     ...security,
+    dashboard: options.dashboard,
     store,
     continueTrace: tracer?.continueTrace,
     onDefect: (err) => log.error({ err: err.cause ?? err }, "a request failed because of a bug"),

@@ -54,7 +54,7 @@ export class HttpDoor {
   /**
    * Throws `rate_limited`, `busy`, `unauthenticated` or `forbidden` unless `request` may be served;
    * `activeCount` requests are in progress, including this one. Anybody may ask whether the node is alive
-   * and ready.
+   * and ready, and load the dashboard, which holds no data and asks for the token.
    */
   check(request: IncomingMessage, activeCount: number): void {
     if (!this.#limiter.take(clientAddressOf(request.socket.remoteAddress))) {
@@ -62,7 +62,7 @@ export class HttpDoor {
     }
     const kind = resourceOf(splitTarget(request.url ?? "").path)?.kind;
     if (kind === "health" || kind === "readiness") return;
-    this.#access.check(request);
+    if (kind !== "page") this.#access.check(request);
     if (activeCount > this.#requestCountMax) {
       throw new ApiError("busy", `${this.#requestCountMax} requests are in progress`);
     }
