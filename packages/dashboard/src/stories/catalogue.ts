@@ -22,7 +22,7 @@ export const stories: readonly Story[] = [
   {
     name: "log-repair",
     title: "Log repair (Figure 7)",
-    summary: "After many crashes, a new leader makes six different logs equal to its own.",
+    summary: "A new leader makes six different logs equal to its own.",
   },
   {
     name: "figure-8",
