@@ -1,0 +1,97 @@
+import { trusted } from "./decode.ts";
+import { token } from "./token.ts";
+
+/** An error as the HTTP interface tells it. */
+export interface ErrorJson {
+  readonly code: string;
+  readonly message: string;
+  /** `unknown`: a write may have taken effect, or may yet. */
+  readonly outcome: "not-applied" | "unknown";
+}
+
+/** A request that was refused, or not answered. */
+export class CallError extends Error implements ErrorJson {
+  readonly code: string;
+  readonly outcome: ErrorJson["outcome"];
+  /** The HTTP status; 0 if there is none. */
+  readonly status: number;
+
+  constructor({ code, message, outcome }: ErrorJson, status = 0) {
+    super(message);
+    this.code = code;
+    this.outcome = outcome;
+    this.status = status;
+  }
+}
+
+/** `thrown` if it tells of a request. Whatever else `fetch` throws means that no answer came. */
+export function callErrorOf(thrown: unknown): CallError {
+  if (thrown instanceof CallError) return thrown;
+  return new CallError({ code: "no_answer", message: "no answer came", outcome: "unknown" });
+}
+
+/** Sends a request with the tab's token: a POST if it has a body. Throws unless it is granted. */
+export async function request(path: string, signal: AbortSignal, body?: object): Promise<Response> {
+  const headers = new Headers();
+  const bearer = token.peek();
+  if (bearer !== undefined) headers.set("authorization", `Bearer ${bearer}`);
+  if (body !== undefined) headers.set("content-type", "application/json");
+  const post = body && { method: "POST", body: JSON.stringify(body) };
+  const response = await fetch(path, { ...post, headers, signal, cache: "no-store" });
+  if (response.ok) return response;
+  throw new CallError(errorIn(await response.text(), response.status), response.status);
+}
+
+function errorIn(text: string, status: number): ErrorJson {
+  try {
+    const error = trusted<ErrorJson>(text);
+    if (typeof error.code === "string" && typeof error.message === "string") return error;
+  } catch {
+    // A proxy answers with a page of its own.
+  }
+  return { code: "bad_answer", message: `the answer has status ${status}`, outcome: "unknown" };
+}
+
+/** How long a node works on a request that does not say otherwise, in milliseconds. */
+const usualTimeoutMs = 10_000;
+
+/** Asks the node for JSON. Waits a little longer than the node does, whose error says more. */
+export async function call<T>(
+  path: string,
+  signal: AbortSignal,
+  body?: { readonly timeoutMs?: number; readonly [field: string]: unknown },
+): Promise<T> {
+  const deadline = new Deadline(signal, (body?.timeoutMs ?? usualTimeoutMs) + 2000);
+  try {
+    return trusted<T>(await (await request(path, deadline.signal, body)).text());
+  } finally {
+    deadline.end();
+  }
+}
+
+/** A signal that is aborted with another one, or after a time. */
+export class Deadline {
+  readonly #own = new AbortController();
+  readonly #timeoutMs: number;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly signal: AbortSignal = this.#own.signal;
+
+  constructor(outer: AbortSignal, timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
+    this.renew();
+    if (outer.aborted) this.end();
+    else outer.addEventListener("abort", () => this.end(), { signal: this.signal });
+  }
+
+  /** Lets the time begin again. */
+  renew(): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.end(), this.#timeoutMs);
+  }
+
+  /** Aborts now, and leaves neither timer nor listener behind. */
+  end(): void {
+    clearTimeout(this.#timer);
+    this.#own.abort();
+  }
+}

@@ -1,0 +1,85 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { formatCount } from "../../parts/format.ts";
+import { CallError } from "../calls/call.ts";
+import { Dialog } from "../calls/dialog.tsx";
+import type { Bytes } from "./bytes.ts";
+import { draft, draftOf, keepDraft } from "./draft.ts";
+import { spelledKey } from "./spelling.ts";
+import { type Entry, writeIf } from "./store.ts";
+import { Value } from "./value.tsx";
+
+interface DetailProps {
+  readonly name: Bytes;
+  /** Undefined if the key has no value. */
+  readonly entry: Entry | undefined;
+  readonly mayWrite: boolean;
+}
+
+/** One key with its value, its revisions and its lease. */
+export function Detail({ name, entry, mayWrite }: DetailProps): VNode {
+  // As it was when the viewer asked to delete it.
+  const [doomed, setDoomed] = useState<Entry | undefined>(undefined);
+  return (
+    <section class="card detail">
+      <div class="row heading">
+        <h2>
+          <bdi class="bytes">{spelledKey(name)}</bdi>
+        </h2>
+        {mayWrite && entry && draft.value === undefined && (
+          <>
+            <button type="button" class="small" onClick={() => keepDraft(draftOf(entry))}>
+              Edit
+            </button>
+            <button type="button" class="small" onClick={() => setDoomed(entry)}>
+              Delete…
+            </button>
+          </>
+        )}
+      </div>
+      {entry ? (
+        <>
+          <dl class="facts">
+            {[
+              ["Changed at revision", formatCount(entry.modRevision)],
+              ["Created at revision", formatCount(entry.createRevision)],
+              ["Version", formatCount(entry.version)],
+              ["Lease", entry.lease ?? "none"],
+            ].map(([term, text]) => (
+              <div>
+                <dt>{term}</dt>
+                <dd>{text}</dd>
+              </div>
+            ))}
+          </dl>
+          <Value value={entry.value} />
+        </>
+      ) : (
+        <p class="muted">This key has no value. If it gets one, you see it here.</p>
+      )}
+      {doomed && <DeleteDialog entry={doomed} onClose={() => setDoomed(undefined)} />}
+    </section>
+  );
+}
+
+function DeleteDialog(props: { readonly entry: Entry; readonly onClose: () => void }): VNode {
+  const { entry, onClose } = props;
+  const run = async (signal: AbortSignal): Promise<string> => {
+    const { succeeded, present } = await writeIf(entry, undefined, signal);
+    if (succeeded) return "The key was deleted.";
+    if (present === undefined) return "The key was already gone.";
+    throw new CallError({
+      code: "precondition_failed",
+      message: "the key was changed meanwhile, and is not deleted: look at its new value first",
+      outcome: "not-applied",
+    });
+  };
+  return (
+    <Dialog title="Delete this key" action="Delete" isDangerous run={run} onClose={onClose}>
+      <p>
+        <bdi class="bytes">{spelledKey(entry.key)}</bdi> is deleted, unless it has changed since
+        revision {formatCount(entry.modRevision)}.
+      </p>
+    </Dialog>
+  );
+}

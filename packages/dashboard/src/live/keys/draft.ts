@@ -1,0 +1,49 @@
+import { type ReadonlySignal, signal } from "@preact/signals";
+import { type Bytes, utf8Of } from "./bytes.ts";
+import { plainText, spelledKey, spelledValue, unspelled } from "./spelling.ts";
+import type { Entry } from "./store.ts";
+
+/** A value that is being written. */
+export interface Draft {
+  /** Spelled. */
+  readonly key: string;
+  readonly text: string;
+  /** Whether `text` is spelled with escapes, and not plain. */
+  readonly isSpelled: boolean;
+  /** What it began with; undefined for a new key. */
+  readonly base: Entry | undefined;
+}
+
+const held = signal<Draft | undefined>(undefined);
+
+/** The one draft of the tab. It outlasts the view, so that looking elsewhere does not lose it. */
+export const draft: ReadonlySignal<Draft | undefined> = held;
+
+/** Replaces the draft, or ends it. While there is one, the browser asks before it leaves the page. */
+export function keepDraft(next: Draft | undefined): void {
+  held.value = next;
+  if (next === undefined) removeEventListener("beforeunload", askFirst);
+  else addEventListener("beforeunload", askFirst);
+}
+
+function askFirst(event: Event): void {
+  event.preventDefault();
+}
+
+/** A draft that stands for exactly the value of `base`. */
+export function draftOf(base: Entry): Draft {
+  const plain = plainText(base.value);
+  const text = plain ?? spelledValue(base.value);
+  return { key: spelledKey(base.key), text, isSpelled: plain === undefined, base };
+}
+
+/** The bytes that a draft stands for. */
+export function valueOf({ text, isSpelled }: Draft): Bytes {
+  return isSpelled ? unspelled(text) : utf8Of(text);
+}
+
+/** The same bytes, written the other way; undefined if they are no plain text. */
+export function respelled(before: Draft): Draft | undefined {
+  const text = (before.isSpelled ? plainText : spelledValue)(valueOf(before));
+  return text === undefined ? undefined : { ...before, text, isSpelled: !before.isSpelled };
+}

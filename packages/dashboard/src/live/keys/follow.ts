@@ -1,0 +1,55 @@
+import type { CallError } from "../calls/call.ts";
+import { eventsAt, keepTrying, pause } from "../calls/stream.ts";
+import { type Bytes, endOf, queryOf } from "./bytes.ts";
+import { type Entry, entryOf, type Page, pageAt, type Place, startOf } from "./store.ts";
+
+/** What there is to see at a place. */
+export interface Sight {
+  readonly place: Place;
+  readonly page: Page;
+  /** The chosen key; undefined if there is none, or it has no value. */
+  readonly entry: Entry | undefined;
+}
+
+/** The least time between two looks, in milliseconds. */
+const lookMsMin = 500;
+const heartbeatMs = 5000;
+
+/** The one range with all keys whose changes would show: a browser has only six connections to a host. */
+export function watchedRange({ place, page }: Sight): { from: Bytes; to: Bytes | undefined } {
+  const last = page.more ? page.entries.at(-1) : undefined;
+  const from = startOf(place);
+  const to = last ? `${last.key}\0` : endOf(place.prefix);
+  const { key } = place;
+  if (key === "") return { from, to };
+  return { from: key < from ? key : from, to: to !== undefined && key >= to ? `${key}\0` : to };
+}
+
+/**
+ * Shows what is at `place`, and again whenever that changes, until `signal` is aborted.
+ *
+ * It looks, watches from the revision of that look until the first change, and looks again. So no change is
+ * missed, a gap or a compaction needs nothing special, and a thousand changes a second cost no more than two.
+ */
+export function follow(
+  place: Place,
+  on: { readonly sight: (sight: Sight) => void; readonly failure: (error: CallError) => void },
+  signal: AbortSignal,
+): Promise<void> {
+  let entry: Entry | undefined;
+  const attempt = async (onWorking: () => void): Promise<void> => {
+    const page = await pageAt(place, signal);
+    entry = place.key === "" ? undefined : await entryOf(place.key, entry, signal);
+    if (signal.aborted) return;
+    const sight = { place, page, entry };
+    on.sight(sight);
+    const rested = pause(lookMsMin, signal);
+    const query = queryOf({ ...watchedRange(sight), fromRevision: page.revision + 1, heartbeatMs });
+    for await (const { event } of eventsAt(`v1/watch?${query}`, signal, 3 * heartbeatMs)) {
+      onWorking();
+      if (event === undefined) break;
+    }
+    await rested;
+  };
+  return keepTrying(attempt, (error) => error.code !== "compacted" && on.failure(error), signal);
+}

@@ -1,0 +1,107 @@
+import { call } from "../calls/call.ts";
+import { type Bytes, bytesIn, type BytesJson, endOf, jsonOf, queryOf } from "./bytes.ts";
+
+// Keys go into queries and bodies, never into a path, where a browser would resolve `.` and `..`.
+
+/** A key of the store. In a list, its value is left empty. */
+export interface Entry<B = Bytes> {
+  readonly key: B;
+  readonly value: B;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly lease?: string;
+}
+
+/** Some keys, in order, as they were at `revision`. */
+export interface Page<B = Bytes> {
+  readonly revision: number;
+  readonly entries: readonly Entry<B>[];
+  readonly more: boolean;
+}
+
+/** Where the viewer is among the keys. What is not chosen is empty. */
+export interface Place {
+  readonly prefix: Bytes;
+  /** Where the page begins. */
+  readonly from: Bytes;
+  /** The key whose value is shown. */
+  readonly key: Bytes;
+}
+
+/** How many keys a page has. */
+export const pageLength = 50;
+
+function entryIn(json: Entry<BytesJson>): Entry {
+  return { ...json, key: bytesIn(json.key), value: bytesIn(json.value) };
+}
+
+async function list(query: Parameters<typeof queryOf>[0], signal: AbortSignal): Promise<Page> {
+  const page = await call<Page<BytesJson>>(`v1/kv?${queryOf(query)}`, signal);
+  return { ...page, entries: page.entries.map(entryIn) };
+}
+
+/** Where the page at `place` begins. */
+export function startOf({ prefix, from }: Place): Bytes {
+  return from.startsWith(prefix) ? from : prefix;
+}
+
+/** The page at `place`, without values. */
+export function pageAt(place: Place, signal: AbortSignal): Promise<Page> {
+  const range = { from: startOf(place), to: endOf(place.prefix) };
+  return list({ ...range, limit: pageLength, keysOnly: "true" }, signal);
+}
+
+/** Where the page before the one at `place` begins; empty if that is the first. */
+export async function startBefore(place: Place, signal: AbortSignal): Promise<Bytes> {
+  const range = { from: place.prefix, to: startOf(place) };
+  const query = { ...range, limit: pageLength, keysOnly: "true", descending: "true" };
+  const { entries, more } = await list(query, signal);
+  return more ? (entries.at(-1)?.key ?? "") : "";
+}
+
+/** `key` with its value; undefined if it has none. The value of `known` is not fetched again. */
+export async function entryOf(
+  key: Bytes,
+  known: Entry | undefined,
+  signal: AbortSignal,
+): Promise<Entry | undefined> {
+  if (known?.key === key) {
+    const [head] = (await list({ key, keysOnly: "true" }, signal)).entries;
+    if (head?.modRevision === known.modRevision) return known;
+  }
+  return (await list({ key }, signal)).entries[0];
+}
+
+/** Whether a write was made; if not, what the key is instead of what was expected. */
+export interface Written {
+  readonly succeeded: boolean;
+  readonly present: Entry | undefined;
+}
+
+/**
+ * Puts `value`, or without one deletes, provided that the key was last written at `modRevision`: 0 if it must
+ * not exist. A key keeps its lease.
+ */
+export async function writeIf(
+  { key: bytes, modRevision }: Pick<Entry, "key" | "modRevision">,
+  value: Bytes | undefined,
+  signal: AbortSignal,
+): Promise<Written> {
+  const key = jsonOf(bytes);
+  const write =
+    value === undefined
+      ? { delete: { key } }
+      : { put: { key, value: jsonOf(value), keepLease: modRevision > 0 } };
+  const { succeeded, results } = await call<{
+    succeeded: boolean;
+    results: { get?: Page<BytesJson> }[];
+  }>("v1/transaction", signal, {
+    if: [{ key, modRevision }],
+    // oxlint-disable-next-line unicorn/no-thenable -- a list, which no promise would call
+    then: [write],
+    else: [{ get: { key } }],
+  });
+  const present = results[0]?.get?.entries[0];
+  return { succeeded, present: present && entryIn(present) };
+}

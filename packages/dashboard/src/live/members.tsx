@@ -1,0 +1,141 @@
+import type { NodeId } from "@quorate/core";
+import type { GroupUpdate, MemberUpdate, ReplicaStatus } from "@quorate/runtime";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { formatCount } from "../parts/format.ts";
+import { size } from "./calls/words.ts";
+import { type Operation, OperationDialog } from "./operations.tsx";
+import type { Verdict } from "./verdict.ts";
+
+interface MembersProps {
+  readonly update: GroupUpdate;
+  readonly verdict: Verdict;
+  readonly selected: NodeId | undefined;
+  readonly mayWrite: boolean;
+}
+
+const columns = [
+  "Node",
+  "State",
+  "Role",
+  "Address",
+  "Version",
+  "Priority",
+  "Snapshot",
+  "Connected to",
+];
+
+/** The table of members, with all that can be done to the group. */
+export function Members({ update, verdict, selected, mayWrite }: MembersProps): VNode {
+  const [operation, setOperation] = useState<Operation | undefined>(undefined);
+  const button = (label: string, next: Operation): VNode => (
+    <button type="button" class="small" onClick={() => setOperation(next)}>
+      {label}
+      {"id" in next && <span class="spoken"> node {next.id}</span>}…
+    </button>
+  );
+  const row = (member: MemberUpdate): VNode => {
+    const { id, role } = member;
+    return (
+      <tr key={id} aria-current={id === selected}>
+        <Cells member={member} lag={verdict.lags.get(id)} />
+        {mayWrite && (
+          <td class="changes">
+            {role === "learner" && button("Promote", { kind: "promote", id })}{" "}
+            {role !== "none" && button("Remove", { kind: "remove", id })}
+          </td>
+        )}
+      </tr>
+    );
+  };
+  return (
+    <section class="card">
+      <div class="row heading">
+        <h2>Members</h2>
+        {mayWrite && (
+          <>
+            {button("Hand leadership over", { kind: "transfer" })}
+            {button("Take a snapshot", { kind: "snapshot" })}
+            {button("Add a member", { kind: "add" })}
+          </>
+        )}
+      </div>
+      <div class="members" role="group" aria-label="Members" tabIndex={0}>
+        <table>
+          <thead>
+            <Head mayWrite={mayWrite} />
+          </thead>
+          <tbody>{update.members.map(row)}</tbody>
+        </table>
+      </div>
+      {operation && (
+        <OperationDialog
+          operation={operation}
+          update={update}
+          leader={verdict.leader}
+          onClose={() => setOperation(undefined)}
+        />
+      )}
+    </section>
+  );
+}
+
+function Head({ mayWrite }: { readonly mayWrite: boolean }): VNode {
+  return (
+    <tr>
+      {columns.map((name) => (
+        <th scope="col">{name}</th>
+      ))}
+      {mayWrite && (
+        <th scope="col">
+          <span class="spoken">Changes</span>
+        </th>
+      )}
+    </tr>
+  );
+}
+
+function Cells(props: { readonly member: MemberUpdate; readonly lag: number | undefined }): VNode {
+  const { id, role, address, version, priority, status, silence } = props.member;
+  const present = silence ? undefined : status;
+  return (
+    <>
+      <th scope="row">{id}</th>
+      <td>
+        {silence && (
+          <span class={`badge ${silence.kind === "down" ? "error" : "muted"}`}>{silence.kind}</span>
+        )}
+        {present && `${present.role}, term ${present.term}`}{" "}
+        {present && present.state !== "running" && <span class="badge error">{present.state}</span>}{" "}
+        {props.lag !== undefined && <span class="badge warning">lags</span>}
+        {silence && <small class="muted">{silence.reason}</small>}
+      </td>
+      <td>{role === "none" ? "no member" : role}</td>
+      <td>
+        <code>{address || "–"}</code>
+      </td>
+      <td>{version ?? "–"}</td>
+      <td>{priority}</td>
+      <td>
+        {status === undefined
+          ? "–"
+          : status.snapshotIndex
+            ? `at ${formatCount(status.snapshotIndex)}`
+            : "none"}
+        {present && underWay(present).map((text) => <small>{text}</small>)}
+      </td>
+      <td>{present ? present.connected.join(", ") || "nobody" : "–"}</td>
+    </>
+  );
+}
+
+function underWay({ snapshots: { sending, receiving } }: ReplicaStatus): string[] {
+  const part = (done: number, all: number): string =>
+    size(done) + (all > 0 ? ` of ${size(all)}` : "");
+  const texts = sending.map((one) => `sending to ${one.peer}: ${part(one.ackedBytes, one.bytes)}`);
+  if (receiving === undefined) return texts;
+  return [
+    ...texts,
+    `receiving from ${receiving.from}: ${part(receiving.receivedBytes, receiving.bytes)}`,
+  ];
+}

@@ -1,0 +1,97 @@
+import type { VNode } from "preact";
+import type { CallError } from "./calls/call.ts";
+import { isDenial } from "./calls/stream.ts";
+import { sentence, timeOfDay } from "./calls/words.ts";
+import { ForgetToken, Gate } from "./gate.tsx";
+import type { GroupHistory } from "./history.ts";
+import { Keys } from "./keys/view.tsx";
+import { Overview } from "./overview.tsx";
+import { useSource } from "./source.ts";
+import { type Verdict, verdictOf } from "./verdict.ts";
+
+/** The group of the node that serves the page: how it is doing, or its keys. */
+export function LiveView({ tab }: { readonly tab: "live" | "keys" }): VNode {
+  const { history, error } = useSource();
+  if (error && isDenial(error)) return <Gate error={error} />;
+  if (history === undefined) {
+    return error ? <Gone error={error} /> : <p class="muted">Asking the node…</p>;
+  }
+  const verdict = verdictOf(history);
+  const { mayWrite } = history.update;
+  return (
+    <div class="stack live">
+      {error && <Gone error={error} history={history} />}
+      <div class={error ? "stack old" : "stack"}>
+        <Headline history={history} verdict={verdict} isOld={error !== undefined} />
+        {tab === "live" ? (
+          <Overview history={history} verdict={verdict} mayWrite={mayWrite && !error} />
+        ) : (
+          <Keys mayWrite={mayWrite} />
+        )}
+      </div>
+    </div>
+  );
+}
+
+function Gone(props: { readonly error: CallError; readonly history?: GroupHistory }): VNode {
+  const { error } = props;
+  const update = props.history?.update;
+  return (
+    <p role="alert" class="notice error gone">
+      <strong>
+        No news from {update ? `node ${update.reporter}` : "the node"}, which serves this page.
+      </strong>{" "}
+      {error.code !== "no_answer" && `${sentence(error.message)} `}
+      {update && `What you see is old: it is of ${timeOfDay(update.atMs)}. `}
+      The page goes on when the node is back. The others may be well: try one of their pages.
+    </p>
+  );
+}
+
+const marks = { good: "✓", warning: "!", error: "✕" };
+
+interface HeadlineProps {
+  readonly history: GroupHistory;
+  readonly verdict: Verdict;
+  readonly isOld: boolean;
+}
+
+function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode {
+  const { tone, leader, term, upCount, troubles } = verdict;
+  const leads = leader === undefined ? "No leader" : `Node ${leader} leads`;
+  const up = `${upCount} of ${update.members.length} up`;
+  const named = troubles.map(({ id }) => id).join(", ");
+  return (
+    <section class={`card verdict is-${isOld ? "old" : tone}`} aria-label="Verdict">
+      <span class="mark" aria-hidden="true">
+        {isOld ? "?" : marks[tone]}
+      </span>
+      <h2>
+        {isOld && <span>At {timeOfDay(update.atMs)}: </span>}
+        {troubles.map(({ id, text }) => (
+          <strong key={id}>
+            Node {id} {text}.{" "}
+          </strong>
+        ))}
+        <span>
+          {leads} in term {term}.{" "}
+        </span>
+        <span>
+          {up}
+          {troubles.length === 0 && leader !== undefined && ", none lags"}.
+        </span>
+      </h2>
+      {/* Without the numbers that change every second. */}
+      <p role="status" class="spoken">
+        {leads}, {up}.{named && ` Down or lagging: node ${named}.`}
+      </p>
+      <p class="row muted origin">
+        <span>
+          Group <bdi>{update.clusterId}</bdi>, seen from node {update.reporter}
+        </span>
+        {!update.mayWrite && <span class="badge">Read-only token: nothing can be changed</span>}
+        <ForgetToken />
+      </p>
+    </section>
+  );
+}
