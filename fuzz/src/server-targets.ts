@@ -1,6 +1,7 @@
 import { decodeCommand, decodeResult, encodeCommand, encodeResult } from "@quorate/server";
 import * as server from "@quorate/server/testing";
 import { httpStoreTargets, operationTarget, storeAnswers } from "./http-store-targets.ts";
+import { reportQuestionTarget, reportTarget } from "./overview-targets.ts";
 import { type DecoderOf, type Target, target, textTarget } from "./target.ts";
 
 const key = Buffer.from("a key/\u00fc");
@@ -107,6 +108,8 @@ const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
   decodeStoreWritten: replyTarget(server.decodeStoreWritten),
   decodeTransacted: replyTarget(server.decodeTransacted),
   decodeOperation: operationTarget,
+  decodeReport: reportTarget,
+  decodeReportQuestion: reportQuestionTarget,
   parseEventId: textTarget(server.parseEventId, ["7", "8.2"], ofRequests),
   decodeText: target(server.decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
   parseTokens: textTarget(

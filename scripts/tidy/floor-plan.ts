@@ -92,6 +92,7 @@ export const floorPlan: FloorPlan = {
     "store/",
     "client/",
     "client/store/",
+    "overview/",
     "http/door/",
     "http/",
     "metrics/",

@@ -26,5 +26,6 @@ export type { ClientCredentials } from "./client/credentials.ts";
 export { ApiError, type ApiErrorCode, type ApiErrorOptions } from "./api/error.ts";
 export type { NodeStatus } from "./api/node-status.ts";
 export { NodeMetrics, type MeasuredReplica } from "./metrics/node.ts";
+export { GroupOverview } from "./overview/overview.ts";
 export { connectStore } from "./client/store/connect.ts";
 export type { ConnectStoreOptions } from "./client/store/options.ts";

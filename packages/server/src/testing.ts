@@ -41,3 +41,9 @@ export {
 } from "./client/store/decode.ts";
 export { EventReader } from "./client/store/event-reader.ts";
 export { askedWatchOf } from "./http/watches.ts";
+export {
+  decodeReport,
+  decodeReportQuestion,
+  encodeReport,
+  encodeReportQuestion,
+} from "./overview/report.ts";

@@ -9,6 +9,7 @@ import { connectStore } from "../src/client/store/connect.ts";
 import type { ConnectStoreOptions } from "../src/client/store/options.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/http/server.ts";
+import type { GroupOverview } from "../src/overview/overview.ts";
 
 /** A member of a group, in this process. */
 export interface Member {
@@ -33,8 +34,14 @@ export interface Served extends Member {
   readonly ask: (line: string, body?: string, headers?: Record<string, string>) => Promise<Answer>;
 }
 
-/** A group for the running test, with one member for each of `formats`, which is its newest. */
-export async function group(formats: readonly number[] = [2]): Promise<[Member, ...Member[]]> {
+/**
+ * A group for the running test, with one member for each of `formats`, which is its newest. The first one
+ * has `overview`.
+ */
+export async function group(
+  formats: readonly number[] = [2],
+  overview?: GroupOverview,
+): Promise<[Member, ...Member[]]> {
   const directory = await mkdtemp(join(tmpdir(), "quorate-served-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const ports = await freePorts(formats.length);
@@ -46,7 +53,7 @@ export async function group(formats: readonly number[] = [2]): Promise<[Member, 
     const replica = await startReplica({
       ...place,
       stateMachine,
-      companion,
+      companion: at === 0 && overview !== undefined ? overview.companion(companion) : companion,
       tickMs: 20,
       leadsAlone: true,
       segmentBytes: 1024 * 1024,

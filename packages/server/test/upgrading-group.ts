@@ -108,7 +108,7 @@ export class UpgradingGroup {
 }
 
 /** Writes the command into a temporary file, with frequent digests: 0.1.0 has no option for them. */
-async function unpack(packed: string): Promise<string> {
+export async function unpack(packed: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-earlier-"));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const text = brotliDecompressSync(await readFile(packed)).toString();

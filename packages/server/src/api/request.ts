@@ -16,6 +16,8 @@ export type Resource =
   | { readonly kind: "status" }
   /** A file of the dashboard, by its path from the page; there may be no such file. */
   | { readonly kind: "page"; readonly file: string }
+  /** The stream of what all members are doing. */
+  | { readonly kind: "group" }
   | { readonly kind: "health" }
   | { readonly kind: "readiness" }
   /** The metrics for Prometheus. */
@@ -51,6 +53,7 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
   history: ["GET", "HEAD", "PUT", "DELETE"],
   status: ["GET", "HEAD"],
   page: ["GET", "HEAD"],
+  group: ["GET", "HEAD"],
   health: ["GET", "HEAD"],
   readiness: ["GET", "HEAD"],
   metrics: ["GET", "HEAD"],
@@ -94,6 +97,8 @@ export function resourceOf(path: string): Resource | undefined {
       return { kind: "history" };
     case "/v1/status":
       return { kind: "status" };
+    case "/v1/group":
+      return { kind: "group" };
     case "/v1/members":
       return { kind: "members" };
     case "/v1/leader":

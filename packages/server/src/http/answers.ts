@@ -19,6 +19,7 @@ import {
 import { ApiError } from "../api/error.ts";
 import { jsonAnswer, type HttpAnswer } from "./answer.ts";
 import type { HttpPage } from "./page.ts";
+import type { GroupStreams } from "./group-streams.ts";
 import { Readiness } from "./readiness.ts";
 import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refusal.ts";
 import {
@@ -58,6 +59,7 @@ export interface AnswersOptions {
   readonly page: HttpPage | undefined;
   readonly store: ServedStore | undefined;
   readonly watches: HttpWatches;
+  readonly groupStreams: GroupStreams;
   /** The status of the replica and of what serves it. */
   status(): ReplicaStatus;
   /** Whether the node is stopping, and accepts no more work. */
@@ -103,6 +105,9 @@ export class Answers {
     switch (resource.kind) {
       case "status":
         return this.#answerWithStatus(statusIndexOf(query));
+      case "group":
+        refuseQuery(query);
+        return this.#options.groupStreams.answer(response);
       case "health":
         refuseQuery(query);
         return this.#answerAboutHealth();

@@ -11,6 +11,7 @@ import { HttpConnections } from "./door/connections.ts";
 import { HttpListener, type HttpTlsOptions } from "./door/listener.ts";
 import { loadPageFiles } from "./page-files.ts";
 import { HttpPage } from "./page.ts";
+import { type GroupStreamOptions, GroupStreams } from "./group-streams.ts";
 import { answerClientError } from "./refusal.ts";
 import { methodOf, timeoutMsMax } from "../api/request.ts";
 import type { KvReplica } from "./kv-calls.ts";
@@ -19,7 +20,7 @@ import type { ServedStore } from "./served-store.ts";
 import { HttpWatches, refusalAsStream } from "./watches.ts";
 
 /** Options of the HTTP interface. */
-export interface HttpServerOptions extends DoorLimits {
+export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
   /**
    * How to secure connections, and whether clients must present a certificate.
    *
@@ -138,7 +139,7 @@ export interface HttpServer {
    * Accepts no more work: answers further requests with `closed` and ends their connections, and waits until
    * those in progress are answered, for at most `graceMs`. While connections are open, it also waits a
    * moment for their next request: a client that gets an answer goes elsewhere, whereas one that is cut off
-   * cannot know the outcome of a request that was on its way. Watches end at once.
+   * cannot know the outcome of a request that was on its way. Streams end at once.
    */
   drain(graceMs: number): Promise<void>;
   /**
@@ -175,6 +176,7 @@ class KvHttpServer implements HttpServer {
   readonly #access: HttpAccess;
   readonly #door: HttpDoor;
   readonly #watches: HttpWatches;
+  readonly #groupStreams: GroupStreams;
   readonly #answers: Answers;
   readonly #onDefect: (error: Error) => void;
   readonly #continueTrace: RegisteredTracer["continueTrace"];
@@ -190,14 +192,21 @@ class KvHttpServer implements HttpServer {
     this.#onDefect = options.onDefect ?? (() => {});
     this.#continueTrace = options.continueTrace ?? ((_headers, work) => work());
     this.#connections = new HttpConnections(options);
+    const check = (request: IncomingMessage): void => {
+      if (this.#draining) throw stopping();
+      this.#access.check(request);
+    };
     this.#watches = new HttpWatches(replica, {
       countMax: options.watchCountMax ?? Math.floor(this.#connections.countMax / 2),
       perClientMax: Math.ceil(this.#connections.perClientMax / 2),
       leaderlessMs: options.watchLeaderlessMs,
-      check: (request) => {
-        if (this.#draining) throw stopping();
-        this.#access.check(request);
-      },
+      check,
+    });
+    this.#groupStreams = new GroupStreams(options, {
+      connections: this.#connections,
+      status: () => this.status(),
+      check,
+      mayWrite: (request) => this.#access.mayWrite(request),
     });
     this.#answers = new Answers(replica, {
       callTimeoutMs: options.callTimeoutMs ?? 10_000,
@@ -210,6 +219,7 @@ class KvHttpServer implements HttpServer {
       isDraining: () => this.#draining,
       store: options.store,
       watches: this.#watches,
+      groupStreams: this.#groupStreams,
     });
     this.#listener = new HttpListener(
       {
@@ -225,6 +235,7 @@ class KvHttpServer implements HttpServer {
       tokenFile: options.tokenFile,
       onTokens: (error) => {
         this.#watches.review();
+        this.#groupStreams.review();
         options.onTokens?.(error);
       },
       checkMs: options.tokenCheckMs,
@@ -275,6 +286,7 @@ class KvHttpServer implements HttpServer {
   async drain(graceMs: number): Promise<void> {
     this.#draining = true;
     this.#watches.review();
+    this.#groupStreams.review();
     await Promise.all([
       this.#within(graceMs, () => this.#active.size === 0),
       this.#within(tellMs, () => this.#connections.count === 0),
@@ -301,6 +313,7 @@ class KvHttpServer implements HttpServer {
   async close(): Promise<void> {
     this.#draining = true;
     this.#watches.review();
+    this.#groupStreams.review();
     this.#access.close();
     this.#listener.stopListening();
     // Gives an answer that was just written, or that is due for a request that has just arrived, time to
@@ -351,7 +364,7 @@ class KvHttpServer implements HttpServer {
     signal: AbortSignal,
   ): Promise<HttpAnswer> {
     try {
-      this.#door.check(request, this.#active.size - this.#watches.count);
+      this.#door.check(request, this.#active.size - this.#watches.count - this.#groupStreams.count);
     } catch (error) {
       // A client with an untrusted certificate gets another chance on a new connection.
       const isUnknown = error instanceof ApiError && error.code === "unauthenticated";

@@ -158,7 +158,8 @@ async function catchUp(replica: KvReplica, options: CallOptions): Promise<void> 
   await replica.read({ key: new Uint8Array(0) }, options);
 }
 
-const streamHead = {
+/** The head of every stream of events. */
+export const streamHead: Omit<HttpAnswer, "body"> = {
   status: 200,
   index: undefined,
   contentType: eventStreamType,
@@ -177,7 +178,8 @@ const streamHead = {
 export function refusalAsStream(request: IncomingMessage, error: ApiError): HttpAnswer | undefined {
   const mayPass = [429, 503, 507].includes(error.status) || error.code === "removed";
   if (!mayPass || request.headers.accept !== eventStreamType) return undefined;
-  if (resourceOf(splitTarget(request.url ?? "").path)?.kind !== "watch") return undefined;
+  const kind = resourceOf(splitTarget(request.url ?? "").path)?.kind;
+  if (kind !== "watch" && kind !== "group") return undefined;
   return { ...streamHead, body: Buffer.from(endEvent(error, lastEventIdOf(request))) };
 }
 

@@ -18,6 +18,7 @@ import { StoreMember } from "@quorate/store";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../../http/server.ts";
 import type { KvReplica } from "../../http/kv-calls.ts";
 import { NodeMetrics } from "../../metrics/node.ts";
+import { GroupOverview } from "../../overview/overview.ts";
 import { useNativeCrc32c } from "../shell/native-crc32c.ts";
 import { version } from "../../version.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
@@ -126,7 +127,7 @@ export async function serve(options: ServeOptions): Promise<number> {
   const stopping = new AbortController();
   void stop.then((reason) => stopping.abort(reason));
   const store = newStore(options);
-  const parts = { store, observer: metrics.observer };
+  const parts = { store, overview: new GroupOverview(), observer: metrics.observer };
   const started = await start(options, log, parts, stopping.signal);
   if (started === undefined) {
     log.info({ reason: await stop }, "stopped before it had started");
@@ -141,6 +142,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     ...security,
     dashboard: options.dashboard,
     store,
+    overview: parts.overview,
     continueTrace: tracer?.continueTrace,
     onDefect: (err) => log.error({ err: err.cause ?? err }, "a request failed because of a bug"),
     openSnapshot: () => openSnapshotArchive(options.dataDir),
@@ -266,6 +268,7 @@ function endOf(replica: KvReplica): Promise<StopReason> {
 /** What a replica is started with, and the rest of the node uses as well. */
 interface StartedParts {
   readonly store: StoreMember;
+  readonly overview: GroupOverview;
   readonly observer: ReplicaObserver;
 }
 
@@ -276,7 +279,7 @@ const heapShare = 0.8;
 async function start(
   options: ServeOptions,
   log: Logger,
-  { store, observer }: StartedParts,
+  { store, overview, observer }: StartedParts,
   signal: AbortSignal,
 ): Promise<KvReplica | undefined> {
   await useNativeCrc32c();
@@ -288,11 +291,11 @@ async function start(
       dataDir: options.dataDir,
       clusterId: options.clusterId,
       stateMachine: store.stateMachine,
-      companion: store.companion,
+      companion: overview.companion(store.companion),
       digestEveryCount: options.digestEveryCount,
       memoryBytesMax: options.memoryBytes,
       isMemoryFull: () => store.machine.objectBytes > objectBytesMax,
-      observer,
+      observer: overview.observer(observer),
       signal,
       join: options.join !== undefined,
       listen: options.listen,

@@ -63,7 +63,7 @@ export class HttpAccess {
       if (!(socket instanceof TLSSocket)) checkHost(request);
       return;
     }
-    const [, token] = /^Bearer +(\S+) *$/i.exec(request.headers.authorization ?? "") ?? [];
+    const token = tokenOf(request);
     if (token === undefined) throw new ApiError("unauthenticated", "a bearer token is needed");
     const good = this.#tokens.value.find(token);
     if (good === undefined) throw new ApiError("unauthenticated", "unknown token");
@@ -71,4 +71,14 @@ export class HttpAccess {
       throw new ApiError("forbidden", "the token allows reading only");
     }
   }
+
+  /** Whether the sender of `request`, which is being served, may also change something. */
+  mayWrite(request: IncomingMessage): boolean {
+    if (this.#tokens === undefined) return true;
+    return this.#tokens.value.find(tokenOf(request) ?? "") === "everything";
+  }
+}
+
+function tokenOf({ headers }: IncomingMessage): string | undefined {
+  return /^Bearer +(\S+) *$/i.exec(headers.authorization ?? "")?.[1];
 }

@@ -1,0 +1,115 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { ReplicaStatus } from "@quorate/node";
+import { ApiError, apiErrorOf } from "../api/error.ts";
+import type { Viewer } from "../overview/gathering.ts";
+import type { GroupOverview } from "../overview/overview.ts";
+import { Bookmarks } from "../overview/picture.ts";
+import type { HttpAnswer } from "./answer.ts";
+import { clientAddressOf } from "./door/client-address.ts";
+import { endStream } from "./watch-stream.ts";
+import { streamHead } from "./watches.ts";
+
+/** The options of `GET /v1/group`. */
+export interface GroupStreamOptions {
+  /**
+   * The overview with whose companion and observer the replica was started.
+   *
+   * @default `GET /v1/group` is refused as `not_implemented`
+   */
+  readonly overview?: GroupOverview | undefined;
+  /**
+   * How many streams of `GET /v1/group` may be open; more are refused as `busy`. One client address may use
+   * an eighth of its connections for them. They do not count towards `requestCountMax`.
+   *
+   * @default an eighth of `connectionCountMax`
+   */
+  readonly viewerCountMax?: number | undefined;
+}
+
+/** What the streams need of their server. */
+export interface GroupStreamHost {
+  readonly connections: { readonly countMax: number; readonly perClientMax: number };
+  status(): ReplicaStatus;
+  /** Throws unless `request` may still be served. */
+  check(request: IncomingMessage): void;
+  mayWrite(request: IncomingMessage): boolean;
+}
+
+/** The streams of `GET /v1/group`: begins them, counts them, and ends those that may no longer be served. */
+export class GroupStreams {
+  readonly #host: GroupStreamHost;
+  readonly #view: ((viewer: Viewer) => () => void) | undefined;
+  readonly #countMax: number;
+  readonly #perClientMax: number;
+  /** Each with the address of its client. */
+  readonly #open = new Map<ServerResponse, string>();
+
+  constructor({ overview, viewerCountMax }: GroupStreamOptions, host: GroupStreamHost) {
+    this.#host = host;
+    this.#view = overview?.serve(() => host.status());
+    this.#countMax = viewerCountMax ?? Math.ceil(host.connections.countMax / 8);
+    this.#perClientMax = Math.ceil(host.connections.perClientMax / 8);
+  }
+
+  get count(): number {
+    return this.#open.size;
+  }
+
+  /** Begins a stream, which lasts as long as `response`. */
+  answer(response: ServerResponse): HttpAnswer {
+    const view = this.#view;
+    if (view === undefined) {
+      const advice = "give createHttpServer a GroupOverview as the option overview";
+      throw new ApiError("not_implemented", `this server does not show its group: ${advice}`);
+    }
+    this.#host.check(response.req);
+    this.#enter(response);
+    const body = async (): Promise<void> => {
+      response.write("retry: 1000\n\n");
+      response.once("close", view(this.#viewerOf(response)));
+      this.#review(response);
+    };
+    return { ...streamHead, body };
+  }
+
+  /** Ends the streams that may no longer be served. */
+  review(): void {
+    for (const response of this.#open.keys()) if (response.headersSent) this.#review(response);
+  }
+
+  #review(response: ServerResponse): void {
+    try {
+      this.#host.check(response.req);
+    } catch (error) {
+      endStream(response, apiErrorOf(error, "read"));
+    }
+  }
+
+  /** A client that does not read misses updates; the next one that it gets has their samples and events. */
+  #viewerOf(response: ServerResponse): Viewer {
+    const bookmarks = new Bookmarks();
+    return (picture) => {
+      if (response.destroyed || response.writableEnded || response.writableNeedDrain) return;
+      const update = bookmarks.updateOf(picture, this.#host.mayWrite(response.req));
+      response.write(`event: group\ndata: ${JSON.stringify(update)}\n\n`);
+    };
+  }
+
+  #enter(response: ServerResponse): void {
+    if (response.destroyed) throw new ApiError("aborted", "the connection has ended");
+    const client = clientAddressOf(response.req.socket.remoteAddress);
+    const advice = "close some, ask another node, or allow the node more connections";
+    if (this.#open.size >= this.#countMax) {
+      throw new ApiError(
+        "busy",
+        `this node serves ${this.#countMax} views of the group: ${advice}`,
+      );
+    }
+    const ownCount = [...this.#open.values()].filter((each) => each === client).length;
+    if (ownCount >= this.#perClientMax) {
+      throw new ApiError("busy", `this address has ${ownCount} views of the group: ${advice}`);
+    }
+    this.#open.set(response, client);
+    response.once("close", () => this.#open.delete(response));
+  }
+}

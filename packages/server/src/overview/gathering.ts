@@ -1,0 +1,114 @@
+import type { Clock, NodeId, ReplicaStatus, Timer } from "@quorate/node";
+import { newestMembers, type Picture, pictureOf } from "./picture.ts";
+import type { MemberReport, ReportQuestion } from "./report.ts";
+import { type Ask, Source } from "./source.ts";
+
+/** The time between two rounds, in milliseconds. */
+const roundMs = 1000;
+/** How long after an event a round begins, in milliseconds. Events in between share it. */
+const soonMs = 100;
+/** How long a round waits for members that have been answering, in milliseconds. */
+const graceMs = 100;
+
+/** What a gathering works with. */
+export interface GatheringHost {
+  readonly id: NodeId;
+  readonly clock: Clock;
+  readonly ask: Ask;
+  /** The report of the reporter itself. */
+  report(question: ReportQuestion): MemberReport;
+}
+
+/** Gets each picture of the group. It must not throw. */
+export type Viewer = (picture: Picture) => void;
+
+/** Asks all members in rounds, and shows the result to all viewers. Without a viewer it does nothing. */
+export class Gathering {
+  readonly #host: GatheringHost;
+  readonly #own: Source;
+  readonly #sources = new Map<NodeId, Source>();
+  readonly #viewers = new Set<Viewer>();
+  #picture: Picture | undefined;
+  /** Begins the next round, at `#dueMs`. */
+  #next: Timer | undefined;
+  #dueMs = 0;
+  /** Ends the present round; undefined between rounds. */
+  #grace: Timer | undefined;
+
+  constructor(host: GatheringHost) {
+    this.#host = host;
+    this.#own = new Source(host.id, host.clock);
+  }
+
+  /** Shows `viewer` the group now and from then on, until the returned function is called. */
+  view(viewer: Viewer): () => void {
+    this.#viewers.add(viewer);
+    if (this.#viewers.size === 1) {
+      for (const source of this.#sources.values()) source.resume();
+      this.#begin();
+    } else if (this.#picture !== undefined) viewer(this.#picture);
+    return () => {
+      if (!this.#viewers.delete(viewer) || this.#viewers.size > 0) return;
+      this.#next?.cancel();
+      this.#grace?.cancel();
+      this.#grace = undefined;
+      this.#picture = undefined;
+    };
+  }
+
+  /** Something has happened that viewers should see soon. */
+  hurry(): void {
+    if (this.#viewers.size === 0) return;
+    if (this.#dueMs - this.#host.clock.now() > soonMs) this.#beginIn(soonMs);
+  }
+
+  /** Shows what is known, without waiting for anybody. */
+  show(): void {
+    if (this.#viewers.size === 0) return;
+    this.#grace?.cancel();
+    this.#grace = undefined;
+    const own = this.#look();
+    const picture = pictureOf(own, [...this.#sources.values()], this.#host.clock.wall());
+    this.#picture = picture;
+    for (const viewer of this.#viewers) viewer(picture);
+  }
+
+  #beginIn(ms: number): void {
+    const { clock } = this.#host;
+    this.#next?.cancel();
+    this.#dueMs = clock.now() + ms;
+    this.#next = clock.setTimer(ms, () => this.#begin());
+  }
+
+  #begin(): void {
+    const { clock, ask } = this.#host;
+    this.#beginIn(roundMs);
+    this.#grace ??= clock.setTimer(graceMs, () => this.show());
+    this.#look();
+    for (const source of this.#sources.values()) {
+      if (source !== this.#own) void source.ask(ask).then(() => this.#showIfComplete());
+    }
+    this.#showIfComplete();
+  }
+
+  #showIfComplete(): void {
+    if (this.#grace === undefined) return;
+    if (![...this.#sources.values()].some(({ isAwaited }) => isAwaited)) this.show();
+  }
+
+  /** Takes the reporter's own report, and finds out whom to ask. Returns its status. */
+  #look(): ReplicaStatus {
+    const { id, clock } = this.#host;
+    const report = this.#host.report(this.#own.trail.question);
+    this.#own.take(report, 0);
+    this.#sources.set(id, this.#own);
+    const members = newestMembers(this.#sources.values());
+    // A node that is joining knows only who has connected to it.
+    const ids = new Set([id, ...(members.size > 0 ? members.keys() : report.status.connected)]);
+    for (const known of this.#sources.keys()) if (!ids.has(known)) this.#sources.delete(known);
+    for (const each of ids) {
+      if (!this.#sources.has(each)) this.#sources.set(each, new Source(each, clock));
+    }
+    return report.status;
+  }
+}

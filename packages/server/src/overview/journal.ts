@@ -1,0 +1,67 @@
+import { randomUUID } from "node:crypto";
+import {
+  type Clock,
+  explain,
+  type MemberView,
+  type NodeId,
+  type ReplicaEvent,
+  type ReplicaStatus,
+  type ReportedEvent,
+} from "@quorate/node";
+import { version } from "../version.ts";
+import { reportedEventOf } from "./event-words.ts";
+import { LoadRing } from "./load.ts";
+import { Recent } from "./recent.ts";
+import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.ts";
+
+/** The least time between two refused messages that are told, in milliseconds. */
+const refusalMs = 60_000;
+
+/** What a member always keeps about itself, whether or not anybody looks: its load and its events. */
+export class Journal {
+  readonly load: LoadRing;
+  readonly #run = randomUUID();
+  /** The time of day at the start, continued by the monotonic clock. */
+  readonly #now: () => number;
+  readonly #events = new Recent<ReportedEvent>(eventCountMax);
+  #refusedAtMs = -Infinity;
+
+  constructor(clock: Clock) {
+    const originMs = clock.wall() - clock.now();
+    this.#now = () => Math.floor(originMs + clock.now());
+    this.load = new LoadRing(this.#now);
+  }
+
+  /** Keeps `event` of node `id`, if it is worth telling. Returns whether it is. */
+  note(id: NodeId, event: ReplicaEvent): boolean {
+    const atMs = this.#now();
+    if (event.kind === "message-refused") {
+      // A misconfigured peer would soon push out all other events.
+      if (atMs - this.#refusedAtMs < refusalMs) return false;
+      this.#refusedAtMs = atMs;
+    }
+    const reported = reportedEventOf(id, event, atMs);
+    if (reported !== undefined) this.#events.add(reported);
+    return reported !== undefined;
+  }
+
+  /** The answer to `question`, of a replica with this status and these members. */
+  report(
+    question: ReportQuestion,
+    status: ReplicaStatus,
+    members: readonly MemberView[],
+  ): MemberReport {
+    const isKnown = question.run === this.#run;
+    return {
+      run: this.#run,
+      atMs: this.#now(),
+      version,
+      status,
+      findings: explain(status),
+      members: members.map(({ id, role, address, priority }) => ({ id, role, address, priority })),
+      samples: this.load.since(isKnown ? question.fromMs : 0),
+      events: this.#events.after(isKnown ? question.eventCount : 0),
+      eventCount: this.#events.count,
+    };
+  }
+}

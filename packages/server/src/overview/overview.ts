@@ -1,0 +1,121 @@
+import {
+  type Clock,
+  type Companion,
+  type CompanionHost,
+  NodeClock,
+  RaftError,
+  type ReplicaObserver,
+  type ReplicaStatus,
+} from "@quorate/node";
+import { Gathering, type Viewer } from "./gathering.ts";
+import { Journal } from "./journal.ts";
+import {
+  decodeReportQuestion,
+  encodeReport,
+  isReportQuestion,
+  type MemberReport,
+  type ReportQuestion,
+} from "./report.ts";
+
+/** What an overview uses of its replica. */
+type Host = Pick<CompanionHost<never, unknown>, "replica" | "ask">;
+
+/**
+ * Lets one member show its whole group, at `GET /v1/group`. Start a replica with what `companion` and
+ * `observer` return, and give the overview to `createHttpServer`. Members without one are shown as unseen.
+ */
+export class GroupOverview {
+  readonly #clock: Clock;
+  readonly #journal: Journal;
+  #started: { readonly host: Host; readonly gathering: Gathering } | undefined;
+  #status: (() => ReplicaStatus) | undefined;
+
+  constructor(clock: Clock = new NodeClock()) {
+    this.#clock = clock;
+    this.#journal = new Journal(clock);
+  }
+
+  /** The companion for the replica. `other` gets all questions whose first byte is not 127. */
+  companion<Query, Answer>(other?: Companion<Query, Answer>): Companion<Query, Answer> {
+    return {
+      awaitsCommits: other?.awaitsCommits ?? false,
+      start: (host) => {
+        this.#start(host);
+        other?.start(host);
+      },
+      answer: (request) =>
+        other === undefined || isReportQuestion(request)
+          ? this.#answer(request)
+          : other.answer(request),
+      stop: () => other?.stop(),
+    };
+  }
+
+  /** The observer for the replica. `other` is told everything as well. */
+  observer(other: ReplicaObserver = {}): ReplicaObserver {
+    const { load } = this.#journal;
+    return {
+      ...(other.onCommitted && { onCommitted: other.onCommitted.bind(other) }),
+      onPersisted: (batch) => {
+        load.addSync(batch.ms);
+        other.onPersisted?.(batch);
+      },
+      onApplied: (batch) => {
+        load.countApplied(batch.entryCount);
+        other.onApplied?.(batch);
+      },
+      onProposal: (stages) => {
+        load.addWrite(stages.queuedMs + stages.persistedMs + stages.committedMs + stages.appliedMs);
+        other.onProposal?.(stages);
+      },
+    };
+  }
+
+  /**
+   * For `createHttpServer`: reports have `status` from now on, which knows the server's certificates too.
+   * Returns the way to view the group. Throws `invalid_options` if no replica has the companion.
+   */
+  serve(status: () => ReplicaStatus): (viewer: Viewer) => () => void {
+    const { gathering } = this.#running;
+    this.#status = status;
+    return (viewer) => gathering.view(viewer);
+  }
+
+  get #running(): { readonly host: Host; readonly gathering: Gathering } {
+    if (this.#started !== undefined) return this.#started;
+    throw new RaftError("invalid_options", "start the replica with the companion of the overview");
+  }
+
+  #start(host: Host): void {
+    const { id } = host.replica;
+    const gathering = new Gathering({
+      id,
+      clock: this.#clock,
+      ask: (to, request, timeoutMs) => host.ask(to, request, timeoutMs),
+      report: (question) => this.#report(question),
+    });
+    this.#started = { host, gathering };
+    host.replica.subscribe((event) => {
+      if (!this.#journal.note(id, event)) return;
+      // After these, the process may not live to see another round.
+      if (event.kind === "failed" || event.kind === "removed") gathering.show();
+      else gathering.hurry();
+    });
+  }
+
+  #report(question: ReportQuestion): MemberReport {
+    const { replica } = this.#running.host;
+    const status = this.#status?.() ?? replica.status();
+    return this.#journal.report(question, status, replica.members.list().members);
+  }
+
+  async #answer(request: Uint8Array): Promise<Uint8Array> {
+    try {
+      return encodeReport(this.#report(decodeReportQuestion(request)));
+    } catch (error) {
+      if (error instanceof RaftError) throw error;
+      // Any other error would stop the replica.
+      throw new RaftError("malformed", `no report could be made: ${String(error)}`);
+    }
+  }
+}

@@ -1,0 +1,88 @@
+import {
+  explainGroup,
+  type GroupReport,
+  type GroupUpdate,
+  type MemberSilence,
+  type MemberUpdate,
+  type NodeId,
+  type ReplicaStatus,
+} from "@quorate/node";
+import type { ListedMember, MemberReport } from "./report.ts";
+import type { Source } from "./source.ts";
+import type { Trail } from "./trail.ts";
+
+/** The group at one moment: what all viewers get, and the trails from which each takes its own news. */
+export interface Picture extends Omit<GroupUpdate, "mayWrite" | "members"> {
+  readonly members: readonly {
+    readonly member: Omit<MemberUpdate, "samples" | "events">;
+    readonly trail: Trail;
+  }[];
+}
+
+/** The members according to whoever has applied most: the reporter itself may be behind, or joining. */
+export function newestMembers(sources: Iterable<Source>): ReadonlyMap<NodeId, ListedMember> {
+  let newest: MemberReport | undefined;
+  for (const { present } of sources) {
+    if (present === undefined || present.members.length === 0) continue;
+    if (present.status.appliedIndex > (newest?.status.appliedIndex ?? -1)) newest = present;
+  }
+  return new Map(newest?.members.map((member) => [member.id, member]));
+}
+
+/** What the reporter, whose status is `own`, knows from `sources`; it is one of them. */
+export function pictureOf(own: ReplicaStatus, sources: readonly Source[], atMs: number): Picture {
+  const listed = newestMembers(sources);
+  const reports: GroupReport[] = [];
+  const members = sources
+    .toSorted((a, b) => a.id - b.id)
+    .map((source): Picture["members"][number] => {
+      const { id, report, heardAtMs, trail } = source;
+      const isRemoved = report?.status.state === "removed";
+      const listing = isRemoved ? undefined : listed.get(id);
+      const { role = "none", address = "", priority = 0 } = listing ?? {};
+      const silence = silenceOf(source, own, sources);
+      const endpoint = address === "" ? `node ${id}` : address;
+      if (silence?.kind === "down") {
+        reports.push({ kind: "unreachable", endpoint, reason: `node ${id} is down` });
+      } else if (silence === undefined && report !== undefined) {
+        const { status, version, findings } = report;
+        reports.push({ kind: "reached", endpoint, status: { ...status, version, findings } });
+      }
+      const { status, version } = report ?? {};
+      return {
+        member: { id, role, address, priority, status, version, heardAtMs, silence },
+        trail,
+      };
+    });
+  const findings = explainGroup(reports);
+  return { clusterId: own.clusterId, reporter: own.id, atMs, members, findings };
+}
+
+function silenceOf(
+  source: Source,
+  own: ReplicaStatus,
+  sources: readonly Source[],
+): MemberSilence | undefined {
+  if (source.id === own.id) return undefined;
+  if (own.state !== "running" && own.state !== "full") {
+    const reason = `Node ${own.id} has stopped (${own.state}), and cannot ask node ${source.id}.`;
+    return { kind: "unseen", reason };
+  }
+  return source.present === undefined ? source.silence(own.id, sources) : undefined;
+}
+
+/** How much of each trail one viewer has been told. */
+export class Bookmarks {
+  readonly #told = new WeakMap<Trail, readonly [sampleCount: number, eventCount: number]>();
+
+  /** `picture` with the samples and events that are new to this viewer. They count as told from now on. */
+  updateOf(picture: Picture, mayWrite: boolean): GroupUpdate {
+    const members = picture.members.map(({ member, trail }) => {
+      const { samples, events } = trail;
+      const [sampleCount, eventCount] = this.#told.get(trail) ?? [0, 0];
+      this.#told.set(trail, [samples.count, events.count]);
+      return { ...member, samples: samples.after(sampleCount), events: events.after(eventCount) };
+    });
+    return { ...picture, mayWrite, members };
+  }
+}

@@ -1,0 +1,152 @@
+import {
+  type Finding,
+  type LoadSample,
+  type MemberView,
+  RaftError,
+  type ReplicaStatus,
+  type ReportedEvent,
+} from "@quorate/node";
+import { eventTextLengthMax } from "./event-words.ts";
+import { sampleCountMax } from "./load.ts";
+import {
+  figure,
+  listOf,
+  objectOf,
+  oneOf,
+  optional,
+  type Shape,
+  text,
+  textUpTo,
+  whole,
+  word,
+} from "./shape.ts";
+import { statusShape } from "./status-shape.ts";
+
+/** How many events are kept of each member. */
+export const eventCountMax = 100;
+
+/** The first byte of a question for a report. The store's companion refuses it, and never uses it. */
+const questionMark = 0x7f;
+const questionBytesMax = 1024;
+const reportBytesMax = 1024 * 1024;
+
+/** Asks a member for a report, and says what the asker has from earlier ones. */
+export interface ReportQuestion {
+  /** The run of the member that the rest is about. Any other run tells all that it has. */
+  readonly run: string;
+  /** The first second that the asker lacks, by the member's time. */
+  readonly fromMs: number;
+  /** How many events the member had at its last report. */
+  readonly eventCount: number;
+}
+
+/** A member, as a report lists it. */
+export type ListedMember = Omit<MemberView, "incarnation">;
+
+/** What a member tells about itself. Times are its own: they never go back during a run. */
+export interface MemberReport {
+  /** Differs each time that the member is started. */
+  readonly run: string;
+  readonly atMs: number;
+  readonly version: string;
+  readonly status: ReplicaStatus;
+  readonly findings: readonly Finding[];
+  /** The members, as of `status.appliedIndex`. */
+  readonly members: readonly ListedMember[];
+  /** Only those that the asker lacks. */
+  readonly samples: readonly LoadSample[];
+  readonly events: readonly ReportedEvent[];
+  /** How many events there have been in this run. */
+  readonly eventCount: number;
+}
+
+const run = textUpTo(64);
+const severity = oneOf("error", "warning", "info");
+const duration = optional(figure);
+
+const questionShape = objectOf<ReportQuestion>({ run, fromMs: whole, eventCount: whole });
+
+const findingShape = objectOf<Finding>({
+  code: word,
+  severity,
+  message: text,
+  remedy: text,
+  peers: optional(listOf(whole)),
+  index: optional(whole),
+  subject: optional(text),
+});
+
+const sampleShape = objectOf<LoadSample>({
+  atMs: whole,
+  appliedCount: whole,
+  writeMs: duration,
+  writeMsMax: duration,
+  syncMs: duration,
+  syncMsMax: duration,
+});
+
+const reportShape = objectOf<MemberReport>({
+  run,
+  atMs: whole,
+  version: textUpTo(64),
+  status: statusShape,
+  findings: listOf(findingShape),
+  members: listOf(
+    objectOf({
+      id: whole,
+      role: oneOf("voter", "learner", "outgoing"),
+      address: text,
+      priority: whole,
+    }),
+  ),
+  samples: listOf(sampleShape, sampleCountMax),
+  events: listOf(
+    objectOf({ atMs: whole, kind: word, severity, text: textUpTo(eventTextLengthMax) }),
+    eventCountMax,
+  ),
+  eventCount: whole,
+});
+
+/** Whether `bytes` ask for a report, and not something of another companion. */
+export function isReportQuestion(bytes: Uint8Array): boolean {
+  return bytes[0] === questionMark;
+}
+
+/** Encodes `question`. */
+export function encodeReportQuestion(question: ReportQuestion): Uint8Array {
+  return Buffer.concat([Buffer.of(questionMark), Buffer.from(JSON.stringify(question))]);
+}
+
+/** Decodes a question for a report. Throws `malformed`. */
+export function decodeReportQuestion(bytes: Uint8Array): ReportQuestion {
+  if (!isReportQuestion(bytes)) throw new RaftError("malformed", "this asks for no report");
+  return valueIn(bytes.subarray(1), "the question", questionBytesMax, questionShape);
+}
+
+/** Encodes `report`. */
+export function encodeReport(report: MemberReport): Uint8Array {
+  return Buffer.from(JSON.stringify(report));
+}
+
+/** Decodes a report. Throws `malformed`. */
+export function decodeReport(bytes: Uint8Array): MemberReport {
+  return valueIn(bytes, "the report", reportBytesMax, reportShape);
+}
+
+function valueIn<Value>(
+  bytes: Uint8Array,
+  name: string,
+  bytesMax: number,
+  shape: Shape<Value>,
+): Value {
+  if (bytes.length > bytesMax) {
+    throw new RaftError("malformed", `${name} has ${bytes.length} bytes, more than ${bytesMax}`);
+  }
+  let value: unknown;
+  try {
+    value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+  } catch {
+    throw new RaftError("malformed", `${name} is not JSON`);
+  }
+  return shape(value, name);
+}

@@ -1,0 +1,201 @@
+import type { MemberChangeWait, PeerContact, ReplicaStatus } from "@quorate/node";
+import {
+  figure,
+  flag,
+  kindOf,
+  limit,
+  listOf,
+  objectOf,
+  oneOf,
+  optional,
+  type Shape,
+  text,
+  whole,
+  word,
+} from "./shape.ts";
+
+/** The shape of one field of a status. */
+type Field<Name extends keyof ReplicaStatus> = Shape<NonNullable<ReplicaStatus[Name]>>;
+
+const ids = listOf(whole);
+
+const confState: Field<"confState"> = objectOf({
+  voters: ids,
+  votersOutgoing: ids,
+  learners: ids,
+  learnersNext: ids,
+  autoLeave: flag,
+});
+
+const progress: Field<"progress"> = listOf(
+  objectOf({
+    id: whole,
+    isVoter: flag,
+    kind: oneOf("probe", "replicate", "snapshot"),
+    matchIndex: whole,
+    nextIndex: whole,
+    inflightCount: whole,
+    inflightBytes: figure,
+    paused: flag,
+    recentlyActive: flag,
+  }),
+);
+
+const counters: Field<"counters"> = objectOf({
+  elections: objectOf({ started: whole, won: whole }),
+  leaderChanges: whole,
+  sent: objectOf({ frames: whole, messages: whole, bytes: figure, droppedFrames: whole }),
+  received: objectOf({ frames: whole, bytes: figure }),
+  snapshots: objectOf({
+    taken: whole,
+    failed: whole,
+    sent: whole,
+    givenUp: whole,
+    received: whole,
+    restored: whole,
+  }),
+  proposals: objectOf({ applied: whole, notApplied: whole, unknown: whole }),
+  reads: objectOf({ answered: whole, failed: whole }),
+});
+
+const certificates: Field<"certificates"> = listOf(
+  objectOf({
+    use: word,
+    part: word,
+    subject: text,
+    serial: text,
+    validTo: text,
+    leftMs: figure,
+    lifeMs: figure,
+  }),
+);
+
+const peers: Field<"peers"> = listOf(
+  objectOf<PeerContact>({
+    id: whole,
+    connected: flag,
+    forMs: figure,
+    lostReason: optional(text),
+    heardAgoMs: optional(figure),
+    isNarrow: optional(oneOf(true)),
+    stalledMs: figure,
+  }),
+);
+
+const election: Field<"election"> = objectOf({
+  kind: oneOf("pre-vote", "vote"),
+  term: whole,
+  agoMs: figure,
+  count: whole,
+  granted: ids,
+  refused: listOf(objectOf({ voter: whole, reason: word })),
+  silent: ids,
+});
+
+const strain: Field<"strain"> = objectOf({
+  leaderlessMs: figure,
+  commitStalledMs: figure,
+  applyStalledMs: figure,
+  readStalledMs: figure,
+  writingMs: figure,
+  diskIsStuck: flag,
+  diskFullMs: figure,
+  loopLateMs: figure,
+});
+
+const limits: Field<"limits"> = objectOf({
+  proposalCountMax: limit,
+  proposalBytesMax: limit,
+  unpersistedBytesMax: limit,
+  unappliedBytesMax: limit,
+  uncommittedBytesMax: limit,
+});
+
+const memberChange: Field<"memberChange"> = objectOf({
+  kind: word,
+  forMs: figure,
+  waiting: kindOf<MemberChangeWait>({
+    turn: objectOf({ kind: oneOf("turn"), reason: optional(text) }),
+    "catching-up": objectOf({ kind: oneOf("catching-up"), ids, reason: text }),
+    applied: objectOf({ kind: oneOf("applied"), index: whole }),
+    retired: objectOf({ kind: oneOf("retired") }),
+  }),
+});
+
+const origin: Field<"origin"> = objectOf({ id: text, founders: ids });
+
+const snapshots: Field<"snapshots"> = objectOf({
+  sending: listOf(objectOf({ peer: whole, index: whole, ackedBytes: figure, bytes: figure })),
+  receiving: optional(
+    objectOf({ from: whole, index: whole, receivedBytes: figure, bytes: figure }),
+  ),
+});
+
+const digest: Field<"digest"> = objectOf({
+  index: whole,
+  term: whole,
+  digest: text,
+  agree: ids,
+  differ: ids,
+  unknown: ids,
+});
+
+/** The status of another member. A field that is added later needs a default: older members lack it. */
+export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
+  id: whole,
+  role: oneOf("follower", "pre-candidate", "candidate", "leader"),
+  term: whole,
+  vote: whole,
+  leader: whole,
+  voters: ids,
+  confState,
+  confIndex: whole,
+  snapshotIndex: whole,
+  firstIndex: whole,
+  last: objectOf({ term: whole, index: whole }),
+  persistedIndex: whole,
+  commitIndex: whole,
+  appliedIndex: whole,
+  electionElapsedTicks: figure,
+  electionTimeoutTicks: figure,
+  leasePromiseTicks: figure,
+  hasUnappliedChange: flag,
+  uncommittedBytes: figure,
+  pendingReadCount: whole,
+  transferTarget: whole,
+  transferBegun: flag,
+  stepDownReason: optional(word),
+  progress,
+  counters,
+  links: listOf(objectOf({ id: whole, queuedBytes: figure, lagBytes: figure })),
+  logBytes: figure,
+  certificates,
+  runningMs: figure,
+  electionTimeoutMs: figure,
+  peers,
+  leaderHeard: optional(objectOf({ leader: whole, agoMs: figure })),
+  election: optional(election),
+  strain,
+  limits,
+  memberChange: optional(memberChange),
+  origin: optional(origin),
+  apart: listOf(objectOf({ id: whole, origin: optional(origin) })),
+  clusterId: text,
+  state: oneOf("running", "full", "removed", "failed", "closed"),
+  failure: optional(text),
+  leadershipEnd: optional(word),
+  connected: ids,
+  pending: objectOf({ proposals: whole, reads: whole, calls: whole }),
+  snapshots,
+  proposalBytes: figure,
+  unpersistedBytes: figure,
+  unappliedBytes: figure,
+  digest: optional(digest),
+  diskLacks: optional(word),
+  memory: objectOf({
+    stateBytes: figure,
+    logBytes: figure,
+    bytesMax: optional(limit),
+    isExhausted: flag,
+  }),
+});
