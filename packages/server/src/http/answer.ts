@@ -89,6 +89,19 @@ export async function sendAnswer(response: ServerResponse, answer: HttpAnswer): 
   }
 }
 
+/**
+ * Resolves when all earlier requests on the same connection have been answered, or the connection has ended.
+ * A client that does not wait for answers still expects its requests to be processed in order (RFC 9112,
+ * 9.3.2).
+ */
+export async function turnOf(response: ServerResponse): Promise<void> {
+  if (response.socket !== null || response.destroyed) return;
+  await new Promise<void>((resolve) => {
+    response.once("socket", () => resolve());
+    response.once("close", resolve);
+  });
+}
+
 /** Sets all headers. Returns whether the client is still there to receive them. */
 function writeHead(response: ServerResponse, answer: HttpAnswer, bodyBytes?: number): boolean {
   if (response.destroyed || response.headersSent) return false;

@@ -3,7 +3,7 @@ import type { Server as NetServer, Socket } from "node:net";
 import type { RaftError, RegisteredTracer, ReplicaStatus, SnapshotArchive } from "@quorate/node";
 import { ApiError, apiErrorOf } from "../api/error.ts";
 import { valueBytesMax } from "../api/limits.ts";
-import { errorAnswer, sendAnswer, type HttpAnswer } from "./answer.ts";
+import { errorAnswer, sendAnswer, turnOf, type HttpAnswer } from "./answer.ts";
 import { HttpAccess } from "./door/access.ts";
 import { Answers, type HttpServerMetrics, idleMs, stopping } from "./answers.ts";
 import { type DoorLimits, HttpDoor } from "./door/door.ts";
@@ -381,19 +381,6 @@ class KvHttpServer implements HttpServer {
     if (this.#draining && !response.headersSent) response.setHeader("connection", "close");
     await sendAnswer(response, answer);
   }
-}
-
-/**
- * Resolves when all earlier requests on the same connection have been answered, or the connection has ended.
- * A client that does not wait for answers still expects its requests to be processed in order (RFC 9112,
- * 9.3.2).
- */
-async function turnOf(response: ServerResponse): Promise<void> {
-  if (response.socket !== null || response.destroyed) return;
-  await new Promise<void>((resolve) => {
-    response.once("socket", () => resolve());
-    response.once("close", resolve);
-  });
 }
 
 /** How many bytes of bodies `replica` has memory for: each of them is copied several times on its way. */
