@@ -22,6 +22,8 @@ export interface ChromiumOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
+const run = promisify(execFile);
+
 const quiet = [
   "--disable-background-networking",
   "--disable-component-update",
@@ -44,10 +46,15 @@ export async function chromiumOptions(): Promise<ChromiumOptions> {
     return { channel: "chrome", args: quiet };
   }
   const folder = await unpacked();
+  const executablePath = join(folder, "chromium");
+  const libraries = await run(executablePath, ["--version"], { timeout: 60_000 }).then(
+    () => ({}),
+    () => ({ LD_LIBRARY_PATH: join(folder, "al2023/lib") }),
+  );
   return {
-    executablePath: join(folder, "chromium"),
+    executablePath,
     args: [...packaged.args.filter((arg) => !unwanted.has(arg)), ...quiet],
-    env: { ...process.env, FONTCONFIG_FILE: join(folder, "fonts.conf") },
+    env: { ...process.env, ...libraries, FONTCONFIG_FILE: join(folder, "fonts.conf") },
   };
 }
 
@@ -55,16 +62,17 @@ export async function chromiumOptions(): Promise<ChromiumOptions> {
 async function unpacked(): Promise<string> {
   const module = createRequire(import.meta.url).resolve("@sparticuz/chromium");
   const manifest = readFileSync(join(module, "../../../package.json"), "utf8");
-  const [, version] = /"version": *"([^"]+)"/.exec(manifest) ?? [];
-  const user = process.getuid?.();
+  const [, version = ""] = /"version": *"([^"]+)"/.exec(manifest) ?? [];
+  const user = process.getuid?.() ?? 0;
   const folder = join(tmpdir(), `quorate-chromium-${version}-${user}`);
   if (!existsSync(folder)) {
     const scratch = mkdtempSync(`${folder}-`);
     try {
       // The package unpacks into the temporary folder of its process, and nowhere else.
       const program = "const m = require(process.argv[1]); (m.default ?? m).executablePath()";
-      await promisify(execFile)(process.execPath, ["--eval", program, module], {
-        env: { TMPDIR: scratch },
+      await run(process.execPath, ["--eval", program, module], {
+        // The second variable makes it add the libraries that a bare machine lacks.
+        env: { TMPDIR: scratch, AWS_EXECUTION_ENV: "nodejs20.x" },
         timeout: 300_000,
       });
       writeFileSync(join(scratch, "fonts.conf"), fontsIn(folder));

@@ -69,7 +69,7 @@ describe("a project that installs the tarball of quorate", () => {
 
   test("gets the licences of what is bundled, also of what that depends on", () => {
     const notices = readFileSync(join(installed, "dist/NOTICES.md"), "utf8");
-    for (const name of ["commander", "pino", "sonic-boom", "prom-client", "cli-table3"]) {
+    for (const name of ["commander", "pino", "sonic-boom", "prom-client", "cli-table3", "preact"]) {
       expect(notices).toContain(`\n## ${name} `);
     }
     expect(notices).toContain("Permission is hereby granted");
@@ -158,6 +158,36 @@ describe("a project that installs the tarball of quorate", () => {
     });
     const program = 'typeof new (require("./app.cjs").NodeMetrics)().registry';
     expect(await node(folder, "--print", program)).toBe("object\n");
+  });
+
+  test("serves the dashboard, or says why not if it is bundled and taken elsewhere", async () => {
+    const program = `
+      import { startReplica } from "quorate";
+      import { createHttpServer, KvStore } from "quorate/server";
+      import { freePorts } from "quorate/testing";
+      const cluster = { 1: "127.0.0.1:" + (await freePorts(1))[0] };
+      const options = { id: 1, cluster, dataDir: process.argv[2], segmentBytes: 65536 };
+      const replica = await startReplica({ ...options, stateMachine: new KvStore() });
+      const http = createHttpServer(replica);
+      const origin = "http://127.0.0.1:" + (await http.listen("127.0.0.1", 0));
+      for (const path of ["/healthz", "/assets/dashboard-worker.js", "/"]) {
+        const response = await fetch(origin + path);
+        console.log(response.status, (await response.text()).replaceAll("\\n", ""));
+      }
+      await Promise.all([http.close(), replica.close()]);`;
+    writeFileSync(join(folder, "page.mjs"), program);
+    expect(await node(folder, "page.mjs", "data-page")).toMatch(
+      /^200 .*\n200 import.*\n200 <!doctype html>/,
+    );
+    await build({
+      input: join(folder, "page.mjs"),
+      platform: "node",
+      external: ["@opentelemetry/api", "@node-rs/crc32"],
+      output: { file: join(scratch, "alone.mjs"), codeSplitting: false },
+    });
+    expect(await node(scratch, "alone.mjs", "data-alone")).toMatch(
+      /^200 .*\n404 .*\n404 .*the dashboard's files cannot be read/,
+    );
   });
 
   test.for(["node16", "nodenext", "bundler"])(

@@ -36,6 +36,8 @@ test.each([
   ["packages/server/src/x.ts", "../../node/test/x.ts"],
   ["packages/server/test/x.ts", "../../node/src/x.ts"],
   ["packages/server/test/x.ts", "../../core/test/x.ts"],
+  ["packages/dashboard/src/x.ts", "../../server/test/x.ts"],
+  ["packages/dashboard/test/x.ts", "../../server/src/x.ts"],
   ["packages/node/test/x.ts", "../../server/test/x.ts"],
   ["packages/core/src/x.ts", "node:fs"],
   ["packages/core/src/x.ts", "fs"],
@@ -55,6 +57,7 @@ test.each([
   ["packages/core/src/x.test.ts", "node:fs"],
   ["packages/core/src/x.test.ts", "fast-check"],
   ["packages/core/test/x.ts", "@quorate/core"],
+  ["packages/dashboard/test/x.ts", "../../server/test/x.ts"],
   ["packages/server/test/e2e/x.test.ts", "../../../node/test/x.ts"],
   ["bench/src/x.ts", "@quorate/sim"],
 ])("packageOrder accepts that %s imports %s", (path, specifier) => {

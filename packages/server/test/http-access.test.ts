@@ -57,7 +57,14 @@ test("with tokens, requests need one that is good for them, but for the health o
     const response = await http.send(method, path, bearer(reading));
     expect(await errorOf(response)).toMatchObject({ status: 403, code: "forbidden" });
   }
-  for (const path of ["/v1/status", "/v1/members", "/v1/nothing", "/", "/healthz/", "//healthz"]) {
+  for (const path of [
+    "/v1/status",
+    "/v1/members",
+    "/v1/nothing",
+    "/assets",
+    "/healthz/",
+    "//healthz",
+  ]) {
     expect((await http.send("GET", path)).status).toBe(401);
   }
   for (const path of ["/healthz", "/readyz"]) {

@@ -124,7 +124,7 @@ test.each([
   expect(response.headers.get("allow")).toBe(allow);
 });
 
-test.each(["/", "/v1", "/v1/kvs", "/v2/kv/a", "/healthz/"])(
+test.each(["/index.html", "/v1", "/v1/kvs", "/v2/kv/a", "/healthz/"])(
   "nothing is served at %s",
   async (path) => {
     expect(await errorOf(await http.send("GET", path))).toMatchObject({

@@ -19,6 +19,10 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ["jobs"], load: async () => [(await import("./keys/jobs.ts")).addJobs] },
   { names: ["status"], load: async () => [(await import("./group/status-command.ts")).addStatus] },
   {
+    names: ["dashboard"],
+    load: async () => [(await import("./dashboard/command.ts")).addDashboard],
+  },
+  {
     names: ["member", "transfer", "forget-leader"],
     load: async () => {
       const { addMember, addTransfer, addForgetLeader } = await import("./group/commands.ts");

@@ -59,7 +59,7 @@ test("a report tells the first failures in full, and keeps all", () => {
   );
   for (let seed = 1; seed <= 11; seed++) report.tell(seed, `seed ${seed}: I1\ntick n1`);
   report.keep(2, "level core\n");
-  expect(told[9]).toMatch(/^seed 10: I1\ntick n1\ncommit \S+$/);
+  expect(told[9]).toMatch(/^seed 10: I1\ntick n1\ncommit \S+\n.*: quorate sim --seed 10 --open$/);
   expect(told.slice(10)).toEqual([
     "seed 11: I1",
     `seed 2, smallest scenario: ${join(directory, "list", "core-2.txt")}`,

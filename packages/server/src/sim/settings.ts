@@ -23,6 +23,7 @@ export interface SimSettings extends Subject {
   readonly failures: string;
   readonly replay?: string;
   readonly print?: boolean;
+  readonly open?: boolean;
   readonly trace?: string;
   readonly tla?: string;
   readonly shrink: boolean;

@@ -73,6 +73,8 @@ test("local prints where its nodes are and commands that work, and finds its dat
   const first = startLocal();
   await printed(first, "Ctrl-C stops all nodes.");
   expect(pidsOf(first)).toHaveLength(nodeCount);
+  const [, link = ""] = /in your browser: .*?(http:[^ ]+\/)/.exec(first.stdout) ?? [];
+  expect(await (await fetch(link)).text()).toContain('name="quorate-group" content="here"');
   expect(first.stdout).toContain("For other ports: npx quorate local --http-port PORT");
   expect(first.stdout).toMatch(/^Node \d leads, in term \d+\.$/m);
   for (let at = 0; at < nodeCount; at++) {

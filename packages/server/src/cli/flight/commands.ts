@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { Done } from "../shell/exit-status.ts";
 import { flightRecordCommand } from "./record-command.ts";
 import { replayHelp } from "../shell/help.ts";
@@ -24,6 +24,11 @@ export function addFlight(program: Command, done: Done): void {
     .option("--to <step>", "the last step to show", integer(0, stepMax))
     .option("--json", "print a line of JSON for each step, and one for the outcome", false)
     .option("--interactive", "step forward and back with commands from standard input", false)
+    .addOption(
+      new Option("--open", "show the record in the dashboard, in a browser")
+        .conflicts(["from", "to", "json", "interactive"])
+        .default(false),
+    )
     .addHelpText("after", replayHelp)
     .action(async (file: string, settings: ReplaySettings) => {
       // Loaded only here, so that other commands start faster.

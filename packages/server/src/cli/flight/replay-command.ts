@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { FlightReplay, type FlightStep, RaftError } from "@quorate/node";
+import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 
 /** The settings of `replay`. */
@@ -13,12 +14,13 @@ export interface ReplaySettings {
   readonly to?: number;
   readonly json: boolean;
   readonly interactive: boolean;
+  readonly open: boolean;
 }
 
 /** Replays the flight record in the file at `path`, and reports the result. */
 export async function replayCommand(path: string, settings: ReplaySettings): Promise<number> {
-  const replay = await openReplay(path);
-  const { at, from, to = replay.stepCount, json } = settings;
+  const { replay, bytes } = await openReplay(path);
+  const { at, from, to = replay.stepCount, json, open } = settings;
   if (settings.interactive) return converse(replay);
   if (at !== undefined) {
     replay.goTo(at - 1);
@@ -28,8 +30,9 @@ export async function replayCommand(path: string, settings: ReplaySettings): Pro
     }
     print(lineOf(step, json));
     print(json ? JSON.stringify(replay.status()) : replay.describe());
-    return exitStatus.ok;
+    if (!open) return exitStatus.ok;
   }
+  if (open) return showPage({ open, file: { path, bytes }, view: { at } });
   replay.goTo(from - 1);
   let before: FlightStep | undefined;
   while (replay.position < to) {
@@ -43,9 +46,10 @@ export async function replayCommand(path: string, settings: ReplaySettings): Pro
   return statusOf(replay);
 }
 
-async function openReplay(path: string): Promise<FlightReplay> {
+async function openReplay(path: string): Promise<{ replay: FlightReplay; bytes: Uint8Array }> {
   try {
-    return new FlightReplay(await readFile(path));
+    const bytes = await readFile(path);
+    return { replay: new FlightReplay(bytes), bytes };
   } catch (error) {
     if (error instanceof RaftError) throw new CommandError(`${path}: ${error.reason}`);
     if (error instanceof Error && "syscall" in error) throw new CommandError(error.message);

@@ -147,6 +147,9 @@ export class LocalCluster {
     const endpoints = isDefault ? "" : ` --endpoints ${this.#endpoints.join(",")}`;
     return [
       "",
+      `See the group in your browser: ${colors.bold(colors.cyan(`${this.#viewpoint(leader)}/`))}`,
+      ...(this.#nodes.length > 1 ? ["The other nodes serve the same page."] : []),
+      "",
       "Try, in another terminal:",
       "",
       `  npx quorate put greeting hello${endpoints}`,
@@ -161,6 +164,12 @@ export class LocalCluster {
       "Ctrl-C stops all nodes.",
       "",
     ].join("\n");
+  }
+
+  /** The address of a node whose page stays alive when the user kills the leader, if there is one. */
+  #viewpoint(leader: NodeId): string {
+    const node = this.#nodes.findIndex(({ options, exit }) => options.id !== leader && !exit);
+    return this.#endpoints[node < 0 ? leader - 1 : node] ?? "";
   }
 
   #onExit(node: LocalNode, exit: NodeExit): void {

@@ -14,6 +14,7 @@ Examples:
   $ quorate watch workers/
   $ quorate lock backup -- ./backup.sh
   $ quorate status --watch
+  $ quorate dashboard --open         watch a simulated group in a browser
 ${statuses}`;
 
 /** The text after the options of `local`. */
@@ -22,7 +23,17 @@ Examples:
   $ quorate local
   $ quorate local --nodes 5 --data-dir /tmp/five --http-port 9001 --peer-port 9101
 
-Node n listens on the given ports plus n - 1. The data is kept for the next start.`;
+Node n listens on the given ports plus n - 1. The data is kept for the next start. Each node serves
+the dashboard at its address for clients.`;
+
+/** The text after the options of `dashboard`. */
+export const dashboardHelp = `
+Examples:
+  $ quorate dashboard --open
+  $ quorate dashboard --out site/raft
+
+This needs no group. To see a live one, open the address of any of its nodes: each serves the same page.
+The variable BROWSER names the program for --open. Ctrl-C ends the command.`;
 
 /** The text after the options of `serve`. */
 export const serveHelp = `
@@ -118,10 +129,11 @@ Examples:
   $ quorate sim --level whole --service store --minutes 5
   $ quorate sim --seed 17 --print
   $ quorate sim --replay sim-failures/core-17.txt --print
+  $ quorate sim --seed 17 --open
 
 The same seed gives the same run everywhere. Seeds that fail are kept in a list, and for the first of them
 also the smallest scenario that shows the failure; the next campaign begins with them. Ctrl-C ends a campaign
-and prints its summary.
+and prints its summary. With --open, the command serves the dashboard until Ctrl-C, and then exits with 0.
 
 Exit status:
   0 all runs passed    1 a run failed    2 wrong usage`;
@@ -150,6 +162,7 @@ Examples:
   $ quorate replay data/1/flight-1.qfr                 every step and the outcome
   $ quorate replay data/1/flight-1.qfr --from 900 --to 950
   $ quorate replay data/1/flight-1.qfr --interactive   n, p, g STEP, s, q
+  $ quorate replay data/1/flight-1.qfr --open          in a browser, until Ctrl-C
 
 A node writes such a file to its data directory when it fails, and on SIGUSR2; flight-record copies one.
 Exit status: 0 the outcome is as recorded, even if it was a failure; 1 it differs; 2 unreadable file.`;

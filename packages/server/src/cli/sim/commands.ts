@@ -33,6 +33,13 @@ export function addSim(program: Command, done: Done): void {
       new Option("--replay <file>", "replay a scenario instead").conflicts(["seeds", "minutes"]),
     )
     .option("--print", "print every event of the seed or scenario")
+    .addOption(
+      new Option("--open", "show the seed or scenario in the dashboard, in a browser").conflicts([
+        "print",
+        "trace",
+        "tla",
+      ]),
+    )
     .option("--trace <file>", "write every event of the seed or scenario as a line of JSON")
     .option("--tla <file>", "write a trace that TLC can check; runs the nodes without pre-vote")
     .option("--no-shrink", "do not search for the smallest scenario that shows a failure")

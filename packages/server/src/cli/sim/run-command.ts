@@ -10,14 +10,16 @@ import { onFile } from "../../sim/on-file.ts";
 import type { SimSettings, Subject } from "../../sim/settings.ts";
 import { TraceFiles } from "../../sim/trace-files.ts";
 import { decodeText } from "../../api/text.ts";
+import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 
 /** Runs one seed, a scenario, or a campaign, and reports the result. */
 export async function simCommand(settings: SimSettings): Promise<number> {
   const { seed, replay, trace, tla } = settings;
   const isOne = seed !== undefined || replay !== undefined;
-  if (settings.print === true && !isOne) {
-    throw new CommandError("--print needs a single seed or scenario", exitStatus.usage);
+  for (const name of ["print", "open"] as const) {
+    if (settings[name] !== true || isOne) continue;
+    throw new CommandError(`--${name} needs a single seed or scenario`, exitStatus.usage);
   }
   const scenario = replay && onFile(replay, () => decodeText(readFileSync(replay)));
   const level = scenario === undefined ? settings.level : levelOf(scenario);
@@ -29,6 +31,7 @@ export async function simCommand(settings: SimSettings): Promise<number> {
     throw new CommandError("--service needs --level whole", exitStatus.usage);
   }
   if (!isOne) return campaign(settings);
+  if (settings.open === true) return show(settings, scenario);
   const files = new TraceFiles(settings);
   const viewer: Viewer = settings.print === true ? { writer: print, files } : { files };
   try {
@@ -37,6 +40,14 @@ export async function simCommand(settings: SimSettings): Promise<number> {
   } finally {
     files.close();
   }
+}
+
+/** Leads to the dashboard, which runs a seed by itself. A scenario is tried first. */
+async function show(settings: SimSettings, scenario: string | undefined): Promise<number> {
+  const { seed, level, service, replay: path = "" } = settings;
+  if (scenario === undefined) return showPage({ open: true, view: { seed, level, service } });
+  await replayScenario(path, scenario, {});
+  return showPage({ open: true, file: { path, bytes: Buffer.from(scenario) } });
 }
 
 async function runOne(seed: number, settings: SimSettings, viewer: Viewer): Promise<number> {
