@@ -134,6 +134,7 @@ export {
   type Disk,
   type DiskFile,
   type DurableSnapshots,
+  type FlightGlance,
   type FlightStep,
   type FlightVerdict,
   type Introduction,

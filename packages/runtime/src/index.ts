@@ -99,7 +99,12 @@ export {
 export type { DigestOptions } from "./options/digests.ts";
 export type { CompleteSnapshotOptions, SnapshotOptions } from "./options/snapshots.ts";
 export { openReplica } from "./loop/open-replica.ts";
-export { FlightReplay, type FlightStep, type FlightVerdict } from "./flight/replay.ts";
+export {
+  type FlightGlance,
+  FlightReplay,
+  type FlightStep,
+  type FlightVerdict,
+} from "./flight/replay.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
 export { exactlyOnce } from "./sessions/exactly-once.ts";
 export {

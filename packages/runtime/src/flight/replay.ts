@@ -1,16 +1,22 @@
 import {
   describeReady,
   describeStatus,
+  type EntryId,
+  type Message,
+  type NodeId,
   RaftError,
   RaftNode,
   type Ready,
+  type RoleKind,
   type Status,
+  type Term,
 } from "@quorate/core";
 import { decodeFlight, failureText, type FlightFile } from "./file.ts";
-import { describeInput } from "./input.ts";
+import { describeInput, type FlightInput } from "./input.ts";
 import { FlightSteps, type FlightTask } from "./steps.ts";
 import { encodeImage, fromOf, readImage } from "./image-code.ts";
 import { Moments } from "./moments.ts";
+import { termStartsOf } from "./term-starts.ts";
 import { playInput } from "./play-input.ts";
 import { malformed, TapeReader } from "./tape-reader.ts";
 
@@ -24,6 +30,20 @@ export interface FlightStep {
   readonly result: string;
   /** The state after the step. */
   readonly status: Status;
+}
+
+/** What is known of the latest step of a replay without any work. */
+export interface FlightGlance {
+  /** The kind of its input: `step` for a message. Undefined at the beginning, and where states are compared. */
+  readonly kind: FlightInput["kind"] | undefined;
+  /** The message that the core got. */
+  readonly received: Message | undefined;
+  /** The messages of the Ready that it handed out, including those that wait for the disk. */
+  readonly sent: readonly Message[];
+  /** As in the status after the step. */
+  readonly role: RoleKind;
+  readonly term: Term;
+  readonly leader: NodeId;
 }
 
 /** The outcome of a replay. */
@@ -46,6 +66,7 @@ interface Moment {
   readonly position: number;
   readonly node: RaftNode;
   readonly ready: Ready | undefined;
+  readonly task: FlightTask | undefined;
   readonly verdict: FlightVerdict;
   readonly entryCount: number;
 }
@@ -60,6 +81,8 @@ interface Outcome {
 /** How many earlier moments are kept for going back, and how many entries their logs may have in total. */
 const momentCountMax = 64;
 const momentEntryCountMax = 2 ** 24;
+/** A way forward of more steps than this begins at a kept moment, if there is a nearer one. */
+const leapCountMin = 4096;
 /** The longest log that is replayed, in entries, and after how many new entries that is checked. */
 const logCountMax = 2 ** 23;
 const lookEveryCount = 2 ** 20;
@@ -74,10 +97,12 @@ export class FlightReplay {
   readonly #file: FlightFile;
   readonly #steps: FlightSteps;
   readonly #moments = new Moments<Moment>(momentEntryCountMax);
-  readonly #everyCount: number;
+  #everyCount: number;
   #node: RaftNode;
   #position = 0;
   #ready: Ready | undefined;
+  /** That of the latest step. */
+  #task: FlightTask | undefined;
   #verdict: FlightVerdict = { kind: "under way" };
   #lookedIndex = 0;
 
@@ -122,6 +147,40 @@ export class FlightReplay {
     return this.#node.status();
   }
 
+  /** The latest step in brief. Unlike the result of `next`, this is cheap enough for millions of steps. */
+  glance(): FlightGlance {
+    const input = this.#task?.kind === "input" ? this.#task.input : undefined;
+    const ready = input?.kind === "ready" ? this.#ready : undefined;
+    const { role, term, leader } = this.#node;
+    const received = input?.kind === "step" ? input.message : undefined;
+    const sent = ready === undefined ? [] : [...ready.messages, ...ready.messagesAfterPersist];
+    return { kind: input?.kind, received, sent, role, term, leader };
+  }
+
+  /** The first entry of each term in the node's log, oldest first. */
+  termStarts(): EntryId[] {
+    return termStartsOf(this.#node);
+  }
+
+  /** The verdict as one line. */
+  describeVerdict(): string {
+    const { verdict, recordedFailure, stepCount } = this;
+    switch (verdict.kind) {
+      case "under way":
+        return "the replay has not come to its end";
+      case "same":
+        return `after ${stepCount} steps the state is the same as in the recording`;
+      case "differs":
+        return `the replay differs at step ${verdict.step}: ${verdict.detail}`;
+      case "failed":
+        return verdict.failure === recordedFailure
+          ? `step ${verdict.step} fails as recorded: ${verdict.failure}`
+          : `step ${verdict.step} fails, unlike the recording: ${verdict.failure}`;
+      case "failed-elsewhere":
+        return `the replica failed, but this core does not: ${recordedFailure ?? ""}`;
+    }
+  }
+
   /** The state as text: one line for the node, and one for each follower if it is the leader. */
   describe(): string {
     return describeStatus(this.status());
@@ -145,7 +204,8 @@ export class FlightReplay {
 
   /** Goes forward or back until `position` steps have been taken, but not beyond the end or a failure. */
   goTo(position: number): void {
-    if (position < this.#position) this.#restore(position);
+    const isFar = position - this.#position > leapCountMin;
+    if (position < this.#position || isFar) this.#restore(position);
     while (this.#position < position && this.#verdict.kind !== "failed") {
       const task = this.#steps.at(this.#position);
       if (task === undefined) return;
@@ -155,6 +215,7 @@ export class FlightReplay {
 
   #take(task: FlightTask): Outcome {
     this.#position += 1;
+    this.#task = task;
     const outcome = this.#attempt(task);
     if (this.#position === this.stepCount) this.#conclude(outcome.refusal);
     if (this.#position % this.#everyCount === 0) this.#keep();
@@ -234,16 +295,22 @@ export class FlightReplay {
     const [position, ready, verdict] = [this.#position, this.#ready, this.#verdict];
     if (verdict.kind === "failed" || this.#moments.before(position)?.position === position) return;
     const entryCount = this.#node.lastIndex - this.status().firstIndex + 1;
-    this.#moments.keep({ position, node: this.#node.copy(), ready, verdict, entryCount });
+    const node = this.#node.copy();
+    this.#moments.keep({ position, node, ready, task: this.#task, verdict, entryCount });
+    // Copies of a long log take long, so no more are made than can be kept.
+    const roomCount = Math.max(2, momentEntryCountMax / entryCount - 1);
+    while (this.stepCount / this.#everyCount > roomCount) this.#everyCount *= 2;
   }
 
-  /** Goes back to the latest kept moment at or before `position`. */
+  /** Goes to the latest kept moment at or before `position`, unless the present one is nearer. */
   #restore(position: number): void {
     const moment = this.#moments.before(Math.max(0, position));
     if (moment === undefined) return;
+    if (moment.position <= this.#position && this.#position <= position) return;
     this.#position = moment.position;
     this.#node = moment.node.copy();
     this.#ready = moment.ready;
+    this.#task = moment.task;
     this.#verdict = moment.verdict;
     this.#lookedIndex = 0;
   }

@@ -87,7 +87,7 @@ function newsOf({ status }: FlightStep, before: FlightStep | undefined): string 
 }
 
 function endOf(replay: FlightReplay): string {
-  return `${replay.describe()}\nfingerprint ${fingerprintOf(replay)}\n${verdictOf(replay)}`;
+  return `${replay.describe()}\nfingerprint ${fingerprintOf(replay)}\n${replay.describeVerdict()}`;
 }
 
 function endAsJson(replay: FlightReplay): string {
@@ -99,23 +99,6 @@ function endAsJson(replay: FlightReplay): string {
 /** A hash of everything that determines what the core does next, as 16 digits. */
 function fingerprintOf(replay: FlightReplay): string {
   return createHash("sha256").update(replay.fingerprint()).digest("hex").slice(0, 16);
-}
-
-function verdictOf({ verdict, recordedFailure, stepCount }: FlightReplay): string {
-  switch (verdict.kind) {
-    case "under way":
-      return "the replay has not come to its end";
-    case "same":
-      return `after ${stepCount} steps the state is the same as in the recording`;
-    case "differs":
-      return `the replay differs at step ${verdict.step}: ${verdict.detail}`;
-    case "failed":
-      return verdict.failure === recordedFailure
-        ? `step ${verdict.step} fails as recorded: ${verdict.failure}`
-        : `step ${verdict.step} fails, unlike the recording: ${verdict.failure}`;
-    case "failed-elsewhere":
-      return `the replica failed, but this core does not: ${recordedFailure ?? ""}`;
-  }
 }
 
 function statusOf({ verdict, recordedFailure }: FlightReplay): number {
@@ -175,7 +158,7 @@ function obey(replay: FlightReplay, line: string): boolean {
 /** Takes and shows the next step; at the end, shows the outcome and returns false. */
 function showNext(replay: FlightReplay): boolean {
   const step = replay.next();
-  print(step === undefined ? verdictOf(replay) : lineOf(step, false));
+  print(step === undefined ? replay.describeVerdict() : lineOf(step, false));
   return step !== undefined;
 }
 
