@@ -66,6 +66,8 @@ export {
   type SimulateWholeOptions,
   type WholeReport,
 } from "./whole/simulate-whole.ts";
+export { nameWholeFailure } from "./whole/failure.ts";
+export type { WholeObserver, WholeSight } from "./whole/world/lookout.ts";
 export { parseWholeScenario } from "./whole/decisions/scenario.ts";
 export {
   storeCoverageKinds,

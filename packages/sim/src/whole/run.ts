@@ -23,6 +23,7 @@ export interface WholeRunOptions<Query, Answer> {
     | { readonly kind: "replay"; readonly decisions: readonly Decision[] };
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
+  readonly observer?: WholeWorldOptions<Query, Answer>["observer"];
   /** An additional judge of the finished run. Throws if anything is wrong. */
   readonly judge?: ((world: WholeWorld<Query, Answer>) => void | Promise<void>) | undefined;
 }
@@ -46,12 +47,12 @@ const checkPointCount = 5;
 export async function runWhole<Query, Answer>(
   options: WholeRunOptions<Query, Answer>,
 ): Promise<WholeRun> {
-  const { plan, app, trouble, writer, service } = options;
+  const { plan, app, trouble, writer, service, observer } = options;
   const script = trouble.kind === "replay" ? trouble.decisions : undefined;
-  const world = new WholeWorld(plan, app, { script, writer, service });
+  const world = new WholeWorld(plan, app, { script, writer, service, observer });
   let failure: Error | undefined;
   try {
-    await play(world, options);
+    await play(world, options).finally(() => world.lookout?.report());
   } catch (error) {
     failure = error instanceof Error ? error : new Error(String(error));
   }

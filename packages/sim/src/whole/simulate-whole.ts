@@ -11,6 +11,7 @@ import { storeApp } from "./store/app.ts";
 import { errandLabelOf } from "./store/clients/errands.ts";
 import { drawStoreMischief, drawStorePlan } from "./store/plan.ts";
 import { StoreService } from "./store/service.ts";
+import type { WholeObserver } from "./world/lookout.ts";
 
 /** What whole replicas run: a few registers, or the store with its transactions, watches and leases. */
 export type WholeService = "registers" | "store";
@@ -21,7 +22,12 @@ export interface SimulateWholeOptions {
   readonly service?: WholeService | undefined;
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
+  /** Is told what can be seen of the run, which is the same with and without it. */
+  readonly observer?: WholeObserver | undefined;
 }
+
+/** Who follows a run. */
+type Viewers = Pick<SimulateWholeOptions, "writer" | "observer">;
 
 /** The result of one whole-level run. */
 export interface WholeReport {
@@ -65,10 +71,10 @@ export function wholeServiceOf(seed: number): WholeService {
  */
 export async function simulateWhole(
   seed: number,
-  { writer, service }: SimulateWholeOptions = {},
+  { service, writer, observer }: SimulateWholeOptions = {},
 ): Promise<WholeReport> {
   const plan = planOf(seed, service);
-  const run = await record(plan, writer);
+  const run = await record(plan, { writer, observer });
   if (run.failure !== undefined) throw await failureOf(plan, run.failure);
   const { hash, eventCount, simulatedMs, coverage } = run;
   return { seed, hash, eventCount, tickCount: Math.floor(simulatedMs / plan.tickMs), coverage };
@@ -106,21 +112,21 @@ export async function shrinkWhole(
  */
 export async function playWhole(
   text: string,
-  { writer }: Pick<SimulateWholeOptions, "writer"> = {},
+  { writer, observer }: Pick<SimulateWholeOptions, "writer" | "observer"> = {},
 ): Promise<{ readonly outcome: string; readonly expect: string; readonly failure?: Error }> {
   const scenario = parseWholeScenario(text);
   const { failure } = await withSetup(scenario.plan, (setup) =>
-    replay(scenario, { ...setup, writer }),
+    replay(scenario, { ...setup, writer, observer }),
   );
   const { expect } = scenario;
   if (failure === undefined) return { outcome: "holds", expect };
   return { outcome: nameWholeFailure(failure), expect, failure };
 }
 
-function record(plan: WholePlan, writer?: (line: string) => void): Promise<WholeRun> {
+function record(plan: WholePlan, viewers: Viewers = {}): Promise<WholeRun> {
   const mischief = plan.store === 0 ? drawMischief(plan) : drawStoreMischief(plan);
   return withSetup(plan, (setup) =>
-    runWhole({ ...setup, plan, writer, trouble: { kind: "draw", mischief } }),
+    runWhole({ ...setup, ...viewers, plan, trouble: { kind: "draw", mischief } }),
   );
 }
 
@@ -132,10 +138,11 @@ async function failureOf(plan: WholePlan, failure: Error): Promise<SimFailure> {
   const { seed } = plan;
   const service: WholeService = plan.store === 0 ? "registers" : "store";
   const lines: string[] = [];
-  const again = await record(plan, (line) => {
+  const writer = (line: string): void => {
     lines.push(line);
     if (lines.length > 2 * tailLineCount) lines.splice(0, tailLineCount);
-  });
+  };
+  const again = await record(plan, { writer });
   const isSame = again.failure?.message === failure.message;
   const message = [
     `seed ${seed}: ${failure.name}: ${failure.message}`,

@@ -149,6 +149,15 @@ export class FrameNetwork {
     this.#connectLater(from, to);
   }
 
+  /** The links that are cut. */
+  get cuts(): Link[] {
+    const cuts: Link[] = [];
+    for (const way of this.#ways.values()) {
+      if (way.cuts > 0) cuts.push({ from: way.from, to: way.to });
+    }
+    return cuts;
+  }
+
   /** Whether frames from one node reach the other. */
   isConnected(from: NodeId, to: NodeId): boolean {
     const way = this.#way(from, to);
@@ -173,7 +182,7 @@ export class FrameNetwork {
     if (way === undefined || connection === undefined) return false;
     const frame = decodeFrame(chunks);
     const number = ++way.sentCount;
-    this.#host.sent(way, frame);
+    this.#host.sent(way, frame, number);
     if (connection.isStuck) {
       this.#host.happened("frame-stuck", way);
       return true;
@@ -211,7 +220,10 @@ export class FrameNetwork {
     if (this.#ports.get(way.to) !== port) return;
     if (number < way.arrivedMax) this.#host.happened("frame-reordered", way);
     way.arrivedMax = Math.max(way.arrivedMax, number);
-    this.#timeline.reach(port.life, "frame", () => port.receiver.onFrame(way.from, frame));
+    this.#timeline.reach(port.life, "frame", () => {
+      port.receiver.onFrame(way.from, frame);
+      this.#host.arrived?.(way, number);
+    });
   }
 
   #connectLater(from: NodeId, to: NodeId): void {

@@ -31,8 +31,10 @@ export interface NetworkHost {
   readonly lookupUs: Microseconds;
   /** Whether large packets get lost on a link, for good. */
   isNarrow(link: Link): boolean;
-  /** A process sent a frame. */
-  sent(link: Link, frame: Frame): void;
+  /** A process sent frame `number` of a link. */
+  sent(link: Link, frame: Frame, number: number): void;
+  /** A process has taken frame `number` of a link. */
+  arrived?(link: Link, number: number): void;
   happened(what: NetworkEvent, link: Link): void;
 }
 

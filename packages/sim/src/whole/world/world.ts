@@ -1,4 +1,4 @@
-import { assert, confStateOf, type Entry, type Message, type NodeId } from "@quorate/core";
+import { assert, confStateOf, type Entry, type Message, type NodeId, none } from "@quorate/core";
 import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { Violation } from "../../jury/judge.ts";
 import { messageKinds } from "../../engine/message-kind.ts";
@@ -17,6 +17,7 @@ import { countDiskCall, countEnding, countEvent, judgeEvent } from "./events.ts"
 import { GroupShadow } from "../judges/group-shadow.ts";
 import { Host } from "../hosts/host.ts";
 import { OneLog } from "../judges/one-log.ts";
+import { describeCall, describeEvent, describeOperation } from "./lines.ts";
 import { mayDiffer } from "./divergence.ts";
 import { type OperationRecord, Operators } from "./operators.ts";
 import { perform } from "./perform.ts";
@@ -27,6 +28,7 @@ import { type DiskCall, diskCalls } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, Timeline, usPerMs } from "../ports/timeline.ts";
 import { WholeCoverage } from "../plan/coverage.ts";
 import { spareIdBase, type WholePlan } from "../plan/plan.ts";
+import { Lookout, type WholeObserver } from "./lookout.ts";
 import type { Frame } from "@quorate/wire";
 
 /** How to observe a world, and what it replays. */
@@ -37,6 +39,7 @@ export interface WholeWorldOptions<Query, Answer> {
   readonly script?: readonly Decision[] | undefined;
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
+  readonly observer?: WholeObserver | undefined;
 }
 
 /**
@@ -64,6 +67,8 @@ export class WholeWorld<Query, Answer> {
   readonly callers: Callers<Query, Answer>;
   readonly operators: Operators<Query, Answer>;
   readonly service: Service<Query, Answer> | undefined;
+  /** Only if there is an observer. */
+  readonly lookout: Lookout | undefined;
   readonly deadConnectionUs: Microseconds;
   readonly connectUs: Microseconds;
   readonly lookupUs: Microseconds;
@@ -80,7 +85,7 @@ export class WholeWorld<Query, Answer> {
   constructor(
     plan: WholePlan,
     app: App<Query, Answer>,
-    { script, writer, service }: WholeWorldOptions<Query, Answer> = {},
+    { script, writer, service, observer }: WholeWorldOptions<Query, Answer> = {},
   ) {
     this.plan = plan;
     this.seed = plan.seed;
@@ -112,6 +117,7 @@ export class WholeWorld<Query, Answer> {
     this.operators = new Operators(this);
     this.hosts = this.ids.map((id) => new Host(id, this));
     this.#hostOf = new Map(this.hosts.map((host) => [host.id, host]));
+    this.lookout = observer && new Lookout(this, observer);
     this.service = service?.(this);
     for (const id of this.founders) this.host(id).start();
     if (script !== undefined) this.#schedule(script);
@@ -152,6 +158,7 @@ export class WholeWorld<Query, Answer> {
     const life = await this.timeline.advance();
     if (life !== undefined) this.#look(life.node);
     this.service?.advanced();
+    this.lookout?.report(life?.node);
     if (this.#broken !== undefined) throw this.#broken;
   }
 
@@ -160,6 +167,7 @@ export class WholeWorld<Query, Answer> {
     if (this.#isHealed) return;
     this.decisions.record(this.timeline.now, what);
     this.trace.line(() => formatDecision({ kind: "at", at: this.timeline.now, what }));
+    this.lookout?.performs(what);
     perform(this, what);
     this.service?.performed(what);
   }
@@ -176,7 +184,7 @@ export class WholeWorld<Query, Answer> {
    * heard from, or are left with full disks.
    */
   heal(members: readonly NodeId[]): void {
-    this.trace.line(() => `${this.#clock()} heal for ${members.join(" ")}`);
+    this.#tell(none, () => `heal for ${members.join(" ")}`);
     this.#isHealed = true;
     this.decisions.end();
     const others = this.ids.filter((id) => !members.includes(id));
@@ -222,6 +230,7 @@ export class WholeWorld<Query, Answer> {
     if (host.damage === "apart") this.#statuses.delete(id);
     else this.#statuses.set(id, status);
     this.trace.line(() => `${this.#clock()} n${id} starts at ${status.term}/${status.last.index}`);
+    this.lookout?.started(id);
     if (status.state === "full") this.coverage.count("start-on-full-disk");
     if (host.hasLostLog) return;
     if (before !== undefined) {
@@ -237,10 +246,11 @@ export class WholeWorld<Query, Answer> {
   }
 
   refused(node: NodeId, error: Error): void {
-    this.trace.line(() => `${this.#clock()} n${node} does not start: ${error.message}`);
+    this.#tell(node, () => `n${node} does not start: ${error.message}`);
   }
 
   ended(node: NodeId): void {
+    this.lookout?.ended(node);
     this.callers.lose(node);
     this.operators.lose(node);
   }
@@ -250,10 +260,7 @@ export class WholeWorld<Query, Answer> {
   }
 
   replicaEvent(node: NodeId, event: ReplicaEvent): void {
-    this.trace.line(() => {
-      const what = "error" in event ? `: ${event.error.message}` : "";
-      return `${this.#clock()} n${node} ${event.kind}${what}`;
-    });
+    this.#tell(node, () => describeEvent(node, event));
     countEvent(this.coverage, event);
     this.#judge(() => judgeEvent(this, node, event));
   }
@@ -284,7 +291,8 @@ export class WholeWorld<Query, Answer> {
     return this.decisions.fate(where, number, () => this.drawFate(where, number));
   }
 
-  sent({ from, to }: Link, frame: Frame): void {
+  sent({ from, to }: Link, frame: Frame, number: number): void {
+    this.lookout?.sent({ from, to }, frame, number);
     this.trace.mix(from * 16 + to);
     this.trace.mix(frame.payload.length);
     try {
@@ -293,6 +301,10 @@ export class WholeWorld<Query, Answer> {
       this.broken(error);
     }
     if (frame.type === "forward") this.coverage.count("write-forwarded");
+  }
+
+  arrived(where: Link, number: number): void {
+    this.lookout?.arrived(where, number);
   }
 
   happened(what: NetworkEvent, { from, to }: Link): void {
@@ -344,24 +356,22 @@ export class WholeWorld<Query, Answer> {
   }
 
   #callEnded(record: CallRecord<Query, Answer>): void {
-    const { call, ending } = record;
+    const { ending } = record;
     this.trace.mix(record.number + 16_384 * endings.indexOf(ending.kind));
     if ("index" in ending) this.trace.mix(ending.index);
-    this.trace.line(() => {
-      const what = call.label ?? call.kind;
-      const code = "code" in ending ? ` ${ending.code}` : "";
-      return `${this.#clock()} call ${record.number} at n${record.node}, ${what}: ${ending.kind}${code}`;
-    });
+    this.#tell(record.node, () => describeCall(record));
     countEnding(this.coverage, record);
     this.onCallEnded(record);
   }
 
-  operationEnded({ operation, ending }: OperationRecord): void {
-    this.trace.line(() => {
-      const code = "code" in ending ? ` ${ending.code}` : "";
-      const what = operation.kind === "change" ? operation.wish : operation.kind;
-      return `${this.#clock()} n${operation.node} ${what}: ${ending.kind}${code}`;
-    });
+  operationEnded(record: OperationRecord): void {
+    this.#tell(record.operation.node, () => describeOperation(record));
+  }
+
+  /** A line for the trace and for the observer. */
+  #tell(node: NodeId, text: () => string): void {
+    this.trace.line(() => `${this.#clock()} ${text()}`);
+    this.lookout?.note(node, text());
   }
 
   #mix({ kind, from, to, term }: Message): void {
