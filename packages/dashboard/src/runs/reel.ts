@@ -173,6 +173,7 @@ export class Reel {
       .map(({ message }) => message);
     const { node, cause, received, text } = beat;
     const [before, after] = this.#nodeAround(position);
+    const reason = cause === "deliver" ? received : undefined;
     return {
       position,
       time,
@@ -183,7 +184,7 @@ export class Reel {
         text ?? (received === undefined ? cause : `deliver ${describeMessage(received)}`),
         ...sent.map((message) => `send ${describeMessage(message)}`),
       ],
-      rule: before && after && ruleOf({ cause, received, before, after, sent }),
+      rule: before && after && ruleOf({ cause, received: reason, before, after, sent }),
       hasClient,
     };
   }

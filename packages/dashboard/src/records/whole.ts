@@ -1,0 +1,80 @@
+import { none } from "@quorate/core";
+import {
+  nameWholeFailure,
+  playWhole,
+  SimFailure,
+  simulateWhole,
+  type WholeObserver,
+  type WholeService,
+  wholeServiceOf,
+} from "@quorate/sim";
+import type { Ending, Outline, Run } from "../runs/run.ts";
+import { WholeCamera } from "./whole-camera.ts";
+
+/** How many ticks pass in a second at normal speed. */
+const ticksPerSecond = 1;
+
+/** A seed of `quorate sim --level whole` as a run. Without a service, the seed decides. */
+export function wholeSeedRun(seed: number, wanted: WholeService | undefined): Promise<Run> {
+  const service = wanted ?? wholeServiceOf(seed);
+  return film(`Seed ${seed}: whole replicas of the ${service}`, async (observer) => {
+    try {
+      await simulateWhole(seed, { service, observer });
+      return {};
+    } catch (error) {
+      if (error instanceof SimFailure && error.cause instanceof Error) {
+        return { failure: error.cause };
+      }
+      throw error;
+    }
+  });
+}
+
+/** A scenario of the whole level as a run. Rejects with a `ScenarioError` if the text is none. */
+export function wholeScenarioRun(text: string): Promise<Run> {
+  return film("A scenario of whole replicas", (observer) => playWhole(text, { observer }));
+}
+
+/** How a run ended, and how it was meant to. */
+interface Result {
+  readonly failure?: Error;
+  readonly expect?: string;
+}
+
+/** Records all of a run. Rejects with a `RangeError` if it is too long for a reel. */
+async function film(
+  title: string,
+  play: (observer: WholeObserver) => Promise<Result>,
+): Promise<Run> {
+  const camera = new WholeCamera();
+  const result = await play((sight, timeMs) => camera.see(sight, timeMs));
+  camera.finish();
+  const ending = endOn(camera, result);
+  const { reel, tickMs } = camera;
+  const { length, marks } = reel;
+  const pace = tickMs * ticksPerSecond;
+  const outline: Outline = { title, length, pace, marks, chapters: [], ending, isEditable: false };
+  return {
+    outline: () => outline,
+    momentAt: (position) => reel.momentAt(position),
+    positionAt: (time) => reel.positionAt(time),
+    beside: (position, direction) => reel.beside(position, direction),
+  };
+}
+
+/** Adds the failure as the last step. A run that the full reel has ended has no room for it, so that throws. */
+function endOn(camera: WholeCamera, { failure, expect }: Result): Ending {
+  const name = failure === undefined ? "holds" : nameWholeFailure(failure);
+  const surprise =
+    expect === undefined || expect === name ? "" : ` The scenario expects "${expect}".`;
+  if (failure === undefined) {
+    return { text: `The run ends, and no judge objects.${surprise}`, failure: undefined };
+  }
+  const [line = ""] = failure.message.split("\n");
+  camera.note(none, line);
+  camera.reel.mark("failure", line);
+  return {
+    text: `The run fails: ${failure.message.replace(/\.?$/, ".")}${surprise}`,
+    failure: { position: camera.reel.length, name },
+  };
+}
