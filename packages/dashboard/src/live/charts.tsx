@@ -1,7 +1,7 @@
 import type { LoadSample } from "@quorate/runtime";
 import type { VNode } from "preact";
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import UPlot from "uplot";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type UPlot from "uplot";
 import { formatCount } from "../parts/format.ts";
 import { timeOfDay } from "./calls/words.ts";
 import type { GroupHistory } from "./history.ts";
@@ -30,24 +30,54 @@ const presentCount = 3;
 /** The load of the last minutes, with a line for each member. */
 export function Charts({ history }: { readonly history: GroupHistory }): VNode {
   const series = useMemo(() => seriesOf(history), [history]);
+  const [library, setLibrary] = useState<Library | undefined>(undefined);
+  useEffect(() => {
+    // Without it, the present values are still there as text.
+    loadLibrary().then(setLibrary, () => {});
+  }, []);
   return (
     <div class="charts">
       {measures.map((measure) => (
-        <Chart measure={measure} series={series} />
+        <Chart measure={measure} series={series} library={library} />
       ))}
     </div>
   );
 }
 
-function Chart({ measure, series }: { readonly measure: Measure; readonly series: Series }): VNode {
+interface Library {
+  readonly default: typeof UPlot;
+}
+
+/** uPlot is loaded only for a live group. */
+function loadLibrary(): Promise<Library> {
+  try {
+    Intl.getCanonicalLocales(navigator.language);
+  } catch {
+    // Under the C locale Chromium says `en-US@posix`, at which uPlot throws as it is loaded.
+    Object.defineProperty(navigator, "language", { value: "en" });
+  }
+  return import("uplot");
+}
+
+interface ChartProps {
+  readonly measure: Measure;
+  readonly series: Series;
+  readonly library: Library | undefined;
+}
+
+function Chart({ measure, series, library }: ChartProps): VNode {
   const { times, lines } = series;
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot | undefined>(undefined);
   const [pointed, setPointed] = useState<number | undefined>(undefined);
   useLayoutEffect(() => {
     const element = box.current;
-    if (element === null) return undefined;
-    const own = new UPlot(optionsOf(element, lines.length, setPointed), undefined, element);
+    if (element === null || library === undefined) return undefined;
+    const own = new library.default(
+      optionsOf(element, lines.length, setPointed),
+      undefined,
+      element,
+    );
     plot.current = own;
     const sizes = new ResizeObserver(() => own.setSize({ width: element.clientWidth, height }));
     sizes.observe(element);
@@ -59,11 +89,11 @@ function Chart({ measure, series }: { readonly measure: Measure; readonly series
       sizes.disconnect();
       own.destroy();
     };
-  }, [lines.length]);
+  }, [library, lines.length]);
   useLayoutEffect(() => {
     const values = lines.map(({ samples }) => samples.map((one) => one?.[measure.value] ?? null));
     plot.current?.setData([times, ...values]);
-  }, [series]);
+  }, [library, series]);
   const time = times[pointed ?? -1];
   return (
     <section class="card chart">
