@@ -1,4 +1,10 @@
-export { simulate, SimFailure, type SimOptions, type SimReport } from "./world/simulate.ts";
+export {
+  liveThrough,
+  simulate,
+  SimFailure,
+  type SimOptions,
+  type SimReport,
+} from "./world/simulate.ts";
 export { demandLiveness, drawHealing, LivenessFailure, type Stall } from "./world/liveness.ts";
 export { Coverage, coverageKinds, type CoverageKind } from "./plan/coverage.ts";
 export { cluster, Cluster, type ClusterOptions, type Selector } from "./world/cluster.ts";
@@ -21,7 +27,7 @@ export {
 export { type Delivery, type Line, printScenario, type Scenario } from "./scenarios/scenario.ts";
 export { parseScenario } from "./scenarios/parse.ts";
 export { ScenarioError } from "./engine/words.ts";
-export { play, type Played } from "./scenarios/script.ts";
+export { play, type Played, type ScriptAudience } from "./scenarios/script.ts";
 export { nameFailure, shrink, type ShrinkOptions, type Shrunk } from "./scenarios/shrink.ts";
 export { minimize, type MinimizeOptions } from "./engine/minimize.ts";
 export type { Cast } from "./stage/cast.ts";

@@ -1,15 +1,10 @@
 import type { Message, MessageKind, NodeId } from "@quorate/core";
-import { Violation } from "../jury/judge.ts";
 import { demandLiveness } from "../world/liveness.ts";
 import { calmPlan, type Plan } from "../plan/plan.ts";
 import { type Convergence, type Delivery, type Line, lineOf, type Scenario } from "./scenario.ts";
-import type { SimNode } from "../stage/node.ts";
 import { type Audience, Stage } from "../stage/stage.ts";
 import { nameMessage, type Step } from "../stage/step.ts";
 import { World } from "../world/world.ts";
-
-/** The maximum number of tasks of a host after one line: after a start, it applies the log entry by entry. */
-const workCountMax = 100_000;
 
 /** A message that was sent. */
 interface Packet {
@@ -27,12 +22,21 @@ export interface Played {
   readonly stage: Stage;
 }
 
+/** Who watches a scenario. */
+export interface ScriptAudience extends Audience {
+  /** Called before each line, with its offset in the scenario. */
+  readonly onLine?: ((offset: number) => void) | undefined;
+}
+
 /** Plays a scenario until its end, or until something goes wrong. Impossible lines have no effect. */
-export function play(scenario: Scenario, audience: Audience = {}): Played {
+export function play(scenario: Scenario, audience: ScriptAudience = {}): Played {
   const script = new Script(scenario, audience);
   let error: unknown;
   try {
-    for (const line of scenario.lines) script.take(line);
+    for (const [offset, line] of scenario.lines.entries()) {
+      audience.onLine?.(offset);
+      script.take(line);
+    }
   } catch (caught) {
     error = caught;
   }
@@ -65,7 +69,7 @@ class Script {
     if (step === undefined) return;
     this.lines.push(lineOf(step));
     this.stage.take(step);
-    if (this.#auto) this.#work(this.stage.node(step.node));
+    if (this.#auto) this.stage.settle(step.node);
   }
 
   /** The step, reduced to what is possible now, or undefined. */
@@ -108,23 +112,6 @@ class Script {
     if (packet === undefined) return undefined;
     packet.isDelivered = true;
     return { kind: "deliver", node, message: packet.message };
-  }
-
-  /** Does all the pending work of a node's host. */
-  #work(node: SimNode): void {
-    const { id } = node;
-    let count = 0;
-    while (node.isUp && (node.writingCount > 0 || node.applyingCount > 0 || node.hasReady)) {
-      count += 1;
-      if (count > workCountMax) throw new Violation("contract", `node ${id} never comes to rest`);
-      if (node.writingCount > 0) {
-        this.stage.take({ kind: "persist", node: id, count: node.writingCount, each: false });
-      } else if (node.applyingCount > 0) {
-        this.stage.take({ kind: "apply", node: id, count: node.applyingCount });
-      } else {
-        this.stage.take({ kind: "ready", node: id });
-      }
-    }
   }
 
   #converge(convergence: Convergence): void {

@@ -14,7 +14,7 @@ import { Answers } from "../conduct/answers.ts";
 import { Campaigns } from "../conduct/campaigns.ts";
 import { Coverage } from "../plan/coverage.ts";
 import type { Flaw } from "../plan/flaw.ts";
-import type { Disks, Observer } from "../jury/judge.ts";
+import { type Disks, type Observer, Violation } from "../jury/judge.ts";
 import { newJudges } from "../judges/all.ts";
 import { Jury } from "../jury/jury.ts";
 import { LeasePromise } from "../conduct/lease-promise.ts";
@@ -25,6 +25,9 @@ import { QuorumCheck } from "../conduct/quorum-check.ts";
 import { describeStep, type Step, stepKinds } from "./step.ts";
 import { Transfers } from "../conduct/transfers.ts";
 import { Trace } from "../engine/trace.ts";
+
+/** The maximum number of tasks of a host at once: after a start, it applies the log entry by entry. */
+const workCountMax = 100_000;
 
 /** Additional observers. */
 export interface Audience {
@@ -148,6 +151,23 @@ export class Stage implements Surroundings, Disks {
         return node.attempt((raft) => raft.forgetLeader());
     }
     return undefined;
+  }
+
+  /** Takes the steps in which a node's host does all its pending work. */
+  settle(id: NodeId): void {
+    const node = this.node(id);
+    let count = 0;
+    while (node.isUp && (node.writingCount > 0 || node.applyingCount > 0 || node.hasReady)) {
+      count += 1;
+      if (count > workCountMax) throw new Violation("contract", `node ${id} never comes to rest`);
+      if (node.writingCount > 0) {
+        this.take({ kind: "persist", node: id, count: node.writingCount, each: false });
+      } else if (node.applyingCount > 0) {
+        this.take({ kind: "apply", node: id, count: node.applyingCount });
+      } else {
+        this.take({ kind: "ready", node: id });
+      }
+    }
   }
 
   send(message: Message): void {

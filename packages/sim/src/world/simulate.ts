@@ -51,12 +51,17 @@ export function simulate(seed: number, options: SimOptions = {}): SimReport {
   }
 }
 
+/** Takes a new world through its faults, heals it, and waits until it has converged. Throws what it meets. */
+export function liveThrough(world: World): void {
+  while (world.eventCount < world.plan.stepCount) world.advance();
+  demandLiveness(world, drawHealing(world));
+}
+
 function run(seed: number, { raft, observe, flaw, writer }: SimOptions): SimReport {
   const drawn = drawPlan(seed);
   const plan: Plan = { ...drawn, options: { ...drawn.options, ...raft } };
   const world = new World(plan, { flaw, writer, observers: observe?.(plan) });
-  while (world.eventCount < plan.stepCount) world.advance();
-  demandLiveness(world, drawHealing(world));
+  liveThrough(world);
   return {
     seed,
     hash: world.stage.trace.hash,
