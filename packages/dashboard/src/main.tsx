@@ -1,5 +1,24 @@
 import { render } from "preact";
+import { App } from "./shell/app.tsx";
+import { Router } from "./shell/route.ts";
 
-new Worker(new URL("assets/dashboard-worker.js", document.baseURI), {
-  type: "module",
-}).addEventListener("message", ({ data }) => render(<main>{String(data)}</main>, document.body));
+const router = new Router(
+  document.querySelector("meta[name=quorate-group][content=here]") !== null,
+);
+addEventListener("hashchange", () => router.follow());
+addEventListener("dragover", (event) => event.preventDefault());
+addEventListener("drop", (event) => take(event, event.dataTransfer));
+addEventListener("paste", (event) => take(event, event.clipboardData));
+router.follow();
+render(<App router={router} />, document.body);
+
+/** Opens what is dropped or pasted, unless it is meant for a field. The live group is left only for a file. */
+function take(event: Event, data: DataTransfer | null): void {
+  const { target } = event;
+  const [file, text] = [data?.files.item(0), data?.getData("text/plain") ?? ""];
+  const { kind } = router.route.value;
+  const isField = target instanceof Element && target.matches("input:not([type=file]), textarea");
+  if (!file && (isField || text.trim() === "" || kind === "live" || kind === "keys")) return;
+  event.preventDefault();
+  router.open(file ?? new Blob([text]), file?.name ?? "the text");
+}

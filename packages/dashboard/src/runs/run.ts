@@ -44,8 +44,8 @@ export interface Run {
   positionAt(time: number): number;
   /** The nearest position in that direction at which more happens than a timer advancing. */
   beside(position: number, direction: 1 | -1): number;
-  /** Begins a new future. Only a run whose outline `isEditable` has it. */
-  edit?(edit: Edit): void;
+  /** Begins a new future with each edit in turn. Only a run whose outline `isEditable` has it. */
+  edit?(edits: readonly Edit[]): void;
 }
 
 /** A run as a whole. */

@@ -1,0 +1,95 @@
+import { type Signal, signal } from "@preact/signals";
+import type { Place } from "../player/player.ts";
+import type { Origin } from "../runs/run.ts";
+import { placeOf } from "./address.ts";
+import { type Opened, opened } from "./files.ts";
+
+/** What the page shows. */
+export type Route =
+  | { readonly kind: "live" | "keys" | "stories" | "open" }
+  | { readonly kind: "unopened"; readonly error: string | undefined }
+  | { readonly kind: "run"; readonly parameters: URLSearchParams; readonly place: Place };
+
+/** How long the file of the command may take to arrive, in milliseconds. */
+const fileMsMax = 60_000;
+
+/** Turns addresses and files into what the page shows. */
+export class Router {
+  readonly route: Signal<Route> = signal({ kind: "unopened", error: undefined });
+  /** Whether a node serves the page, and not a host of static files. */
+  readonly hasGroup: boolean;
+  /** The last file that was too large for an address. */
+  #dropped: { readonly name: string; readonly origin: Origin } | undefined;
+  /** Counts what was asked for, so that a slow file does not replace what came after it. */
+  #turn = 0;
+
+  constructor(hasGroup: boolean) {
+    this.hasGroup = hasGroup;
+  }
+
+  /** Shows what the address names. */
+  follow(): void {
+    void this.#show(() => this.#routeOf(new URLSearchParams(location.hash.slice(1))));
+  }
+
+  /** Shows a file or a text of the visitor's, under a new address. */
+  open(file: Blob, name: string): void {
+    void this.#show(async () => {
+      const parameters = this.#parametersOf(await opened(file), name);
+      history.pushState(null, "", `#${parameters.toString()}`);
+      return this.#routeOf(parameters);
+    });
+  }
+
+  async #show(find: () => Promise<Route>): Promise<void> {
+    const turn = ++this.#turn;
+    const route = await find().catch((error: unknown): Route => {
+      return { kind: "unopened", error: error instanceof Error ? error.message : String(error) };
+    });
+    if (turn === this.#turn) this.route.value = route;
+  }
+
+  #parametersOf(what: Opened, name: string): URLSearchParams {
+    if (what instanceof URLSearchParams) return what;
+    this.#dropped = { name, origin: what };
+    return new URLSearchParams({ dropped: name });
+  }
+
+  async #routeOf(parameters: URLSearchParams): Promise<Route> {
+    const has = (name: string): boolean => parameters.has(name);
+    const kind = (["live", "keys", "stories", "open"] as const).find(has);
+    if ((kind === "live" || kind === "keys") && !this.hasGroup) {
+      throw new RangeError(
+        "no node serves this page: for a live group, open the HTTP address of one",
+      );
+    }
+    if (kind !== undefined) return { kind };
+    if (has("file")) return this.#served(parameters);
+    if (has("dropped")) {
+      const name = parameters.get("dropped") ?? "";
+      if (this.#dropped?.name !== name)
+        throw new RangeError(`no address can hold ${name}: drop it here again`);
+      return { kind: "run", parameters, place: await placeOf(parameters, this.#dropped.origin) };
+    }
+    if (this.hasGroup && !["nodes", "story", "scenario", "seed"].some(has)) return { kind: "live" };
+    if (!["nodes", "story", "scenario", "seed"].some(has)) parameters.set("nodes", "5");
+    return { kind: "run", parameters, place: await placeOf(parameters) };
+  }
+
+  /** The file that the command serves which has opened the page. */
+  async #served(parameters: URLSearchParams): Promise<Route> {
+    const response = await fetch("file", { signal: AbortSignal.timeout(fileMsMax) }).catch(
+      () => undefined,
+    );
+    if (response?.ok !== true) {
+      throw new RangeError(
+        "the command that served this file has ended: run it again, or drop the file here",
+      );
+    }
+    const what = await opened(await response.blob());
+    if (!(what instanceof URLSearchParams))
+      return { kind: "run", parameters, place: await placeOf(parameters, what) };
+    for (const [name, value] of parameters) if (name !== "file") what.set(name, value);
+    return this.#routeOf(what);
+  }
+}

@@ -1,0 +1,154 @@
+import { effect, useSignal } from "@preact/signals";
+import type { JSX } from "preact";
+import { useEffect, useMemo } from "preact/hooks";
+import { type Place, Player } from "../player/player.ts";
+import { PlayerView } from "../player/view.tsx";
+import type { Origin } from "../runs/run.ts";
+import { addressOf, groupSizes } from "./address.ts";
+
+/** How often the address may be rewritten, in milliseconds: browsers limit that. */
+const addressMs = 400;
+
+interface Props {
+  readonly parameters: URLSearchParams;
+  readonly place: Place;
+}
+
+/** The run at an address. It keeps that address up to date. */
+export function RunView({ parameters, place }: Props): JSX.Element {
+  const player = useMemo(() => new Player(place), [place]);
+  const { origin } = place;
+  useEffect(() => {
+    const isCalm = matchMedia("(prefers-reduced-motion: reduce)").matches;
+    if (origin.kind === "group" && place.position === undefined && !isCalm) player.play();
+    const stop = keepAddress(player, parameters);
+    return () => {
+      stop();
+      player.close();
+    };
+  }, [player]);
+  const isShared = !parameters.has("dropped") && !parameters.has("file");
+  return (
+    <PlayerView player={player}>
+      {origin.kind === "group" && <GroupChoices origin={origin} />}
+      {origin.kind === "group" && <a href="#story=election">New to Raft? Follow an election</a>}
+      <span class="spacer" />
+      <Undo player={player} parameters={parameters} />
+      {isShared && <CopyLink address={() => addressNow(player, parameters)} />}
+    </PlayerView>
+  );
+}
+
+function addressNow({ edits, moment }: Player, parameters: URLSearchParams): string {
+  return addressOf(parameters, edits.peek(), moment.peek()?.position ?? 0);
+}
+
+/** Rewrites the address after each edit, and whenever time stands still. Returns how to stop that. */
+function keepAddress(player: Player, parameters: URLSearchParams): () => void {
+  let timer: number | undefined;
+  let { hash } = location;
+  const write = (): void => {
+    timer = undefined;
+    // The visitor may have gone elsewhere a moment ago.
+    if (location.hash !== hash) return;
+    history.replaceState(null, "", addressNow(player, parameters));
+    ({ hash } = location);
+  };
+  const stop = effect(() => {
+    const isWorthIt = player.isPlaying.value
+      ? player.edits.value.length > 0
+      : player.moment.value !== undefined;
+    if (isWorthIt) timer ??= setTimeout(write, addressMs);
+  });
+  return () => {
+    stop();
+    clearTimeout(timer);
+  };
+}
+
+function GroupChoices({
+  origin,
+}: {
+  readonly origin: Extract<Origin, { kind: "group" }>;
+}): JSX.Element {
+  const start = (change: Partial<typeof origin>): void => {
+    const { size, seed, preVote } = { ...origin, ...change };
+    location.hash = `nodes=${size}&seed=${seed}${preVote ? "&pre-vote=on" : ""}`;
+  };
+  return (
+    <>
+      <select
+        aria-label="Number of nodes"
+        value={origin.size}
+        onChange={({ currentTarget }) => start({ size: Number(currentTarget.value) })}
+      >
+        {groupSizes.map((size) => (
+          <option key={size} value={size}>{`${size} nodes`}</option>
+        ))}
+      </select>
+      <label class="row">
+        <input
+          type="checkbox"
+          checked={origin.preVote}
+          onChange={() => start({ preVote: !origin.preVote })}
+        />
+        pre-vote
+      </label>
+      <button type="button" onClick={() => start({ seed: origin.seed + 1 })}>
+        Start another
+      </button>
+    </>
+  );
+}
+
+/** Leads to the run as it was before the last edit. */
+function Undo({
+  player,
+  parameters,
+}: {
+  readonly player: Player;
+  readonly parameters: URLSearchParams;
+}): JSX.Element | undefined {
+  const edits = player.edits.value;
+  const last = edits.at(-1);
+  if (last === undefined) return undefined;
+  const undo = (): void => {
+    history.replaceState(null, "", addressNow(player, parameters));
+    location.hash = addressOf(parameters, edits.slice(0, -1), last.at);
+  };
+  return (
+    <button type="button" onClick={undo}>
+      Undo my last change
+    </button>
+  );
+}
+
+function CopyLink({ address }: { readonly address: () => string }): JSX.Element {
+  const news = useSignal("");
+  const copy = async (): Promise<void> => {
+    history.replaceState(null, "", address());
+    try {
+      await navigator.clipboard.writeText(location.href);
+      news.value = "Copied.";
+    } catch {
+      // Pages without TLS have no clipboard.
+      news.value = "Copy it from the address bar.";
+    }
+  };
+  return (
+    <>
+      <span class="muted" role="status">
+        {news}
+      </span>
+      <button
+        type="button"
+        onClick={() => void copy()}
+        onBlur={() => {
+          news.value = "";
+        }}
+      >
+        Copy link
+      </button>
+    </>
+  );
+}
