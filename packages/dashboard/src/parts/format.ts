@@ -9,5 +9,5 @@ export function formatCount(count: number): string {
 
 /** The class that gives an element the colour of a term, as `--term`. */
 export function termClass(term: Term): string {
-  return `term-${term === 0 ? 0 : 1 + ((term - 1) % 6)}`;
+  return `term-${term === 0 ? 0 : 1 + ((term - 1) % 8)}`;
 }

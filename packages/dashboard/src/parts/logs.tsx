@@ -15,7 +15,7 @@ interface Props {
 export function Logs({ scene, lagging = [] }: Props): JSX.Element {
   const window = windowOf(scene);
   const configurations = new Set(
-    scene.nodes.flatMap(({ status }) => (status ? describeConfState(status.confState) : [])),
+    scene.nodes.flatMap(({ status }) => (status?.voters.length ? describeConfState(status.confState) : [])),
   );
   return (
     <div class="logs">
@@ -103,7 +103,7 @@ function Log({ scene, node, window, isLagging, tellsVoters }: LogProps): JSX.Ele
       </div>
       <div class="indexes">
         <span>{indexesOf(scene, node)}</span>
-        {status && (tellsVoters || isJoint(status.confState)) && (
+        {status && status.voters.length > 0 && (tellsVoters || isJoint(status.confState)) && (
           <span>{`voters ${describeConfState(status.confState)}`}</span>
         )}
         {lag > 0 && (

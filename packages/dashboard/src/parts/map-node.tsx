@@ -10,13 +10,14 @@ interface Props {
   readonly point: Point;
   /** Whether to show its timer and its vote. */
   readonly isDetailed: boolean;
+  readonly isActing: boolean;
   readonly isSelected: boolean;
   readonly onSelect: (() => void) | undefined;
 }
 
 /** One node of the map, with its role and term. */
 export function MapNode(props: Props): JSX.Element {
-  const { node, role, point, isDetailed, isSelected, onSelect } = props;
+  const { node, role, point, isDetailed, isActing, isSelected, onSelect } = props;
   const { id, presence, status } = node;
   const isUp = presence === "up" && status !== undefined;
   const isLeader = isUp && status.role === "leader";
@@ -36,7 +37,7 @@ export function MapNode(props: Props): JSX.Element {
   const labelY = point.y < -1 ? -nodeRadius - (vote === "" ? 15 : 32) : nodeRadius + 25;
   return (
     <g
-      class={`node ${presence} ${isLeader ? "leads" : ""} ${termClass(status?.term ?? 0)}`}
+      class={`node ${presence} ${isLeader ? "leads" : ""} ${isActing ? "acting" : ""} ${termClass(status?.term ?? 0)}`}
       transform={moveTo(point)}
       role={control ? "button" : "img"}
       aria-label={facts.filter((fact) => fact !== "").join(", ")}

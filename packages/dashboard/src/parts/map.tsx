@@ -14,13 +14,15 @@ interface Props {
   readonly onSelect?: ((id: NodeId) => void) | undefined;
   /** The time of a run. With it, the map also shows messages, timers and votes. */
   readonly time?: ReadonlySignal<number>;
+  /** The node that has just taken a step. */
+  readonly acting?: NodeId | undefined;
   readonly selectedMessage?: number | undefined;
   readonly onSelectMessage?: (id: number) => void;
 }
 
 /** The nodes of a group on a circle, their links, and what is on its way between them. */
 export function GroupMap(props: Props): JSX.Element {
-  const { scene, selected, onSelect, time, selectedMessage, onSelectMessage } = props;
+  const { scene, selected, onSelect, time, acting, selectedMessage, onSelectMessage } = props;
   const ids = scene.nodes.map(({ id }) => id);
   const ring = useMemo(() => new Ring(ids), [ids.join()]);
   return (
@@ -37,6 +39,7 @@ export function GroupMap(props: Props): JSX.Element {
           role={roleIn(scene, node)}
           point={ring.at(node.id)}
           isDetailed={time !== undefined}
+          isActing={node.id === acting}
           isSelected={node.id === selected}
           onSelect={onSelect && (() => onSelect(node.id))}
         />

@@ -27,7 +27,7 @@ export function ChapterCard({ player, outline, moment }: Showing): JSX.Element |
       <p aria-live="polite">{chapter.text}</p>
       <div class="row">
         <button type="button" class="primary" disabled={isEnd} onClick={goOn}>
-          Continue
+          {isOver || player.isPlaying.value ? "Continue" : "Show me"}
         </button>
         <button type="button" disabled={place === 0} onClick={() => player.tell(place - 1, true)}>
           Back

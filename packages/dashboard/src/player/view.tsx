@@ -69,6 +69,7 @@ function Cards(showing: Showing): JSX.Element {
         <GroupMap
           scene={moment.scene}
           time={player.time}
+          acting={player.isPlaying.value ? undefined : moment.node}
           selected={picked}
           onSelect={(node) => {
             choice.value = node === picked ? undefined : { kind: "node", id: node };

@@ -126,6 +126,8 @@ export class StageRun implements Run {
 /** Ends the shot in which `error` was thrown, and marks it. */
 export function failedEnding(camera: Camera, error: unknown): Ending {
   camera.end();
+  // What has not arrived is not lost: the run is just over.
+  for (const packet of camera.reel.packetsAt(camera.reel.length)) packet.isLost = false;
   const name = nameFailure(error);
   camera.reel.mark("failure", `${name} fails`);
   const text = error instanceof Error ? error.message : name;
