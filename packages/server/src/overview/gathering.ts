@@ -81,14 +81,23 @@ export class Gathering {
   }
 
   #begin(): void {
-    const { clock, ask } = this.#host;
+    const { clock } = this.#host;
     this.#beginIn(roundMs);
     this.#grace ??= clock.setTimer(graceMs, () => this.show());
     this.#look();
     for (const source of this.#sources.values()) {
-      if (source !== this.#own) void source.ask(ask).then(() => this.#showIfComplete());
+      if (source !== this.#own) void this.#ask(source);
     }
     this.#showIfComplete();
+  }
+
+  async #ask(source: Source): Promise<void> {
+    await source.ask(this.#host.ask);
+    this.#showIfComplete();
+    if (this.#grace !== undefined || source.present === undefined) return;
+    // A round does not wait for a member that is back.
+    const shown = this.#picture?.members.find(({ member }) => member.id === source.id);
+    if (shown?.member.silence !== undefined) this.hurry();
   }
 
   #showIfComplete(): void {

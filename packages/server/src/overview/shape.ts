@@ -21,7 +21,9 @@ export const figure: Shape<number> = (value, name) => {
 
 /** A limit. JSON has null for an infinite one. */
 export const limit: Shape<number> = (value, name) =>
-  value === null ? Infinity : figure(value, name);
+  value === null || (typeof value === "number" && value > Number.MAX_SAFE_INTEGER)
+    ? Infinity
+    : figure(value, name);
 
 /** True or false. */
 export const flag: Shape<boolean> = (value, name) => {
