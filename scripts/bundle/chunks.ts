@@ -18,6 +18,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   node: /packages\/node\/src\/(?!testing|addresses\/free-ports)/,
   client: /packages\/server\/src\/((client|api)\/(?!store|loopback)|version|http\/door\/tokens)/,
   "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
+  http: /packages\/server\/src\/http\//,
   shell:
     /node_modules\/(commander|picocolors)\/|src\/sim\/settings|src\/cli\/shell\/(help|hangup|exit-status)\./,
   "group-commands": /src\/cli\/(group\/|shell\/)/,
