@@ -18,6 +18,8 @@ const timeoutMs = process.env["THOROUGH"] === "1" ? 0 : 600_000;
 
 const include = ["src/**/*.test.ts", "test/**/*.test.ts"];
 
+const dashboardSetup = new URL("./packages/dashboard/test/setup.ts", import.meta.url);
+
 function pureProject(root: string): TestProjectInlineConfiguration {
   return {
     extends: true,
@@ -39,6 +41,7 @@ function realProjects(root: string): TestProjectInlineConfiguration[] {
     root,
     include,
     pool: "forks",
+    setupFiles: name === "dashboard" ? [fileURLToPath(dashboardSetup)] : [],
     // Tests bring their own authorities. To read the machine's doubles the time in which Node.js starts.
     env: { NODE_EXTRA_CA_CERTS: "" },
     maxWorkers: realWorkerCount,

@@ -1,7 +1,7 @@
 import axe from "axe-core";
-import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
-import { afterAll, expect, onTestFinished } from "vitest";
-import { chromiumOptions } from "../../../scripts/chromium.ts";
+import type { BrowserContextOptions, Page } from "playwright-core";
+import { expect, onTestFinished } from "vitest";
+import { runningBrowser } from "./running-browser.ts";
 
 // The page under test is that of the bundle: run `npm run bundle` after a change.
 export { servePage } from "../../server/test/page-server.ts";
@@ -14,13 +14,6 @@ export interface PageOptions extends BrowserContextOptions {
 
 /** Ends what hangs. It does not judge what is slow. */
 const deadlineMs = 60_000;
-
-let browser: Promise<Browser> | undefined;
-afterAll(async () => {
-  const started = browser;
-  browser = undefined;
-  await (await started)?.close();
-});
 
 /**
  * Opens `url` in a fresh page, which is closed when the test ends. The test fails if the page or its worker
@@ -41,8 +34,7 @@ export async function watchedPage(
   url: string,
   options: BrowserContextOptions = {},
 ): Promise<{ readonly page: Page; readonly faults: readonly string[] }> {
-  browser ??= chromiumOptions().then((launch) => chromium.launch(launch));
-  const context = await (await browser).newContext(options);
+  const context = await (await runningBrowser()).newContext(options);
   onTestFinished(() => context.close());
   context.setDefaultTimeout(deadlineMs);
   const faults: string[] = [];

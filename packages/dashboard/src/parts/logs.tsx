@@ -15,7 +15,9 @@ interface Props {
 export function Logs({ scene, lagging = [] }: Props): JSX.Element {
   const window = windowOf(scene);
   const configurations = new Set(
-    scene.nodes.flatMap(({ status }) => (status?.voters.length ? describeConfState(status.confState) : [])),
+    scene.nodes.flatMap(({ status }) =>
+      status?.voters.length ? describeConfState(status.confState) : [],
+    ),
   );
   return (
     <div class="logs">
