@@ -26,6 +26,7 @@ test("LoadRing keeps five minutes, and does not take an earlier lap for the pres
   ring.countApplied(1);
   now = sampleCountMax * 1000;
   expect(ring.since(0)[0]).toEqual({ atMs: 0, appliedCount: 1 });
+  ring.countApplied(1);
   now = 1_000_000_000;
   const samples = ring.since(0);
   expect(samples).toHaveLength(sampleCountMax);
