@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { call } from "./calls/call.ts";
 import { Dialog } from "./calls/dialog.tsx";
-import { counted } from "./calls/words.ts";
+import { counted, sentence } from "./calls/words.ts";
 
 /** A change of members, as `POST /v1/members` takes it. */
 interface Wish {
@@ -98,7 +98,7 @@ function Steps({ steps }: { readonly steps: readonly Step[] }): VNode {
             </p>
             {warnings.map(({ message }) => (
               <p>
-                <span class="badge warning">warning</span> {message}
+                <span class="badge warning">warning</span> {sentence(message)}
               </p>
             ))}
           </li>

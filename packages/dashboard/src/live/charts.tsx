@@ -97,7 +97,7 @@ function Chart({ measure, series, library }: ChartProps): VNode {
   const time = times[pointed ?? -1];
   return (
     <section class="card chart">
-      <div class="row heading">
+      <div class="row titled">
         <h2>{measure.title}</h2>
         <small class="muted">
           {time === undefined ? measure.unit : `at ${timeOfDay(time * 1000)}`}
@@ -110,7 +110,7 @@ function Chart({ measure, series, library }: ChartProps): VNode {
             <svg viewBox="0 0 22 4" aria-hidden="true" style={{ color: `var(${colorOf(at)})` }}>
               <path d="M0 2h22" stroke-dasharray={dashes[at % dashes.length]?.join(" ")} />
             </svg>
-            <span class="muted">Node {id}</span>{" "}
+            <span class="muted">n{id}:</span>{" "}
             {valueText(
               measure,
               pointed === undefined
@@ -169,7 +169,13 @@ function optionsOf(
         size: 22,
         space: 84,
         grid: { show: false },
-        values: (_plot, times) => times.map((time) => timeOfDay(time * 1000)),
+        // A label at the very end would be cut off.
+        values: (plot, times) =>
+          times.map((time) =>
+            plot.valToPos(time, "x") > plot.bbox.width / devicePixelRatio - 24
+              ? ""
+              : timeOfDay(time * 1000),
+          ),
       },
       {
         ...axis,

@@ -29,16 +29,20 @@ const columns = [
 export function Members({ update, verdict, selected, mayWrite }: MembersProps): VNode {
   const [operation, setOperation] = useState<Operation | undefined>(undefined);
   const button = (label: string, next: Operation): VNode => (
-    <button type="button" class="small" onClick={() => setOperation(next)}>
-      {label}
-      {"id" in next && <span class="spoken"> node {next.id}</span>}…
+    <button
+      type="button"
+      class="small"
+      aria-label={"id" in next ? `${label} node ${next.id}…` : undefined}
+      onClick={() => setOperation(next)}
+    >
+      {label}…
     </button>
   );
   const row = (member: MemberUpdate): VNode => {
     const { id, role } = member;
     return (
       <tr key={id} aria-current={id === selected}>
-        <Cells member={member} lag={verdict.lags.get(id)} />
+        <Cells member={member} isLagging={verdict.lags.has(id)} />
         {mayWrite && (
           <td class="changes">
             {role === "learner" && button("Promote", { kind: "promote", id })}{" "}
@@ -50,7 +54,7 @@ export function Members({ update, verdict, selected, mayWrite }: MembersProps): 
   };
   return (
     <section class="card">
-      <div class="row heading">
+      <div class="row titled">
         <h2>Members</h2>
         {mayWrite && (
           <>
@@ -95,7 +99,7 @@ function Head({ mayWrite }: { readonly mayWrite: boolean }): VNode {
   );
 }
 
-function Cells(props: { readonly member: MemberUpdate; readonly lag: number | undefined }): VNode {
+function Cells(props: { readonly member: MemberUpdate; readonly isLagging: boolean }): VNode {
   const { id, role, address, version, priority, status, silence } = props.member;
   const present = silence ? undefined : status;
   return (
@@ -107,7 +111,7 @@ function Cells(props: { readonly member: MemberUpdate; readonly lag: number | un
         )}
         {present && `${present.role}, term ${present.term}`}{" "}
         {present && present.state !== "running" && <span class="badge error">{present.state}</span>}{" "}
-        {props.lag !== undefined && <span class="badge warning">lags</span>}
+        {props.isLagging && silence?.kind !== "down" && <span class="badge warning">lags</span>}
         {silence && <small class="muted">{silence.reason}</small>}
       </td>
       <td>{role === "none" ? "no member" : role}</td>

@@ -74,10 +74,10 @@ function TransferDialog({ update, leader, onClose }: GroupProps): VNode {
 
 function SnapshotDialog({ update: { reporter }, onClose }: GroupProps): VNode {
   const run = async (signal: AbortSignal): Promise<string> => {
-    const taken = await call<{ index: number; bytes: number }>("v1/snapshot", signal, {
-      timeoutMs: 60_000,
-    });
-    return `Node ${reporter} has a snapshot up to entry ${formatCount(taken.index)}, of ${size(taken.bytes)}.`;
+    const body = { timeoutMs: 60_000 };
+    const taken = await call<{ index: number; bytes: number }>("v1/snapshot", signal, body);
+    const end = formatCount(taken.index);
+    return `Node ${reporter} has a snapshot up to entry ${end}, of ${size(taken.bytes)}.`;
   };
   return (
     <Dialog

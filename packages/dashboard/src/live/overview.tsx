@@ -26,7 +26,7 @@ export function Overview({ history, verdict, mayWrite }: OverviewProps): VNode {
   return (
     <>
       {update.findings.length > 0 && <Findings findings={update.findings} />}
-      <div class="split even">
+      <div class="split scene">
         <section class="card">
           <h2>Nodes</h2>
           <GroupMap

@@ -63,7 +63,7 @@ function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode
   const named = troubles.map(({ id }) => id).join(", ");
   return (
     <section class={`card verdict is-${isOld ? "old" : tone}`} aria-label="Verdict">
-      <span class="mark" aria-hidden="true">
+      <span class="sign" aria-hidden="true">
         {isOld ? "?" : marks[tone]}
       </span>
       <h2>

@@ -105,6 +105,8 @@ export function Dialog(props: DialogProps): VNode {
             <button
               class={props.isDangerous === true ? "danger" : "primary"}
               aria-disabled={isBusy}
+              // The second half of a double click must not confirm what the first has just shown.
+              onClick={(event) => event.detail > 1 && event.preventDefault()}
             >
               {props.action}
             </button>

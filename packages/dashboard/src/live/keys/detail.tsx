@@ -22,7 +22,7 @@ export function Detail({ name, entry, mayWrite }: DetailProps): VNode {
   const [doomed, setDoomed] = useState<Entry | undefined>(undefined);
   return (
     <section class="card detail">
-      <div class="row heading">
+      <div class="row titled">
         <h2>
           <bdi class="bytes">{spelledKey(name)}</bdi>
         </h2>

@@ -71,7 +71,7 @@ export function KeyList({ sight: { place, page }, chosen, go }: ListProps): VNod
           {sentence(error.message)}
         </p>
       )}
-      <div class="row heading">
+      <div class="row titled">
         <small class="muted">
           {entries.length === 0 ? "No keys" : counted(entries.length, "key")}
           {more && " and more"}, at revision {formatCount(revision)}

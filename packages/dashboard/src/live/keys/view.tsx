@@ -41,7 +41,7 @@ export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
       )}
       <div class="split">
         <section class="card">
-          <div class="row heading">
+          <div class="row titled">
             <h2>Keys</h2>
             {mayWrite && draft.value === undefined && (
               <button type="button" class="small" onClick={begin}>
