@@ -40,9 +40,9 @@ export function MapNode(props: Props): JSX.Element {
       class={`node ${presence} ${isLeader ? "leads" : ""} ${isActing ? "acting" : ""} ${termClass(status?.term ?? 0)}`}
       transform={moveTo(point)}
       role={control ? "button" : "img"}
-      aria-label={facts.filter((fact) => fact !== "").join(", ")}
       {...control}
     >
+      <title>{facts.filter((fact) => fact !== "").join(", ")}</title>
       <circle class={isSelected ? "halo selected" : "halo"} r={nodeRadius + 10} />
       {isDetailed && isUp && !isLeader && (
         <circle
