@@ -88,7 +88,11 @@ export const packageRules: readonly PackageRule[] = [
     name: "@quorate/dashboard",
     pure: false,
     mayImport: ["@quorate/core", "@quorate/runtime", "@quorate/sim"],
-    testsMayImport: ["packages/server/test/", "scripts/chromium.ts"],
+    testsMayImport: [
+      "packages/server/test/",
+      "packages/node/test/certificates.ts",
+      "scripts/chromium.ts",
+    ],
     mayUse: undefined,
   },
 ];
