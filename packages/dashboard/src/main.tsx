@@ -12,7 +12,7 @@ addEventListener("paste", (event) => take(event, event.clipboardData));
 router.follow();
 render(<App router={router} />, document.body);
 
-/** Opens what is dropped or pasted, unless it is meant for a field. The live group is left only for a file. */
+/** Opens what is dropped or pasted outside a field. Only a file replaces a live group. */
 function take(event: Event, data: DataTransfer | null): void {
   const { target } = event;
   const [file, text] = [data?.files.item(0), data?.getData("text/plain") ?? ""];

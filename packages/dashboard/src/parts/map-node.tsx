@@ -23,6 +23,7 @@ export function MapNode(props: Props): JSX.Element {
   const isLeader = isUp && status.role === "leader";
   const vote = isDetailed ? voteOf(node) : "";
   const facts = [`node ${id}`, role, isUp ? `term ${status.term}` : "", vote];
+  const looks = [presence, isLeader && "leads", isActing && "acting", termClass(status?.term ?? 0)];
   const control = onSelect && {
     tabindex: 0,
     "aria-pressed": isSelected,
@@ -37,7 +38,7 @@ export function MapNode(props: Props): JSX.Element {
   const labelY = point.y < -1 ? -nodeRadius - (vote === "" ? 15 : 32) : nodeRadius + 25;
   return (
     <g
-      class={`node ${presence} ${isLeader ? "leads" : ""} ${isActing ? "acting" : ""} ${termClass(status?.term ?? 0)}`}
+      class={`node ${looks.filter(Boolean).join(" ")}`}
       transform={moveTo(point)}
       role={control ? "button" : "img"}
       {...control}
@@ -70,7 +71,7 @@ export function MapNode(props: Props): JSX.Element {
   );
 }
 
-/** The votes that a node has collected, or else the one that it gave. */
+/** The votes that a node has collected, or else how long it has promised to give none, or the one it gave. */
 function voteOf({ presence, status, votes }: SceneNode): string {
   if (presence !== "up" || status === undefined) return "";
   if (status.role !== "follower" && votes.length > 0) {
@@ -80,5 +81,6 @@ function voteOf({ presence, status, votes }: SceneNode): string {
     const count = votes.filter((id) => status.voters.includes(id)).length;
     return `${count} of ${status.voters.length} ${noun}s`;
   }
+  if (status.leasePromiseTicks > 0) return `promise: ${status.leasePromiseTicks} ticks`;
   return status.vote === none ? "" : `voted for n${status.vote}`;
 }

@@ -13,7 +13,7 @@ export class WorkerLine {
   readonly #onReply: (request: Request, reply: Reply) => void;
   /** The first one is being answered. */
   readonly #requests: Request[] = [];
-  #deadline: number | undefined;
+  #deadline: ReturnType<typeof setTimeout> | undefined;
 
   constructor(onReply: (request: Request, reply: Reply) => void) {
     this.#onReply = onReply;
@@ -32,8 +32,9 @@ export class WorkerLine {
   /** Of successive requests to `go` somewhere that have to wait, only the last one is sent. */
   ask(request: Request): void {
     const requests = this.#requests;
-    if (request.kind === "go" && requests.length > 1 && requests.at(-1)?.kind === "go")
+    if (request.kind === "go" && requests.length > 1 && requests.at(-1)?.kind === "go") {
       requests.pop();
+    }
     if (requests.length > waitingCountMax) return;
     if (requests.push(request) === 1) this.#sendNext();
   }

@@ -98,8 +98,9 @@ function Marks({ player, outline }: Omit<Showing, "moment">): JSX.Element {
   for (const mark of outline.marks) {
     const slot = Math.round((slotCount * mark.position) / (outline.length || 1));
     const other = slots.get(slot);
-    if (other === undefined || ranks.indexOf(other.kind) < ranks.indexOf(mark.kind))
+    if (other === undefined || ranks.indexOf(other.kind) < ranks.indexOf(mark.kind)) {
       slots.set(slot, mark);
+    }
   }
   // The keyboard reaches marks by Page Up and Page Down.
   return (

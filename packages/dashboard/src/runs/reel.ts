@@ -80,13 +80,6 @@ export class Reel {
     return this.#frame(this.length).nodes;
   }
 
-  /** The median time that the messages took which arrived; 0 if none did. */
-  get usualTravel(): number {
-    const arrived = this.#packets.filter(({ isLost }) => !isLost);
-    const times = Float64Array.from(arrived, ({ sentAt, dueAt }) => dueAt - sentAt).sort();
-    return times[times.length >> 1] ?? 0;
-  }
-
   /** A message leaves. One that `isLost` is shown until `dueAt`, unless it arrives after all. */
   send(message: Message, dueAt: number, isLost: boolean): Packet {
     return this.#launch({ message, sentAt: this.now, dueAt, isLost, isCopy: false });

@@ -36,7 +36,7 @@ export function proposalRule({ cause, old, now, who }: Turn): Rule | undefined {
 }
 
 /** A node is asked for a read, by a client or by a follower. */
-export function readRule({ cause, old, now, who, after }: Turn): Rule | undefined {
+export function readingRule({ cause, old, now, who, after }: Turn): Rule | undefined {
   const source = "thesis §6.4";
   if (now.pendingReadCount > old.pendingReadCount) {
     const text =

@@ -1,6 +1,6 @@
 import { isJoint, type Message, none, type Status } from "@quorate/core";
 import type { Happening } from "./happening.ts";
-import { proposalRule, readRule, releaseRule, transferRule } from "./rule-calls.ts";
+import { proposalRule, readingRule, releaseRule, transferRule } from "./rule-calls.ts";
 import { endText, majorityText, nodesText, rule, type Turn } from "./rule-facts.ts";
 import {
   appendRule,
@@ -62,7 +62,7 @@ function causeRule(turn: Turn): Rule | undefined {
     case "change":
       return proposalRule(turn);
     case "read":
-      return readRule(turn);
+      return readingRule(turn);
     case "forget-leader":
       if (old.leader === now.leader) return undefined;
       return rule(
@@ -86,7 +86,7 @@ function causeRule(turn: Turn): Rule | undefined {
 function messageRule(turn: Turn, message: Message): Rule | undefined {
   const { old, now, who } = turn;
   if (message.kind === "propose") return proposalRule(turn);
-  if (message.kind === "read-index") return readRule(turn);
+  if (message.kind === "read-index") return readingRule(turn);
   const { from, term } = message;
   if (term < old.term) {
     // A stale vote may still tell of a commit; anything else that moves a node is no rule's doing.

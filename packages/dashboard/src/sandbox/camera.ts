@@ -47,8 +47,9 @@ export class Camera {
 
   /** Adds words to the text of the present shot. */
   remark(text: string): void {
-    if (this.#shot !== undefined)
+    if (this.#shot !== undefined) {
       this.#shot = { ...this.#shot, text: `${this.#shot.text ?? ""}${text}` };
+    }
   }
 
   /** Ends the present shot, if there is one. */
@@ -80,8 +81,9 @@ export class Camera {
     const stage = this.#stage;
     if (stage === undefined || id === none) return undefined;
     const { status } = stage.node(id);
-    if (status !== undefined)
+    if (status !== undefined) {
       return { presence: "up", status, terms: termsOf(stage.jury.logOf(id)) };
+    }
     const { status: last, terms } = at(this.reel.nodes, id - 1);
     return { presence: "down", status: last, terms };
   }

@@ -101,11 +101,12 @@ export class StageRun implements Run {
     while (this.#autopilot !== undefined && condition()) {
       const autopilot = this.#autopilot;
       if (this.#reel.length < this.#lengthMax) this.#film(() => autopilot.advance());
-      else
+      else {
         this.#end({
           text: "The run is as long as it can be. Go back, or start another.",
           failure: undefined,
         });
+      }
     }
   }
 

@@ -35,8 +35,9 @@ export function addressOf(
   const next = new URLSearchParams(parameters);
   for (const name of ["do", "at"]) next.delete(name);
   // Chat programs leave punctuation at the end out of a link, so it ends with a number.
-  if (edits.length > 0)
+  if (edits.length > 0) {
     next.set("do", edits.map(({ at, act, target }) => `${at}${act}${target}`).join("-"));
+  }
   next.set("at", String(position));
   return `#${next.toString()}`;
 }

@@ -14,8 +14,9 @@ export type Opened = URLSearchParams | Origin;
  * `RangeError` if it is none of these.
  */
 export async function opened(file: Blob): Promise<Opened> {
-  if (file.size > fileBytesMax)
+  if (file.size > fileBytesMax) {
     throw new RangeError(`the file has more than ${fileBytesMax} bytes`);
+  }
   const bytes = new Uint8Array(await file.arrayBuffer());
   if (String.fromCharCode(...bytes.subarray(0, 7)) === "QFLIGHT") return { kind: "flight", bytes };
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
@@ -28,7 +29,8 @@ export async function opened(file: Blob): Promise<Opened> {
   const seed = seedIn(text);
   if (seed !== undefined) return seed;
   throw new RangeError(
-    "this is no flight record (quorate flight-record makes one), no scenario of quorate sim, and names no seed",
+    "this is no flight record (quorate flight-record makes one), " +
+      "no scenario of quorate sim, and names no seed",
   );
 }
 

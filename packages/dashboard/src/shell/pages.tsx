@@ -29,7 +29,7 @@ export function StoryList(): JSX.Element {
 /** The ways to open a run that went wrong. */
 export function OpenPage({ router }: { readonly router: Router }): JSX.Element {
   return (
-    <div class="split even">
+    <div class="split halves">
       <section class="card">
         <h2>Open a file</h2>
         <p>

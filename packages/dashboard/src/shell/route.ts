@@ -67,8 +67,9 @@ export class Router {
     if (has("file")) return this.#served(parameters);
     if (has("dropped")) {
       const name = parameters.get("dropped") ?? "";
-      if (this.#dropped?.name !== name)
+      if (this.#dropped?.name !== name) {
         throw new RangeError(`no address can hold ${name}: drop it here again`);
+      }
       return { kind: "run", parameters, place: await placeOf(parameters, this.#dropped.origin) };
     }
     if (this.hasGroup && !["nodes", "story", "scenario", "seed"].some(has)) return { kind: "live" };
@@ -87,8 +88,9 @@ export class Router {
       );
     }
     const what = await opened(await response.blob());
-    if (!(what instanceof URLSearchParams))
+    if (!(what instanceof URLSearchParams)) {
       return { kind: "run", parameters, place: await placeOf(parameters, what) };
+    }
     for (const [name, value] of parameters) if (name !== "file") what.set(name, value);
     return this.#routeOf(what);
   }

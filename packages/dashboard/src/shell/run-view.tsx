@@ -45,7 +45,7 @@ function addressNow({ edits, moment }: Player, parameters: URLSearchParams): str
 
 /** Rewrites the address after each edit, and whenever time stands still. Returns how to stop that. */
 function keepAddress(player: Player, parameters: URLSearchParams): () => void {
-  let timer: number | undefined;
+  let timer: ReturnType<typeof setTimeout> | undefined;
   let { hash } = location;
   const write = (): void => {
     timer = undefined;
