@@ -111,6 +111,19 @@ export const floorPlan: FloorPlan = {
     "cli/sim/",
     "cli/",
   ],
+  dashboard: [
+    "scene/",
+    "runs/",
+    "stories/",
+    "records/",
+    "sandbox/",
+    "parts/",
+    "player/",
+    "live/calls/",
+    "live/keys/",
+    "live/",
+    "shell/",
+  ],
 };
 
 /** The files directly in `src/` that other packages import. They may import from every room. */

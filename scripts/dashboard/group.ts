@@ -1,0 +1,64 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { type Browser, chromium } from "playwright-core";
+import { chromiumOptions } from "../chromium.ts";
+import { root } from "../tree.ts";
+
+/** A running node. */
+export interface Served {
+  readonly url: string;
+  readonly process: ChildProcess;
+}
+
+/** Runs `work` with a browser and a new group of `count` nodes that is ready, and then ends all of them. */
+export async function withGroup(
+  count: number,
+  work: (browser: Browser, nodes: readonly Served[]) => Promise<void>,
+): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), "quorate-dashboard-"));
+  const addresses = await freeAddresses(2 * count);
+  const cluster = addresses.slice(count).map((address, offset) => `${offset + 1}=${address}`);
+  const nodes = addresses.slice(0, count).map((http, offset): Served => {
+    const id = String(offset + 1);
+    const options = { id, cluster: cluster.join(), http, "data-dir": join(folder, id) };
+    const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
+    const args = [join(root, "bin/quorate.js"), "serve", ...words];
+    return { url: `http://${http}/`, process: spawn(process.execPath, args, { stdio: "ignore" }) };
+  });
+  const ends = nodes.map((node) => once(node.process, "exit"));
+  try {
+    for (const { url } of nodes) await untilReady(url);
+    const browser = await chromium.launch(await chromiumOptions());
+    try {
+      await work(browser, nodes);
+    } finally {
+      await browser.close();
+    }
+  } finally {
+    for (const node of nodes) node.process.kill("SIGKILL");
+    await Promise.all(ends);
+    rmSync(folder, { recursive: true });
+  }
+}
+
+async function untilReady(url: string): Promise<void> {
+  const signal = AbortSignal.timeout(60_000);
+  while ((await fetch(`${url}readyz`, { signal }).catch(() => undefined))?.ok !== true) {
+    await delay(100, undefined, { signal });
+  }
+}
+
+async function freeAddresses(count: number): Promise<string[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
+  await Promise.all(servers.map((server) => once(server, "listening")));
+  return servers.map((server) => {
+    const address = server.address();
+    server.close();
+    return `127.0.0.1:${typeof address === "object" ? (address?.port ?? 0) : 0}`;
+  });
+}
