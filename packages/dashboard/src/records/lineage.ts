@@ -2,8 +2,8 @@ import type { EntryId, Message, Status, Term } from "@quorate/core";
 import type { TermRun } from "../scene/scene.ts";
 
 /**
- * Tells the terms of a log from its last entry. One leader makes all entries of a term, and logs that share an
- * entry share all before it (Log Matching, §5.3), so it is enough to know which entry each term follows.
+ * Tells the terms of a log from its last entry. One leader makes all entries of a term, and logs with the
+ * same entry agree before it (Log Matching, §5.3), so it is enough to know which entry each term follows.
  */
 export class Lineage {
   readonly #follows = new Map<Term, EntryId>();

@@ -52,7 +52,7 @@ async function film(
   const ending = endOn(camera, result);
   const { reel, tickMs } = camera;
   const { length, marks } = reel;
-  const pace = tickMs * ticksPerSecond;
+  const pace = Math.max(1, tickMs) * ticksPerSecond;
   const outline: Outline = { title, length, pace, marks, chapters: [], ending, isEditable: false };
   return {
     outline: () => outline,
@@ -62,7 +62,7 @@ async function film(
   };
 }
 
-/** Adds the failure as the last step. A run that the full reel has ended has no room for it, so that throws. */
+/** Adds the failure as the last step. If it is that the reel is full, this throws again. */
 function endOn(camera: WholeCamera, { failure, expect }: Result): Ending {
   const name = failure === undefined ? "holds" : nameWholeFailure(failure);
   const surprise =

@@ -34,7 +34,7 @@ export interface FlightStep {
 
 /** What is known of the latest step of a replay without any work. */
 export interface FlightGlance {
-  /** The kind of its input: `step` for a message. Undefined at the beginning, and where states are compared. */
+  /** The kind of its input: `step` for a message. Undefined if there is none, as at the beginning. */
   readonly kind: FlightInput["kind"] | undefined;
   /** The message that the core got. */
   readonly received: Message | undefined;
