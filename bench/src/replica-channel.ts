@@ -1,6 +1,9 @@
 import { type ChildProcess, fork } from "node:child_process";
 import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
 
+/** The compiled program of a replica, for the source as well as for the build. */
+const program = new URL("../dist/replica-process.js", import.meta.url);
+
 /** A replica's process, and how to communicate with it. */
 export interface ReplicaChannel {
   readonly child: ChildProcess;
@@ -12,7 +15,7 @@ export interface ReplicaChannel {
 
 /** Starts a replica of the product in a separate process, with IPC; `flags` are for Node.js. */
 export function forkReplica(config: ReplicaConfig, flags: readonly string[] = []): ReplicaChannel {
-  const child = fork(new URL("./replica-process.js", import.meta.url), { execArgv: [...flags] });
+  const child = fork(program, { execArgv: [...flags] });
   child.send(config);
   return {
     child,

@@ -110,9 +110,14 @@ function nowMs(): number {
 }
 
 function usage(): Usage {
-  const { rss, heapUsed } = process.memoryUsage();
+  const { rss, heapUsed, arrayBuffers } = process.memoryUsage();
   const { user, system } = process.cpuUsage();
-  return { rssBytes: rss, heapUsedBytes: heapUsed, cpuMicroseconds: user + system };
+  return {
+    rssBytes: rss,
+    heapUsedBytes: heapUsed,
+    arrayBufferBytes: arrayBuffers,
+    cpuMicroseconds: user + system,
+  };
 }
 
 /** The name under which the time of an event is stored. */

@@ -73,6 +73,8 @@ export interface LoadResult {
 export interface Usage {
   readonly rssBytes: number;
   readonly heapUsedBytes: number;
+  /** The contents of array buffers, which are not on the heap. */
+  readonly arrayBufferBytes: number;
   /** The processor time of all its threads since it started, in microseconds. */
   readonly cpuMicroseconds: number;
 }

@@ -1,6 +1,12 @@
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { coreAllocations } from "../src/counts/core-allocations.ts";
+import { countLoneHeap } from "../src/counts/heap-counts.ts";
+import { launchUncollected } from "../src/counts/replica-counts.ts";
 import { measureMessages } from "../src/messages.ts";
+import { ProcessGroup } from "../src/process-group.ts";
 import { LocalGroup } from "./local-group.ts";
 
 /**
@@ -23,6 +29,19 @@ describe("the core", () => {
     for (const { name, value, floor } of measureMessages()) {
       expect(value, name).toBeLessThanOrEqual(floor?.value ?? 0);
     }
+  });
+});
+
+describe("a replica in a process of its own", () => {
+  test("allocates little for a lone write", async () => {
+    const dir = mkdtempSync(join(tmpdir(), "quorate-counts-"));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    const group = await ProcessGroup.launch(launchUncollected, 3, dir);
+    onTestFinished(() => group.close());
+    const { leader, follower } = await countLoneHeap(group);
+    expect(Math.min(leader, follower)).toBeGreaterThan(0);
+    expect(leader).toBeLessThan(40_000);
+    expect(follower).toBeLessThan(27_000);
   });
 });
 

@@ -6,6 +6,7 @@ import type { ProcessGroup } from "../process-group.ts";
 import type { Allocations } from "./allocation-meter.ts";
 import type { CoreSetting } from "./core-allocations.ts";
 import type { Counted } from "./counted.ts";
+import { countLogMemory } from "./heap-counts.ts";
 import {
   countAllocations,
   countIdle,
@@ -14,6 +15,7 @@ import {
   heartbeatsPerSecond,
   startCounted,
   startForAllocations,
+  startKeepingLog,
 } from "./replica-counts.ts";
 import { Samples } from "../samples.ts";
 import type { ReplicaAllocations, ReplicaCounts } from "./replica-meters.ts";
@@ -29,6 +31,7 @@ export async function measureCounts(dir: string, isQuick: boolean): Promise<Figu
       ...allocationFigures(await countAllocations(group, load(1, 16, 500)), "a lone client"),
       ...allocationFigures(await countAllocations(group, load(64, 16, 6400)), "64 clients"),
     ])),
+    ...(await withGroup(dir, startKeepingLog, memoryFigures)),
     ...(await withGroup(dir, startCounted, (group) => loadFigures(group, isQuick ? 3 : 7))),
   );
   return figures;
@@ -51,6 +54,15 @@ async function withGroup(
     await group.close();
     rmSync(groupDir, { recursive: true, force: true });
   }
+}
+
+async function memoryFigures(group: ProcessGroup): Promise<readonly Figure[]> {
+  const { leader, follower } = await countLogMemory(group, 300_000);
+  const common = { group: "counts", unit: "bytes", better: "less" } as const;
+  return [
+    { ...common, name: "memory per entry of 16 B in the log of the leader", value: leader },
+    { ...common, name: "memory per entry of 16 B in the log of a follower", value: follower },
+  ];
 }
 
 /** Everything except allocations, for the same writes by an increasing number of clients. */

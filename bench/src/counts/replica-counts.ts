@@ -31,11 +31,18 @@ export function startCounted(size: number, dir: string): Promise<ProcessGroup> {
   );
 }
 
+/** Starts a replica that collects no garbage for a while, so that its allocations can be counted. */
+export const launchUncollected: Launch = (id, cluster, dataDir) =>
+  forkReplica({ id, cluster, dataDir, tickMs }, collectionFlags);
+
 /** Starts a group whose allocations can be counted. */
 export function startForAllocations(size: number, dir: string): Promise<ProcessGroup> {
-  return startWarm(size, dir, (id, cluster, dataDir) =>
-    forkReplica({ id, cluster, dataDir, tickMs }, collectionFlags),
-  );
+  return startWarm(size, dir, launchUncollected);
+}
+
+/** Starts a group that never shortens its logs. */
+export function startKeepingLog(size: number, dir: string): Promise<ProcessGroup> {
+  return ProcessGroup.start(size, dir, tickMs, { keepsLog: true });
 }
 
 async function startWarm(size: number, dir: string, launch: Launch): Promise<ProcessGroup> {

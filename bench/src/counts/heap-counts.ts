@@ -1,0 +1,75 @@
+import type { ProcessGroup } from "../process-group.ts";
+import type { Usage } from "../replica-protocol.ts";
+import { Samples } from "../samples.ts";
+import { loadOnce } from "../whole-figures.ts";
+import { Counted } from "./counted.ts";
+
+/** A number of bytes per entry, for each role. */
+export interface RoleBytes {
+  readonly leader: number;
+  readonly follower: number;
+}
+
+/**
+ * The memory that stays in use for each of `writes` entries of 16 B: heap and array buffers, after all
+ * garbage is collected. The replicas of `group` must keep their logs.
+ */
+export async function countLogMemory(group: ProcessGroup, writes: number): Promise<RoleBytes> {
+  const clients = 256;
+  // Compiled code, and buffers that grow to their size, do not belong to the log.
+  await write(group, clients, 20_000);
+  await collectGarbage(group);
+  const before = await readUsage(group);
+  const leader = await write(group, clients, writes);
+  await collectGarbage(group);
+  const counted = new Counted({ leader, before, after: await readUsage(group), per: writes });
+  const used = (usage: Usage): number => usage.heapUsedBytes + usage.arrayBufferBytes;
+  return { leader: counted.leader(used), follower: counted.follower(used) };
+}
+
+/**
+ * The bytes of heap that a lone write of 16 B allocates, including its client. The replicas of `group` need
+ * `collectionFlags`: while nothing is collected, the heap grows by just what is allocated. Unlike the
+ * profiler, this slows nothing down. It is the median of several rounds: the compiler allocates in some.
+ */
+export async function countLoneHeap(group: ProcessGroup): Promise<RoleBytes> {
+  const writes = 200;
+  await write(group, 1, 1000);
+  await collectGarbage(group);
+  const rounds: Counted<Usage>[] = [];
+  for (let round = 0; round < 5; round++) {
+    const leader = await group.leader();
+    const before = await readUsage(group);
+    await loadOnce(group, leader, { clients: 1, bytes: 16, writes, seconds: 600 });
+    rounds.push(new Counted({ leader, before, after: await readUsage(group), per: writes }));
+  }
+  const used = ({ heapUsedBytes }: Usage): number => heapUsedBytes;
+  return {
+    leader: new Samples(rounds.map((round) => round.leader(used))).median,
+    follower: new Samples(rounds.map((round) => round.follower(used))).median,
+  };
+}
+
+/** Writes, and waits until every replica has applied everything. Returns the leader. */
+async function write(group: ProcessGroup, clients: number, writes: number): Promise<number> {
+  const leader = await group.leader();
+  await loadOnce(group, leader, { clients, bytes: 16, writes, seconds: 600 });
+  await group.settled();
+  return leader;
+}
+
+async function collectGarbage(group: ProcessGroup): Promise<void> {
+  for (const id of group.running) {
+    // The array buffers that one collection frees are subtracted only when the next one starts.
+    await group.ask(id, { kind: "collect-garbage" }, "collected");
+    await group.ask(id, { kind: "collect-garbage" }, "collected");
+  }
+}
+
+async function readUsage(group: ProcessGroup): Promise<Map<number, Usage>> {
+  const usages = new Map<number, Usage>();
+  for (const id of group.running) {
+    usages.set(id, (await group.ask(id, { kind: "usage" }, "usage")).usage);
+  }
+  return usages;
+}
