@@ -13,6 +13,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { promisify } from "node:util";
+import type { Floor } from "./figure.ts";
 import { Samples } from "./samples.ts";
 
 /** What this machine can do at best, measured next to the product in the same run. */
@@ -48,6 +49,11 @@ export async function measureLoneWriteFloor(dir: string): Promise<number> {
   const sync = await measureDataSync(dir, 128, 100);
   const roundTrip = await measureRoundTrip(200);
   return sync.median + roundTrip.median;
+}
+
+/** The floor of a lone write, from several results of `measureLoneWriteFloor`. */
+export function loneWriteFloorOf(timesMs: readonly number[]): Floor {
+  return { name: "data sync + round trip", value: new Samples(timesMs).median };
 }
 
 /** Sequential writing with one sync at the end, in bytes per second. */

@@ -15,7 +15,9 @@ import { countWorse, formatHistory } from "./history.ts";
 import { readLandings, recordLanding } from "./landing.ts";
 import { measureMessages } from "./messages.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
+import { measureDoorPeers } from "./peers/door-peers.ts";
 import { measureFailoverPeers } from "./peers/failover-peers.ts";
+import { peerWords } from "./peers/peer-builds.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
 import { measureWholePeers } from "./peers/whole-peers.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
@@ -25,7 +27,8 @@ import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
-                            [--growth] [--store] [--locks] [--typed] [--peers]
+                            [--growth] [--store] [--locks] [--typed]
+                            [--peers [--door] [--only NAME,...]]
                             [--minutes N] [--record] [--json FILE] [--dir DIR]
        npm run bench -- --history
        npm run bench -- --charts [--json FILE]...
@@ -42,8 +45,10 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
-  --peers      beside other systems instead, the first three or some of them: builds the others first, and
-               takes turns with them
+  --peers      beside other systems instead, the first three and --door, or some of them: builds the others
+               first, and takes turns with them
+  --door       with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
+  --only NAMES with --peers: only these of ${peerWords.join(",")}
   --record     adds a line with the ratios and counts to bench/history/landings.jsonl
   --history    only shows the counts of the last lines there side by side, and marks what got worse
   --charts     only draws the charts of docs/charts from the JSON file, or from several
@@ -74,12 +79,15 @@ interface Choice {
   readonly core: boolean;
   readonly whole: boolean;
   readonly failover: boolean;
+  readonly door: boolean;
   readonly store: boolean;
   readonly locks: boolean;
   readonly counts: boolean;
   readonly "catch-up": boolean;
   readonly growth: boolean;
   readonly typed: boolean;
+  /** The peers to measure. */
+  readonly only: readonly string[];
   /** How long memory is observed. */
   readonly minutes: number;
   /** The directory, which determines the disk to measure. */
@@ -101,6 +109,8 @@ async function main(): Promise<void> {
       typed: { type: "boolean", default: false },
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
+      door: { type: "boolean", default: false },
+      only: { type: "string" },
       record: { type: "boolean", default: false },
       charts: { type: "boolean", default: false },
       history: { type: "boolean", default: false },
@@ -125,9 +135,8 @@ async function main(): Promise<void> {
   const parts = values.peers
     ? await measureBeside(choice)
     : [{ figures: await measureAlone(choice), missing: [] }];
-  const format = values.peers ? formatPeers : formatFigures;
-  console.log(parts.map((part) => format(part.figures)).join("\n\n"));
   const figures = parts.flatMap((part) => part.figures);
+  console.log(values.peers ? formatBeside(parts) : formatFigures(figures));
   const missing = parts.flatMap((part) => part.missing);
   for (const { name, reason } of missing) console.log(`missing: ${name}: ${reason}`);
   const path = values.json.at(-1) ?? "";
@@ -142,6 +151,15 @@ async function main(): Promise<void> {
   }
 }
 
+/** A table for each part, and one for the figures that also have a floor. */
+function formatBeside(parts: readonly PeerFigures[]): string {
+  const tables = parts.map(({ figures }) => figures).filter((figures) => figures.length > 0);
+  const floored = tables.flat().filter(({ floor }) => floor !== undefined);
+  return [...tables.map(formatPeers), ...(floored.length > 0 ? [formatFigures(floored)] : [])].join(
+    "\n\n",
+  );
+}
+
 function showHistory(): void {
   const landings = readLandings(historyPath);
   console.log(formatHistory(landings, 4));
@@ -149,21 +167,31 @@ function showHistory(): void {
 }
 
 /** The values from the command line. */
-interface Values extends Omit<Choice, "minutes"> {
+interface Values extends Omit<Choice, "minutes" | "only"> {
+  readonly only?: string;
   readonly peers: boolean;
   readonly minutes: string;
 }
 
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
-  const { core, whole, failover, counts, growth, typed, "catch-up": catchUp } = values;
+  const { core, whole, failover, door, counts, growth, typed, "catch-up": catchUp } = values;
   if (values.peers && (counts || catchUp || growth || typed || values.store || values.locks)) {
-    throw new Error("--peers is about --core, --whole and --failover alone");
+    throw new Error("--peers is about --core, --whole, --failover and --door alone");
+  }
+  if (!values.peers && (door || values.only !== undefined)) {
+    throw new Error("--door and --only need --peers");
+  }
+  const only = values.only?.split(",") ?? peerWords;
+  const unknown = only.find((word) => !peerWords.includes(word));
+  if (unknown !== undefined) {
+    throw new Error(`--only takes some of ${peerWords.join(",")}, not "${unknown}"`);
   }
   const isAll = !(
     core ||
     whole ||
     failover ||
+    door ||
     counts ||
     catchUp ||
     growth ||
@@ -178,6 +206,8 @@ function choiceOf(values: Values): Choice {
     core: isAll || core,
     whole: isAll || whole,
     failover: isAll || failover,
+    door: isAll || door,
+    only,
     counts: isAll || counts,
     minutes,
   };
@@ -231,21 +261,21 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
 /** Measures the figures that other systems have, too: first for the core, and then for the whole product. */
 async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
   const parts: PeerFigures[] = [];
-  const log = (line: string): void => console.error(line);
+  const peers = { only: choice.only, log: (line: string): void => console.error(line) };
+  const effort = choice.quick ? quick : full;
   if (choice.core) {
     const [rounds, seconds] = choice.quick ? [2, 0.2] : [5, 0.5];
-    parts.push(await measureCorePeers(rounds, seconds, log));
+    parts.push(await measureCorePeers(rounds, seconds, peers));
   }
   if (choice.whole) {
-    const effort = choice.quick ? quick : full;
-    parts.push(await withRunDir(choice.dir, (dir) => measureWholePeers(dir, effort, log)));
+    parts.push(await withRunDir(choice.dir, (dir) => measureWholePeers(dir, effort, peers)));
+  }
+  if (choice.door) {
+    parts.push(await withRunDir(choice.dir, (dir) => measureDoorPeers(dir, effort, peers)));
   }
   if (choice.failover) {
-    const { elections } = choice.quick ? quick : full;
-    const measure = (dir: string): Promise<PeerFigures> => {
-      return measureFailoverPeers(dir, elections, log);
-    };
-    parts.push(await withRunDir(choice.dir, measure));
+    const { elections } = effort;
+    parts.push(await withRunDir(choice.dir, (dir) => measureFailoverPeers(dir, elections, peers)));
   }
   return parts;
 }

@@ -2,7 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "./figure.ts";
+import { firstWrites, firstWritesName } from "./first-writes.ts";
 import {
+  loneWriteFloorOf,
   measureDataSync,
   measureDiskBandwidth,
   measureLoneWriteFloor,
@@ -23,10 +25,12 @@ export interface Effort {
 }
 
 const tickMs = 20;
+/** More heartbeats than by default would have more of the code compiled before the first write. */
+const defaultTickMs = 100;
 
 /** Measures the whole product: a separate process for each replica, real files, data sync on, loopback. */
 export async function measureWhole(dir: string, effort: Effort): Promise<Figure[]> {
-  const figures: Figure[] = [];
+  const figures = await measureFirstWrites(dir, effort);
   for (const voters of [3, 5, 7]) {
     const groupDir = mkdtempSync(join(dir, `group-${voters}-`));
     const group = await ProcessGroup.start(voters, groupDir, tickMs);
@@ -60,28 +64,49 @@ async function measureLoneWrite(
     loads.push(await loadOnce(group, leader, { clients: 1, bytes: 16, writes, seconds: 10 }));
     floors.push(await measureLoneWriteFloor(dir));
   }
-  const floor = { name: "data sync + round trip", value: new Samples(floors).median };
-  const medians = new Samples(loads.map((load) => load.medianMs));
-  const p99s = new Samples(loads.map((load) => load.p99Ms));
+  return latencyFigures(`lone write, 16 B, ${voters} voters`, loads, floors);
+}
+
+/** The first writes of new processes, in a new group for every round. */
+async function measureFirstWrites(dir: string, effort: Effort): Promise<Figure[]> {
+  const voters = 3;
+  const loads: LoadResult[] = [];
+  const floors: number[] = [];
+  for (let round = 0; round < effort.rounds; round++) {
+    const groupDir = mkdtempSync(join(dir, "first-"));
+    const group = await ProcessGroup.start(voters, groupDir, defaultTickMs);
+    try {
+      loads.push(await firstWrites(group));
+      floors.push(await measureLoneWriteFloor(dir));
+    } finally {
+      await group.close();
+      rmSync(groupDir, { recursive: true, force: true });
+    }
+  }
+  return latencyFigures(firstWritesName(voters), loads, floors);
+}
+
+/** The median and the 99th percentile of the writes in `loads`, with one load and one floor per round. */
+function latencyFigures(
+  name: string,
+  loads: readonly LoadResult[],
+  floors: readonly number[],
+): Figure[] {
+  const figure = (which: string, ms: (load: LoadResult) => number): Figure => {
+    const { median, min, max } = new Samples(loads.map(ms));
+    return {
+      group: "latency",
+      name: `${name}, ${which}`,
+      value: median,
+      unit: "ms",
+      spread: [min, max],
+      floor: loneWriteFloorOf(floors),
+      better: "less",
+    };
+  };
   return [
-    {
-      group: "latency",
-      name: `lone write, 16 B, ${voters} voters, median`,
-      value: medians.median,
-      unit: "ms",
-      spread: [medians.min, medians.max],
-      floor,
-      better: "less",
-    },
-    {
-      group: "latency",
-      name: `lone write, 16 B, ${voters} voters, 99th percentile`,
-      value: p99s.median,
-      unit: "ms",
-      spread: [p99s.min, p99s.max],
-      floor,
-      better: "less",
-    },
+    figure("median", ({ medianMs }) => medianMs),
+    figure("99th percentile", ({ p99Ms }) => p99Ms),
   ];
 }
 

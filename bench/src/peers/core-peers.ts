@@ -3,9 +3,11 @@ import type { Figure } from "../figure.ts";
 import { type CoreSample, type CoreSetting, sampleCore } from "./core-sample.ts";
 import {
   buildPeers,
+  chosenOf,
   goProgram,
   npmProgram,
   type Peer,
+  type PeerChoice,
   type PeerProgram,
   rustProgram,
 } from "./peer-builds.ts";
@@ -88,9 +90,11 @@ const settings: readonly Setting[] = [
 export async function measureCorePeers(
   rounds: number,
   seconds: number,
-  log: (line: string) => void,
+  { only, log }: PeerChoice,
 ): Promise<PeerFigures> {
-  const { built, missing: notBuilt } = await buildPeers(corePeers, log);
+  const chosen = chosenOf(corePeers, only);
+  if (chosen.length === 0) return { figures: [], missing: [] };
+  const { built, missing: notBuilt } = await buildPeers(chosen, log);
   const missing = [...unusable, ...notBuilt];
   const peers = built.map(({ peer, program }): Contestant => ({
     ...peer,

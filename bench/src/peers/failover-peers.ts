@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { electionMs, failOver, failoverOf } from "../failover.ts";
 import { ProcessGroup } from "../process-group.ts";
-import { buildPeers, goProgram, type Peer } from "./peer-builds.ts";
+import { buildPeers, chosenOf, goProgram, type Peer, type PeerChoice } from "./peer-builds.ts";
 import { figureBeside, type MissingPeer, type PeerFigures, reasonOf } from "./peer-figures.ts";
 import { peerLauncher } from "./spawn-peer.ts";
 
@@ -28,9 +28,11 @@ interface System {
 export async function measureFailoverPeers(
   dir: string,
   count: number,
-  log: (line: string) => void,
+  { only, log }: PeerChoice,
 ): Promise<PeerFigures> {
-  const { built, missing: notBuilt } = await buildPeers(failoverPeers, log);
+  const chosen = chosenOf(failoverPeers, only);
+  if (chosen.length === 0) return { figures: [], missing: [] };
+  const { built, missing: notBuilt } = await buildPeers(chosen, log);
   const missing: MissingPeer[] = [...notBuilt];
   const product: System = {
     name: "Quorate",

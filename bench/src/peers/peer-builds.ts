@@ -24,6 +24,31 @@ export interface PeerProgram {
   readonly args: readonly string[];
 }
 
+/** Which peers to measure, and where to report the progress. */
+export interface PeerChoice {
+  /** Some of `peerWords`. */
+  readonly only: readonly string[];
+  readonly log: (line: string) => void;
+}
+
+/** What peers are called on the command line. The name of every peer contains one of these. */
+export const peerWords: readonly string[] = [
+  "dragonboat",
+  "etcd",
+  "hashicorp",
+  "liferaft",
+  "openraft",
+  "raft-rs",
+];
+
+/** Those of `peers` that a word in `only` names. */
+export function chosenOf<P extends Peer>(
+  peers: readonly P[],
+  only: readonly string[],
+): readonly P[] {
+  return peers.filter(({ name }) => only.some((word) => name.includes(word)));
+}
+
 /** A peer with its program. */
 interface BuiltPeer<P> {
   readonly peer: P;

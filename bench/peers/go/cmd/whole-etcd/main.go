@@ -5,19 +5,18 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
 	"quorate.test/peers/internal/peer"
+	"quorate.test/peers/internal/server"
 )
 
 const (
@@ -36,7 +35,7 @@ type node struct {
 }
 
 func start(config peer.Config) (peer.Node, error) {
-	address, err := freeAddress()
+	address, err := server.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +48,7 @@ func start(config peer.Config) (peer.Node, error) {
 		members = append(members, fmt.Sprintf("%d=http://%s", id, address))
 	}
 	slices.Sort(members)
-	server := exec.Command(filepath.Join(filepath.Dir(program), "etcd"),
+	process, err := server.Start(filepath.Join(filepath.Dir(program), "etcd"),
 		"--name", fmt.Sprint(config.ID),
 		"--data-dir", filepath.Join(config.Dir, "etcd"),
 		"--listen-peer-urls", "http://"+config.Address(),
@@ -63,14 +62,10 @@ func start(config peer.Config) (peer.Node, error) {
 		"--quota-backend-bytes", fmt.Sprint(8<<30),
 		"--log-level", "warn",
 	)
-	// Its log goes where this process's goes, and it does not outlive this process.
-	server.Stdout = os.Stderr
-	server.Stderr = os.Stderr
-	server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := server.Start(); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	node := &node{id: config.ID, url: "http://" + address, server: server}
+	node := &node{id: config.ID, url: "http://" + address, server: process}
 	return node, node.connect(1)
 }
 
@@ -132,16 +127,5 @@ func (node *node) Close() error {
 	for _, client := range node.connections {
 		_ = client.Close()
 	}
-	_ = node.server.Process.Signal(syscall.SIGTERM)
-	return node.server.Wait()
-}
-
-// freeAddress is one that the system has free now.
-func freeAddress() (string, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	defer listener.Close()
-	return listener.Addr().String(), nil
+	return server.Stop(node.server)
 }

@@ -1,0 +1,166 @@
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Figure, Floor } from "../figure.ts";
+import { firstWrites } from "../first-writes.ts";
+import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
+import { ProcessGroup } from "../process-group.ts";
+import type { LoadResult } from "../replica-protocol.ts";
+import type { Effort } from "../whole-figures.ts";
+import type { PeerProgram } from "./peer-builds.ts";
+import { figureBeside, type MissingPeer, reasonOf, type Sampled } from "./peer-figures.ts";
+import { peerLauncher } from "./spawn-peer.ts";
+
+/** The size of every group. */
+export const voters = 3;
+/** The median of two rounds would simply be the lower one. */
+const roundsMin = 3;
+/** The same long timeout for all systems, so that no election starts just because the machine is busy. */
+const electionMs = 1000;
+/** Gives the disk time to finish the work of the previous system before the next one starts. */
+const pauseMs = 150;
+
+/** A setting in which every system is measured. */
+export interface Setting {
+  readonly clients: number;
+  readonly bytes: number;
+}
+
+/** A system that takes part in a run, with its results: one of each kind for every round. */
+export interface System {
+  readonly name: string;
+  readonly start: (dir: string) => Promise<ProcessGroup>;
+  readonly firstWrites: LoadResult[];
+  readonly loads: Map<Setting, LoadResult[]>;
+}
+
+/** The systems that take turns. */
+export interface Systems {
+  readonly product: System;
+  readonly peers: readonly System[];
+}
+
+/** What every system does in a round. */
+export interface Plan {
+  /** The loads that are not measured: long enough for the code to be compiled. */
+  readonly warmUp: readonly { readonly setting: Setting; readonly seconds: number }[];
+  readonly settings: readonly Setting[];
+  readonly effort: Effort;
+}
+
+/** The product as a library, with its clients in the leader's process. */
+export function librarySystem(): System {
+  return newSystem("Quorate", (at) => ProcessGroup.start(voters, at, electionMs / 10));
+}
+
+/** The system whose nodes are run by `program`. */
+export function peerSystem(name: string, program: PeerProgram): System {
+  const launch = peerLauncher(program, electionMs);
+  return newSystem(name, (at) => ProcessGroup.launch(launch, voters, at));
+}
+
+function newSystem(name: string, start: System["start"]): System {
+  return { name, start, firstWrites: [], loads: new Map() };
+}
+
+/** Runs all rounds, and adds the results to `systems`. Returns the floor of a lone write, and who failed. */
+export async function measureTurns(
+  systems: Systems,
+  plan: Plan,
+  dir: string,
+  log: (line: string) => void,
+): Promise<{ readonly floor: Floor; readonly failed: readonly MissingPeer[] }> {
+  const rounds = Math.max(roundsMin, plan.effort.rounds);
+  const floors: number[] = [];
+  const failed: MissingPeer[] = [];
+  for (let round = 1; round <= rounds; round++) {
+    const roundDir = mkdtempSync(join(dir, "round-"));
+    try {
+      log(`round ${round} of ${rounds}`);
+      for (const { name, reason } of await measureRound(systems, plan, roundDir)) {
+        failed.push({ name, reason: `in round ${round}: ${reason}` });
+      }
+      floors.push(await measureLoneWriteFloor(roundDir));
+    } finally {
+      rmSync(roundDir, { recursive: true, force: true });
+    }
+  }
+  return { floor: loneWriteFloorOf(floors), failed };
+}
+
+/**
+ * Runs one round: new groups of all systems, and then every setting, one system after the other. All groups
+ * keep running, so that a setting is measured in all systems within seconds; those that are waiting only send
+ * heartbeats, ten per second. Groups are new in every round, so that no figure depends on a lucky group, and
+ * the disk holds the logs of only one round. A peer that fails is left out of the round; the product must not
+ * fail.
+ */
+async function measureRound(
+  { product, peers }: Systems,
+  { settings, warmUp, effort }: Plan,
+  dir: string,
+): Promise<readonly MissingPeer[]> {
+  const groups = new Map<System, ProcessGroup>();
+  const failed: MissingPeer[] = [];
+  const attempt = async (system: System, work: () => Promise<void>): Promise<void> => {
+    try {
+      await work();
+    } catch (error) {
+      if (system === product) throw error;
+      failed.push({ name: system.name, reason: reasonOf(error) });
+      await groups.get(system)?.close();
+      groups.delete(system);
+    }
+  };
+  try {
+    for (const [offset, system] of [product, ...peers].entries()) {
+      const own = join(dir, String(offset));
+      mkdirSync(own);
+      await attempt(system, async () => {
+        const group = await system.start(own);
+        groups.set(system, group);
+        system.firstWrites.push(await firstWrites(group));
+        for (const { setting, seconds } of warmUp) await loadFor(seconds, group, setting);
+      });
+    }
+    for (const setting of settings) {
+      for (const [system, group] of groups) {
+        await attempt(system, async () => {
+          const load = await loadFor(effort.secondsPerLoad, group, setting);
+          system.loads.set(setting, [...(system.loads.get(setting) ?? []), load]);
+        });
+        await delay(pauseMs);
+      }
+    }
+  } finally {
+    await Promise.all([...groups.values()].map((group) => group.close()));
+  }
+  return failed;
+}
+
+async function loadFor(
+  seconds: number,
+  group: ProcessGroup,
+  { clients, bytes }: Setting,
+): Promise<LoadResult> {
+  const leader = await group.leader();
+  const writes = Number.MAX_SAFE_INTEGER;
+  const command = { kind: "load", clients, bytes, writes, seconds } as const;
+  const { result } = await group.ask(leader, command, "load");
+  // With one process missing, this would be a different setting, and nothing else might notice.
+  await Promise.all(group.running.map((id) => group.status(id)));
+  return result;
+}
+
+/** The results of `system` in `setting`. */
+export function sampledIn(setting: Setting, { name, loads }: System): Sampled<LoadResult> {
+  return { name, samples: loads.get(setting) ?? [] };
+}
+
+/** The writes per second of all systems in `setting`. */
+export function rateFigure(name: string, setting: Setting, { product, peers }: Systems): Figure {
+  const what = { group: "throughput", name, unit: "entries/s", better: "more" } as const;
+  const others = peers.map((peer) => sampledIn(setting, peer));
+  const rate = ({ writes, seconds }: LoadResult): number => writes / seconds;
+  return figureBeside(what, rate, sampledIn(setting, product), others);
+}
