@@ -23,7 +23,13 @@ export interface GroupStatus extends Pick<
 /** What is known about the node at one endpoint. */
 export type GroupReport =
   | { readonly kind: "reached"; readonly endpoint: string; readonly status: GroupStatus }
-  | { readonly kind: "unreachable"; readonly endpoint: string; readonly reason: string };
+  | {
+      readonly kind: "unreachable";
+      readonly endpoint: string;
+      readonly reason: string;
+      /** Its id, if it was asked by another member, and none that answers hears from it. */
+      readonly member?: NodeId;
+    };
 
 /** A finding about a group. */
 export interface GroupFinding extends Finding {
@@ -226,7 +232,7 @@ function partitions(
   ];
 }
 
-/** The endpoints that do not answer, unless the findings of others already say who that is. */
+/** The endpoints or members that do not answer, unless the findings of others already say who that is. */
 function unreachable(
   reports: readonly GroupReport[],
   statuses: readonly GroupStatus[],
@@ -234,8 +240,11 @@ function unreachable(
 ): readonly GroupFinding[] {
   const away = reports.flatMap((report) => (report.kind === "unreachable" ? [report] : []));
   if (away.length === 0) return [];
+  const down = away.flatMap(({ member }) => member ?? []);
+  const areMembers = down.length === away.length;
   const newest = newestConfiguration(statuses);
-  const missing = newest === undefined ? [] : without(membersOf(newest.confState), idsOf(statuses));
+  const silent = newest === undefined ? [] : without(membersOf(newest.confState), idsOf(statuses));
+  const missing = areMembers ? down : silent;
   const named = new Set(
     own
       .filter(({ code }) => code === "no_majority" || code === "peer_unreachable")
@@ -252,10 +261,13 @@ function unreachable(
     fromAll({
       code: "node_unreachable",
       severity: statuses.length === 0 ? "error" : "warning",
-      message:
-        `${counted(away.length, "endpoint does", "endpoints do")} not answer: ` +
-        `${whys.join("; ")}.${who}`,
-      remedy: "Start the nodes there, or correct the endpoints or the credentials.",
+      message: areMembers
+        ? `No member that answers hears from ${nodes(down)}.`
+        : `${counted(away.length, "endpoint does", "endpoints do")} not answer: ` +
+          `${whys.join("; ")}.${who}`,
+      remedy: areMembers
+        ? `Start ${nodes(down)}, or repair the network between the nodes.`
+        : "Start the nodes there, or correct the endpoints or the credentials.",
       ...(missing.length === 0 ? {} : { peers: missing }),
     }),
   ];

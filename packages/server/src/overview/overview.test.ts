@@ -190,6 +190,20 @@ test("GroupOverview waits once for a member that hangs, and then shows it as dow
   );
 });
 
+test("GroupOverview names only members that are down as such, with a remedy for a page", async () => {
+  const trio = new Trio();
+  trio.group.delete(2);
+  trio.three.answer = () => Promise.reject(new RaftError("unknown_message", "an older version"));
+  const { updates } = trio.one.view();
+  await trio.pass(0);
+  expect(updates.map(presenceIn)).toEqual(["1:present 2:down 3:unseen"]);
+  expect(updates[0]?.findings.find(({ code }) => code === "node_unreachable")).toMatchObject({
+    message: "No member that answers hears from node 2.",
+    remedy: "Start node 2, or repair the network between the nodes.",
+    peers: [2],
+  });
+});
+
 test("GroupOverview shows a member out of reach as unseen only while another hears from it", async () => {
   const trio = new Trio();
   trio.group.delete(2);

@@ -43,7 +43,7 @@ export function pictureOf(own: ReplicaStatus, sources: readonly Source[], atMs: 
       const silence = silenceOf(source, own, sources);
       const endpoint = address === "" ? `node ${id}` : address;
       if (silence?.kind === "down") {
-        reports.push({ kind: "unreachable", endpoint, reason: `node ${id} is down` });
+        reports.push({ kind: "unreachable", endpoint, reason: silence.reason, member: id });
       } else if (silence === undefined && report !== undefined) {
         const { status, version, findings } = report;
         reports.push({ kind: "reached", endpoint, status: { ...status, version, findings } });
