@@ -8,6 +8,7 @@ import type { HttpServerOptions } from "../src/http/server.ts";
 import { HttpFixture } from "./http-fixture.ts";
 import { plainRequest } from "./plain-request.ts";
 import { SecretFiles } from "./secret-files.ts";
+import { until } from "./until.ts";
 
 /** Starts a server, and returns its origin. */
 async function start(options: HttpServerOptions = {}): Promise<string> {
@@ -107,6 +108,26 @@ test("the page needs no token and no certificate, but the rate is limited", asyn
     statuses.push((await plainRequest(origin + path, { ca })).status);
   }
   expect(statuses).toEqual([200, 200, 403, 429]);
+});
+
+test("requests without a token that wait for their turn take no room from those with one", async () => {
+  const token = "a-token-for-everything";
+  const tokenFile = await (await SecretFiles.create()).write("tokens", `${token}\n`);
+  const http = await HttpFixture.start({ tokenFile, requestCountMax: 2 });
+  onTestFinished(() => http.close());
+  http.replica.hold();
+  const connection = http.connect();
+  const get = (path: string, more = ""): string => `GET ${path} HTTP/1.1\r\nhost: a\r\n${more}\r\n`;
+  // The first holds up the others, like a file that its client does not read.
+  const first = get("/v1/kv/a", `authorization: Bearer ${token}\r\n`);
+  connection.write(first + get("/").repeat(3) + get("/healthz") + get("/v1/status"));
+  await until("the first is asked", () => http.replica.callCount === 1);
+  const headers = { authorization: `Bearer ${token}` };
+  expect((await http.send("GET", "/v1/status", { headers })).status).toBe(200);
+  expect((await http.send("GET", "/")).status).toBe(429);
+  http.replica.release();
+  await connection.expectClosed();
+  expect((await http.send("GET", "/")).status).toBe(200);
 });
 
 test("HttpPage loads and compresses once, when it is asked, and tries again after a failure", async () => {

@@ -97,8 +97,11 @@ export async function sendAnswer(response: ServerResponse, answer: HttpAnswer): 
 export async function turnOf(response: ServerResponse): Promise<void> {
   if (response.socket !== null || response.destroyed) return;
   await new Promise<void>((resolve) => {
-    response.once("socket", () => resolve());
-    response.once("close", resolve);
+    const finish = (): void => {
+      response.off("socket", finish).off("close", finish);
+      resolve();
+    };
+    response.on("socket", finish).on("close", finish);
   });
 }
 

@@ -364,7 +364,7 @@ class KvHttpServer implements HttpServer {
     signal: AbortSignal,
   ): Promise<HttpAnswer> {
     try {
-      this.#door.check(request, this.#active.size - this.#watches.count - this.#groupStreams.count);
+      this.#door.enter(response, this.#watches.count + this.#groupStreams.count);
     } catch (error) {
       // A client with an untrusted certificate gets another chance on a new connection.
       const isUnknown = error instanceof ApiError && error.code === "unauthenticated";

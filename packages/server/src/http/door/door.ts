@@ -1,4 +1,4 @@
-import type { IncomingMessage } from "node:http";
+import type { ServerResponse } from "node:http";
 import { ApiError } from "../../api/error.ts";
 import { clientAddressOf } from "./client-address.ts";
 import type { HttpAccess } from "./access.ts";
@@ -29,7 +29,8 @@ export interface DoorLimits extends ConnectionLimits {
    */
   readonly clientCountMax?: number;
   /**
-   * How many requests may be in progress, over all clients; further ones are refused as `busy`.
+   * How many requests may be in progress, over all clients; further ones are refused as `busy`. Those for
+   * the dashboard's files, which anybody may send, are counted apart.
    *
    * @default 4096
    */
@@ -41,6 +42,8 @@ export class HttpDoor {
   readonly #access: HttpAccess;
   readonly #limiter: RateLimiter;
   readonly #requestCountMax: number;
+  /** The requests that were let in and are not answered yet. Strangers take no room from known clients. */
+  readonly #counts = { page: 0, checked: 0 };
 
   constructor(access: HttpAccess, limits: DoorLimits) {
     const { requestsPerSecondMax: perSecond = 5000 } = limits;
@@ -52,19 +55,23 @@ export class HttpDoor {
   }
 
   /**
-   * Throws `rate_limited`, `busy`, `unauthenticated` or `forbidden` unless `request` may be served;
-   * `activeCount` requests are in progress, including this one. Anybody may ask whether the node is alive
+   * Lets in the request of `response`, or throws `rate_limited`, `busy`, `unauthenticated` or `forbidden`.
+   * Of those in progress, `streamCount` have limits of their own. Anybody may ask whether the node is alive
    * and ready, and load the dashboard, which holds no data and asks for the token.
    */
-  check(request: IncomingMessage, activeCount: number): void {
+  enter(response: ServerResponse, streamCount: number): void {
+    const request = response.req;
     if (!this.#limiter.take(clientAddressOf(request.socket.remoteAddress))) {
       throw new ApiError("rate_limited", "too many requests from this address");
     }
     const kind = resourceOf(splitTarget(request.url ?? "").path)?.kind;
     if (kind === "health" || kind === "readiness") return;
-    if (kind !== "page") this.#access.check(request);
-    if (activeCount > this.#requestCountMax) {
+    const room = kind === "page" ? "page" : "checked";
+    if (room === "checked") this.#access.check(request);
+    if (this.#counts[room] - (room === "checked" ? streamCount : 0) >= this.#requestCountMax) {
       throw new ApiError("busy", `${this.#requestCountMax} requests are in progress`);
     }
+    this.#counts[room] += 1;
+    response.once("close", () => (this.#counts[room] -= 1));
   }
 }
