@@ -35,7 +35,10 @@ test("a group plays by itself, elects a leader, and another when that one is cra
     .locator("li.log", { hasText: /applied\s([4-9]|\d\d)/ })
     .nth(4)
     .waitFor();
+  await button(page, "Copy link").click();
   await button(page, "Pause").click();
+  await moving(page, () => button(page, "Step back").click());
+  await until("the address follows", async () => page.url().endsWith(`=${await positionOf(page)}`));
   await expectAccessible(page);
 });
 
@@ -85,6 +88,10 @@ test("time can be dragged back and forth, and all can be done by keyboard", asyn
   expect(await page.getByRole("img", { name: /are not connected/ }).count()).toBe(2);
   await moving(page, () => page.keyboard.press("ArrowLeft"));
   expect(await page.getByRole("img", { name: /are not connected/ }).count()).toBe(0);
+
+  await page.getByLabel("Number of nodes").press("ArrowDown");
+  await page.getByRole("heading", { name: "A group of 4" }).waitFor();
+  expect(await page.locator(":focus").count()).toBe(1);
 });
 
 test("the election story is told chapter by chapter, also on a narrow screen", async () => {
@@ -101,6 +108,7 @@ test("the election story is told chapter by chapter, also on a narrow screen", a
     await story.getByText(`${chapter} of ${count}`, { exact: true }).waitFor();
   }
   expect(await story.innerText()).toMatch(/two majorities share a node/);
+  expect(await page.locator("button:focus:enabled").count()).toBe(1);
   expect((await statesOf(page)).match(/^n\d leader/gm)).toEqual(["n1 leader"]);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
   await expectAccessible(page);
@@ -125,6 +133,8 @@ test("every story opens", async () => {
 
 test("a dropped scenario opens at its failure, and its address holds it", async () => {
   const page = await open("open");
+  await drop(page, "wrong.txt", Buffer.from("hello"));
+  await page.getByRole("link", { name: "Open something else" }).click();
   await page.getByRole("heading", { name: "Open a file" }).waitFor();
   await expectAccessible(page);
   await drop(

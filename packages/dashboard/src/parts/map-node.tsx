@@ -81,6 +81,7 @@ function voteOf({ presence, status, votes }: SceneNode): string {
     const count = votes.filter((id) => status.voters.includes(id)).length;
     return `${count} of ${status.voters.length} ${noun}s`;
   }
-  if (status.leasePromiseTicks > 0) return `promise: ${status.leasePromiseTicks} ticks`;
+  const ticks = status.leasePromiseTicks;
+  if (ticks > 0) return `promise: ${ticks} tick${ticks > 1 ? "s" : ""}`;
   return status.vote === none ? "" : `voted for n${status.vote}`;
 }

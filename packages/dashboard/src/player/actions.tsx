@@ -69,8 +69,8 @@ export function Actions(props: Showing & { readonly choice: Signal<Choice> }): J
             <button
               key={place}
               type="button"
-              disabled={!isPossible}
-              onClick={() => player.edit(act, id)}
+              aria-disabled={!isPossible}
+              onClick={() => isPossible && player.edit(act, id)}
             >
               {label}
             </button>

@@ -26,10 +26,14 @@ export function ChapterCard({ player, outline, moment }: Showing): JSX.Element |
     <section class="card chapter" aria-label="Story">
       <p aria-live="polite">{chapter.text}</p>
       <div class="row">
-        <button type="button" class="primary" disabled={isEnd} onClick={goOn}>
+        <button type="button" class="primary" aria-disabled={isEnd} onClick={goOn}>
           {isOver || player.isPlaying.value ? "Continue" : "Show me"}
         </button>
-        <button type="button" disabled={place === 0} onClick={() => player.tell(place - 1, true)}>
+        <button
+          type="button"
+          aria-disabled={place === 0}
+          onClick={() => place > 0 && player.tell(place - 1, true)}
+        >
           Back
         </button>
         <button

@@ -29,6 +29,11 @@ export class WorkerLine {
     return this.#requests.length === 0;
   }
 
+  /** The requests that have no reply yet, in order. */
+  get requests(): readonly Request[] {
+    return this.#requests;
+  }
+
   /** Of successive requests to `go` somewhere that have to wait, only the last one is sent. */
   ask(request: Request): void {
     const requests = this.#requests;

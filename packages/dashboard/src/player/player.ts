@@ -76,11 +76,13 @@ export class Player {
     this.#line.ask({ kind: "step", direction });
   }
 
-  /** Does something to the run at the position that is shown. */
+  /** Does something to the run at the position that is shown, or after the edits that are under way. */
   edit(act: Edit["act"], target: number): void {
-    const at = this.moment.value?.position;
+    const underWay = this.#line.requests.filter((request) => request.kind === "edit");
+    const last = underWay.at(-1)?.edit;
+    const at = last === undefined ? this.moment.value?.position : last.at + 1;
     if (at === undefined) return;
-    if (editsBefore(this.edits.value, at).length < editCountMax) {
+    if (editsBefore(this.edits.value, at).length + underWay.length < editCountMax) {
       this.#line.ask({ kind: "edit", edit: { at, act, target } });
     } else {
       this.error.value = `a run holds at most ${editCountMax} changes: go back, or start another`;
@@ -121,6 +123,8 @@ export class Player {
       if (request.kind === "edit") {
         this.edits.value = [...editsBefore(this.edits.value, request.edit.at), request.edit];
       }
+      // A later request may be on its way to the chapter that was asked for.
+      if (!this.#line.isIdle) return;
       const chapters = outline?.chapters ?? [];
       const told = chapters[this.chapter.value];
       if (told === undefined || position < told.from || position > told.to) {

@@ -23,19 +23,20 @@ export function PlayerView({
     document.addEventListener("keydown", onKey);
     return () => document.removeEventListener("keydown", onKey);
   }, [player]);
-  if (outline === undefined || moment === undefined) return <Unopened error={error} />;
-  const showing = { player, outline, moment };
+  const showing = outline && moment && { player, outline, moment };
+  if (showing === undefined && error !== undefined) return <Unopened error={error} />;
+  // The heading stays while another run opens, so that the control which led there keeps the focus.
   return (
     <div class={player.isPlaying.value ? "stack playing" : "stack"}>
       <div class="row heading">
-        <h2>{outline.title}</h2>
+        <h2>{outline?.title ?? "Opening the run…"}</h2>
         {children}
       </div>
       {error !== undefined && (
         <p class="card error" role="alert">{`That did not work: ${error}`}</p>
       )}
-      <Cards {...showing} />
-      <Timeline {...showing} />
+      {showing && <Cards {...showing} />}
+      {showing && <Timeline {...showing} />}
     </div>
   );
 }

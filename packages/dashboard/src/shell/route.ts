@@ -34,9 +34,12 @@ export class Router {
 
   /** Shows a file or a text of the visitor's, under a new address. */
   open(file: Blob, name: string): void {
+    // Also what cannot be opened leaves the old address, or no link to that would lead back.
+    history.pushState(null, "", `#${new URLSearchParams({ dropped: name }).toString()}`);
     void this.#show(async () => {
+      const turn = this.#turn;
       const parameters = this.#parametersOf(await opened(file), name);
-      history.pushState(null, "", `#${parameters.toString()}`);
+      if (turn === this.#turn) history.replaceState(null, "", `#${parameters.toString()}`);
       return this.#routeOf(parameters);
     });
   }

@@ -17,11 +17,12 @@ interface Props {
 /** The run at an address. It keeps that address up to date. */
 export function RunView({ parameters, place }: Props): JSX.Element {
   const player = useMemo(() => new Player(place), [place]);
+  const writeAddress = useMemo(() => addressWriter(player, parameters), [player]);
   const { origin } = place;
   useEffect(() => {
     const isCalm = matchMedia("(prefers-reduced-motion: reduce)").matches;
     if (origin.kind === "group" && place.position === undefined && !isCalm) player.play();
-    const stop = keepAddress(player, parameters);
+    const stop = keepAddress(player, writeAddress);
     return () => {
       stop();
       player.close();
@@ -33,26 +34,30 @@ export function RunView({ parameters, place }: Props): JSX.Element {
       {origin.kind === "group" && <GroupChoices origin={origin} />}
       {origin.kind === "group" && <a href="#story=election">New to Raft? Follow an election</a>}
       <span class="spacer" />
-      <Undo player={player} parameters={parameters} />
-      {isShared && <CopyLink address={() => addressNow(player, parameters)} />}
+      <Undo {...{ player, parameters, writeAddress }} />
+      {isShared && <CopyLink writeAddress={writeAddress} />}
     </PlayerView>
   );
 }
 
-function addressNow({ edits, moment }: Player, parameters: URLSearchParams): string {
-  return addressOf(parameters, edits.peek(), moment.peek()?.position ?? 0);
+/** Returns what puts the edits and the position of `player` into the address, which is its own now. */
+function addressWriter({ edits, moment }: Player, parameters: URLSearchParams): () => void {
+  let { hash } = location;
+  return () => {
+    const position = moment.peek()?.position;
+    // The visitor may have gone elsewhere a moment ago.
+    if (position === undefined || location.hash !== hash) return;
+    history.replaceState(null, "", addressOf(parameters, edits.peek(), position));
+    ({ hash } = location);
+  };
 }
 
 /** Rewrites the address after each edit, and whenever time stands still. Returns how to stop that. */
-function keepAddress(player: Player, parameters: URLSearchParams): () => void {
+function keepAddress(player: Player, writeAddress: () => void): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let { hash } = location;
   const write = (): void => {
     timer = undefined;
-    // The visitor may have gone elsewhere a moment ago.
-    if (location.hash !== hash) return;
-    history.replaceState(null, "", addressNow(player, parameters));
-    ({ hash } = location);
+    writeAddress();
   };
   const stop = effect(() => {
     const isWorthIt = player.isPlaying.value
@@ -105,15 +110,17 @@ function GroupChoices({
 function Undo({
   player,
   parameters,
+  writeAddress,
 }: {
   readonly player: Player;
   readonly parameters: URLSearchParams;
+  readonly writeAddress: () => void;
 }): JSX.Element | undefined {
   const edits = player.edits.value;
   const last = edits.at(-1);
   if (last === undefined) return undefined;
   const undo = (): void => {
-    history.replaceState(null, "", addressNow(player, parameters));
+    writeAddress();
     location.hash = addressOf(parameters, edits.slice(0, -1), last.at);
   };
   return (
@@ -123,10 +130,10 @@ function Undo({
   );
 }
 
-function CopyLink({ address }: { readonly address: () => string }): JSX.Element {
+function CopyLink({ writeAddress }: { readonly writeAddress: () => void }): JSX.Element {
   const news = useSignal("");
   const copy = async (): Promise<void> => {
-    history.replaceState(null, "", address());
+    writeAddress();
     try {
       await navigator.clipboard.writeText(location.href);
       news.value = "Copied.";
