@@ -290,8 +290,8 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: log,
-        find: "      (entry) => this.#entries[entry.index - this.firstIndex] === entry,\n",
-        replace: "      (entry) => entry.index <= this.lastIndex,\n",
+        find: " && this.entryAt(index) === entry;",
+        replace: ";",
       },
     ],
     why: "Entries that were overwritten after they were offered for writing count as written.",

@@ -18,7 +18,7 @@ export const coreRows: readonly Row[] = [
     name: "values",
     files: ["errors.ts", "entry.ts", "hard-state.ts", "inflights.ts", "random.ts", "quorum.ts"],
   },
-  { name: "configurations", files: ["conf-state.ts"] },
+  { name: "configurations and lists", files: ["conf-state.ts", "entry-list.ts"] },
   { name: "changes and snapshots", files: ["conf-change.ts", "snapshot.ts"] },
   {
     name: "compound values",

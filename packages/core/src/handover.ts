@@ -228,6 +228,7 @@ export class Handover {
     this.#applyChanges(index);
     state.appliedIndex = index;
     leaveJointIfDue(state);
+    state.log.applied(index);
   }
 
   /** Configuration changes up to `index` take effect, one after the other. */

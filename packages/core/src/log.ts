@@ -1,5 +1,6 @@
 import { assert, at } from "./assert.ts";
-import { entryBytes, type Entry, type EntryId, type EntryKind, idOf } from "./entry.ts";
+import { type Entry, type EntryId, type EntryKind, idOf } from "./entry.ts";
+import { EntryList } from "./entry-list.ts";
 import type { LogIndex, Term } from "./ids.ts";
 
 /** Entries handed out for writing, but not yet reported durable. */
@@ -34,7 +35,7 @@ export interface LogImage {
  */
 export class Log {
   #base: EntryId;
-  #entries: Entry[];
+  #entries: EntryList;
   #handedIndex: LogIndex;
   #persistedIndex: LogIndex;
   #writes: Write[] = [];
@@ -42,14 +43,15 @@ export class Log {
   /** A log whose `entries` follow `base` and are durable. */
   constructor(base: EntryId, entries: readonly Entry[]) {
     this.#base = idOf(base);
-    this.#entries = [...entries];
+    this.#entries = new EntryList(base.index + 1, entries);
     this.#handedIndex = this.lastIndex;
     this.#persistedIndex = this.lastIndex;
   }
 
   /** An independent copy of this log. Shares the entries, which never change. */
   copy(): Log {
-    const copy = new Log(this.base, this.#entries);
+    const copy = new Log(this.base, []);
+    copy.#entries = this.#entries.copy();
     copy.#handedIndex = this.#handedIndex;
     copy.#persistedIndex = this.#persistedIndex;
     for (const { number, lastIndex } of this.#writes) copy.#writes.push({ number, lastIndex });
@@ -69,7 +71,7 @@ export class Log {
       base: this.base,
       from: start,
       terms,
-      entries: this.#entries.slice(start - this.firstIndex),
+      entries: this.#entries.slice(start, this.lastIndex),
       handedIndex: this.#handedIndex,
       persistedIndex: this.#persistedIndex,
       writes: this.#writes.map((write) => ({ ...write })),
@@ -96,13 +98,13 @@ export class Log {
   }
 
   get lastIndex(): LogIndex {
-    return this.#base.index + this.#entries.length;
+    return this.#entries.lastIndex;
   }
 
   /** The id of the last entry, or `base`. */
   get last(): EntryId {
-    const { length } = this.#entries;
-    return length === 0 ? this.#base : at(this.#entries, length - 1);
+    const { lastIndex } = this;
+    return lastIndex === this.#base.index ? this.#base : this.#entries.at(lastIndex);
   }
 
   get handedIndex(): LogIndex {
@@ -121,7 +123,8 @@ export class Log {
   /** The term of the entry at `index`, or undefined if the log does not reach there. */
   termAt(index: LogIndex): Term | undefined {
     if (index === this.base.index) return this.base.term;
-    return this.#entries[index - this.firstIndex]?.term;
+    if (index < this.base.index || index > this.lastIndex) return undefined;
+    return this.#entries.termAt(index);
   }
 
   /** Whether the log holds the entry that `id` names. */
@@ -131,7 +134,7 @@ export class Log {
 
   /** The entry at `index`, which must exist. */
   entryAt(index: LogIndex): Entry {
-    return at(this.#entries, index - this.firstIndex);
+    return this.#entries.at(index);
   }
 
   /**
@@ -140,24 +143,22 @@ export class Log {
    */
   slice(from: LogIndex, to: LogIndex, bytesMax: number = Number.POSITIVE_INFINITY): Entry[] {
     assert(from >= this.firstIndex && to <= this.lastIndex, "the slice is inside the log");
-    const start = from - this.firstIndex;
-    const limit = to - this.base.index;
-    if (bytesMax === Number.POSITIVE_INFINITY) return this.#entries.slice(start, limit);
-    let end = start;
+    if (bytesMax === Number.POSITIVE_INFINITY) return this.#entries.slice(from, to);
+    let end = from;
     let bytes = 0;
-    while (end < limit) {
-      bytes += entryBytes(at(this.#entries, end));
-      if (bytes > bytesMax && end > start) break;
+    while (end <= to) {
+      bytes += this.#entries.bytesAt(end);
+      if (bytes > bytesMax && end > from) break;
       end += 1;
     }
-    return this.#entries.slice(start, end);
+    return this.#entries.slice(from, end - 1);
   }
 
   /** The bytes of the entries after `after` up to and including `to`, as far as the log has them. */
   bytesBetween(after: LogIndex, to: LogIndex): number {
     let bytes = 0;
     for (let index = Math.max(after, this.base.index) + 1; index <= to; index++) {
-      bytes += entryBytes(this.entryAt(index));
+      bytes += this.#entries.bytesAt(index);
     }
     return bytes;
   }
@@ -175,14 +176,20 @@ export class Log {
     if (index <= this.base.index) return;
     assert(index <= this.#persistedIndex, "only durable entries are compacted");
     const base = idOf(this.entryAt(index));
-    this.#entries = this.#entries.slice(index - this.base.index);
+    this.#entries.drop(index);
     this.#base = base;
+  }
+
+  /** The entries up to `index` are applied: they are never removed, and seldom read, so they may be packed. */
+  applied(index: LogIndex): void {
+    // The last one is read all the time.
+    this.#entries.pack(Math.min(index, this.lastIndex - 1));
   }
 
   /** Starts afresh after `base`, where a durable snapshot ends. Writes under way no longer count. */
   restore(base: EntryId): void {
     this.#base = idOf(base);
-    this.#entries = [];
+    this.#entries = new EntryList(base.index + 1);
     this.#handedIndex = base.index;
     this.#persistedIndex = base.index;
     this.#writes = [];
@@ -198,7 +205,7 @@ export class Log {
     if (high <= low) return this.base;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
-      if (this.entryAt(middle).term <= term) low = middle;
+      if (this.#entries.termAt(middle) <= term) low = middle;
       else high = middle - 1;
     }
     return low === this.base.index ? this.base : this.entryAt(low);
@@ -229,7 +236,7 @@ export class Log {
   /** Removes the entry at `from` and all after it. Writes of them that are under way no longer count. */
   #truncate(from: LogIndex): void {
     assert(from >= this.firstIndex, "only what is in the log is removed");
-    this.#entries.length = from - this.firstIndex;
+    this.#entries.truncate(from);
     const end = from - 1;
     this.#handedIndex = Math.min(this.#handedIndex, end);
     this.#persistedIndex = Math.min(this.#persistedIndex, end);
@@ -239,8 +246,7 @@ export class Log {
 
   /** The entries that have not been handed out yet. */
   unhanded(): readonly Entry[] {
-    if (this.#handedIndex === this.lastIndex) return [];
-    return this.#entries.slice(this.#handedIndex - this.base.index);
+    return this.#entries.slice(this.#handedIndex + 1, this.lastIndex);
   }
 
   /**
@@ -249,12 +255,18 @@ export class Log {
    */
   handedOver(number: number, entries: readonly Entry[]): void {
     if (entries.length === 0) return;
-    const kept = entries.findLast(
-      (entry) => this.#entries[entry.index - this.firstIndex] === entry,
-    );
-    const end = Math.max(this.#handedIndex, kept?.index ?? this.base.index);
+    let count = entries.length;
+    while (count > 0 && !this.#has(at(entries, count - 1))) count -= 1;
+    const keptIndex = count === 0 ? this.base.index : at(entries, count - 1).index;
+    const end = Math.max(this.#handedIndex, keptIndex);
     this.#handedIndex = end;
     this.#writes.push({ number, lastIndex: end });
+  }
+
+  /** Whether this very object is in the log. */
+  #has(entry: Entry): boolean {
+    const { index } = entry;
+    return index > this.base.index && index <= this.lastIndex && this.entryAt(index) === entry;
   }
 
   /** All writes up to `number` are durable. */

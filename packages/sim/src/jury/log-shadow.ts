@@ -29,7 +29,7 @@ export class LogShadow {
     const last = node.lastIndex;
     const base = firstIndex - 1;
     let kept = Math.min(last, entries.length);
-    while (kept > base && at(node.entries(kept, kept), 0) !== entries[kept - 1]) kept -= 1;
+    while (kept > base && !stillHas(node, at(entries, kept - 1))) kept -= 1;
     // In the compacted part, everything before an equal entry is equal, too (§5.3).
     while (kept <= base && kept > 0 && committed[kept - 1]?.term !== entries[kept - 1]?.term) {
       kept -= 1;
@@ -60,4 +60,16 @@ export class LogShadow {
     const from = entries.length + 1;
     if (from <= node.lastIndex) entries.push(...node.entries(from, node.lastIndex));
   }
+}
+
+/** Whether the log of `node` has this very entry. One that is applied may have become an equal object. */
+function stillHas(node: RaftNode, entry: Entry): boolean {
+  const own = at(node.entries(entry.index, entry.index), 0);
+  if (own === entry) return true;
+  if (entry.index > node.appliedIndex || own.term !== entry.term || own.kind !== entry.kind)
+    return false;
+  return (
+    own.data.length === entry.data.length &&
+    own.data.every((byte, offset) => byte === entry.data[offset])
+  );
 }

@@ -1,0 +1,191 @@
+import { assert, at } from "./assert.ts";
+import { type Entry, entryBytes, entryOverheadBytes, newEntry, origin } from "./entry.ts";
+import type { LogIndex, Term } from "./ids.ts";
+
+/** How many entries a chunk holds. */
+export const chunkLength = 256;
+
+/** The most data that is packed, in bytes: the objects of longer commands matter less than copying them. */
+const packedBytesMax = 512 * chunkLength;
+
+/** A full chunk of commands of one term, without an object for each. Never changes. */
+class Pack {
+  readonly term: Term;
+  /** Where each command begins in `#data`, and where the last one ends. */
+  readonly #starts: Uint32Array;
+  readonly #data: ArrayBuffer;
+
+  /** Undefined if the entries are not all plain commands of one term, or are long. */
+  static of(entries: readonly Entry[]): Pack | undefined {
+    const { term } = at(entries, 0);
+    let bytes = 0;
+    for (const entry of entries) {
+      if (entry.kind !== "command" || entry.term !== term || entry.encoded !== undefined)
+        return undefined;
+      bytes += entry.data.length;
+    }
+    return bytes > packedBytesMax ? undefined : new Pack(term, entries, bytes);
+  }
+
+  private constructor(term: Term, entries: readonly Entry[], bytes: number) {
+    let end = (entries.length + 1) * Uint32Array.BYTES_PER_ELEMENT;
+    const all = new Uint8Array(end + bytes);
+    const starts = new Uint32Array(all.buffer, 0, entries.length + 1);
+    starts[0] = end;
+    for (let place = 0; place < entries.length; place++) {
+      const { data } = at(entries, place);
+      all.set(data, end);
+      end += data.length;
+      starts[place + 1] = end;
+    }
+    this.term = term;
+    this.#starts = starts;
+    this.#data = all.buffer;
+  }
+
+  /** The length of the command at `place`. */
+  lengthAt(place: number): number {
+    return (this.#starts[place + 1] ?? 0) - (this.#starts[place] ?? 0);
+  }
+
+  /** The entry at `place`, which has this `index`. */
+  entryAt(place: number, index: LogIndex): Entry {
+    const data = new Uint8Array(this.#data, this.#starts[place], this.lengthAt(place));
+    return newEntry({ term: this.term, index }, "command", data);
+  }
+}
+
+/** Stands in an array for an entry that is no longer there. */
+const gone = newEntry(origin, "no-op");
+
+/**
+ * Successive entries, by index. Recent ones are in an array. Old ones are in chunks, which are packed if they
+ * can be: the objects of an entry take 250 bytes, and each one that lives long is copied twice by the garbage
+ * collector. An entry that was packed comes back as an equal, but new, object.
+ *
+ *     oldStart   firstIndex                   oldEnd       lastIndex
+ *        │  gone  │ chunk │ chunk │ chunk │ chunk │   recent   │
+ */
+export class EntryList {
+  #firstIndex: LogIndex;
+  #old: (readonly Entry[] | Pack)[] = [];
+  /** The index of the first place of the chunks, and the one after their last. */
+  #oldStart: LogIndex;
+  #oldEnd: LogIndex;
+  #recent: Entry[];
+  /** The index of the first place of `#recent`. Those before `#oldEnd` are `gone`. */
+  #recentStart: LogIndex;
+
+  /** A list of `entries`, the first of which has, or will have, this index. */
+  constructor(firstIndex: LogIndex, entries: readonly Entry[] = []) {
+    this.#firstIndex = firstIndex;
+    this.#oldStart = firstIndex;
+    this.#oldEnd = firstIndex;
+    this.#recentStart = firstIndex;
+    this.#recent = [...entries];
+  }
+
+  /** An independent copy. Shares the entries, which never change. */
+  copy(): EntryList {
+    const copy = new EntryList(this.#recentStart, this.#recent);
+    copy.#firstIndex = this.#firstIndex;
+    copy.#old = this.#old.slice();
+    copy.#oldStart = this.#oldStart;
+    copy.#oldEnd = this.#oldEnd;
+    return copy;
+  }
+
+  get lastIndex(): LogIndex {
+    return this.#recentStart + this.#recent.length - 1;
+  }
+
+  /** The entry at `index`, which must exist. */
+  at(index: LogIndex): Entry {
+    if (index >= this.#oldEnd) return at(this.#recent, index - this.#recentStart);
+    const chunk = this.#chunkOf(index);
+    const place = this.#placeOf(index);
+    return chunk instanceof Pack ? chunk.entryAt(place, index) : at(chunk, place);
+  }
+
+  /** The term of the entry at `index`, which must exist. */
+  termAt(index: LogIndex): Term {
+    return (this.#packOf(index) ?? this.at(index)).term;
+  }
+
+  /** The `entryBytes` of the entry at `index`, which must exist. */
+  bytesAt(index: LogIndex): number {
+    const pack = this.#packOf(index);
+    if (pack === undefined) return entryBytes(this.at(index));
+    return pack.lengthAt(this.#placeOf(index)) + entryOverheadBytes;
+  }
+
+  /** The entries from `from` up to and including `to`, which must exist. */
+  slice(from: LogIndex, to: LogIndex): Entry[] {
+    if (from > to) return [];
+    const start = this.#recentStart;
+    if (from >= this.#oldEnd) return this.#recent.slice(from - start, to + 1 - start);
+    const entries: Entry[] = [];
+    for (let index = from; index <= to; index++) entries.push(this.at(index));
+    return entries;
+  }
+
+  /** Adds the entry after the last. */
+  push(entry: Entry): void {
+    this.#recent.push(entry);
+  }
+
+  /** Removes the entry at `from`, which must exist, and all after it. */
+  truncate(from: LogIndex): void {
+    assert(from >= this.#oldEnd, "what is packed is never removed");
+    this.#recent.length = from - this.#recentStart;
+  }
+
+  /** Removes the entry at `index`, which must exist, and all before it. */
+  drop(index: LogIndex): void {
+    const next = index + 1;
+    this.#firstIndex = next;
+    if (next >= this.#oldEnd) {
+      this.#old = [];
+      this.#oldStart = next;
+      this.#oldEnd = next;
+      this.#cutRecent();
+      return;
+    }
+    const [chunk, place] = [this.#chunkOf(next), this.#placeOf(next)];
+    this.#old = this.#old.slice(Math.floor((next - this.#oldStart) / chunkLength));
+    this.#oldStart = next - place;
+    if (!(chunk instanceof Pack)) this.#old[0] = [...chunk].fill(gone, 0, place);
+  }
+
+  /** Moves the entries up to `index`, which must exist, into chunks, as far as they fill them. */
+  pack(index: LogIndex): void {
+    while (this.#oldEnd + chunkLength - 1 <= index) {
+      const start = this.#oldEnd - this.#recentStart;
+      const chunk = this.#recent.slice(start, start + chunkLength);
+      this.#old.push(Pack.of(chunk) ?? chunk);
+      this.#oldEnd += chunkLength;
+      // Cutting only once half of the array is gone keeps the cost per entry constant.
+      if (2 * (start + chunkLength) >= this.#recent.length) this.#cutRecent();
+      else this.#recent.fill(gone, start, start + chunkLength);
+    }
+  }
+
+  #cutRecent(): void {
+    this.#recent = this.#recent.slice(this.#oldEnd - this.#recentStart);
+    this.#recentStart = this.#oldEnd;
+  }
+
+  #packOf(index: LogIndex): Pack | undefined {
+    const chunk = index < this.#oldEnd ? this.#chunkOf(index) : undefined;
+    return chunk instanceof Pack ? chunk : undefined;
+  }
+
+  #chunkOf(index: LogIndex): readonly Entry[] | Pack {
+    assert(index >= this.#firstIndex, "the entry is in the log");
+    return at(this.#old, Math.floor((index - this.#oldStart) / chunkLength));
+  }
+
+  #placeOf(index: LogIndex): number {
+    return (index - this.#oldStart) % chunkLength;
+  }
+}
