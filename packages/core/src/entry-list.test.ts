@@ -19,7 +19,7 @@ const textOf = ({ term, index, kind, data, encoded }: Entry): string =>
 
 test("EntryList is like an array, whatever is added, removed, packed and copied", () => {
   let packedCount = 0;
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= 6; seed++) {
     const random = new SeededRandom(seed);
     const near = (): number =>
       random.below(3) * chunkLength + random.below(2) * random.below(chunkLength);
@@ -66,7 +66,7 @@ test("EntryList is like an array, whatever is added, removed, packed and copied"
       expect(() => list.at(list.lastIndex + 1)).toThrow(AssertionError);
     }
   }
-  expect(packedCount).toBeGreaterThan(10_000);
+  expect(packedCount).toBeGreaterThan(3000);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-import { at } from "./assert.ts";
+import { at, dropFirst } from "./assert.ts";
 import { countOwnVote } from "./election.ts";
 import { type Entry, entryBytes } from "./entry.ts";
 import { RaftError } from "./errors.ts";
@@ -131,11 +131,7 @@ export class Handover {
     this.changed();
     this.#offer = undefined;
     const state = this.#state;
-    state.outbox.drop({
-      messages: offer.outboxCount,
-      messagesAfterPersist: ready.messagesAfterPersist.length,
-      reads: ready.reads.length,
-    });
+    state.outbox.drop(offer);
     for (let offset = offer.outboxCount; offset < ready.messages.length; offset++) {
       const message = at(ready.messages, offset);
       if (message.kind === "append-entries" || message.kind === "install-snapshot") {
@@ -186,10 +182,7 @@ export class Handover {
 
   /** All accepted Readys up to `number` are durable. Throws `stale_ready`. */
   persisted(number: number): void {
-    const isPending = this.#pending.some(
-      (pending) => pending.number <= number && number <= pending.lastNumber,
-    );
-    if (!isPending || !isSafe(number)) {
+    if (!this.#isPending(number) || !isSafe(number)) {
       throw stale(`Ready ${number} was not accepted, or was reported durable before`);
     }
     this.changed();
@@ -201,7 +194,7 @@ export class Handover {
       done += 1;
     }
     const rest = this.#pending[done - 1]?.lastNumber ?? number;
-    this.#pending = this.#pending.slice(done);
+    dropFirst(this.#pending, done);
     // Readys that joined one that is now durable are still to be reported in their turn.
     if (rest > number) {
       this.#pending.unshift({ number: number + 1, lastNumber: rest, hardState: undefined });
@@ -211,6 +204,13 @@ export class Handover {
     if (state.role.kind !== "leader") return;
     advanceCommit(state, state.role);
     releaseReads(state, state.role);
+  }
+
+  #isPending(number: number): boolean {
+    for (const pending of this.#pending) {
+      if (pending.number <= number && number <= pending.lastNumber) return true;
+    }
+    return false;
   }
 
   /**
@@ -225,7 +225,7 @@ export class Handover {
     }
     this.changed();
     state.applyingBytes -= state.log.bytesBetween(state.appliedIndex, index);
-    this.#applyChanges(index);
+    if (state.applyingChanges.length > 0) this.#applyChanges(index);
     state.appliedIndex = index;
     leaveJointIfDue(state);
     state.log.applied(index);
@@ -234,7 +234,6 @@ export class Handover {
   /** Configuration changes up to `index` take effect, one after the other. */
   #applyChanges(index: LogIndex): void {
     const state = this.#state;
-    if (state.applyingChanges.length === 0) return;
     const due = state.applyingChanges.filter((entry) => entry.index <= index);
     if (due.length === 0) return;
     state.applyingChanges = state.applyingChanges.slice(due.length);
@@ -283,8 +282,9 @@ function nextCommitted(state: RaftState): readonly Entry[] {
   const { log, applyingIndex, applyingBytes, options } = state;
   const room = options.applyBytesMax - applyingBytes;
   const entries = log.slice(applyingIndex + 1, committable(state), room);
-  const end = entries.findIndex((entry) => !isApplicable(entry, state));
-  return end < 0 ? entries : entries.slice(0, end);
+  let end = 0;
+  while (end < entries.length && isApplicable(at(entries, end), state)) end += 1;
+  return end === entries.length ? entries : entries.slice(0, end);
 }
 
 /**

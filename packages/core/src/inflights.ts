@@ -1,4 +1,4 @@
-import { assert, at } from "./assert.ts";
+import { assert, at, dropFirst } from "./assert.ts";
 import type { LogIndex } from "./ids.ts";
 
 /** The bounds of one follower's window. */
@@ -88,7 +88,7 @@ export class Inflights {
     }
     // Dropping freed appends only once they fill half the window keeps the cost per append constant.
     if (this.#oldest * 2 >= this.#window.length) {
-      this.#window = this.#window.slice(this.#oldest);
+      dropFirst(this.#window, this.#oldest);
       this.#oldest = 0;
     }
   }

@@ -1,4 +1,4 @@
-import { assert, at } from "./assert.ts";
+import { assert, at, dropFirst } from "./assert.ts";
 import { type Entry, type EntryId, type EntryKind, idOf } from "./entry.ts";
 import { EntryList } from "./entry-list.ts";
 import type { LogIndex, Term } from "./ids.ts";
@@ -277,6 +277,6 @@ export class Log {
       this.#persistedIndex = Math.max(this.#persistedIndex, write.lastIndex);
       done += 1;
     }
-    if (done > 0) this.#writes = this.#writes.slice(done);
+    dropFirst(this.#writes, done);
   }
 }

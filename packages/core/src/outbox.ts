@@ -1,3 +1,4 @@
+import { dropFirst } from "./assert.ts";
 import type { Message } from "./message.ts";
 import type { Ready, ReadState } from "./ready.ts";
 
@@ -33,11 +34,11 @@ export class Outbox {
     return outbox;
   }
 
-  /** Drops what was handed out: the first `counts` of each kind. */
-  drop(counts: { messages: number; messagesAfterPersist: number; reads: number }): void {
-    this.messages = without(this.messages, counts.messages);
-    this.messagesAfterPersist = without(this.messagesAfterPersist, counts.messagesAfterPersist);
-    this.reads = without(this.reads, counts.reads);
+  /** Drops what was handed out. */
+  drop({ ready, outboxCount }: Offer): void {
+    dropFirst(this.messages, outboxCount);
+    dropFirst(this.messagesAfterPersist, ready.messagesAfterPersist.length);
+    dropFirst(this.reads, ready.reads.length);
   }
 }
 
@@ -46,12 +47,6 @@ export interface OutboxImage {
   readonly messages: readonly Message[];
   readonly messagesAfterPersist: readonly Message[];
   readonly reads: readonly ReadState[];
-}
-
-/** `list` without its first `count` elements. */
-function without<T>(list: T[], count: number): T[] {
-  if (count === 0) return list;
-  return count === list.length ? [] : list.slice(count);
 }
 
 /** An accepted Ready that is not reported durable yet, with those after it that have nothing to write. */

@@ -37,15 +37,16 @@ export function committedIndex(voters: Voters, matchIndex: (id: NodeId) => LogIn
 
 function majorityIndex(voters: Majority, matchIndex: (id: NodeId) => LogIndex): LogIndex {
   if (voters.size === 0) return Number.POSITIVE_INFINITY;
-  const descending: LogIndex[] = [];
-  for (const id of voters) insertDescending(descending, matchIndex(id));
+  // oxlint-disable-next-line unicorn/no-new-array -- an array that grows takes room for 17 at once
+  const descending = new Array<LogIndex>(voters.size);
+  let count = 0;
+  for (const id of voters) insertDescending(descending, count++, matchIndex(id));
   return at(descending, quorum(voters.size) - 1);
 }
 
 /** There are so few voters that this is faster than a sort. */
-function insertDescending(sorted: LogIndex[], index: LogIndex): void {
-  let offset = sorted.length;
-  sorted.push(index);
+function insertDescending(sorted: LogIndex[], count: number, index: LogIndex): void {
+  let offset = count;
   for (; offset > 0 && at(sorted, offset - 1) < index; offset--) {
     sorted[offset] = at(sorted, offset - 1);
   }

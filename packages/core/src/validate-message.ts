@@ -225,7 +225,8 @@ function validateHistory(state: RaftState, message: AppendEntries): void {
   const { prev, entries, from } = message;
   const { base, lastIndex } = log;
   checkCommitted(state, from, prev);
-  for (const entry of prev.index < lastIndex ? entries : []) {
+  if (prev.index >= lastIndex) return;
+  for (const entry of entries) {
     if (entry.index > lastIndex) return;
     checkCommitted(state, from, entry);
     if (entry.index <= base.index) continue;
