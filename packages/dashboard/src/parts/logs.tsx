@@ -1,6 +1,6 @@
 import { describeConfState, isJoint, type LogIndex, type NodeId } from "@quorate/core";
 import type { JSX } from "preact";
-import { lagIn, matchIn, roleIn } from "../scene/facts.ts";
+import { lagIn, leaderIn, matchIn, roleIn } from "../scene/facts.ts";
 import type { Scene, SceneNode } from "../scene/scene.ts";
 import { formatCount, termClass } from "./format.ts";
 import { type LogWindow, type Stretch, stretchesOf, windowOf } from "./log-layout.ts";
@@ -82,9 +82,7 @@ interface LogProps {
 function Log({ scene, node, window, isLagging, tellsVoters }: LogProps): JSX.Element {
   const { id, presence, status, terms } = node;
   const lag = lagIn(scene, node);
-  const stretches = status
-    ? stretchesOf(status, terms, window)
-    : matched(matchIn(scene, node), window);
+  const stretches = status ? stretchesOf(status, terms, window) : matched(scene, node, window);
   const known = stretches.flatMap(({ term }) => term ?? []).slice(-24);
   return (
     <li class={`log ${presence} ${isLagging ? "lagging" : ""}`} data-node={id}>
@@ -119,10 +117,14 @@ function Log({ scene, node, window, isLagging, tellsVoters }: LogProps): JSX.Ele
 }
 
 /** What a leader knows that a node has. */
-function matched(last: LogIndex | undefined, { first }: LogWindow): Stretch[] {
-  return last === undefined || last < first
-    ? []
-    : [{ first, last, term: undefined, state: "durable" }];
+function matched(scene: Scene, node: SceneNode, { first }: LogWindow): Stretch[] {
+  const last = matchIn(scene, node) ?? 0;
+  const committed = Math.min(last, leaderIn(scene)?.commitIndex ?? 0);
+  const stretches: Stretch[] = [
+    { first, last: committed, term: undefined, state: "committed" },
+    { first: Math.max(first, committed + 1), last, term: undefined, state: "durable" },
+  ];
+  return stretches.filter((stretch) => stretch.first <= stretch.last);
 }
 
 function indexesOf(scene: Scene, node: SceneNode): string {

@@ -1,4 +1,4 @@
-import { type ConfState, isMember, type LogIndex, type Status } from "@quorate/core";
+import { type ConfState, isMember, type LogIndex, type NodeId, type Status } from "@quorate/core";
 import type { Scene, SceneNode } from "./scene.ts";
 
 /** The status of the running leader with the highest term, if there is one. */
@@ -23,7 +23,7 @@ export function confStateIn({ nodes }: Scene): ConfState | undefined {
 
 /** What a node is, in a word or two. */
 export function roleIn(scene: Scene, { id, presence, status }: SceneNode): string {
-  if (presence === "down") return "down";
+  if (presence === "down") return status === undefined && isSpare(scene, id) ? "no member" : "down";
   if (presence === "unseen" || status === undefined) {
     const isFollowed = scene.nodes.some(
       (node) => node.presence === "up" && node.status?.leader === id,
@@ -36,15 +36,22 @@ export function roleIn(scene: Scene, { id, presence, status }: SceneNode): strin
   return confState.learners.includes(id) ? "learner" : "follower";
 }
 
+function isSpare(scene: Scene, id: NodeId): boolean {
+  const confState = confStateIn(scene);
+  return confState !== undefined && !isMember(confState, id);
+}
+
 /** Up to which index the leader knows that a node has its log; undefined if it says nothing of the node. */
 export function matchIn(scene: Scene, node: SceneNode): LogIndex | undefined {
   return leaderIn(scene)?.progress.find(({ id }) => id === node.id)?.matchIndex;
 }
 
-/** How many of the leader's committed entries a member has not applied, or, if unseen, does not have. */
+/** How many of the leader's committed entries another member has not applied, or, if it is silent, lacks. */
 export function lagIn(scene: Scene, node: SceneNode): number {
   const leader = leaderIn(scene);
-  if (leader === undefined || !isMember(leader.confState, node.id)) return 0;
-  const own = node.presence === "unseen" ? undefined : node.status?.appliedIndex;
-  return Math.max(0, leader.commitIndex - (own ?? matchIn(scene, node) ?? 0));
+  if (leader === undefined || leader.id === node.id || !isMember(leader.confState, node.id))
+    return 0;
+  const applied = node.status?.appliedIndex ?? 0;
+  const index = node.presence === "up" ? applied : Math.max(applied, matchIn(scene, node) ?? 0);
+  return Math.max(0, leader.commitIndex - index);
 }
