@@ -180,7 +180,7 @@ export class Log {
     this.#base = base;
   }
 
-  /** The entries up to `index` are applied: they are never removed, and seldom read, so they may be packed. */
+  /** The entries up to `index` are applied: never removed and seldom read, they may be packed. */
   applied(index: LogIndex): void {
     // The last one is read all the time.
     this.#entries.pack(Math.min(index, this.lastIndex - 1));
