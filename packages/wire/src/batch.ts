@@ -1,7 +1,7 @@
-import type { Message } from "@quorate/core";
+import { at, type Message } from "@quorate/core";
 import { ChunkWriter, referenceBytesMin } from "./chunk-writer.ts";
 import { type MessagePlan, planMessage, readMessage, writeMessage } from "./message.ts";
-import { prefixedBytes, ProtoReader } from "./protobuf.ts";
+import { prefixedBytes, ProtoReader, withItem } from "./protobuf.ts";
 
 /** The only tag of `MessageBatch`. */
 const tagMessages = 0x0a;
@@ -14,15 +14,29 @@ const batchFieldMax = 1;
  * bytes in the log, not copies. Everything else shares one new buffer. Never modify a chunk.
  */
 export function encodeBatch(messages: readonly Message[]): Uint8Array[] {
-  const plans: MessagePlan[] = [];
-  let copiedBytes = 0;
-  for (const message of messages) {
-    const plan = planMessage(message, referenceBytesMin);
+  return writeBatch(messages, 0, referenceBytesMin);
+}
+
+/**
+ * Like `encodeBatch`, but the first chunk begins with `freeBytes` zeros, and pieces are copied unless they
+ * have `pieceBytesMin` bytes.
+ */
+export function writeBatch(
+  messages: readonly Message[],
+  freeBytes: number,
+  pieceBytesMin: number,
+): Uint8Array[] {
+  let plans: MessagePlan[] | undefined;
+  let copiedBytes = freeBytes;
+  for (let i = 0; i < messages.length; i++) {
+    const plan = planMessage(at(messages, i), pieceBytesMin);
     copiedBytes += 1 + prefixedBytes(plan.bytes) - plan.referencedBytes;
-    plans.push(plan);
+    plans = withItem(plans, plan);
   }
-  const writer = new ChunkWriter(copiedBytes, referenceBytesMin);
-  for (const plan of plans) {
+  const writer = new ChunkWriter(copiedBytes, pieceBytesMin);
+  writer.leaveFree(freeBytes);
+  for (let i = 0; plans !== undefined && i < plans.length; i++) {
+    const plan = at(plans, i);
     writer.field(tagMessages, plan.bytes);
     writeMessage(writer, plan.raw);
   }
@@ -35,16 +49,16 @@ export function encodeBatch(messages: readonly Message[]): Uint8Array[] {
  */
 export function decodeBatch(payload: Uint8Array): Message[] {
   const reader = new ProtoReader(payload);
-  const messages: Message[] = [];
+  let messages: Message[] | undefined;
   while (reader.more) {
     const tag = reader.tag();
     if (tag === tagMessages) {
       const outer = reader.enter();
-      messages.push(readMessage(reader));
+      messages = withItem(messages, readMessage(reader));
       reader.leave(outer);
     } else {
       reader.skipUnknown(tag, batchFieldMax);
     }
   }
-  return messages;
+  return messages ?? [];
 }

@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import { viewOf, writeField, writeRaw, writeVarint } from "./protobuf.ts";
+import { viewOf, withItem, writeField, writeRaw, writeVarint } from "./protobuf.ts";
 
 /**
  * From this size on, in bytes, an encoded entry, a command or a result is not copied into a payload but
@@ -14,7 +14,7 @@ export const referenceBytesMin = 1024;
 export class ChunkWriter {
   readonly #pieceBytesMin: number;
   readonly #buffer: Uint8Array;
-  readonly #chunks: Uint8Array[] = [];
+  #chunks: Uint8Array[] | undefined;
   /** What lies between `#start` and `#offset` is written, but not in any chunk yet. */
   #start = 0;
   #offset = 0;
@@ -23,6 +23,11 @@ export class ChunkWriter {
   constructor(copiedBytes: number, pieceBytesMin: number) {
     this.#buffer = new Uint8Array(copiedBytes);
     this.#pieceBytesMin = pieceBytesMin;
+  }
+
+  /** Adds `count` zeros, which the caller may replace afterwards. */
+  leaveFree(count: number): void {
+    this.#offset += count;
   }
 
   /** Adds a one-byte tag and a varint. */
@@ -42,7 +47,7 @@ export class ChunkWriter {
       this.#offset = writeRaw(this.#buffer, this.#offset, piece);
     } else {
       this.#cut();
-      this.#chunks.push(piece);
+      this.#chunks = withItem(this.#chunks, piece);
     }
   }
 
@@ -50,14 +55,15 @@ export class ChunkWriter {
   finish(): Uint8Array[] {
     this.#cut();
     assert(this.#offset === this.#buffer.length, "the chunks take the bytes that were counted");
-    return this.#chunks;
+    return this.#chunks ?? [];
   }
 
   #cut(): void {
     if (this.#start === this.#offset) return;
     // A view of the whole would cost more than the buffer itself, if that is small.
     const isWhole = this.#start === 0 && this.#offset === this.#buffer.length;
-    this.#chunks.push(isWhole ? this.#buffer : viewOf(this.#buffer, this.#start, this.#offset));
+    const chunk = isWhole ? this.#buffer : viewOf(this.#buffer, this.#start, this.#offset);
+    this.#chunks = withItem(this.#chunks, chunk);
     this.#start = this.#offset;
   }
 }

@@ -1,4 +1,5 @@
 import { assert } from "@quorate/core";
+import { viewOf } from "./protobuf.ts";
 
 /** The Castagnoli polynomial, with its bits reversed. */
 const polynomial = 0x82f63b78;
@@ -8,12 +9,13 @@ const sliceBytes = 8;
 
 /**
  * Eight tables of 256 in a row. Entry `i` of table `k` is what the byte `i` contributes to the
- * checksum when `k` further bytes follow it in the same slice.
+ * checksum when `k` further bytes follow it in the same slice. Signed, since a number from 2^31 on is an
+ * object on the heap until the code is compiled.
  */
-const tables: Uint32Array = newTables();
+const tables: Int32Array = newTables();
 
-function newTables(): Uint32Array {
-  const made = new Uint32Array(sliceBytes * 256);
+function newTables(): Int32Array {
+  const made = new Int32Array(sliceBytes * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 0 ? crc >>> 1 : (crc >>> 1) ^ polynomial;
@@ -66,10 +68,48 @@ export function crc32c(bytes: Uint8Array, seed = 0): number {
   return checksum(bytes, 0, bytes.length, seed);
 }
 
-/** The CRC-32C of the bytes from `start` up to but not including `end`, without creating a view of them. */
+/** The CRC-32C of the bytes from `start` up to but not including `end`; of few, without a view of them. */
 export function crc32cBetween(bytes: Uint8Array, start: number, end: number): number {
   assert(start >= 0 && start <= end && end <= bytes.length, "a part lies within the whole");
+  if (native !== undefined && end - start >= nativeBytesMin) {
+    return native(viewOf(bytes, start, end), 0);
+  }
   return checksum(bytes, start, end, 0);
+}
+
+/**
+ * A checksum is linear: if two inputs of one length have checksums whose exclusive or is `difference`, then
+ * after the same `count` bytes are added to both, that of their checksums is the result, whatever those bytes
+ * are. Takes time in the logarithm of `count`, which is below 2^32.
+ */
+export function crc32cDifferenceAfter(difference: number, count: number): number {
+  let result = afterZeros(difference, count & 0xff);
+  let factor = factorOf256Bytes;
+  for (let rest = count >>> 8; rest > 0; rest >>>= 1) {
+    if ((rest & 1) === 1) result = multiply(result, factor);
+    factor = multiply(factor, factor);
+  }
+  return result >>> 0;
+}
+
+/** What 256 zeros multiply a remainder by: x^2048. The highest bit stands for x^0. */
+const factorOf256Bytes = afterZeros(1 << 31, 256);
+
+function afterZeros(remainder: number, count: number): number {
+  let crc = remainder;
+  for (let i = 0; i < count; i++) crc = (crc >>> 8) ^ look(crc & 0xff);
+  return crc;
+}
+
+/** The product of two remainders, modulo the polynomial. */
+function multiply(left: number, right: number): number {
+  let product = 0;
+  let shifted = right;
+  for (let bits = left | 0; bits !== 0; bits <<= 1) {
+    if (bits < 0) product ^= shifted;
+    shifted = (shifted >>> 1) ^ (-(shifted & 1) & polynomial);
+  }
+  return product;
 }
 
 function checksum(bytes: Uint8Array, start: number, end: number, seed: number): number {

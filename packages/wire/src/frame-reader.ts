@@ -7,7 +7,7 @@ import {
   framePayloadBytesMax,
   verifyFrame,
 } from "./frame.ts";
-import { viewOf, writeRaw } from "./protobuf.ts";
+import { viewOf, withItem, writeRaw } from "./protobuf.ts";
 
 const nothing = new Uint8Array(0);
 
@@ -40,6 +40,8 @@ export class FrameReader {
   readonly #frameBytesMax: number;
   /** Undefined between two frames. */
   #partial: PartialFrame | undefined;
+  /** The frames that the current chunk has completed, if any. */
+  #frames: Frame[] | undefined;
   #failed = false;
 
   /** Throws `invalid_options` if the limit is out of range. */
@@ -59,7 +61,8 @@ export class FrameReader {
   /**
    * Takes the next bytes of the stream and returns the frames that they complete, in order. The payload of
    * a frame that fills at least half of `chunk` aliases it, so the chunk must not be changed afterwards;
-   * smaller ones are copied, so that keeping one does not keep the whole chunk in memory.
+   * smaller ones are copied, so that keeping one does not keep the whole chunk in memory. A payload is a
+   * plain `Uint8Array`, whatever the class of `chunk`.
    *
    * Throws `malformed`, `unsupported_version` or `too_large`. The frames before the bad one in this
    * chunk are lost with it: drop the connection. The reader must not be used again.
@@ -67,27 +70,28 @@ export class FrameReader {
   push(chunk: Uint8Array): Frame[] {
     assert(!this.#failed, "a reader is not used after it threw");
     this.#failed = true; // Stays true unless the end of the chunk is reached.
-    const frames: Frame[] = [];
     let offset = 0;
     while (offset < chunk.length) {
       offset =
         this.#partial === undefined
-          ? this.#begin(chunk, offset, frames)
-          : this.#resume(this.#partial, chunk, offset, frames);
+          ? this.#begin(chunk, offset)
+          : this.#resume(this.#partial, chunk, offset);
     }
     this.#failed = false;
+    const frames = this.#frames ?? [];
+    this.#frames = undefined;
     return frames;
   }
 
   /** Reads a frame that begins at `offset`, or what there is of it. Returns the offset after it. */
-  #begin(chunk: Uint8Array, offset: number, frames: Frame[]): number {
+  #begin(chunk: Uint8Array, offset: number): number {
     const count = chunk.length - offset;
     const header = count < frameHeaderBytes ? undefined : this.#decodeHeader(chunk, offset);
     const end = offset + frameHeaderBytes + (header?.payloadBytes ?? 0);
     if (header !== undefined && end <= chunk.length) {
       const payload = viewOf(chunk, offset + frameHeaderBytes, end);
       const isSmall = 2 * payload.length < payload.buffer.byteLength;
-      frames.push(verifyFrame(header, isSmall ? payload.slice() : payload));
+      this.#complete(header, isSmall ? payload.slice() : payload);
       return end;
     }
     const partial = { buffer: nothing, count: 0, header };
@@ -98,7 +102,7 @@ export class FrameReader {
   }
 
   /** Adds to an incomplete frame what it lacks, as far as `chunk` has it. Returns the offset after that. */
-  #resume(partial: PartialFrame, chunk: Uint8Array, offset: number, frames: Frame[]): number {
+  #resume(partial: PartialFrame, chunk: Uint8Array, offset: number): number {
     const wanted = frameHeaderBytes + (partial.header?.payloadBytes ?? 0);
     const taken = Math.min(wanted - partial.count, chunk.length - offset);
     append(partial, viewOf(chunk, offset, offset + taken), wanted);
@@ -107,10 +111,14 @@ export class FrameReader {
     }
     const header = partial.header;
     if (header !== undefined && partial.count === frameHeaderBytes + header.payloadBytes) {
-      frames.push(verifyFrame(header, viewOf(partial.buffer, frameHeaderBytes, partial.count)));
+      this.#complete(header, viewOf(partial.buffer, frameHeaderBytes, partial.count));
       this.#partial = undefined;
     }
     return offset + taken;
+  }
+
+  #complete(header: FrameHeader, payload: Uint8Array): void {
+    this.#frames = withItem(this.#frames, verifyFrame(header, payload));
   }
 
   #decodeHeader(bytes: Uint8Array, offset: number): FrameHeader {

@@ -1,6 +1,6 @@
-import { assert, RaftError } from "@quorate/core";
-import { crc32c, crc32cBetween } from "./crc32c.ts";
-import { malformed, viewOf } from "./protobuf.ts";
+import { assert, at, RaftError } from "@quorate/core";
+import { crc32c, crc32cBetween, crc32cDifferenceAfter } from "./crc32c.ts";
+import { malformed, viewOf, writeRaw } from "./protobuf.ts";
 
 /**
  * What a frame carries. `hello`, `welcome` and `refusal` belong to the handshake of a connection;
@@ -69,24 +69,44 @@ export interface FrameHeader {
  * `too_large` if the payload exceeds `framePayloadBytesMax`; receivers accept less than that.
  */
 export function encodeFrame(type: FrameType, chunks: readonly Uint8Array[]): Uint8Array[] {
-  const payloadBytes = bytesOf(chunks);
+  return sealFrame(type, chunks.toSpliced(0, 0, new Uint8Array(frameHeaderBytes)));
+}
+
+/**
+ * Makes a frame of `chunks`, whose first 16 bytes were left free for the header, and returns them. Throws
+ * like `encodeFrame`.
+ */
+export function sealFrame(type: FrameType, chunks: Uint8Array[]): Uint8Array[] {
+  const payloadBytes = bytesOf(chunks) - frameHeaderBytes;
   if (payloadBytes > framePayloadBytesMax) {
     throw new RaftError("too_large", `a frame cannot hold a payload of ${payloadBytes} bytes`);
   }
-  let payloadChecksum = 0;
-  for (const chunk of chunks) payloadChecksum = crc32c(chunk, payloadChecksum);
-  return [encodeHeader({ type, payloadBytes, payloadChecksum }), ...chunks];
+  const first = at(chunks, 0);
+  let checksum = crc32cBetween(first, frameHeaderBytes, first.length);
+  for (let i = 1; i < chunks.length; i++) checksum = crc32c(at(chunks, i), checksum);
+  writeRaw(first, 0, magic);
+  first[versionOffset] = frameVersion;
+  first[typeOffset] = frameTypes.indexOf(type) + 1;
+  writeUint32(first, lengthOffset, payloadBytes);
+  writeChecksums(first, checksum);
+  return chunks;
 }
 
-function encodeHeader(header: FrameHeader): Uint8Array {
-  const bytes = new Uint8Array(frameHeaderBytes);
-  bytes.set(magic);
-  bytes[versionOffset] = frameVersion;
-  bytes[typeOffset] = frameTypes.indexOf(header.type) + 1;
-  writeUint32(bytes, lengthOffset, header.payloadBytes);
-  writeUint32(bytes, payloadChecksumOffset, header.payloadChecksum);
-  writeUint32(bytes, headerChecksumOffset, crc32cBetween(bytes, 0, headerChecksumOffset));
-  return bytes;
+/**
+ * Corrects the checksums in `changed`: a copy of how the frame that begins with `original` begins, in which
+ * bytes of the payload before `end` were changed. The rest of the payload is not read again.
+ */
+export function resealFrame(changed: Uint8Array, original: Uint8Array, end: number): void {
+  const difference =
+    crc32cBetween(changed, frameHeaderBytes, end) ^ crc32cBetween(original, frameHeaderBytes, end);
+  const restBytes = frameHeaderBytes + readUint32(original, lengthOffset) - end;
+  const checksum = readUint32(original, payloadChecksumOffset);
+  writeChecksums(changed, checksum ^ crc32cDifferenceAfter(difference, restBytes));
+}
+
+function writeChecksums(header: Uint8Array, payloadChecksum: number): void {
+  writeUint32(header, payloadChecksumOffset, payloadChecksum);
+  writeUint32(header, headerChecksumOffset, crc32cBetween(header, 0, headerChecksumOffset));
 }
 
 /**
@@ -180,5 +200,7 @@ function join(chunks: readonly Uint8Array[]): Uint8Array {
 }
 
 function bytesOf(chunks: readonly Uint8Array[]): number {
-  return chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+  let bytes = 0;
+  for (let i = 0; i < chunks.length; i++) bytes += at(chunks, i).length;
+  return bytes;
 }

@@ -3,6 +3,7 @@ export { decodeHardState, encodeHardState } from "./hard-state.ts";
 export { decodeMessage, encodeMessage } from "./message.ts";
 export { decodeSnapshot, encodeSnapshot } from "./snapshot.ts";
 export { decodeBatch, encodeBatch } from "./batch.ts";
+export { BatchFramer } from "./batch-framer.ts";
 export { referenceBytesMin } from "./chunk-writer.ts";
 export { type Crc32c, crc32c, useCrc32c } from "./crc32c.ts";
 export {

@@ -7,9 +7,9 @@ import {
   readEntry,
   writeCommandEntry,
 } from "./entry.ts";
-import { prefixedBytes, ProtoReader, varintBytes } from "./protobuf.ts";
+import { prefixedBytes, ProtoReader, varintBytes, withItem } from "./protobuf.ts";
 import { ChunkWriter } from "./chunk-writer.ts";
-import { fromRaftpb, type OutgoingMessage, toRaftpb } from "./raftpb.ts";
+import { fromRaftpb, noEntries, type OutgoingMessage, toRaftpb } from "./raftpb.ts";
 
 /** Tags of `raftpb.Message`: field number times eight plus wire type. */
 const tagType = 0x08;
@@ -31,6 +31,9 @@ const messageFieldMax = 14;
 /** What every message takes: ten tags of one byte, and one byte each for `reject` and `vote`. */
 const fixedBytes = 12;
 
+/** Where the id of the receiver begins in a message that was written here: after the type and its tag. */
+export const receiverOffset = 3;
+
 /** A message to be written: its fields, and the bytes that they take. */
 export interface MessagePlan {
   readonly raw: OutgoingMessage;
@@ -45,12 +48,15 @@ export function planMessage(message: Message, referenceBytesMin: number): Messag
   const raw = toRaftpb(message);
   let bytes = scalarBytes(raw);
   let referencedBytes = 0;
-  for (const entry of raw.entries) {
+  const { entries, commands } = raw;
+  for (let i = 0; i < entries.length; i++) {
+    const entry = at(entries, i);
     bytes += 1 + prefixedBytes(encodedEntryBytes(entry));
     const { length } = largestPiece(entry);
     if (length >= referenceBytesMin) referencedBytes += length;
   }
-  for (const command of raw.commands) {
+  for (let i = 0; i < commands.length; i++) {
+    const command = at(commands, i);
     bytes += 1 + prefixedBytes(commandEntryBytes(command));
     if (command.length >= referenceBytesMin) referencedBytes += command.length;
   }
@@ -85,11 +91,14 @@ export function writeMessage(writer: ChunkWriter, raw: OutgoingMessage): void {
   writer.field(tagTerm, raw.term);
   writer.field(tagLogTerm, raw.logTerm);
   writer.field(tagIndex, raw.index);
-  for (const entry of raw.entries) {
+  const { entries, commands } = raw;
+  for (let i = 0; i < entries.length; i++) {
+    const entry = at(entries, i);
     writer.field(tagEntries, encodedEntryBytes(entry));
     addEntry(writer, entry);
   }
-  for (const command of raw.commands) {
+  for (let i = 0; i < commands.length; i++) {
+    const command = at(commands, i);
     writer.field(tagEntries, commandEntryBytes(command));
     writeCommandEntry(writer, command);
   }
@@ -143,7 +152,7 @@ export function readMessage(reader: ProtoReader): Message {
   let reject = false;
   let rejectHint = 0;
   let context: Uint8Array | undefined;
-  const entries: Entry[] = [];
+  let entries: Entry[] | undefined;
   while (reader.more) {
     const tag = reader.tag();
     switch (tag) {
@@ -166,7 +175,7 @@ export function readMessage(reader: ProtoReader): Message {
         index = reader.number();
         break;
       case tagEntries:
-        entries.push(readEntry(reader));
+        entries = withItem(entries, readEntry(reader));
         break;
       case tagCommit:
         commit = reader.number();
@@ -192,7 +201,7 @@ export function readMessage(reader: ProtoReader): Message {
     term,
     logTerm,
     index,
-    entries,
+    entries: entries ?? noEntries,
     commit,
     snapshot,
     reject,

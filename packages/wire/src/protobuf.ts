@@ -75,7 +75,9 @@ export function writeVarint(bytes: Uint8Array, offset: number, value: number): n
 /** Writes a one-byte tag and a varint, and returns the offset after them. */
 export function writeField(bytes: Uint8Array, offset: number, tag: number, value: number): number {
   bytes[offset] = tag;
-  return writeVarint(bytes, offset + 1, value);
+  if (value > 0x7f) return writeVarint(bytes, offset + 1, value);
+  bytes[offset + 1] = value;
+  return offset + 2;
 }
 
 /** Copies `source` to `offset`, and returns the offset after it. */
@@ -105,6 +107,15 @@ export function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Arra
 }
 
 /**
+ * `list` with `item` at its end. Most lists here get one item, and the first `push` makes room for seventeen.
+ */
+export function withItem<T>(list: T[] | undefined, item: T): T[] {
+  if (list === undefined) return [item];
+  list.push(item);
+  return list;
+}
+
+/**
  * Reads protobuf fields from bytes, from front to back. What it returns aliases them. Every method throws
  * `malformed` if the bytes end too soon or are invalid, and never reads beyond the end of the open message.
  */
@@ -112,6 +123,8 @@ export class ProtoReader {
   readonly #bytes: Uint8Array;
   #offset = 0;
   #end: number;
+  /** Of `#bytes`, once a view was made: asking for it costs half as much as the view. */
+  #buffer: ArrayBufferLike | undefined;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
@@ -137,6 +150,13 @@ export class ProtoReader {
 
   /** A varint, at most 2^53 - 1. */
   number(): number {
+    const byte = this.#offset < this.#end ? (this.#bytes[this.#offset] ?? 0) : 0x80;
+    if (byte >= 0x80) return this.#longNumber();
+    this.#offset++;
+    return byte;
+  }
+
+  #longNumber(): number {
     const bytes = this.#bytes;
     let offset = this.#offset;
     const limit = Math.min(this.#end, offset + varintBytesMax);
@@ -166,9 +186,10 @@ export class ProtoReader {
   /** The bytes of a length-delimited field: a view, not a copy. */
   bytes(): Uint8Array {
     const end = this.#fieldEnd();
-    const view = viewOf(this.#bytes, this.#offset, end);
+    const start = this.#offset;
     this.#offset = end;
-    return view;
+    this.#buffer ??= this.#bytes.buffer;
+    return new Uint8Array(this.#buffer, this.#bytes.byteOffset + start, end - start);
   }
 
   /** Opens the nested message of a length-delimited field. Returns what `leave` needs to close it. */

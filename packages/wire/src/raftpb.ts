@@ -73,7 +73,8 @@ export interface OutgoingMessage extends RaftpbMessage {
 /** What a message says beyond its envelope. */
 type Body = Partial<Omit<OutgoingMessage, "type" | "to" | "from" | "term">>;
 
-const noEntries: readonly Entry[] = [];
+/** The entries of a message that has none. */
+export const noEntries: readonly Entry[] = [];
 const noCommands: readonly Uint8Array[] = [];
 
 /** `message` in the fields of `raftpb.Message`. */

@@ -162,3 +162,10 @@ for (const frameBytesMax of [0, 15, 16.5, 2 ** 32 + 16, Number.NaN, -1]) {
     expect(() => new FrameReader({ frameBytesMax })).toThrow(invalid);
   });
 }
+
+test("a payload is no Buffer, whose slice would not copy, even if its chunk is one", () => {
+  const alone = Buffer.alloc(56, bytesOf(sample));
+  const twice = Buffer.alloc(112, bytesOf(sample));
+  const found = [alone, twice].flatMap((chunk) => newReader().push(chunk));
+  expect(found.map(({ payload }) => Buffer.isBuffer(payload))).toEqual([false, false, false]);
+});

@@ -1,5 +1,5 @@
 import { entryBytes, type Message, type NodeId } from "@quorate/core";
-import { encodeBatch, encodeFrame } from "@quorate/wire";
+import { BatchFramer } from "@quorate/wire";
 import type { Network } from "../api/ports.ts";
 
 /**
@@ -15,6 +15,7 @@ export class Outbox {
   readonly #onSent: (messages: readonly Message[]) => void;
   readonly #isVain: (message: Message) => boolean;
   readonly #messages = new Map<NodeId, Message[]>();
+  readonly #framer = new BatchFramer();
   #messageCount = 0;
 
   /**
@@ -57,6 +58,7 @@ export class Outbox {
     for (const [to, messages] of all) {
       if (!this.#send(to, messages)) this.#onUnreachable(to);
     }
+    this.#framer.forget();
   }
 
   #send(to: NodeId, messages: readonly Message[]): boolean {
@@ -75,7 +77,7 @@ export class Outbox {
   }
 
   #sendFrame(to: NodeId, messages: readonly Message[]): boolean {
-    const isTaken = this.#network.send(to, encodeFrame("raft", encodeBatch(messages)));
+    const isTaken = this.#network.send(to, this.#framer.frame(messages));
     if (isTaken) this.#messageCount += messages.length;
     return isTaken;
   }

@@ -1,0 +1,78 @@
+import { type AppendEntries, at, type Message, type NodeId } from "@quorate/core";
+import { writeBatch } from "./batch.ts";
+import { frameHeaderBytes, resealFrame, sealFrame } from "./frame.ts";
+import { receiverOffset } from "./message.ts";
+import { varintBytes, viewOf, writeVarint } from "./protobuf.ts";
+
+/** From this size on, in bytes, a piece costs less as a chunk of its own than as a copy. */
+const pieceBytesMin = 16_384;
+
+/** A frame that carries nothing but `append`, and those that were made before it. */
+interface Made {
+  readonly append: AppendEntries;
+  readonly frame: readonly Uint8Array[];
+  readonly earlier: Made | undefined;
+}
+
+/**
+ * Makes `raft` frames, with the bytes of `encodeFrame("raft", encodeBatch(messages))` in fewer chunks. A
+ * leader mostly sends the same append to all followers: it is encoded and summed once, and the frames of the
+ * others share its bytes. So the framer keeps appends and their frames, until `forget` is called.
+ */
+export class BatchFramer {
+  #latest: Made | undefined;
+
+  /** The frame that carries `messages` in order. Never modify a chunk. Throws like `encodeFrame`. */
+  frame(messages: readonly Message[]): readonly Uint8Array[] {
+    const append = messages.length === 1 ? messages[0] : undefined;
+    if (append?.kind !== "append-entries") return newFrame(messages);
+    for (let made = this.#latest; made !== undefined; made = made.earlier) {
+      if (isAlike(made.append, append)) return readdressed(made.frame, append.to);
+    }
+    const frame = newFrame(messages);
+    this.#latest = { append, frame, earlier: this.#latest };
+    return frame;
+  }
+
+  /** Lets go of all frames. Call it once those that may be alike have been made. */
+  forget(): void {
+    this.#latest = undefined;
+  }
+}
+
+function newFrame(messages: readonly Message[]): Uint8Array[] {
+  return sealFrame("raft", writeBatch(messages, frameHeaderBytes, pieceBytesMin));
+}
+
+/** Whether two appends differ only in their receivers, whose ids take equally many bytes. */
+function isAlike(one: AppendEntries, other: AppendEntries): boolean {
+  const { entries } = one;
+  const hasSameFields =
+    one.prev.index === other.prev.index &&
+    one.prev.term === other.prev.term &&
+    one.commitIndex === other.commitIndex &&
+    one.term === other.term &&
+    one.from === other.from &&
+    entries.length === other.entries.length &&
+    varintBytes(one.to) === varintBytes(other.to);
+  if (!hasSameFields) return false;
+  for (let i = 0; i < entries.length; i++) if (entries[i] !== other.entries[i]) return false;
+  return true;
+}
+
+/** `frame`, which carries one message, with `to` as the receiver of that. */
+function readdressed(frame: readonly Uint8Array[], to: NodeId): Uint8Array[] {
+  const first = at(frame, 0);
+  // The message follows its tag and its length.
+  let lengthEnd = frameHeaderBytes + 1;
+  while ((first[lengthEnd] ?? 0) >= 0x80) lengthEnd++;
+  const start = lengthEnd + 1 + receiverOffset;
+  const end = start + varintBytes(to);
+  const isCopied = first.length < pieceBytesMin;
+  const head = first.slice(0, isCopied ? first.length : end);
+  writeVarint(head, start, to);
+  resealFrame(head, first, end);
+  return isCopied
+    ? frame.with(0, head)
+    : frame.toSpliced(0, 1, head, viewOf(first, end, first.length));
+}
