@@ -38,6 +38,19 @@ class SlowSocket extends Writable {
   }
 }
 
+/** A connection that takes everything at once, until it is full. */
+class SwiftSocket extends SlowSocket {
+  isFull = false;
+
+  override _writev(
+    chunks: readonly { readonly chunk: Buffer }[],
+    done: (error?: Error | null) => void,
+  ): void {
+    super._writev(chunks, this.isFull ? done : () => {});
+    if (!this.isFull) done();
+  }
+}
+
 /** Lets everything run that waits its turn. */
 function turn(): Promise<void> {
   return new Promise((next) => {
@@ -191,4 +204,60 @@ test("each piece waits until the other side has confirmed the one before it", as
   expect(socket.writableEnded).toBe(false);
   queue.confirm(10);
   expect(socket.writableEnded).toBe(true);
+});
+
+test("a frame that is pushed at once leaves at once, but overtakes none and obeys the limit", async () => {
+  const socket = new SlowSocket();
+  const queue = new SendQueue(socket, { urgent: 5, bulk: 5 });
+  expect(queue.pushAtOnce([Buffer.from("too long")])).toBe(false);
+  expect(queue.pushAtOnce([Buffer.from("a"), Buffer.from("b")])).toBe(true);
+  expect(socket.taken.map(String)).toEqual(["ab"]);
+  await socket.take();
+  queue.push([Buffer.from("c")], "urgent");
+  queue.pushAtOnce([Buffer.from("d")]);
+  await turn();
+  await socket.take();
+  expect(socket.taken.map(String)).toEqual(["ab", "cd"]);
+  queue.end();
+  expect(queue.pushAtOnce([Buffer.from("e")])).toBe(false);
+});
+
+test("a frame that is pushed at once is still cut into pieces", async () => {
+  const socket = new SlowSocket();
+  new SendQueue(socket, unlimited, { pieceBytesMax: 2 }).pushAtOnce([Buffer.from("abc")]);
+  await turn();
+  expect(socket.taken.map(String)).toEqual(["ab"]);
+});
+
+test("bytes count as taken only when they are, also if a swift connection fills up or fails", async () => {
+  const socket = new SwiftSocket();
+  const queue = new SendQueue(socket, unlimited);
+  queue.pushAtOnce([Buffer.from("a")]);
+  await turn();
+  queue.pushAtOnce([Buffer.from("b")]);
+  expect([queue.bytes, queue.takenBytes]).toEqual([0, 2]);
+  socket.isFull = true;
+  queue.pushAtOnce([Buffer.from("c")]);
+  queue.pushAtOnce([Buffer.from("d")]);
+  await turn();
+  expect([queue.bytes, queue.takenBytes]).toEqual([2, 2]);
+  socket.isFull = false;
+  await socket.take();
+  expect([queue.bytes, queue.takenBytes]).toEqual([0, 4]);
+  socket.destroy();
+  queue.pushAtOnce([Buffer.from("e")]);
+  await turn();
+  expect([queue.takenBytes, Buffer.concat(socket.taken).toString()]).toEqual([4, "abcd"]);
+});
+
+test("a peer that takes back what it confirmed starts no second write", async () => {
+  const socket = new SlowSocket();
+  const queue = new SendQueue(socket, unlimited, { pieceBytesMax: 2 });
+  queue.push([Buffer.from("abcde")], "urgent");
+  await turn();
+  await socket.take();
+  queue.confirm(0);
+  queue.confirm(2);
+  await socket.take();
+  expect([queue.bytes, queue.takenBytes]).toEqual([1, 4]);
 });

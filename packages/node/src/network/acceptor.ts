@@ -1,5 +1,5 @@
 import net from "node:net";
-import { type NodeId, none, RaftError } from "@quorate/core";
+import { at, type NodeId, none, RaftError } from "@quorate/core";
 import {
   type Admission,
   confirmMs,
@@ -19,7 +19,6 @@ import {
   welcomeFrame,
 } from "./handshake.ts";
 import { Lobby, type LobbyGuest } from "./lobby.ts";
-import { bytesOf } from "./bytes-of.ts";
 import { type PeerTls, socketOptions } from "../tls/peers.ts";
 import { systemCode } from "../system/storage-error.ts";
 import type { TcpLimits } from "./options.ts";
@@ -164,7 +163,7 @@ export class Acceptor {
     const { socket, address } = guest;
     const reader = new FrameReader({ frameBytesMax: handshakeFrameBytesMax });
     const onData = (bytes: Buffer): void => {
-      const node = this.#onHello(socket, address, () => reader.push(bytesOf(bytes)));
+      const node = this.#onHello(socket, address, () => reader.push(bytes));
       if (node === "more") return;
       socket.off("data", onData);
       // A refused connection keeps its deadline and its place, so it cannot linger once it was told why.
@@ -227,7 +226,9 @@ export class Acceptor {
     socket.on("data", (bytes: Buffer) => {
       accepted.received += bytes.length;
       try {
-        for (const frame of reader.push(bytesOf(bytes))) {
+        const frames = reader.push(bytes);
+        for (let i = 0; i < frames.length; i++) {
+          const frame = at(frames, i);
           if (!isCurrent() || this.#isClosed) return;
           checkFrame(frame);
           if (frame.type === "probe") accepted.isPrompt = decodeProbe(frame.payload).prompt;

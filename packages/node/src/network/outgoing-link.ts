@@ -4,7 +4,6 @@ import { confirmMs, type Fare, Passage, pieceBytesMax } from "@quorate/runtime";
 import { decodeRefusal, decodeWelcome, type Frame, FrameReader } from "@quorate/wire";
 import { type Address, formatAddress, sameAddress } from "../addresses/address.ts";
 import { backoffMs } from "./backoff.ts";
-import { bytesOf } from "./bytes-of.ts";
 import { connectionFailure, wasRefused } from "../addresses/connection-failure.ts";
 import { dial } from "./dial.ts";
 import {
@@ -154,6 +153,11 @@ export class OutgoingLink {
     return this.#state.kind === "open" && this.#state.queue.push(chunks, lane);
   }
 
+  /** Like `send`, for an urgent frame that need not wait for the others of its turn. */
+  sendAtOnce(chunks: readonly Uint8Array[]): boolean {
+    return this.#state.kind === "open" && this.#state.queue.pushAtOnce(chunks);
+  }
+
   /**
    * Stops connecting. An open connection stays for `lingerMs`, and then until everything queued has been
    * sent, or can no longer be expected to be.
@@ -251,7 +255,7 @@ export class OutgoingLink {
     });
     socket.on("data", (bytes: Buffer) => {
       try {
-        for (const frame of reader.push(bytesOf(bytes))) this.#onFrame(socket, frame, helloAtMs);
+        for (const frame of reader.push(bytes)) this.#onFrame(socket, frame, helloAtMs);
       } catch (error) {
         if (!(error instanceof RaftError)) throw error;
         reason = error.message;

@@ -1,12 +1,18 @@
 import type { Writable } from "node:stream";
+import { at } from "@quorate/core";
 
-/** How much to hand to the kernel at a time, in bytes. Small enough that a slow link shows progress. */
-const batchBytesMax = 262_144;
+/**
+ * How much to hand to the kernel at a time, in bytes. Small enough that a slow link shows progress, and large
+ * enough for a frame with 256 KiB of entries or of a snapshot.
+ */
+const batchBytesMax = 272 * 1024;
 /**
  * Chunks smaller than this on average are joined: copying them costs less than a system call with many
  * parts.
  */
 const joinChunkBytesMax = 8_192;
+
+const nothing = Buffer.alloc(0);
 
 /** `urgent` frames only wait for their turn; `bulk` frames wait until there are no urgent ones. */
 export type Lane = "urgent" | "bulk";
@@ -45,6 +51,10 @@ export class SendQueue {
   /** Whether a write is in progress, or scheduled, or waits until the one before it is confirmed. */
   #busy = false;
   #isEnding = false;
+  /** The bytes of each lane in the write that is in progress. */
+  readonly #writing: Record<Lane, number> = { urgent: 0, bulk: 0 };
+  /** Whether the kernel accepted the last write at once. With TLS it never does. */
+  #isSwift = false;
 
   constructor(socket: Writable, limits: LaneLimits, { pieceBytesMax }: Pace = {}) {
     this.#socket = socket;
@@ -91,17 +101,29 @@ export class SendQueue {
    * ended.
    */
   push(chunks: readonly Uint8Array[], lane: Lane): boolean {
-    let bytes = 0;
-    for (const chunk of chunks) bytes += chunk.length;
-    if (this.#isEnding || this.#waiting[lane] + bytes > this.#limits[lane]) return false;
+    const bytes = bytesOf(chunks);
+    if (!this.#hasRoom(bytes, lane)) return false;
     if (bytes === 0) return true;
     this.#waiting[lane] += bytes;
     if (lane === "urgent") this.#urgent.push(chunks);
     else this.#bulk.push(chunks);
     if (!this.#busy) {
       this.#busy = true;
-      process.nextTick(() => this.#flush());
+      process.nextTick(this.#flush);
     }
+    return true;
+  }
+
+  /** Like `push` for an urgent frame, but if nothing waits, it leaves now and not at the end of the turn. */
+  pushAtOnce(chunks: readonly Uint8Array[]): boolean {
+    const bytes = bytesOf(chunks);
+    const isOneWrite = bytes > 0 && bytes <= (this.#pieceBytesMax ?? batchBytesMax);
+    if (this.#busy || !isOneWrite) return this.push(chunks, "urgent");
+    if (!this.#hasRoom(bytes, "urgent")) return false;
+    this.#waiting.urgent += bytes;
+    this.#writing.urgent = bytes;
+    this.#busy = true;
+    this.#write(chunks);
     return true;
   }
 
@@ -112,36 +134,59 @@ export class SendQueue {
     if (!this.#busy) this.#socket.end();
   }
 
-  #flush(): void {
-    const batch: Uint8Array[] = [];
-    const sizes = this.#takeBatch(batch);
-    const bytes = sizes.urgent + sizes.bulk;
-    if (bytes === 0) {
-      this.#busy = false;
-      if (this.#isEnding) this.#socket.end();
-      return;
-    }
-    const sent = (error?: Error | null): void => {
-      // The owner closes a failed connection, together with its queue.
-      if (error !== null && error !== undefined) return;
-      this.#waiting.urgent -= sizes.urgent;
-      this.#waiting.bulk -= sizes.bulk;
-      this.#takenBytes += bytes;
-      if (!this.#isUnconfirmed) this.#flush();
-    };
-    if (batch.length === 1 || bytes < batch.length * joinChunkBytesMax) {
-      this.#socket.write(batch.length === 1 ? batch[0] : Buffer.concat(batch, bytes), sent);
-      return;
-    }
-    this.#socket.cork();
-    batch.forEach((chunk, position) => {
-      this.#socket.write(chunk, position === batch.length - 1 ? sent : undefined);
-    });
-    this.#socket.uncork();
+  #hasRoom(bytes: number, lane: Lane): boolean {
+    return !this.#isEnding && this.#waiting[lane] + bytes <= this.#limits[lane];
   }
 
-  /** Takes what to send next, and returns how many bytes of each lane that is. */
-  #takeBatch(batch: Uint8Array[]): Record<Lane, number> {
+  readonly #flush = (): void => {
+    if (this.#writing.urgent + this.#writing.bulk > 0) return;
+    if (this.bytes > 0) {
+      this.#write(this.#takeBatch());
+      return;
+    }
+    this.#busy = false;
+    if (this.#isEnding) this.#socket.end();
+  };
+
+  /**
+   * Writes `batch`, which `#writing` counts. A callback costs a tick even if the kernel accepts everything at
+   * once, so none is given while it does, unless more waits.
+   */
+  #write(batch: readonly Uint8Array[]): void {
+    const socket = this.#socket;
+    const bytes = this.#writing.urgent + this.#writing.bulk;
+    const callback = this.#isSwift && bytes === this.bytes ? undefined : this.#onWritten;
+    if (batch.length === 1) socket.write(batch[0], callback);
+    else if (bytes < batch.length * joinChunkBytesMax) {
+      socket.write(Buffer.concat(batch, bytes), callback);
+    } else {
+      socket.cork();
+      for (let i = 0; i < batch.length - 1; i++) socket.write(batch[i]);
+      socket.write(batch.at(-1), callback);
+      socket.uncork();
+    }
+    this.#isSwift = socket.writableLength === 0 && socket.writable;
+    if (callback !== undefined) return;
+    if (this.#isSwift) this.#onWritten();
+    // Writes end in order, so the end of an empty one tells that of the one before it.
+    else socket.write(nothing, this.#onWritten);
+  }
+
+  readonly #onWritten = (error?: Error | null): void => {
+    // The owner closes a failed connection, together with its queue.
+    if (error !== null && error !== undefined) return;
+    const writing = this.#writing;
+    this.#waiting.urgent -= writing.urgent;
+    this.#waiting.bulk -= writing.bulk;
+    this.#takenBytes += writing.urgent + writing.bulk;
+    writing.urgent = 0;
+    writing.bulk = 0;
+    if (!this.#isUnconfirmed) this.#flush();
+  };
+
+  /** Takes what to send next, and counts it in `#writing`. */
+  #takeBatch(): Uint8Array[] {
+    const batch: Uint8Array[] = [];
     const bytesMax = this.#pieceBytesMax ?? batchBytesMax;
     let bulk = this.#begun.take(batch, bytesMax);
     const urgent = this.#urgent.take(batch, bytesMax - bulk);
@@ -150,8 +195,16 @@ export class SendQueue {
       this.#begun.push(next);
       bulk = this.#begun.take(batch, bytesMax);
     }
-    return { urgent, bulk };
+    this.#writing.urgent = urgent;
+    this.#writing.bulk = bulk;
+    return batch;
   }
+}
+
+function bytesOf(chunks: readonly Uint8Array[]): number {
+  let bytes = 0;
+  for (let i = 0; i < chunks.length; i++) bytes += at(chunks, i).length;
+  return bytes;
 }
 
 /** Bytes in pieces, first in, first out. */

@@ -146,8 +146,12 @@ export class TcpNetwork implements Network {
   }
 
   send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
-    const lane = frameTypeOf(chunks) === "snapshot-chunk" ? "bulk" : "urgent";
-    return this.#links.get(to)?.send(chunks, lane) ?? false;
+    const link = this.#links.get(to);
+    if (link === undefined) return false;
+    const type = frameTypeOf(chunks);
+    // A replica has already collected the messages of its turn.
+    if (type === "raft") return link.sendAtOnce(chunks);
+    return link.send(chunks, type === "snapshot-chunk" ? "bulk" : "urgent");
   }
 
   async answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
