@@ -129,6 +129,11 @@ export class Digests {
    */
   onEntryApplied({ index, term }: Entry): void {
     if (this.#everyCount === 0 || nextDigestIndex(index, this.#everyCount) !== index) return;
+    this.#takeSoon(index, term);
+  }
+
+  /** Apart from its caller, which would otherwise allocate the scope of these closures for every entry. */
+  #takeSoon(index: LogIndex, term: Term): void {
     this.#host.interrupt({ run: () => this.#take(index, term), onStopped: () => {} });
   }
 

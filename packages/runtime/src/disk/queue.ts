@@ -41,8 +41,8 @@ interface Batch {
   /** The entry after which the log starts again, if it does. */
   reset: EntryId | undefined;
   /** Without gaps; entries that were overwritten before they were written are left out. */
-  readonly entries: Entry[];
-  readonly messages: Message[];
+  entries: Entry[];
+  messages: Message[];
   bytes: number;
 }
 
@@ -72,11 +72,18 @@ export class DiskQueue {
   #writing: Batch | undefined;
   /** The latest hard state that has not been part of a write yet. */
   #hardState: HardState | undefined;
+  /** The hard state that is part of the current write. */
+  #writingHardState: HardState | undefined;
   /** Settles when the current write is over; never rejects. */
   #inFlight: Promise<void> = Promise.resolve();
   #full = false;
   #retry: Timer | undefined;
   #stopped = false;
+  readonly #written = (): void => this.#onWritten();
+  readonly #afterWrite = (): void => this.#host.resume(this.#written);
+  readonly #afterRefusal = (error: unknown): void => {
+    this.#host.resume(() => this.#onRefused(error));
+  };
 
   constructor(clock: Clock, retryMs: number, host: DiskQueueHost) {
     this.#host = host;
@@ -126,11 +133,11 @@ export class DiskQueue {
     this.#queued = undefined;
     this.#hardState = undefined;
     this.#writing = batch;
+    this.#writingHardState = hardState;
     const { entries, reset } = batch;
-    this.#inFlight = this.#host.append({ entries, hardState, reset }).then(
-      () => this.#host.resume(() => this.#onWritten()),
-      (error: unknown) => this.#host.resume(() => this.#onRefused(error, hardState)),
-    );
+    this.#inFlight = this.#host
+      .append({ entries, hardState, reset })
+      .then(this.#afterWrite, this.#afterRefusal);
   }
 
   #onWritten(): void {
@@ -142,7 +149,7 @@ export class DiskQueue {
     this.#host.onPersisted(batch.number, batch.messages);
   }
 
-  #onRefused(error: unknown, hardState: HardState | undefined): void {
+  #onRefused(error: unknown): void {
     if (this.#stopped) return;
     if (!(error instanceof RaftError) || error.code !== "disk_full") {
       this.#stopped = true;
@@ -160,7 +167,7 @@ export class DiskQueue {
     }
     this.#writing = undefined;
     this.#queued = batch;
-    this.#hardState ??= hardState;
+    this.#hardState ??= this.#writingHardState;
     this.#retry = this.#clock.setTimer(this.#retryMs, () =>
       this.#host.resume(() => this.#tryAgain()),
     );
@@ -200,15 +207,22 @@ function appendEntries(batch: Batch, entries: readonly Entry[]): void {
     }
     batch.entries.length = kept;
   }
-  for (const entry of entries) {
-    batch.entries.push(entry);
-    batch.bytes += entryBytes(entry);
+  batch.entries = joined(batch.entries, entries);
+  for (let offset = 0; offset < entries.length; offset++) {
+    batch.bytes += entryBytes(at(entries, offset));
   }
 }
 
 function hold(batch: Batch, messages: readonly Message[]): void {
+  if (messages.length === 0) return;
   const room = heldMessageCountMax - batch.messages.length;
-  for (const message of room >= messages.length ? messages : messages.slice(0, room)) {
-    batch.messages.push(message);
-  }
+  const held = room >= messages.length ? messages : messages.slice(0, room);
+  batch.messages = joined(batch.messages, held);
+}
+
+/** `list` with `more` added, or a copy of `more` if it is empty: to grow it would take more room. */
+function joined<T>(list: T[], more: readonly T[]): T[] {
+  if (list.length === 0) return more.slice();
+  for (const item of more) list.push(item);
+  return list;
 }

@@ -80,6 +80,12 @@ export class DiskRoom {
   /** Ends the wait for a snapshot. */
   #endWait: (() => void) | undefined;
   #isStopped = false;
+  readonly #waitForRoom = (): Promise<void> => this.#untilRoom();
+  readonly #afterAppend = (): void => {
+    if (this.#isFull || this.#isWaiting || this.#host.log.isShortOfRoom) {
+      this.#host.resume(() => this.#onAppended());
+    }
+  };
 
   /** A disk without its reserve counts as full. */
   constructor(options: DiskRoomOptions, host: DiskRoomHost) {
@@ -134,18 +140,12 @@ export class DiskRoom {
    * Appends to the log. If there is no room, makes some and tries once more. Rejects as the log does, or
    * with `disk_full` if there is still no room.
    */
-  async append(append: Append): Promise<void> {
+  append(append: Append): Promise<void> {
     // A snapshot may release the reserve at any moment, and a whole segment would take it away.
     const makesDo = this.#host.log.isShortOfRoom && this.#host.isStoring();
-    try {
-      await this.#host.append(append, { makesDo, untilRoom: () => this.#untilRoom() });
-    } catch (error) {
-      if (!isDiskFull(error) || this.#isStopped) throw error;
-      await this.#appendInNeed(append);
-    }
-    if (this.#isFull || this.#isWaiting || this.#host.log.isShortOfRoom) {
-      this.#host.resume(() => this.#onAppended());
-    }
+    return this.#host
+      .append(append, { makesDo, untilRoom: this.#waitForRoom })
+      .then(this.#afterAppend, (error: unknown) => this.#appendInNeed(append, error));
   }
 
   /** Notes the outcome of a snapshot, either this replica's own or one from the leader. */
@@ -174,9 +174,11 @@ export class DiskRoom {
     await this.#working;
   }
 
-  async #appendInNeed(append: Append): Promise<void> {
+  async #appendInNeed(append: Append, error: unknown): Promise<void> {
+    if (!isDiskFull(error) || this.#isStopped) throw error;
     await this.#makeRoom();
-    await this.#host.append(append, { makesDo: true, untilRoom: () => this.#untilRoom() });
+    await this.#host.append(append, { makesDo: true, untilRoom: this.#waitForRoom });
+    this.#afterAppend();
   }
 
   /** Makes room for a write that waits. Resolves with whether the reserve was still there. */

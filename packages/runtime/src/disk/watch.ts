@@ -9,6 +9,9 @@ export class DiskWatch {
   #isWriting = false;
   /** Ticks since the current write started. */
   #writingTicks: Ticks = 0;
+  readonly #onEnded = (): void => {
+    this.#isWriting = false;
+  };
 
   /** `patienceTicks` is how long a write may take. */
   constructor(patienceTicks: Ticks) {
@@ -26,14 +29,11 @@ export class DiskWatch {
   }
 
   /** Watches a write and returns its result. There is only one at a time. */
-  async during<T>(write: Promise<T>): Promise<T> {
+  during<T>(write: Promise<T>): Promise<T> {
     this.#isWriting = true;
     this.#writingTicks = 0;
-    try {
-      return await write;
-    } finally {
-      this.#isWriting = false;
-    }
+    write.then(this.#onEnded, this.#onEnded);
+    return write;
   }
 
   /** `count` ticks have passed. */

@@ -1,4 +1,4 @@
-import type { Message, Ready } from "@quorate/core";
+import { at, type Message, type Ready } from "@quorate/core";
 
 /**
  * A number in `[0, 2^32)` that shows whether two Readys of one node are the same: which messages go to whom,
@@ -6,9 +6,7 @@ import type { Message, Ready } from "@quorate/core";
  */
 export function digestOf(ready: Ready): number {
   const { number, hardState, entries, committed, snapshot, reads } = ready;
-  let sum = mixed(0, number);
-  for (const message of ready.messages) sum = messageDigest(sum, message);
-  for (const message of ready.messagesAfterPersist) sum = messageDigest(sum, message);
+  let sum = listDigest(listDigest(mixed(0, number), ready.messages), ready.messagesAfterPersist);
   sum = mixed(sum, snapshot?.index ?? 0);
   if (hardState !== undefined) {
     sum = mixed(mixed(mixed(sum, hardState.term), hardState.vote), hardState.commitIndex);
@@ -18,6 +16,14 @@ export function digestOf(ready: Ready): number {
   sum = mixed(mixed(sum, last?.term ?? 0), ready.mustSync ? 1 : 0);
   sum = mixed(mixed(sum, committed.length), committed.at(-1)?.index ?? 0);
   return mixed(mixed(sum, reads.length), reads.at(-1)?.index ?? 0) >>> 0;
+}
+
+function listDigest(start: number, messages: readonly Message[]): number {
+  let sum = start;
+  for (let offset = 0; offset < messages.length; offset++) {
+    sum = messageDigest(sum, at(messages, offset));
+  }
+  return sum;
 }
 
 function messageDigest(sum: number, message: Message): number {

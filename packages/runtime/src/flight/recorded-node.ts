@@ -1,4 +1,5 @@
 import {
+  at,
   type ConfChange,
   type LogIndex,
   type Message,
@@ -121,7 +122,8 @@ export class RecordedNode extends RaftNode {
 
   /** How much fits into a message depends on the lengths of entries, including that of the next one. */
   #noteLengths({ messages }: Ready): void {
-    for (const message of messages) {
+    for (let offset = 0; offset < messages.length; offset++) {
+      const message = at(messages, offset);
       if (message.kind !== "append-entries") continue;
       const first = message.prev.index + 1;
       const { from } = this.#recorder;

@@ -40,16 +40,20 @@ export class Founding {
     }
     if (messages.length === 0) return;
     this.#held.push(...messages);
-    this.#writing ??= this.#host.write().then(
-      () => this.#host.resume(() => this.#onWritten()),
-      (error: unknown) => this.#host.resume(() => this.#onFailed(error)),
-    );
+    this.#write();
   }
 
   /** Sends nothing more. Resolves when nothing is left running. */
   async stop(): Promise<void> {
     this.#held = [];
     await this.#writing;
+  }
+
+  #write(): void {
+    this.#writing ??= this.#host.write().then(
+      () => this.#host.resume(() => this.#onWritten()),
+      (error: unknown) => this.#host.resume(() => this.#onFailed(error)),
+    );
   }
 
   #onWritten(): void {

@@ -373,9 +373,9 @@ export class Members {
   #record(): void {
     const { node, clock } = this.#host;
     const { confState, table: known } = this.#membership;
+    if (node.role !== "leader" || isJoint(confState) || !this.#recorder.hasNews(known)) return;
     const now = clock.now();
-    if (node.role !== "leader" || isJoint(confState) || !this.#recorder.isDue(known, now)) return;
-    if (this.#host.refusal() !== undefined) return;
+    if (!this.#recorder.isDue(known, now) || this.#host.refusal() !== undefined) return;
     const table = this.#recorder.take(this.#membership, now, this.#beginning());
     if (table === undefined) return;
     try {

@@ -70,10 +70,15 @@ export class MemberRecorder {
     }
   }
 
+  /** Whether there may be something to record, at some time. */
+  hasNews({ leaving, origin }: MemberTable): boolean {
+    return this.#news.size > 0 || leaving.length > 0 || origin === undefined;
+  }
+
   /** Whether there may be something to record at `now`, judging by the time and by what was seen. */
-  isDue({ members, leaving, origin }: MemberTable, now: number): boolean {
-    const isAny = this.#news.size > 0 || leaving.length > 0 || origin === undefined;
-    return isAny && (now >= this.#nextAt || members.some((member) => this.#isUnguarded(member)));
+  isDue(table: MemberTable, now: number): boolean {
+    if (!this.hasNews(table)) return false;
+    return now >= this.#nextAt || table.members.some((member) => this.#isUnguarded(member));
   }
 
   /** Whether `member` takes part, and nobody would notice if it came back with an empty disk. */

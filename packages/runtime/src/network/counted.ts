@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/core";
+import { at, type NodeId } from "@quorate/core";
 import type { UsedCertificate } from "../api/certificate.ts";
 import type { Origin } from "@quorate/wire";
 import type { Network, Peer, Receiver } from "../api/ports.ts";
@@ -45,7 +45,7 @@ export class CountedNetwork implements Network {
       return false;
     }
     sent.frames++;
-    for (const { length } of chunks) sent.bytes += length;
+    for (let offset = 0; offset < chunks.length; offset++) sent.bytes += at(chunks, offset).length;
     return true;
   }
 

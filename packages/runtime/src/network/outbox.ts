@@ -1,4 +1,4 @@
-import { entryBytes, type Message, type NodeId } from "@quorate/core";
+import { at, entryBytes, type Message, type NodeId } from "@quorate/core";
 import { BatchFramer } from "@quorate/wire";
 import type { Network } from "../api/ports.ts";
 
@@ -8,14 +8,21 @@ import type { Network } from "../api/ports.ts";
  */
 const frameBytesMax = 256 * 1024;
 
+/** The messages that wait for one peer, and those for the peer whose first message came next. */
+interface Waiting {
+  readonly to: NodeId;
+  readonly messages: Message[];
+  next: Waiting | undefined;
+}
+
 /** Collects the messages of one turn, and sends them as one frame per peer. */
 export class Outbox {
   readonly #network: Network;
   readonly #onUnreachable: (peer: NodeId) => void;
   readonly #onSent: (messages: readonly Message[]) => void;
   readonly #isVain: (message: Message) => boolean;
-  readonly #messages = new Map<NodeId, Message[]>();
   readonly #framer = new BatchFramer();
+  #first: Waiting | undefined;
   #messageCount = 0;
 
   /**
@@ -41,31 +48,48 @@ export class Outbox {
 
   /** Adds messages, in order, to the next frames. */
   add(all: readonly Message[]): void {
-    const messages = all.some(this.#isVain) ? all.filter((one) => !this.#isVain(one)) : all;
+    if (all.length === 0) return;
+    const messages = all.some(this.#isVain) ? this.#withoutVain(all) : all;
     this.#onSent(messages);
-    for (const message of messages) {
-      const waiting = this.#messages.get(message.to);
-      if (waiting === undefined) this.#messages.set(message.to, [message]);
-      else waiting.push(message);
-    }
+    for (let offset = 0; offset < messages.length; offset++) this.#queue(at(messages, offset));
   }
 
   /** Sends everything. */
   flush(): void {
-    if (this.#messages.size === 0) return;
-    const all = [...this.#messages];
-    this.#messages.clear();
-    for (const [to, messages] of all) {
-      if (!this.#send(to, messages)) this.#onUnreachable(to);
+    const first = this.#first;
+    if (first === undefined) return;
+    this.#first = undefined;
+    for (let waiting: Waiting | undefined = first; waiting !== undefined; waiting = waiting.next) {
+      if (!this.#send(waiting.to, waiting.messages)) this.#onUnreachable(waiting.to);
     }
     this.#framer.forget();
   }
 
+  #withoutVain(messages: readonly Message[]): readonly Message[] {
+    return messages.filter((message) => !this.#isVain(message));
+  }
+
+  #queue(message: Message): void {
+    const { to } = message;
+    let last: Waiting | undefined;
+    for (let waiting = this.#first; waiting !== undefined; waiting = waiting.next) {
+      if (waiting.to === to) {
+        waiting.messages.push(message);
+        return;
+      }
+      last = waiting;
+    }
+    const added = { to, messages: [message], next: undefined };
+    if (last === undefined) this.#first = added;
+    else last.next = added;
+  }
+
   #send(to: NodeId, messages: readonly Message[]): boolean {
+    if (messages.length === 1) return this.#sendFrame(to, messages);
     let start = 0;
     let bytes = 0;
-    for (const [offset, message] of messages.entries()) {
-      const size = messageBytes(message);
+    for (let offset = 0; offset < messages.length; offset++) {
+      const size = messageBytes(at(messages, offset));
       if (offset > start && bytes + size > frameBytesMax) {
         if (!this.#sendFrame(to, messages.slice(start, offset))) return false;
         start = offset;

@@ -68,10 +68,10 @@ export class Contacts {
   }
 
   /** Something has just arrived from `peer`. */
-  onHeard(peer: NodeId, members: ConfState): void {
+  onHeard(peer: NodeId, members: ConfState, now: number = this.#clock.now()): void {
     const known = this.#contacts.get(peer);
-    if (known !== undefined) known.heardAtMs = this.#clock.now();
-    else if (isMember(members, peer)) this.#of(peer).heardAtMs = this.#clock.now();
+    if (known !== undefined) known.heardAtMs = now;
+    else if (isMember(members, peer)) this.#of(peer).heardAtMs = now;
   }
 
   /** No node is connected any more. */

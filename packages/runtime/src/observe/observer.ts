@@ -1,4 +1,5 @@
 import {
+  at,
   type Message,
   type NodeId,
   none,
@@ -60,7 +61,9 @@ export class Observer {
   readonly #full = new Stall();
   /** The state of each follower, as this leader sees it. */
   readonly #peers = new Map<NodeId, Stall>();
-  #leaderHeard: { readonly leader: NodeId; readonly atMs: number } | undefined;
+  /** The leader that was last heard from, or `none`, and when. */
+  #heardLeader: NodeId = none;
+  #leaderHeardMs = Number.NEGATIVE_INFINITY;
   #sampledMs = Number.NEGATIVE_INFINITY;
   /** The longest delay since `sinceMs`, and in the period before that. */
   #late = { sinceMs: 0, worstMs: 0, beforeMs: 0 };
@@ -75,8 +78,11 @@ export class Observer {
   /** A frame from `from` was accepted. */
   onFrame(from: NodeId): void {
     const { node, clock } = this.#host;
-    this.contacts.onHeard(from, node.confState);
-    if (node.leader === from) this.#leaderHeard = { leader: from, atMs: clock.now() };
+    const now = clock.now();
+    this.contacts.onHeard(from, node.confState, now);
+    if (node.leader !== from) return;
+    this.#heardLeader = from;
+    this.#leaderHeardMs = now;
   }
 
   onDisconnected(peer: NodeId, reason: string): void {
@@ -94,7 +100,9 @@ export class Observer {
 
   /** This node is sending `messages`. */
   onSent(messages: readonly Message[]): void {
-    for (const message of messages) this.#elections.onSent(message);
+    for (let offset = 0; offset < messages.length; offset++) {
+      this.#elections.onSent(at(messages, offset));
+    }
   }
 
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
@@ -118,12 +126,12 @@ export class Observer {
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
     this.#sample(status, now);
-    const heard = this.#leaderHeard;
+    const leader = this.#heardLeader;
     return {
       runningMs: this.contacts.runningMs,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       peers: this.#contactsOf(status, now),
-      leaderHeard: heard && { leader: heard.leader, agoMs: now - heard.atMs },
+      leaderHeard: leader === none ? undefined : { leader, agoMs: now - this.#leaderHeardMs },
       election: this.#elections.report(),
       strain: this.#strain(now),
       limits: {

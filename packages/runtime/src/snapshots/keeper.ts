@@ -2,12 +2,12 @@ import {
   assert,
   type Entry,
   entryBytes,
-  type EntryId,
   type LogIndex,
   none,
   origin,
   RaftError,
   type Snapshot,
+  type Term,
 } from "@quorate/core";
 import type { StoredSnapshot, Wal } from "@quorate/wal";
 import type { Interlude } from "../state/apply-queue.ts";
@@ -60,7 +60,7 @@ export class SnapshotKeeper {
   /** When its view was taken. */
   #beganAt = 0;
   /** The last command that was applied, or the snapshot that was restored after it. */
-  #lastCommand: EntryId = origin;
+  readonly #lastCommand: { term: Term; index: LogIndex } = { ...origin };
   /** Callers that asked for a snapshot of what is applied now, or for the one that is being taken. */
   #waiting: Asker[] = [];
   #served: Asker[] = [];
@@ -90,14 +90,14 @@ export class SnapshotKeeper {
     for (const entry of applied) this.onEntryApplied(entry);
     // The log may hold nothing up to the end of its snapshot, or no command there.
     const { term, index } = host.store.newest?.snapshot ?? origin;
-    if (index > this.#lastCommand.index) this.#lastCommand = { term, index };
+    if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
   }
 
   /** Counts an applied entry. */
   onEntryApplied(entry: Entry): void {
     const { term, index, kind } = entry;
     this.#compactor.add(index, entryBytes(entry));
-    if (kind === "command") this.#lastCommand = { term, index };
+    if (kind === "command") this.#setLastCommand(term, index);
   }
 
   /** Starts a snapshot if one is due. Call this after entries were applied, or a snapshot restored. */
@@ -113,7 +113,7 @@ export class SnapshotKeeper {
   onRestored({ term, index }: Snapshot): void {
     this.#isRestored = true;
     this.#compactor.reset(index);
-    this.#lastCommand = { term, index };
+    this.#setLastCommand(term, index);
   }
 
   /**
@@ -197,19 +197,23 @@ export class SnapshotKeeper {
     await Promise.all([this.#writing, this.#compactor.stop()]);
   }
 
+  #setLastCommand(term: Term, index: LogIndex): void {
+    this.#lastCommand.term = term;
+    this.#lastCommand.index = index;
+  }
+
   /** Whether to take a snapshot, after `share` of the usual entries. */
   #isDue(share = 1): boolean {
     const { node, store } = this.#host;
     const newestIndex = store.newest?.snapshot.index ?? none;
-    const index = this.#point()?.index ?? none;
-    if (this.#isStopped || index < newestIndex) return false;
     const { snapshotEveryCount, snapshotEveryBytes } = this.#options;
-    if (index === newestIndex) return this.#isNeeded;
-    return (
+    const isWanted =
       this.#isNeeded ||
       node.appliedIndex - newestIndex >= share * snapshotEveryCount ||
-      this.#compactor.bytesAfter(newestIndex) >= share * snapshotEveryBytes
-    );
+      this.#compactor.bytesAfter(newestIndex) >= share * snapshotEveryBytes;
+    if (!isWanted || this.#isStopped) return false;
+    const index = this.#point()?.index ?? none;
+    return index > newestIndex || (index === newestIndex && this.#isNeeded);
   }
 
   /**

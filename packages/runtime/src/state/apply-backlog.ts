@@ -1,4 +1,4 @@
-import { type Entry, entryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
+import { at, type Entry, entryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
 import { LogMeter } from "./log-meter.ts";
 
 /** How far the log has advanced, and what it holds. */
@@ -52,6 +52,6 @@ export class ApplyBacklog {
 
 function bytesOf(entries: readonly Entry[]): number {
   let bytes = 0;
-  for (const entry of entries) bytes += entryBytes(entry);
+  for (let offset = 0; offset < entries.length; offset++) bytes += entryBytes(at(entries, offset));
   return bytes;
 }

@@ -8,7 +8,7 @@ import {
   type Snapshot,
 } from "@quorate/core";
 import { nextDigestIndex } from "../options/digests.ts";
-import { checked, isPromiseLike } from "./results.ts";
+import { checked, isPromiseLike, settle } from "./results.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
 /** A query that waits for the state machine. */
@@ -113,7 +113,10 @@ export class ApplyQueue<Query, Answer> {
     if (entries.length === 0) return;
     const last = this.#steps.at(-1);
     if (last?.kind !== "apply") {
-      this.#steps.push({ kind: "apply", entries: [...entries] });
+      const step: Step = { kind: "apply", entries: entries.slice() };
+      // An empty array would grow by many slots.
+      if (last === undefined) this.#steps = [step];
+      else this.#steps.push(step);
       return;
     }
     for (const entry of entries) last.entries.push(entry);
@@ -145,12 +148,13 @@ export class ApplyQueue<Query, Answer> {
   /** Does what can be done now. If called by the host during a callback, this happens after the callback. */
   run(): void {
     while (!this.#stopped && !this.#busy && !this.#isTelling) {
-      const [interlude] = this.#interludes;
+      const interlude =
+        this.#interludes.size > 0 ? this.#interludes.values().next().value : undefined;
       if (interlude !== undefined) {
         this.#interrupt(interlude);
         continue;
       }
-      const [step] = this.#steps;
+      const step = this.#steps[0];
       if (step === undefined) {
         this.#askReady();
         return;
@@ -190,7 +194,7 @@ export class ApplyQueue<Query, Answer> {
     this.#busy = true;
     const running = interlude.run();
     if (running === undefined) {
-      this.#onDone(() => {});
+      this.#rest();
       return;
     }
     void running.then(() => this.#host.resume(() => this.#onDone(() => this.run())));
@@ -198,9 +202,14 @@ export class ApplyQueue<Query, Answer> {
 
   /** The state machine is no longer busy: continues with `next`, unless the queue was stopped. */
   #onDone(next: () => void): void {
+    if (this.#rest()) next();
+  }
+
+  /** The state machine is no longer busy. Returns whether the queue goes on. */
+  #rest(): boolean {
     this.#busy = false;
     if (this.#stopped) this.#settleIdle();
-    else next();
+    return !this.#stopped;
   }
 
   async #restore(from: Restorable): Promise<void> {
@@ -250,20 +259,24 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #apply(entries: readonly Entry[]): void {
-    const commands = entries.filter((entry) => entry.kind === "command");
+    const commands = entries.every(isCommand) ? entries.slice() : entries.filter(isCommand);
     this.#busy = true;
     let results: readonly Uint8Array[] | PromiseLike<readonly Uint8Array[]>;
     try {
       results = commands.length === 0 ? [] : this.#stateMachine.apply(commands);
     } catch (error) {
-      this.#onDone(() => this.#fail(error));
+      if (this.#rest()) this.#fail(error);
       return;
     }
-    if (!isPromiseLike(results)) {
-      const given = results;
-      this.#onDone(() => this.#onApplied(entries, commands, given));
-      return;
-    }
+    if (isPromiseLike(results)) this.#await(entries, commands, results);
+    else if (this.#rest()) this.#onApplied(entries, commands, results);
+  }
+
+  #await(
+    entries: readonly Entry[],
+    commands: readonly Entry[],
+    results: PromiseLike<readonly Uint8Array[]>,
+  ): void {
     void settle(
       results,
       (given) =>
@@ -298,7 +311,8 @@ export class ApplyQueue<Query, Answer> {
     this.#appliedIndex = at(entries, entries.length - 1).index;
     this.#isTelling = true;
     let next = 0;
-    for (const entry of entries) {
+    for (let offset = 0; offset < entries.length; offset++) {
+      const entry = at(entries, offset);
       this.#host.onEntryApplied(entry, entry.kind === "command" ? at(results, next++) : undefined);
     }
     this.#host.onApplied(this.#appliedIndex);
@@ -311,6 +325,7 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #askReady(): void {
+    if (this.#askers.size === 0) return;
     if (this.#stopped || this.#readIndexLeast > this.#appliedIndex) return;
     this.#readIndexLeast = Number.POSITIVE_INFINITY;
     for (const asker of this.#askers) {
@@ -365,18 +380,6 @@ export class ApplyQueue<Query, Answer> {
   }
 }
 
-/** Reports how `work` ended, even if it is a foreign promise whose `then` throws. */
-async function settle<T>(
-  work: PromiseLike<T>,
-  onValue: (value: T) => void,
-  onError: (error: unknown) => void,
-): Promise<void> {
-  let value: T;
-  try {
-    value = await work;
-  } catch (error) {
-    onError(error);
-    return;
-  }
-  onValue(value);
+function isCommand({ kind }: Entry): boolean {
+  return kind === "command";
 }

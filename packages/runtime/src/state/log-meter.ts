@@ -1,10 +1,10 @@
-import { assert, type LogIndex } from "@quorate/core";
+import { assert, at, type LogIndex } from "@quorate/core";
 
 /** The total size of the log up to an entry. */
 interface Mark {
-  readonly index: LogIndex;
+  index: LogIndex;
   /** The size of all counted entries up to this one, in bytes. */
-  readonly bytes: number;
+  bytes: number;
 }
 
 /**
@@ -15,6 +15,8 @@ export class LogMeter {
   readonly #markBytes: number;
   /** Ascending. The first one is where counting started, and always exists. */
   #marks: Mark[];
+  /** The size up to the last mark. */
+  #markedBytes = 0;
   #lastIndex: LogIndex;
   #bytes = 0;
 
@@ -30,17 +32,16 @@ export class LogMeter {
     assert(index > this.#lastIndex, "entries are counted in order");
     this.#lastIndex = index;
     this.#bytes += bytes;
-    const mark = this.#marks.at(-1);
-    if (mark === undefined || this.#bytes - mark.bytes >= this.#markBytes) {
-      this.#marks.push({ index, bytes: this.#bytes });
-    }
+    if (this.#bytes - this.#markedBytes < this.#markBytes) return;
+    this.#markedBytes = this.#bytes;
+    this.#marks.push({ index, bytes: this.#bytes });
   }
 
   /** The size of the entries after `index`, in bytes: never too low, and at most a portion too high. */
   bytesAfter(index: LogIndex): number {
     if (index >= this.#lastIndex) return 0;
-    const mark = this.#marks.findLast((candidate) => candidate.index <= index);
-    return this.#bytes - (mark?.bytes ?? 0);
+    const offset = this.#offsetOf(index);
+    return this.#bytes - (offset < 0 ? 0 : at(this.#marks, offset).bytes);
   }
 
   /**
@@ -54,14 +55,25 @@ export class LogMeter {
 
   /** Forgets what is needed only to measure entries before `index`. */
   forget(index: LogIndex): void {
-    const kept = this.#marks.findLastIndex((mark) => mark.index <= index);
+    const kept = this.#offsetOf(index);
     if (kept > 0) this.#marks = this.#marks.slice(kept);
   }
 
   /** Starts counting again, after `index`. */
   reset(index: LogIndex): void {
-    this.#marks = [{ index, bytes: 0 }];
+    const first = at(this.#marks, 0);
+    first.index = index;
+    first.bytes = 0;
+    if (this.#marks.length > 1) this.#marks = [first];
     this.#lastIndex = index;
     this.#bytes = 0;
+    this.#markedBytes = 0;
+  }
+
+  /** Which mark is the last at or before `index`; -1 if none is. */
+  #offsetOf(index: LogIndex): number {
+    let offset = this.#marks.length - 1;
+    while (offset >= 0 && at(this.#marks, offset).index > index) offset--;
+    return offset;
   }
 }

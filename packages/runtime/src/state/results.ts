@@ -31,7 +31,9 @@ async function finish(
 function isResults(results: unknown, count: number): results is readonly Uint8Array[] {
   if (!Array.isArray(results) || results.length !== count) return false;
   // Not `every`, which skips holes.
-  for (const result of results) if (!(result instanceof Uint8Array)) return false;
+  for (let offset = 0; offset < count; offset++) {
+    if (!(results[offset] instanceof Uint8Array)) return false;
+  }
   return true;
 }
 
@@ -54,4 +56,20 @@ export function isPromiseLike<T>(value: T | PromiseLike<T>): value is PromiseLik
     "then" in value &&
     typeof value.then === "function"
   );
+}
+
+/** Reports how `work` ended, even if it is a foreign promise whose `then` throws. */
+export async function settle<T>(
+  work: PromiseLike<T>,
+  onValue: (value: T) => void,
+  onError: (error: unknown) => void,
+): Promise<void> {
+  let value: T;
+  try {
+    value = await work;
+  } catch (error) {
+    onError(error);
+    return;
+  }
+  onValue(value);
 }
