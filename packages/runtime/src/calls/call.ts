@@ -51,7 +51,7 @@ export class Call implements Expiring {
   readonly remote: boolean;
   /** When the caller stops waiting, on the replica's clock. */
   readonly deadlineAt: number;
-  deadlineKey: DeadlineKey = 0;
+  deadlineKey: DeadlineKey | undefined = undefined;
   place: CallPlace = { kind: "waiting" };
   /** Why it was last refused, for the error if time runs out. */
   lastRefusal: RaftError | undefined = undefined;

@@ -285,7 +285,7 @@ export class Calls {
     if (call.place.kind === "settled") return;
     this.#leave(call);
     call.place = { kind: "settled" };
-    this.#host.deadlines.remove(call, call.deadlineKey);
+    this.#host.deadlines.remove(call.deadlineKey);
     call.unlisten?.();
     call.reply(result);
   }

@@ -11,7 +11,7 @@ const commandBytesMax = sharedBytes / 8;
  * the same time.
  */
 export class CommandCopier {
-  #buffer = new Uint8Array(0);
+  #buffer = new ArrayBuffer(0);
   #usedBytes = 0;
 
   /** A copy of `command`, or the reason why it cannot be copied. */
@@ -26,11 +26,11 @@ export class CommandCopier {
 
   #share(command: Uint8Array): Uint8Array {
     const { length } = command;
-    if (this.#usedBytes + length > this.#buffer.length) {
-      this.#buffer = new Uint8Array(sharedBytes);
+    if (this.#usedBytes + length > this.#buffer.byteLength) {
+      this.#buffer = new ArrayBuffer(sharedBytes);
       this.#usedBytes = 0;
     }
-    const copy = new Uint8Array(this.#buffer.buffer, this.#usedBytes, length);
+    const copy = new Uint8Array(this.#buffer, this.#usedBytes, length);
     copy.set(command);
     this.#usedBytes += length;
     return copy;

@@ -92,7 +92,7 @@ export class CompanionLink<Query, Answer> {
     const settle: CallReply = (result) => {
       if (!asked.delete(requestId)) return;
       if (asked.size === 0) this.#asked.delete(to);
-      deadlines.remove(expiring, key);
+      deadlines.remove(key);
       reply(result);
     };
     this.#asked.set(to, asked.set(requestId, settle));

@@ -1,4 +1,11 @@
-import { type LogIndex, type NodeId, RaftError, type RaftNode, type Term } from "@quorate/core";
+import {
+  type LogIndex,
+  type NodeId,
+  none,
+  RaftError,
+  type RaftNode,
+  type Term,
+} from "@quorate/core";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { DeadlineKey, Expiring } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";
@@ -19,7 +26,7 @@ export type Reply = (result: Applied | RaftError) => void;
  */
 export type Place =
   | { readonly kind: "waiting" }
-  | { readonly kind: "proposed"; readonly index: LogIndex; readonly term: Term }
+  | { readonly kind: "proposed"; readonly term: Term }
   | { readonly kind: "forwarded"; readonly leader: NodeId; readonly requestId: RequestId }
   | { readonly kind: "settled" };
 
@@ -31,15 +38,19 @@ export const settled: Place = { kind: "settled" };
 /** An accepted command whose outcome is not known yet. */
 export class Proposal implements Expiring {
   readonly command: Uint8Array;
-  readonly reply: Reply;
+  /** One of these two is called, once. */
+  readonly resolve: (applied: Applied) => void;
+  readonly reject: (error: RaftError) => void;
   /**
    * Whether another node forwarded it here. Such a command is proposed or refused at once, and never waits.
    */
   readonly remote: boolean;
   /** When the caller stops waiting, on the replica's clock. */
   readonly deadlineAt: number;
-  deadlineKey: DeadlineKey = 0;
+  deadlineKey: DeadlineKey | undefined = undefined;
   place: Place = waiting;
+  /** The index of its entry, once it is proposed. */
+  index: LogIndex = none;
   /** Why it was last refused, for the error if time runs out. */
   lastRefusal: RaftError | undefined = undefined;
   /** Stops listening to the caller's signal. */
@@ -49,13 +60,15 @@ export class Proposal implements Expiring {
   constructor(
     onExpired: (proposal: Proposal) => void,
     command: Uint8Array,
-    reply: Reply,
+    resolve: Proposal["resolve"],
+    reject: Proposal["reject"],
     remote: boolean,
     deadlineAt: number,
   ) {
     this.#onExpired = onExpired;
     this.command = command;
-    this.reply = reply;
+    this.resolve = resolve;
+    this.reject = reject;
     this.remote = remote;
     this.deadlineAt = deadlineAt;
   }

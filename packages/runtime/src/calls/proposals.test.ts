@@ -1,4 +1,4 @@
-import { none, RaftError, RaftNode } from "@quorate/core";
+import { none, RaftNode } from "@quorate/core";
 import { expect, test } from "vitest";
 import { Deadlines } from "../time/deadlines.ts";
 import { Proposals } from "./proposals.ts";
@@ -44,8 +44,12 @@ function newProposals(): { proposals: Proposals; bench: Bench } {
 }
 
 function submit(proposals: Proposals, bench: Bench, name: number, timeoutMs: number): void {
-  proposals.submit(Uint8Array.of(name), timeoutMs, undefined, (result) =>
-    bench.ended.set(name, result instanceof RaftError ? result.code : "applied"),
+  proposals.submit(
+    Uint8Array.of(name),
+    timeoutMs,
+    undefined,
+    () => bench.ended.set(name, "applied"),
+    ({ code }) => bench.ended.set(name, code),
   );
 }
 

@@ -12,8 +12,17 @@ import { bytesOf } from "../options/call.ts";
 import { CommandCopier } from "./command-copier.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";
+import { IndexTable } from "./index-table.ts";
 import type { Clock, Timer } from "../api/ports.ts";
-import { abortOf, expiryOf, Proposal, type Reply, settled, waiting } from "./proposal.ts";
+import {
+  abortOf,
+  expiryOf,
+  type Place,
+  Proposal,
+  type Reply,
+  settled,
+  waiting,
+} from "./proposal.ts";
 import type { ProposalWatch } from "./proposal-watch.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
 
@@ -69,7 +78,9 @@ export class Proposals {
   #count = 0;
   #bytes = 0;
   readonly #waiting = new Set<Proposal>();
-  readonly #proposed = new Map<LogIndex, Proposal>();
+  readonly #proposed = new IndexTable<Proposal>();
+  /** The place that the commands of the latest term share. */
+  #inLog: Place & { readonly kind: "proposed" } = { kind: "proposed", term: none };
   readonly #forwarded = new Map<RequestId, Proposal>();
   readonly #copier = new CommandCopier();
   #retry: Timer | undefined;
@@ -97,26 +108,17 @@ export class Proposals {
     command: Uint8Array | string,
     timeoutMs: number,
     signal: AbortSignalLike | undefined,
-    reply: Reply,
+    resolve: Proposal["resolve"],
+    reject: Proposal["reject"],
   ): void {
-    const proposal = this.#accept(bytesOf("a command", command), timeoutMs, reply, false);
+    const proposal = this.#accept(bytesOf("a command", command), timeoutMs, resolve, reject, false);
     if (proposal === undefined) return;
-    if (signal !== undefined) {
-      const unlisten = listen(signal, () =>
-        this.#host.resume(() => this.#settle(proposal, abortOf(proposal, signal.reason))),
-      );
-      if (unlisten instanceof RaftError) {
-        this.#settle(proposal, unlisten);
-        return;
-      }
-      proposal.unlisten = unlisten;
-    }
-    this.#dispatch(proposal);
+    if (signal === undefined || this.#listen(proposal, signal)) this.#dispatch(proposal);
   }
 
   /** Accepts a command that another node forwarded here because this one leads; refuses it if it does not. */
   submitRemote(command: Uint8Array, timeoutMs: number, reply: Reply): void {
-    const proposal = this.#accept(command, timeoutMs, reply, true);
+    const proposal = this.#accept(command, timeoutMs, reply, reply, true);
     if (proposal !== undefined) this.#dispatch(proposal);
   }
 
@@ -140,8 +142,8 @@ export class Proposals {
       this.#settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
       return;
     }
-    const { index, term } = proposal.place;
-    const message = `index ${index} was proposed in term ${term} and committed in term ${entry.term}`;
+    const { term } = proposal.place;
+    const message = `index ${entry.index} was proposed in term ${term} and committed in term ${entry.term}`;
     this.#settle(proposal, new RaftError("superseded", message));
   }
 
@@ -150,9 +152,9 @@ export class Proposals {
    * unknown.
    */
   onRestored(index: LogIndex): void {
-    for (const [at, proposal] of [...this.#proposed]) {
-      if (at > index) continue;
-      const message = `a snapshot replaced index ${at}, so what was there is not known`;
+    for (const proposal of this.#proposed.all()) {
+      if (proposal.index > index) continue;
+      const message = `a snapshot replaced index ${proposal.index}, so what was there is not known`;
       this.#settle(proposal, new RaftError("leadership_lost", message));
     }
   }
@@ -194,14 +196,15 @@ export class Proposals {
   stop(untouched: RaftError, pending: RaftError): void {
     this.#retry?.cancel();
     for (const proposal of [...this.#waiting]) this.#settle(proposal, untouched);
-    for (const proposal of [...this.#proposed.values()]) this.#settle(proposal, pending);
+    for (const proposal of this.#proposed.all()) this.#settle(proposal, pending);
     for (const proposal of [...this.#forwarded.values()]) this.#settle(proposal, pending);
   }
 
   #accept(
     command: Uint8Array | RaftError,
     timeoutMs: number,
-    reply: Reply,
+    resolve: Proposal["resolve"],
+    reject: Proposal["reject"],
     remote: boolean,
   ): Proposal | undefined {
     const own =
@@ -210,16 +213,29 @@ export class Proposals {
         : (this.#refusal(command) ?? (remote ? command : this.#copier.copy(command)));
     if (own instanceof RaftError) {
       if (!remote) this.#tally(own);
-      reply(own);
+      reject(own);
       return undefined;
     }
-    const deadlineAt = this.#host.clock.now() + timeoutMs;
-    const proposal = new Proposal(this.#onExpired, own, reply, remote, deadlineAt);
-    proposal.deadlineKey = this.#host.deadlines.add(proposal, timeoutMs);
+    const now = this.#host.clock.now();
+    const proposal = new Proposal(this.#onExpired, own, resolve, reject, remote, now + timeoutMs);
+    proposal.deadlineKey = this.#host.deadlines.add(proposal, timeoutMs, now);
     this.#count++;
     this.#bytes += own.length;
     this.#host.watch?.accepted(proposal);
     return proposal;
+  }
+
+  /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
+  #listen(proposal: Proposal, signal: AbortSignalLike): boolean {
+    const unlisten = listen(signal, () =>
+      this.#host.resume(() => this.#settle(proposal, abortOf(proposal, signal.reason))),
+    );
+    if (unlisten instanceof RaftError) {
+      this.#settle(proposal, unlisten);
+      return false;
+    }
+    proposal.unlisten = unlisten;
+    return true;
   }
 
   #refusal(command: Uint8Array): RaftError | undefined {
@@ -286,8 +302,10 @@ export class Proposals {
       this.#settle(replaced, new RaftError("leadership_lost", `index ${index} was overwritten`));
     }
     this.#leave(proposal);
-    proposal.place = { kind: "proposed", index, term: node.term };
-    this.#proposed.set(index, proposal);
+    if (this.#inLog.term !== node.term) this.#inLog = { kind: "proposed", term: node.term };
+    proposal.place = this.#inLog;
+    proposal.index = index;
+    this.#proposed.add(proposal);
     this.#host.watch?.proposed(proposal, index);
     this.#host.wake();
     return true;
@@ -326,11 +344,12 @@ export class Proposals {
     proposal.place = settled;
     this.#count--;
     this.#bytes -= proposal.command.length;
-    this.#host.deadlines.remove(proposal, proposal.deadlineKey);
+    this.#host.deadlines.remove(proposal.deadlineKey);
     this.#host.watch?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
     if (!proposal.remote) this.#tally(result);
-    proposal.reply(result);
+    if (result instanceof RaftError) proposal.reject(result);
+    else proposal.resolve(result);
   }
 
   #tally(result: Applied | RaftError): void {
@@ -343,10 +362,10 @@ export class Proposals {
   #leave(proposal: Proposal): void {
     switch (proposal.place.kind) {
       case "waiting":
-        this.#waiting.delete(proposal);
+        if (this.#waiting.size > 0) this.#waiting.delete(proposal);
         break;
       case "proposed":
-        this.#proposed.delete(proposal.place.index);
+        this.#proposed.delete(proposal.index);
         break;
       case "forwarded":
         this.#forwarded.delete(proposal.place.requestId);

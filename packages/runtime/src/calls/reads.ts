@@ -47,7 +47,7 @@ class Read<Query, Answer> implements Asker<Query, Answer>, Expiring {
   readIndex: LogIndex;
   /** The term whose lease it relies on, or `none`. */
   leaseTerm: Term = none;
-  deadlineKey: DeadlineKey = 0;
+  deadlineKey: DeadlineKey | undefined = undefined;
   isSettled = false;
   unlisten: (() => void) | undefined = undefined;
   readonly #table: Reads<Query, Answer>;
@@ -191,6 +191,7 @@ export class Reads<Query, Answer> {
 
   /** The core confirmed reads, or gave them up. Confirmed reads wait for the apply queue to run. */
   onReadStates(states: readonly ReadState[]): void {
+    if (states.length === 0) return;
     for (const { readId, index } of states) {
       const question = this.#asked.get(readId);
       if (question === undefined) continue;
@@ -240,7 +241,7 @@ export class Reads<Query, Answer> {
     this.#arrived.delete(read);
     this.#asked.get(read.readId)?.reads.delete(read);
     this.#host.applyQueue.forget(read);
-    this.#host.deadlines.remove(read, read.deadlineKey);
+    this.#host.deadlines.remove(read.deadlineKey);
     read.unlisten?.();
     return true;
   }

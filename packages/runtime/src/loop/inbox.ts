@@ -1,4 +1,5 @@
 import {
+  at,
   isMember,
   type Message,
   type MessageKind,
@@ -86,7 +87,11 @@ export class Inbox {
 
   /** Processes one frame. */
   take(from: NodeId, frame: Frame): void {
-    this.#orRefuse(from, () => this.#take(from, frame));
+    try {
+      this.#take(from, frame);
+    } catch (error) {
+      this.#refuse(from, error);
+    }
   }
 
   #take(from: NodeId, frame: Frame): void {
@@ -96,10 +101,7 @@ export class Inbox {
     const { proposals, calls, sender, receiver } = this.#host;
     switch (frame.type) {
       case "raft":
-        for (const message of decodeBatch(frame.payload)) {
-          this.#orRefuse(from, () => this.#onMessage(from, message));
-        }
-        this.#host.wake();
+        this.#onMessages(from, decodeBatch(frame.payload));
         break;
       case "forward":
         this.#checkMember(from);
@@ -135,6 +137,17 @@ export class Inbox {
   #checkMember(from: NodeId): void {
     if (isMember(this.#host.node.confState, from)) return;
     throw new RaftError("stranger", `node ${from} is not a member of this group`);
+  }
+
+  #onMessages(from: NodeId, messages: readonly Message[]): void {
+    for (let offset = 0; offset < messages.length; offset++) {
+      try {
+        this.#onMessage(from, at(messages, offset));
+      } catch (error) {
+        this.#refuse(from, error);
+      }
+    }
+    this.#host.wake();
   }
 
   #onMessage(from: NodeId, message: Message): void {
@@ -198,12 +211,9 @@ export class Inbox {
     });
   }
 
-  #orRefuse(from: NodeId, work: () => void): void {
-    try {
-      work();
-    } catch (error) {
-      if (!(error instanceof RaftError)) throw error;
-      this.#host.events.refuse(from, error);
-    }
+  /** Reports why something from `from` is dropped. Any other error is a broken invariant, and is thrown. */
+  #refuse(from: NodeId, error: unknown): void {
+    if (!(error instanceof RaftError)) throw error;
+    this.#host.events.refuse(from, error);
   }
 }

@@ -7,7 +7,7 @@ import {
   type Ready,
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
-import type { ReplicaStatus } from "../api/status.ts";
+import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
 import { checkCallOptions } from "../options/call.ts";
 import { interruptionOf } from "../api/failure.ts";
 import { figuresOf, type FigureSources } from "../observe/figures.ts";
@@ -25,6 +25,7 @@ import type {
 } from "../api/replica.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
+import { isInstall } from "../snapshots/sender.ts";
 import type { LoopDoor } from "./door.ts";
 import type { Opened } from "./opened.ts";
 import { ReplicaParts } from "./parts.ts";
@@ -58,7 +59,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   readonly members: ReplicaMembers;
   /** Receives what the network delivers. */
   readonly receiver: Receiver = {
-    onFrame: (from, frame) => this.#event(() => this.#onFrame(from, frame)),
+    onFrame: (from, frame) => this.#onFrame(from, frame),
     onConnected: (peer, incarnation) => this.#event(() => this.#onConnected(peer, incarnation)),
     onDisconnected: (peer, reason) => this.#event(() => this.#onDisconnected(peer, reason)),
     onConnectFailed: (peer, reason) => this.#parts.observer.onConnectFailed(peer, reason),
@@ -81,6 +82,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #closing: Promise<void> | undefined;
   readonly #roleWatch: RoleWatch;
   readonly #sources: FigureSources;
+  readonly #pumpNow = (): void => this.#pump();
+  readonly #pumpEvent = (): void => this.#event(this.#pumpNow);
+  readonly #onLeadershipEnded = (): LeadershipEnd | undefined =>
+    this.#parts.leadership.onEnded(this.#state.kind === "full");
 
   constructor(options: CompleteReplicaOptions<Query, Answer>, opened: Opened) {
     const { node, log, store } = opened;
@@ -119,12 +124,12 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
         return;
       }
       const { timeoutMs = this.#options.callTimeoutMs, signal } = options;
-      this.#event(() =>
-        this.#parts.proposals.submit(command, timeoutMs, signal, (result) => {
-          if (result instanceof RaftError) reject(result);
-          else resolve(result);
-        }),
-      );
+      try {
+        this.#parts.proposals.submit(command, timeoutMs, signal, resolve, reject);
+      } catch (error) {
+        this.#onBroken(error);
+      }
+      this.#parts.farewell.observe();
     });
   }
 
@@ -210,15 +215,19 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   // Events: each one changes the core and requests a pump.
 
-  /** Runs one event. An error that it throws is a broken invariant: the replica stops. */
+  /** Runs one event. Proposals and frames, the most frequent ones, do the same without a closure. */
   #event(work: () => void): void {
     try {
       work();
     } catch (error) {
-      const failure = error instanceof Error ? error : new Error(String(error));
-      this.#end({ kind: "failed", error: failure });
+      this.#onBroken(error);
     }
     this.#parts.farewell.observe();
+  }
+
+  /** An error that an event throws is a broken invariant: the replica stops. */
+  #onBroken(error: unknown): void {
+    this.#end({ kind: "failed", error: error instanceof Error ? error : new Error(String(error)) });
   }
 
   #onTicks(count: number, lateMs: number): void {
@@ -237,36 +246,24 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   }
 
   #onConnected(peer: NodeId, incarnation: Uint8Array | undefined): void {
-    if (isOver(this.#state)) return;
-    const { events, proposals, calls, sender, digests, observer, members } = this.#parts;
-    observer.contacts.onConnected(peer);
-    members.onConnected(peer, incarnation);
-    events.emit({ kind: "peer-connected", peer });
-    sender.onConnected(peer);
-    digests.onConnected(peer);
-    proposals.retry();
-    calls.retry();
+    if (!isOver(this.#state)) this.#parts.onConnected(peer, incarnation);
   }
 
   #onDisconnected(peer: NodeId, reason: string): void {
-    if (isOver(this.#state)) return;
-    const { events, proposals, calls, sender, leadership, observer } = this.#parts;
-    observer.onDisconnected(peer, reason);
-    this.#node.reportUnreachable(peer);
-    sender.onDisconnected(peer);
-    leadership.onDisconnected(peer);
-    this.#wake();
-    proposals.onDisconnected(peer);
-    calls.onDisconnected(peer);
-    this.#parts.companion.onDisconnected(peer);
-    events.emit({ kind: "peer-disconnected", peer, reason });
+    if (!isOver(this.#state)) this.#parts.onDisconnected(peer, reason);
   }
 
   #onFrame(from: NodeId, frame: Frame): void {
     if (isOver(this.#state)) return;
-    this.#parts.inbox.take(from, frame);
-    this.#parts.observer.onFrame(from);
-    this.#parts.leaderWatch.onHeard(from);
+    const { inbox, observer, leaderWatch, farewell } = this.#parts;
+    try {
+      inbox.take(from, frame);
+      observer.onFrame(from);
+      leaderWatch.onHeard(from);
+    } catch (error) {
+      this.#onBroken(error);
+    }
+    farewell.observe();
   }
 
   #onRemoved(by: NodeId): void {
@@ -292,7 +289,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #wake(): void {
     if (this.#pumpIsDue || isOver(this.#state)) return;
     this.#pumpIsDue = true;
-    this.#options.clock.defer(() => this.#event(() => this.#pump()));
+    this.#options.clock.defer(this.#pumpEvent);
   }
 
   #pump(): void {
@@ -301,7 +298,6 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const { members, outbox, diskQueue, applyQueue, applyBacklog, reads } = this.#parts;
     if (this.#state.kind === "running") this.#parts.leadership.leadIfAlone();
     members.observe();
-    applyBacklog.count();
     if (!this.#isSilent()) reads.request();
     this.#observe();
     while (this.#node.hasReady && !isOver(this.#state)) {
@@ -315,17 +311,14 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     outbox.flush();
     diskQueue.flush();
     applyQueue.run();
+    applyBacklog.count();
     if (this.#node.hasReady) this.#wake();
   }
 
   #handOut(ready: Ready): void {
     const { outbox, sender, diskQueue, applyQueue, receiver, reads } = this.#parts;
-    const isInstall = ({ kind }: Message): boolean => kind === "install-snapshot";
     const { messages } = ready;
-    for (const message of messages) {
-      if (message.kind === "install-snapshot") sender.send(message);
-    }
-    outbox.add(messages.some(isInstall) ? messages.filter((one) => !isInstall(one)) : messages);
+    outbox.add(messages.some(isInstall) ? sender.sendInstalls(messages) : messages);
     diskQueue.accept(ready);
     if (ready.snapshot !== undefined) applyQueue.install(receiver.restorable(ready.snapshot));
     applyQueue.push(ready.committed);
@@ -337,8 +330,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const { events, leadership, sender, proposals, reads, calls } = this.#parts;
     leadership.observe();
     sender.observe();
-    const isFull = this.#state.kind === "full";
-    const role = this.#roleWatch.roleChange(() => leadership.onEnded(isFull));
+    const role = this.#roleWatch.roleChange(this.#onLeadershipEnded);
     if (role !== undefined) events.emit(role);
     const by = this.#removedBy;
     if (by !== none && this.#node.role !== "leader") this.#end({ kind: "removed", by });
@@ -367,10 +359,14 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   /** Why no command can be handed over now. */
   #proposalRefusal(): RaftError | undefined {
     const { diskQueue, applyBacklog } = this.#parts;
-    const { unpersistedBytes } = diskQueue;
     // A follower forwards commands, whatever the state of its own state machine.
     const unappliedBytes = this.#node.role === "leader" ? applyBacklog.bytes : 0;
-    return proposalRefusalIn(this.#state, { unpersistedBytes, unappliedBytes }, this.#options);
+    return proposalRefusalIn(
+      this.#state,
+      diskQueue.unpersistedBytes,
+      unappliedBytes,
+      this.#options,
+    );
   }
 
   /** The replica stops because of an error, or because it was removed. */

@@ -1,4 +1,4 @@
-import { isMember, type LogIndex, type RaftError } from "@quorate/core";
+import { isMember, type LogIndex, type NodeId, type RaftError } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { Announcer } from "../leadership/announcer.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
@@ -144,6 +144,30 @@ export class ReplicaParts<Query, Answer> {
   onTicks(count: number): void {
     this.diskRoom.onTicks(count);
     this.memory.onTicks();
+  }
+
+  /** Tells the parts that a connection to `peer` was made. */
+  onConnected(peer: NodeId, incarnation: Uint8Array | undefined): void {
+    this.observer.contacts.onConnected(peer);
+    this.members.onConnected(peer, incarnation);
+    this.events.emit({ kind: "peer-connected", peer });
+    this.sender.onConnected(peer);
+    this.digests.onConnected(peer);
+    this.proposals.retry();
+    this.calls.retry();
+  }
+
+  /** Tells the core and the parts that the connection to `peer` was lost. */
+  onDisconnected(peer: NodeId, reason: string): void {
+    this.observer.onDisconnected(peer, reason);
+    this.#opened.node.reportUnreachable(peer);
+    this.sender.onDisconnected(peer);
+    this.leadership.onDisconnected(peer);
+    this.#door.wake();
+    this.proposals.onDisconnected(peer);
+    this.calls.onDisconnected(peer);
+    this.companion.onDisconnected(peer);
+    this.events.emit({ kind: "peer-disconnected", peer, reason });
   }
 
   /** Settles every call and stops everything. Resolves when nothing but the log is left running. */

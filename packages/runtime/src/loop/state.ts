@@ -14,16 +14,11 @@ export function isOver({ kind }: ReplicaState): boolean {
   return kind === "removed" || kind === "failed" || kind === "closed";
 }
 
-/** The sizes of waiting entries, in bytes. */
-interface Backlog {
-  readonly unpersistedBytes: number;
-  readonly unappliedBytes: number;
-}
-
-/** Why no command is handed over in this state, with this backlog; undefined if one is. */
+/** Why no command is handed over in this state, with so many bytes waiting; undefined if one is. */
 export function proposalRefusalIn(
   { kind }: ReplicaState,
-  { unpersistedBytes, unappliedBytes }: Backlog,
+  unpersistedBytes: number,
+  unappliedBytes: number,
   limits: { readonly unpersistedBytesMax: number; readonly unappliedBytesMax: number },
 ): RaftError | undefined {
   if (kind === "full") return new RaftError("disk_full", "the disk is full");

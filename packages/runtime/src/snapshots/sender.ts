@@ -2,6 +2,7 @@ import {
   assert,
   type InstallSnapshot,
   type LogIndex,
+  type Message,
   type NodeId,
   RaftError,
   type RaftNode,
@@ -46,6 +47,11 @@ export interface SnapshotSenderHost {
   wake(): void;
   /** Runs `work` as a separate event. */
   resume(work: () => void): void;
+}
+
+/** Whether `message` goes to a `SnapshotSender`, and not to the network as it is. */
+export function isInstall(message: Message): message is InstallSnapshot {
+  return message.kind === "install-snapshot";
 }
 
 /**
@@ -97,6 +103,12 @@ export class SnapshotSender {
     return needed;
   }
 
+  /** Handles each `install-snapshot` among the `messages` of a Ready, and returns the others. */
+  sendInstalls(messages: readonly Message[]): readonly Message[] {
+    for (const message of messages) if (isInstall(message)) this.send(message);
+    return messages.filter((message) => !isInstall(message));
+  }
+
   /** Handles an `install-snapshot` from a Ready: sends the state that belongs to it. */
   send(message: InstallSnapshot): void {
     if (this.#isStopped) return;
@@ -143,6 +155,7 @@ export class SnapshotSender {
 
   /** Ends the streams of a leadership that is over. Call this before asking the core for a Ready. */
   observe(): void {
+    if (this.#streams.size === 0) return;
     const { term, role } = this.#host.node;
     for (const stream of [...this.#streams.values()]) {
       if (role !== "leader" || stream.purpose.term !== term) this.#cancel(stream);

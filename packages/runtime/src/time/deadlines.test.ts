@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Deadlines } from "./deadlines.ts";
+import { type DeadlineKey, Deadlines } from "./deadlines.ts";
 import { ManualClock } from "../testing.ts";
 
 function newDeadlines(): { clock: ManualClock; deadlines: Deadlines } {
@@ -39,7 +39,7 @@ test("Deadlines.remove keeps an item from expiring", () => {
   const kept = { onDeadline: () => expired.push("kept") };
   const removed = { onDeadline: () => expired.push("removed") };
   deadlines.add(kept, 1000);
-  deadlines.remove(removed, deadlines.add(removed, 1000));
+  deadlines.remove(deadlines.add(removed, 1000));
   clock.advance(2000);
   expect(expired).toEqual(["kept"]);
 });
@@ -57,7 +57,7 @@ test("Deadlines let an expiry remove another item, and file a new one", () => {
   const first = {
     onDeadline: () => {
       expired.push("first");
-      deadlines.remove(second, key);
+      deadlines.remove(key);
       deadlines.add({ onDeadline: () => expired.push("third") }, 10);
     },
   };
@@ -92,4 +92,22 @@ test("Deadlines beyond what a timer can count are waited for in parts", () => {
   deadlines.add({ onDeadline: () => (expiredAt = clock.now()) }, timeoutMs);
   clock.advance(2 ** 32);
   expect(expiredAt).toBeGreaterThanOrEqual(100_000 + timeoutMs);
+});
+
+test("Deadlines expires what is left of a bucket in order, wherever items were removed", () => {
+  const clock = new ManualClock();
+  const deadlines = new Deadlines(clock, (work) => work());
+  const expired: number[] = [];
+  const add = (name: number): DeadlineKey =>
+    deadlines.add({ onDeadline: () => expired.push(name) }, 1000);
+  deadlines.remove(add(0));
+  const keys = [1, 2, 3, 4, 5].map(add);
+  for (const offset of [2, 0, 4, 2]) deadlines.remove(keys[offset]);
+  add(6);
+  clock.advance(1100);
+  expect(expired).toEqual([2, 4, 6]);
+  deadlines.remove(keys[1]);
+  add(7);
+  clock.advance(1100);
+  expect(expired).toEqual([2, 4, 6, 7]);
 });

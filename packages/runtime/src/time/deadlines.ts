@@ -6,8 +6,21 @@ export interface Expiring {
   onDeadline(): void;
 }
 
-/** Where a deadline is stored, so that `remove` can find it. */
-export type DeadlineKey = number;
+/** Items that expire together, as a list in the order in which they were added. */
+interface Bucket {
+  readonly at: number;
+  first: DeadlineKey | undefined;
+  last: DeadlineKey | undefined;
+}
+
+/** Where a deadline is stored, so that `remove` can find it: a link in the list of its bucket. */
+export interface DeadlineKey {
+  readonly item: Expiring;
+  /** Undefined once it has expired, or was removed. */
+  bucket: Bucket | undefined;
+  previous: DeadlineKey | undefined;
+  next: DeadlineKey | undefined;
+}
 
 /** The longest delay that a timer supports, in milliseconds; for longer ones it is set again. */
 const timerMsMax = 2 ** 31 - 1;
@@ -22,7 +35,11 @@ const timerMsMax = 2 ** 31 - 1;
 export class Deadlines {
   readonly #clock: Clock;
   readonly #resume: (work: () => void) => void;
-  readonly #buckets = new Map<DeadlineKey, Set<Expiring>>();
+  readonly #buckets = new Map<number, Bucket>();
+  /** The bucket that was last added to. It alone is kept while empty: the next call is likely to need it. */
+  #latest: Bucket | undefined;
+  /** The timeout of the item that was last added. */
+  #latestTimeoutMs = 0;
   #timer: Timer | undefined;
   /** When the timer fires. */
   #timerAt: number = Number.POSITIVE_INFINITY;
@@ -33,34 +50,60 @@ export class Deadlines {
     this.#resume = resume;
   }
 
-  /** Adds `item`, to expire `timeoutMs` from now. */
-  add(item: Expiring, timeoutMs: number): DeadlineKey {
-    const now = this.#clock.now();
-    const widthMs = 2 ** (32 - Math.clz32(timeoutMs / 128));
-    const key = Math.ceil((now + timeoutMs) / widthMs) * widthMs;
-    const bucket = this.#buckets.get(key);
-    if (bucket === undefined) this.#buckets.set(key, new Set([item]));
-    else bucket.add(item);
-    if (key < this.#timerAt) this.#arm(key, now);
+  /** Adds `item`, to expire `timeoutMs` from `now`, which is the present time. */
+  add(item: Expiring, timeoutMs: number, now: number = this.#clock.now()): DeadlineKey {
+    const latest = this.#latest;
+    const fits =
+      latest !== undefined && timeoutMs === this.#latestTimeoutMs && now + timeoutMs <= latest.at;
+    const bucket = fits ? latest : this.#bucketFor(timeoutMs, now);
+    const key: DeadlineKey = { item, bucket, previous: bucket.last, next: undefined };
+    if (bucket.last === undefined) bucket.first = key;
+    else bucket.last.next = key;
+    bucket.last = key;
     return key;
   }
 
-  /** Removes `item`, which was added under `key`. Does nothing if it has expired. */
-  remove(item: Expiring, key: DeadlineKey): void {
-    const bucket = this.#buckets.get(key);
-    if (bucket === undefined) return;
-    bucket.delete(item);
-    if (bucket.size === 0) this.#buckets.delete(key);
+  /** Removes what was added under `key`. Does nothing if it has expired, or was never added. */
+  remove(key: DeadlineKey | undefined): void {
+    if (key?.bucket === undefined) return;
+    const { bucket, previous, next } = key;
+    if (previous === undefined) bucket.first = next;
+    else previous.next = next;
+    if (next === undefined) bucket.last = previous;
+    else next.previous = previous;
+    key.bucket = undefined;
+    key.previous = undefined;
+    key.next = undefined;
+    if (bucket.first === undefined && bucket !== this.#latest) this.#buckets.delete(bucket.at);
   }
 
   /** Removes everything, and stops the timer. */
   clear(): void {
+    this.#setLatest(undefined);
     // This includes the bucket that is currently expiring, if any.
-    for (const bucket of this.#buckets.values()) bucket.clear();
-    this.#buckets.clear();
+    for (const bucket of this.#buckets.values()) {
+      while (bucket.first !== undefined) this.remove(bucket.first);
+    }
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#timerAt = Number.POSITIVE_INFINITY;
+  }
+
+  #bucketFor(timeoutMs: number, now: number): Bucket {
+    const widthMs = 2 ** (32 - Math.clz32(timeoutMs / 128));
+    const key = Math.ceil((now + timeoutMs) / widthMs) * widthMs;
+    const bucket = this.#buckets.get(key) ?? { at: key, first: undefined, last: undefined };
+    this.#setLatest(bucket);
+    this.#latestTimeoutMs = timeoutMs;
+    this.#buckets.set(key, bucket);
+    if (key < this.#timerAt) this.#arm(key, now);
+    return bucket;
+  }
+
+  #setLatest(bucket: Bucket | undefined): void {
+    const before = this.#latest;
+    this.#latest = bucket;
+    if (before !== undefined && before.first === undefined) this.#buckets.delete(before.at);
   }
 
   #arm(at: number, now: number): void {
@@ -72,8 +115,9 @@ export class Deadlines {
 
   #fire(): void {
     const now = this.#clock.now();
+    this.#setLatest(undefined);
     let earliest = Number.POSITIVE_INFINITY;
-    const due: DeadlineKey[] = [];
+    const due: number[] = [];
     for (const key of this.#buckets.keys()) {
       if (key <= now) due.push(key);
       else if (key < earliest) earliest = key;
@@ -86,11 +130,12 @@ export class Deadlines {
     for (const key of due) this.#expire(key);
   }
 
-  #expire(key: DeadlineKey): void {
+  #expire(at: number): void {
     // Expiring one item may remove others from the bucket, or clear everything, so take them one at a time.
-    const bucket = this.#buckets.get(key) ?? [];
-    for (const item of bucket) {
-      this.remove(item, key);
+    const bucket = this.#buckets.get(at);
+    while (bucket?.first !== undefined) {
+      const { item } = bucket.first;
+      this.remove(bucket.first);
       item.onDeadline();
     }
   }

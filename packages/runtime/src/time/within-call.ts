@@ -24,7 +24,7 @@ export function withinCall<T>(
     const unlisten = signal === undefined ? undefined : listen(signal, onAbort);
     if (unlisten instanceof RaftError) reject(unlisten);
     void work.then(resolve, reject).finally(() => {
-      deadlines.remove(waiter, key);
+      deadlines.remove(key);
       if (typeof unlisten === "function") unlisten();
     });
   });
