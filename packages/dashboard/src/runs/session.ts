@@ -25,7 +25,7 @@ export class Session {
   readonly #open: (origin: Origin) => Promise<Run>;
   #run: Run | undefined;
   #position = 0;
-  #length = 0;
+  #outline: Outline | undefined;
 
   constructor(open: (origin: Origin) => Promise<Run>) {
     this.#open = open;
@@ -40,9 +40,12 @@ export class Session {
       const moment = run.momentAt(this.#positionAfter(run, request));
       const outline = run.outline();
       const isNew =
-        request.kind === "open" || request.kind === "edit" || outline.length !== this.#length;
+        request.kind === "open" ||
+        request.kind === "edit" ||
+        outline.length !== this.#outline?.length ||
+        outline.ending?.text !== this.#outline.ending?.text;
       this.#position = moment.position;
-      this.#length = outline.length;
+      this.#outline = outline;
       return { moment, outline: isNew ? outline : undefined };
     } catch (error) {
       return { error: error instanceof Error ? error.message : String(error) };
