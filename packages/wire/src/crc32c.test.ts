@@ -39,6 +39,17 @@ test("crc32c follows the definition at every length and alignment", () => {
   );
 });
 
+test("crc32c follows the definition for inputs that are read by words, too", () => {
+  const long = fc.uint8Array({ minLength: 240, maxLength: 400, size: "max" });
+  fc.assert(
+    fc.property(long, fc.nat({ max: 9 }), fc.nat({ max: 2 ** 32 - 1 }), (bytes, start, seed) => {
+      const part = bytes.subarray(start);
+      expect(crc32c(part, seed)).toBe(naive(part, seed));
+      expect(crc32cBetween(part, 3, part.length - 2)).toBe(naive(part.subarray(3, -2)));
+    }),
+  );
+});
+
 test("crc32c of chunks, each seeded with the one before, is that of the whole", () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 30 })), (chunks) => {

@@ -28,11 +28,6 @@ function newTables(): Int32Array {
   return made;
 }
 
-// The slots below are inside the table by construction; the function is inlined.
-function look(slot: number): number {
-  return tables[slot] ?? 0;
-}
-
 /** Another implementation of `crc32c`. */
 export type Crc32c = (bytes: Uint8Array, seed: number) => number;
 
@@ -97,7 +92,7 @@ const factorOf256Bytes = afterZeros(1 << 31, 256);
 
 function afterZeros(remainder: number, count: number): number {
   let crc = remainder;
-  for (let i = 0; i < count; i++) crc = (crc >>> 8) ^ look(crc & 0xff);
+  for (let i = 0; i < count; i++) crc = (crc >>> 8) ^ (tables[crc & 0xff] ?? 0);
   return crc;
 }
 
@@ -112,8 +107,35 @@ function multiply(left: number, right: number): number {
   return product;
 }
 
+/** From this length on, in bytes, reading whole words saves more than a `DataView` costs. */
+const wordsBytesMin = 256;
+
 function checksum(bytes: Uint8Array, start: number, end: number, seed: number): number {
+  if (end - start < wordsBytesMin) return checksumOfBytes(bytes, start, end, seed);
+  const length = end - start - ((end - start) % sliceBytes);
+  const words = new DataView(bytes.buffer, bytes.byteOffset + start, length);
+  // The compiler looks a constant of the module up at every use.
+  const table = tables;
+  let crc = ~seed;
+  for (let offset = 0; offset < length; offset += sliceBytes) {
+    const low = crc ^ words.getInt32(offset, true);
+    const high = words.getInt32(offset + 4, true);
+    crc =
+      (table[0x700 + (low & 0xff)] ?? 0) ^
+      (table[0x600 + ((low >>> 8) & 0xff)] ?? 0) ^
+      (table[0x500 + ((low >>> 16) & 0xff)] ?? 0) ^
+      (table[0x400 + (low >>> 24)] ?? 0) ^
+      (table[0x300 + (high & 0xff)] ?? 0) ^
+      (table[0x200 + ((high >>> 8) & 0xff)] ?? 0) ^
+      (table[0x100 + ((high >>> 16) & 0xff)] ?? 0) ^
+      (table[high >>> 24] ?? 0);
+  }
+  return checksumOfBytes(bytes, start + length, end, ~crc);
+}
+
+function checksumOfBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
   const sliced = end - ((end - start) % sliceBytes);
+  const table = tables;
   let crc = ~seed;
   let offset = start;
   for (; offset < sliced; offset += sliceBytes) {
@@ -124,15 +146,16 @@ function checksum(bytes: Uint8Array, start: number, end: number, seed: number): 
         ((bytes[offset + 2] ?? 0) << 16) |
         ((bytes[offset + 3] ?? 0) << 24));
     crc =
-      look(0x700 + (low & 0xff)) ^
-      look(0x600 + ((low >>> 8) & 0xff)) ^
-      look(0x500 + ((low >>> 16) & 0xff)) ^
-      look(0x400 + (low >>> 24)) ^
-      look(0x300 + (bytes[offset + 4] ?? 0)) ^
-      look(0x200 + (bytes[offset + 5] ?? 0)) ^
-      look(0x100 + (bytes[offset + 6] ?? 0)) ^
-      look(bytes[offset + 7] ?? 0);
+      (table[0x700 + (low & 0xff)] ?? 0) ^
+      (table[0x600 + ((low >>> 8) & 0xff)] ?? 0) ^
+      (table[0x500 + ((low >>> 16) & 0xff)] ?? 0) ^
+      (table[0x400 + (low >>> 24)] ?? 0) ^
+      (table[0x300 + (bytes[offset + 4] ?? 0)] ?? 0) ^
+      (table[0x200 + (bytes[offset + 5] ?? 0)] ?? 0) ^
+      (table[0x100 + (bytes[offset + 6] ?? 0)] ?? 0) ^
+      (table[bytes[offset + 7] ?? 0] ?? 0);
   }
-  for (; offset < end; offset++) crc = (crc >>> 8) ^ look((crc ^ (bytes[offset] ?? 0)) & 0xff);
+  for (; offset < end; offset++)
+    crc = (crc >>> 8) ^ (table[(crc ^ (bytes[offset] ?? 0)) & 0xff] ?? 0);
   return ~crc >>> 0;
 }
