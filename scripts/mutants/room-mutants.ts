@@ -45,8 +45,8 @@ export const roomMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/log/wal.ts",
-        find: "        if (!isDiskFull(error) || untilRoom === undefined) {\n",
-        replace: "        if (isDiskFull(error) || untilRoom === undefined) {\n",
+        find: "      if (!isDiskFull(error) || untilRoom === undefined) {\n",
+        replace: "      if (isDiskFull(error) || untilRoom === undefined) {\n",
       },
     ],
     why: "On a copy-on-write file system, a full disk refuses writes to files that are already allocated.",

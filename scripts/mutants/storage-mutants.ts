@@ -11,7 +11,12 @@ const loop = "packages/runtime/src/loop/loop.ts";
 const simulated = { level: "core", explored: false } as const;
 const whole = { level: "whole", explored: false } as const;
 /** The place where a batch becomes durable. */
-const written = "    await this.#overwrite(file, segment.end, bytes, untilRoom);\n";
+const written =
+  "      try {\n" +
+  "        await file.writeSynced(segment.end, [bytes]);\n" +
+  "      } catch (error) {\n" +
+  "        await this.#writeAgain(error, { segment, file }, bytes, options.untilRoom);\n" +
+  "      }\n";
 
 /** Bugs in what a node writes, applies and starts from. */
 export const restartMutants: readonly Mutant[] = [

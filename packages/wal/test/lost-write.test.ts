@@ -48,6 +48,8 @@ async function writeAll(
   for (const step of steps) {
     const before = written.at(-1)?.files;
     await log.run([step]);
+    // The next segment is made beside the appends.
+    while ((await log.disk.list()).some((name) => name.endsWith(".tmp")));
     const files = new Map<string, Uint8Array>();
     for (const name of await log.disk.list()) files.set(name, log.disk.readFile(name));
     for (const [name, after] of files) {

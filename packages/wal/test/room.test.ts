@@ -38,7 +38,7 @@ describe("Wal on a disk at its limit", () => {
     const opened = await fullLog(disk, 1);
     expect(opened.wal.isShortOfRoom).toBe(false);
     await append(opened, 100);
-    expect(opened.wal.isShortOfRoom).toBe(true);
+    await expect.poll(() => opened.wal.isShortOfRoom).toBe(true);
     expect(await opened.wal.prepare()).toBe(false);
     disk.capacityBytes = 3 * segmentBytes;
     expect(await opened.wal.prepare()).toBe(true);

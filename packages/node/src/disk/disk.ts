@@ -155,29 +155,32 @@ class NodeFile implements DiskFile {
    * Joining 1,024 chunks of 100 bytes took 0.5 to 1.0 times as long as `writev`; passing on 64 chunks of 16
    * KiB took 0.6 times as long as joining them.
    */
-  async write(offset: number, chunks: readonly Uint8Array[]): Promise<void> {
-    return this.#write(this.#descriptor(), offset, chunks);
+  write(offset: number, chunks: readonly Uint8Array[]): Promise<void> {
+    return this.#write(this.#fd, offset, chunks);
   }
 
   /**
    * A single call, where the kernel can sync as it writes: a batch of 160 bytes took 0.2 to 0.6 times as
    * long as a separate write and sync, each of which waits for a thread.
    */
-  async writeSynced(offset: number, chunks: readonly Uint8Array[]): Promise<void> {
-    const fd = this.#descriptor();
-    await this.#write(this.#syncedFd ?? fd, offset, chunks);
-    if (this.#syncedFd === undefined) await this.sync();
+  writeSynced(offset: number, chunks: readonly Uint8Array[]): Promise<void> {
+    if (this.#syncedFd !== undefined) return this.#write(this.#syncedFd, offset, chunks);
+    return this.write(offset, chunks).then(() => this.sync());
   }
 
-  async #write(fd: number, offset: number, chunks: readonly Uint8Array[]): Promise<void> {
-    const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-    let rest = chunks.length > 1 && bytes <= joinBytesMax ? [Buffer.concat(chunks, bytes)] : chunks;
-    let done = 0;
-    while (done < bytes) {
-      const count = await this.#writeSome(fd, rest, offset + done);
-      done += count;
-      if (done < bytes) rest = dropBytes(rest, count);
-    }
+  #write(fd: number, offset: number, chunks: readonly Uint8Array[]): Promise<void> {
+    return new Promise((done, fail) => {
+      assert(this.#open, "the file is open");
+      const bytes = chunks.reduce(addLength, 0);
+      if (bytes === 0) return done();
+      const isJoined = chunks.length > 1 && bytes <= joinBytesMax;
+      fs.writev(fd, isJoined ? [Buffer.concat(chunks, bytes)] : chunks, offset, (error, count) => {
+        const problem = error ?? (count === 0 ? new Error("nothing was taken") : undefined);
+        if (problem !== undefined) fail(storageError(`write ${this.#path}`, problem));
+        else if (count === bytes) done();
+        else done(this.#write(fd, offset + count, dropBytes(chunks, count)));
+      });
+    });
   }
 
   async sync(): Promise<void> {
@@ -217,21 +220,15 @@ class NodeFile implements DiskFile {
     );
   }
 
-  #writeSome(fd: number, chunks: readonly Uint8Array[], position: number): Promise<number> {
-    return new Promise((done, fail) => {
-      fs.writev(fd, chunks, position, (error, count) => {
-        const problem = error ?? (count === 0 ? new Error("nothing was taken") : undefined);
-        if (problem !== undefined) fail(storageError(`write ${this.#path}`, problem));
-        else done(count);
-      });
-    });
-  }
-
   /** The descriptor, while the file is open: the kernel reuses the numbers of closed files. */
   #descriptor(): number {
     assert(this.#open, "the file is open");
     return this.#fd;
   }
+}
+
+function addLength(sum: number, chunk: Uint8Array): number {
+  return sum + chunk.length;
 }
 
 /** The rest of `chunks` after the first `count` bytes. */

@@ -4,8 +4,9 @@ const two32 = 0x1_0000_0000;
 
 /** Stores `value`, a safe integer of at least 0, in the 8 bytes at `offset`. */
 export function setUint64(view: DataView, offset: number, value: number): void {
-  view.setUint32(offset, value % two32, true);
-  view.setUint32(offset + 4, Math.floor(value / two32), true);
+  // The view keeps the lowest 32 bits.
+  view.setUint32(offset, value, true);
+  view.setUint32(offset + 4, value > 0x7fff_ffff ? Math.floor(value / two32) : 0, true);
 }
 
 /** The number in the 8 bytes at `offset`. Beyond 2^53 it is inexact, but then also no safe integer. */

@@ -23,6 +23,11 @@ export class LogShape {
     return this.idAt(this.#lastIndex);
   }
 
+  /** The index of `last`. */
+  get lastIndex(): LogIndex {
+    return this.#lastIndex;
+  }
+
   /** Whether `index` is the base's or that of an entry. */
   has(index: LogIndex): boolean {
     return this.#base.index <= index && index <= this.#lastIndex;
@@ -30,9 +35,17 @@ export class LogShape {
 
   /** The id of the entry at `index`, which the log must have. */
   idAt(index: LogIndex): EntryId {
+    return { term: this.termAt(index), index };
+  }
+
+  /** The term of the entry at `index`, which the log must have. */
+  termAt(index: LogIndex): number {
     assert(this.has(index), "the index is inside the log");
-    const stretch = this.#stretches.findLast((first) => first.index <= index);
-    return { term: (stretch ?? this.#base).term, index };
+    for (let place = this.#stretches.length - 1; place >= 0; place--) {
+      const first = at(this.#stretches, place);
+      if (first.index <= index) return first.term;
+    }
+    return this.#base.term;
   }
 
   /** The last entry of each term from the base on: they give the term of every index in the log. */
@@ -46,10 +59,7 @@ export class LogShape {
 
   /** Replaces everything after `prev`, which the log must have, with `entries`, which must follow it. */
   replace(prev: EntryId, entries: readonly EntryId[]): void {
-    assert(
-      this.idAt(prev.index).term === prev.term,
-      "what is replaced follows an entry of the log",
-    );
+    assert(this.termAt(prev.index) === prev.term, "what is replaced follows an entry of the log");
     while (
       this.#stretches.length > 0 &&
       at(this.#stretches, this.#stretches.length - 1).index > prev.index
@@ -58,7 +68,8 @@ export class LogShape {
     }
     this.#lastIndex = prev.index;
     let term = prev.term;
-    for (const entry of entries) {
+    for (let place = 0; place < entries.length; place++) {
+      const entry = at(entries, place);
       assert(entry.index === this.#lastIndex + 1, "indexes grow by one");
       assert(entry.term >= term, "terms never decrease");
       if (entry.term > term) this.#stretches.push({ term: entry.term, index: entry.index });
@@ -104,16 +115,17 @@ export function contradiction(log: LogState, addition: Addition): string | undef
   const { prev, entries, hardState, isReset } = addition;
   const shape = isReset ? new LogShape(prev) : log.shape;
   if (!shape.has(prev.index)) return "the entries leave a hole, or reach before the log's base";
-  if (shape.idAt(prev.index).term !== prev.term) {
+  if (shape.termAt(prev.index) !== prev.term) {
     return "the entries follow one that the log does not hold";
   }
   let last = prev;
-  for (const entry of entries) {
+  for (let place = 0; place < entries.length; place++) {
+    const entry = at(entries, place);
     if (entry.index !== last.index + 1) return "the indexes of the entries do not grow by one";
     if (entry.term < last.term) return "the terms of the entries decrease";
     last = entry;
   }
-  if (entries.length === 0 && prev.index !== shape.last.index) {
+  if (entries.length === 0 && prev.index !== shape.lastIndex) {
     return "entries are removed, not replaced";
   }
   if (entries.length > 0 && prev.index < log.hardState.commitIndex) {

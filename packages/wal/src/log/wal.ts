@@ -1,6 +1,7 @@
 import {
   assert,
   AssertionError,
+  at,
   type Entry,
   type EntryId,
   type HardState,
@@ -9,7 +10,7 @@ import {
 } from "@quorate/core";
 import { type Batch, batchBytes, encodeBatch, payloadBytesOf } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
-import { fileSeed, type WalIdentity } from "../files/header.ts";
+import type { WalIdentity } from "../files/header.ts";
 import { Life } from "../files/life.ts";
 import { contradiction, type LogShape } from "./shape.ts";
 import { NextSegment, type OpenSegment } from "../segments/next.ts";
@@ -174,7 +175,7 @@ export class Wal {
 
   /** The index of the last durable entry; that of `base` if there is none. */
   get lastIndex(): LogIndex {
-    return this.#shape.last.index;
+    return this.#shape.lastIndex;
   }
 
   /**
@@ -191,20 +192,30 @@ export class Wal {
     assert(!this.#isAppending, "appends do not overlap");
     const batch = this.#newBatch(append);
     if (options.sync === false) {
-      const { term, vote } = this.#hardState;
-      const isCommitOnly = batch.hardState.term === term && batch.hardState.vote === vote;
-      assert(
-        append.entries.length === 0 && append.reset === undefined && isCommitOnly,
-        "only a commit index may wait for a later sync",
-      );
-      this.#hardState = batch.hardState;
+      this.#noteCommit(batch);
       return;
     }
     const { entries, hardState, reset } = append;
     if (entries.length === 0 && hardState === undefined && reset === undefined) return;
     this.#isAppending = true;
+    // The usual append waits once, here: every further asynchronous function allocates half a kilobyte.
     try {
-      await this.#write(batch, options);
+      const length = batchBytes(payloadBytesOf(entries));
+      const next = this.#hasRoom(length)
+        ? undefined
+        : await this.#next.take(length, options.makesDo ?? false);
+      const segment = next?.segment ?? at(this.#segments, this.#segments.length - 1);
+      const file = next?.file ?? this.#file;
+      assert(file !== undefined, "the segment with room is open");
+      const bytes = this.#bufferOf(length);
+      encodeBatch(batch, segment.seed, bytes);
+      try {
+        await file.writeSynced(segment.end, [bytes]);
+      } catch (error) {
+        await this.#writeAgain(error, { segment, file }, bytes, options.untilRoom);
+      }
+      if (next === undefined) this.#noteWritten(batch, segment, length);
+      else await this.#moveOn(next, batch, length);
     } finally {
       this.#isAppending = false;
     }
@@ -285,70 +296,77 @@ export class Wal {
 
   /** The entry that `entries` follow: the last one, if there are none. */
   #beforeFirst(entries: readonly Entry[]): EntryId {
-    const [first] = entries;
+    const first = entries[0];
     const index = first === undefined ? this.lastIndex : first.index - 1;
     assert(this.#shape.has(index), "the entries leave no hole, and stay after the log's base");
     return this.#shape.idAt(index);
   }
 
-  async #write(batch: Batch, { makesDo = false, untilRoom }: AppendOptions): Promise<void> {
-    const length = batchBytes(payloadBytesOf(batch.entries));
-    const { segment, file } = await this.#roomFor(length, makesDo);
-    const bytes = this.#bufferOf(length);
-    encodeBatch(batch, fileSeed(segment.header), bytes);
-    await this.#overwrite(file, segment.end, bytes, untilRoom);
+  /** Keeps the commit index of `batch`, which is not written, for the next one. */
+  #noteCommit({ entries, isReset, hardState }: Batch): void {
+    const { term, vote } = this.#hardState;
+    const isCommitOnly = hardState.term === term && hardState.vote === vote;
+    assert(
+      entries.length === 0 && !isReset && isCommitOnly,
+      "only a commit index may wait for a later sync",
+    );
+    this.#hardState = hardState;
+  }
 
-    const previous = this.#segments.at(-1);
-    const isNext = segment !== previous;
-    const before = this.#file;
-    if (isNext) {
-      this.#segments.push(segment);
-      this.#file = file;
-      this.#next.onTaken();
-    }
+  /** Records that `batch`, of `length` bytes, is durable in `segment`, which is the last. */
+  #noteWritten(batch: Batch, segment: Segment, length: number): void {
     noteBatch(this.#segments, batch, segment.end + length);
     if (batch.isReset) this.#shape.reset(batch.prev);
     this.#shape.replace(batch.prev, batch.entries);
     this.#hardState = batch.hardState;
     this.#nextNumber++;
     this.#next.maybePrepare(segment);
+  }
+
+  /** Like `#noteWritten`, for the first batch of `next`, which becomes the last segment. */
+  async #moveOn(next: OpenSegment, batch: Batch, length: number): Promise<void> {
+    const previous = this.#segments.at(-1);
+    const before = this.#file;
+    this.#segments.push(next.segment);
+    this.#file = next.file;
+    this.#next.onTaken();
+    this.#noteWritten(batch, next.segment, length);
     // This comes last: a concurrent compaction must see all of the batch, or nothing of it.
-    if (isNext && previous !== undefined && before !== undefined) {
-      await this.#orFail(finish(before, previous));
-    }
+    if (previous === undefined || before === undefined) return;
+    await this.#orFail(finish(before, previous));
   }
 
   /**
-   * Writes into a segment. Copy-on-write file systems need room even for that. Some of it may be there
-   * already, so the same bytes are written again once there is room.
+   * Deals with the `failure` of a write into a segment. Copy-on-write file systems need room even for that.
+   * Some of it may be there already, so the same bytes are written again once there is room.
    */
-  async #overwrite(
-    file: DiskFile,
-    offset: number,
+  async #writeAgain(
+    failure: unknown,
+    { segment, file }: OpenSegment,
     bytes: Uint8Array,
     untilRoom: AppendOptions["untilRoom"],
   ): Promise<void> {
-    for (;;) {
+    for (let error = failure; ;) {
+      if (!isDiskFull(error) || untilRoom === undefined) {
+        throw this.#life.fail(error, "writing the log failed");
+      }
+      this.#reserve.spareBytes = 2 * this.#segmentBytes;
+      await this.#orFail(untilRoom());
       try {
-        await file.writeSynced(offset, [bytes]);
+        await file.writeSynced(segment.end, [bytes]);
         return;
-      } catch (error) {
-        if (!isDiskFull(error) || untilRoom === undefined) {
-          throw this.#life.fail(error, "writing the log failed");
-        }
-        this.#reserve.spareBytes = 2 * this.#segmentBytes;
-        await this.#orFail(untilRoom());
+      } catch (again) {
+        error = again;
       }
     }
   }
 
-  /** The segment that takes a batch of `length` bytes: the last one, or else the next. */
-  async #roomFor(length: number, makesDo: boolean): Promise<OpenSegment> {
+  /** Whether the last segment takes a batch of `length` bytes. */
+  #hasRoom(length: number): boolean {
     const current = this.#segments.at(-1);
-    if (current !== undefined && this.#file !== undefined && current.end + length <= current.size) {
-      return { segment: current, file: this.#file };
-    }
-    return await this.#next.take(length, makesDo);
+    return (
+      current !== undefined && this.#file !== undefined && current.end + length <= current.size
+    );
   }
 
   #bufferOf(length: number): Uint8Array {

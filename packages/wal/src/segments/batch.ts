@@ -1,4 +1,12 @@
-import { assert, isSafe, RaftError, type Entry, type EntryId, type HardState } from "@quorate/core";
+import {
+  assert,
+  at,
+  isSafe,
+  RaftError,
+  type Entry,
+  type EntryId,
+  type HardState,
+} from "@quorate/core";
 import { crc32c, decodeEntry, encodedEntryBytes, writeEntry } from "@quorate/wire";
 import { alignmentBytes } from "./segment.ts";
 import { getUint64, roundUp, setUint64, viewOf } from "../files/bytes.ts";
@@ -65,17 +73,28 @@ export function payloadBytesOf(entries: readonly Entry[]): number {
 /** The length of `entries` as records, even if they are too long for a payload. */
 export function recordBytesOf(entries: readonly Entry[]): number {
   let length = 0;
-  for (const entry of entries) length += lengthBytes + encodedEntryBytes(entry);
+  for (let place = 0; place < entries.length; place++) {
+    length += lengthBytes + encodedEntryBytes(at(entries, place));
+  }
   return length;
 }
 
+/** Where a head or a trailer is put together, with the part that its checksum covers: views are costly. */
+function newDraft(length: number): { bytes: Uint8Array; view: DataView; checked: Uint8Array } {
+  const bytes = new Uint8Array(length);
+  return { bytes, view: viewOf(bytes), checked: bytes.subarray(8) };
+}
+
+const head = newDraft(batchHeaderBytes);
+const trailer = newDraft(trailerBytes);
+
 /** Writes `batch` over all of `into`, which must have the right length; `seed` is its segment's. */
 export function encodeBatch(batch: Batch, seed: number, into: Uint8Array): void {
-  const view = viewOf(into);
   let offset = batchHeaderBytes;
-  for (const entry of batch.entries) {
-    const end = writeEntry(into, offset + lengthBytes, entry);
-    view.setUint32(offset, end - offset - lengthBytes, true);
+  for (let place = 0; place < batch.entries.length; place++) {
+    const end = writeEntry(into, offset + lengthBytes, at(batch.entries, place));
+    const length = end - offset - lengthBytes;
+    for (let byte = 0; byte < lengthBytes; byte++) into[offset + byte] = length >>> (8 * byte);
     offset = end;
   }
   assert(
@@ -83,8 +102,9 @@ export function encodeBatch(batch: Batch, seed: number, into: Uint8Array): void 
     "the buffer has the length of the batch",
   );
   into.fill(0, offset, into.length - trailerBytes);
-  into.set(encodeTrailer(batch.number, seed), into.length - trailerBytes);
+  into.set(draftTrailer(batch.number, seed), into.length - trailerBytes);
 
+  const { view } = head;
   view.setUint32(0, headMarker, true);
   view.setUint32(8, crc32c(into.subarray(batchHeaderBytes, offset), seed), true);
   view.setUint32(12, offset - batchHeaderBytes, true);
@@ -96,17 +116,21 @@ export function encodeBatch(batch: Batch, seed: number, into: Uint8Array): void 
   setUint64(view, 56, batch.hardState.commitIndex);
   view.setUint32(64, batch.entries.length, true);
   view.setUint32(68, batch.isReset ? resetFlag : 0, true);
-  into.fill(0, 72, batchHeaderBytes);
-  view.setUint32(4, crc32c(into.subarray(8, batchHeaderBytes), seed), true);
+  view.setUint32(4, crc32c(head.checked, seed), true);
+  into.set(head.bytes);
 }
 
 /** The trailer of batch `number` in the segment that has `seed`. */
 export function encodeTrailer(number: number, seed: number): Uint8Array {
-  const bytes = new Uint8Array(trailerBytes);
-  const view = viewOf(bytes);
+  return draftTrailer(number, seed).slice();
+}
+
+/** Like `encodeTrailer`, but valid only until the next call. */
+function draftTrailer(number: number, seed: number): Uint8Array {
+  const { bytes, view, checked } = trailer;
   view.setUint32(0, trailerMarker, true);
   setUint64(view, 8, number);
-  view.setUint32(4, crc32c(bytes.subarray(8), seed), true);
+  view.setUint32(4, crc32c(checked, seed), true);
   return bytes;
 }
 

@@ -2,6 +2,7 @@ import { at, type EntryId, type LogIndex, none } from "@quorate/core";
 import type { Batch } from "./batch.ts";
 import { roundUp } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
+import { fileSeed } from "../files/header.ts";
 import { makeFile } from "../files/new-file.ts";
 import {
   encodeSegmentHeader,
@@ -15,6 +16,8 @@ import {
 export interface Segment {
   readonly header: SegmentHeader;
   readonly name: string;
+  /** The seed of its checksums. */
+  readonly seed: number;
   /** The length of the file, without what a crash left at its end. */
   size: number;
   /** Where the next batch goes. */
@@ -30,6 +33,7 @@ export function newSegment(header: SegmentHeader, size: number): Segment {
   return {
     header,
     name: segmentName(header.sequence),
+    seed: fileSeed(header),
     size,
     end: segmentHeaderBytes,
     lowest: undefined,
