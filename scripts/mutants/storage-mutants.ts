@@ -13,7 +13,7 @@ const whole = { level: "whole", explored: false } as const;
 /** The place where a batch becomes durable. */
 const written =
   "      try {\n" +
-  "        await file.writeSynced(segment.end, [bytes]);\n" +
+  "        await file.writeSynced(segment.end, [bytes], segment.header.fill);\n" +
   "      } catch (error) {\n" +
   "        await this.#writeAgain(error, { segment, file }, bytes, options.untilRoom);\n" +
   "      }\n";

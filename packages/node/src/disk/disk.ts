@@ -3,6 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import { storageError, syncError, systemCode } from "../system/storage-error.ts";
+import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./direct.ts";
 
 /**
  * Opens `directory` as a disk, and creates it durably if it is missing. Regular files whose names start with
@@ -34,6 +35,8 @@ export async function openNodeDisk(directory: string): Promise<NodeDisk> {
  */
 export class NodeDisk implements Disk {
   readonly #directory: string;
+  #takesDirectWrites: Promise<boolean> | undefined;
+  readonly #spareMemory: Buffer[] = [];
 
   /** Use `openNodeDisk`, which also creates the directory. */
   constructor(directory: string) {
@@ -49,11 +52,11 @@ export class NodeDisk implements Disk {
   }
 
   async create(name: string): Promise<DiskFile> {
-    return openSynced(this.#path(name), "wx+", "create");
+    return this.#open(this.#path(name), "wx+", "create");
   }
 
   async open(name: string): Promise<DiskFile> {
-    return openSynced(this.#path(name), "r+", "open");
+    return this.#open(this.#path(name), "r+", "open");
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -85,6 +88,25 @@ export class NodeDisk implements Disk {
     });
   }
 
+  /** Like `openFile`, for a file that batches are appended to. */
+  async #open(path: string, flags: string, verb: string): Promise<DiskFile> {
+    const isDirect = await (this.#takesDirectWrites ??= takesDirectWrites(this.#directory));
+    const fd = await openDescriptor(path, flags, verb);
+    // On other platforms, the flag is unknown, or reaches only the disk's own cache.
+    if (process.platform !== "linux") return new NodeFile(path, fd);
+    try {
+      const { O_WRONLY, O_RDWR, O_DSYNC, O_DIRECT } = fs.constants;
+      const syncedFd = await openDescriptor(path, O_WRONLY | O_DSYNC, verb);
+      const directFd = isDirect
+        ? await openDescriptor(path, O_RDWR | O_DSYNC | O_DIRECT, verb).catch(() => undefined)
+        : undefined;
+      return new NodeFile(path, fd, { syncedFd, directFd, spare: this.#spareMemory });
+    } catch (error) {
+      fs.closeSync(fd);
+      throw error;
+    }
+  }
+
   #path(name: string): string {
     assert(isFileName(name), "a file of a disk has a plain name");
     return join(this.#directory, name);
@@ -114,6 +136,15 @@ function called<T = void>(
 /** Up to this many bytes, joining many chunks is cheaper than handing each one to the kernel. */
 const joinBytesMax = 65_536;
 
+/** Further ways into a file, for writes that are durable when they complete. */
+interface SyncedWays {
+  readonly syncedFd: number;
+  /** Past the page cache; undefined where that is no help. */
+  readonly directFd: number | undefined;
+  /** See `DirectHost`. */
+  readonly spare: Buffer[];
+}
+
 /** An open file. Its reads and writes have explicit positions, so their order does not matter. */
 class NodeFile implements DiskFile {
   readonly #path: string;
@@ -122,12 +153,20 @@ class NodeFile implements DiskFile {
    * The same file, opened so that each write is durable when it completes; undefined where that is no help.
    */
   readonly #syncedFd: number | undefined;
+  readonly #direct: DirectWriter | undefined;
   #open = true;
 
-  constructor(path: string, fd: number, syncedFd?: number) {
+  constructor(path: string, fd: number, ways?: SyncedWays) {
     this.#path = path;
     this.#fd = fd;
-    this.#syncedFd = syncedFd;
+    this.#syncedFd = ways?.syncedFd;
+    if (ways?.directFd === undefined) return;
+    this.#direct = new DirectWriter(ways.directFd, {
+      path,
+      spare: ways.spare,
+      size: () => this.size(),
+      writeCached: (offset, chunks) => this.writeSynced(offset, chunks),
+    });
   }
 
   async size(): Promise<number> {
@@ -163,14 +202,31 @@ class NodeFile implements DiskFile {
    * A single call, where the kernel can sync as it writes: a batch of 160 bytes took 0.2 to 0.6 times as
    * long as a separate write and sync, each of which waits for a thread.
    */
-  writeSynced(offset: number, chunks: readonly Uint8Array[]): Promise<void> {
+  writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void> {
+    const bytes = chunks.length === 1 && this.#open ? chunks[0] : undefined;
+    if (this.#direct !== undefined && bytes !== undefined && fill !== undefined) {
+      return this.#direct.write(offset, bytes, fill);
+    }
     if (this.#syncedFd !== undefined) return this.#write(this.#syncedFd, offset, chunks);
     return this.write(offset, chunks).then(() => this.sync());
+  }
+
+  memoryFor(offset: number, length: number): Uint8Array | undefined {
+    return this.#direct?.memoryFor(offset, length);
+  }
+
+  async fillSynced(offset: number, length: number, fill: Uint8Array): Promise<void> {
+    assert(this.#open, "the file is open");
+    if (await this.#direct?.fill(offset, length, fill)) return;
+    const piece = Buffer.alloc(Math.min(length, fillPieceBytes), fill);
+    await this.write(offset, repeated(piece, length));
+    await this.sync();
   }
 
   #write(fd: number, offset: number, chunks: readonly Uint8Array[]): Promise<void> {
     return new Promise((done, fail) => {
       assert(this.#open, "the file is open");
+      this.#direct?.forget();
       const bytes = chunks.reduce(addLength, 0);
       if (bytes === 0) return done();
       const isJoined = chunks.length > 1 && bytes <= joinBytesMax;
@@ -193,6 +249,7 @@ class NodeFile implements DiskFile {
 
   async truncate(size: number): Promise<void> {
     const fd = this.#descriptor();
+    this.#direct?.forget();
     return called(
       (done) => fs.ftruncate(fd, size, done),
       (error) => storageError(`truncate ${this.#path}`, error),
@@ -200,8 +257,9 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
-    const fds = [this.#descriptor(), this.#syncedFd];
+    const fds = [this.#descriptor(), this.#syncedFd, this.#direct?.fd];
     this.#open = false;
+    this.#direct?.release();
     await Promise.all(fds.map(async (fd) => fd !== undefined && (await this.#close(fd))));
   }
 
@@ -251,20 +309,6 @@ function isFileName(name: string): boolean {
 /** Like `open` of `node:fs`. Fails with `disk_full` or `storage_failed`: "cannot `verb` `path`". */
 export async function openFile(path: string, flags: string, verb: string): Promise<DiskFile> {
   return new NodeFile(path, await openDescriptor(path, flags, verb));
-}
-
-/** Like `openFile`, for a file that batches are appended to. */
-async function openSynced(path: string, flags: string, verb: string): Promise<DiskFile> {
-  const fd = await openDescriptor(path, flags, verb);
-  // On other platforms, the flag is unknown, or reaches only the disk's own cache.
-  if (process.platform !== "linux") return new NodeFile(path, fd);
-  try {
-    const { O_WRONLY, O_DSYNC } = fs.constants;
-    return new NodeFile(path, fd, await openDescriptor(path, O_WRONLY | O_DSYNC, verb));
-  } catch (error) {
-    fs.closeSync(fd);
-    throw error;
-  }
 }
 
 function openDescriptor(path: string, flags: string | number, verb: string): Promise<number> {

@@ -69,7 +69,8 @@ export class StartDisk implements Disk {
       size: () => file.size(),
       write: (offset, chunks) => file.write(offset, chunks),
       sync: () => file.sync(),
-      writeSynced: (offset, chunks) => file.writeSynced(offset, chunks),
+      writeSynced: (offset, chunks, fill) => file.writeSynced(offset, chunks, fill),
+      memoryFor: (offset, length) => file.memoryFor?.(offset, length),
       truncate: (size) => file.truncate(size),
       close: () => file.close(),
     };

@@ -44,8 +44,22 @@ export interface DiskFile {
    * Like `write` followed by `sync`, in one step where the system can do that. Promises nothing
    * about earlier writes. If it fails, the file is lost, unless it fails with `disk_full`: the same bytes
    * may then be written again.
+   *
+   * With `fill`, the caller vouches that the file holds these 16 bytes over and over from `offset` to its
+   * end, and that the write begins and ends at multiples of 16. A file that writes whole blocks may pad with
+   * them; any other ignores them.
    */
-  writeSynced(offset: number, chunks: readonly Uint8Array[]): Promise<void>;
+  writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void>;
+  /**
+   * `length` bytes of the file's own memory, with any content, from which the next `writeSynced` at `offset`
+   * needs no copy. They are the caller's until that has succeeded. A file that has none leaves this out.
+   */
+  memoryFor?(offset: number, length: number): Uint8Array | undefined;
+  /**
+   * Like `write` and `sync` of `length` bytes that repeat the 16 of `fill`. A file that has no cheaper way
+   * leaves this out.
+   */
+  fillSynced?(offset: number, length: number, fill: Uint8Array): Promise<void>;
   /** Cuts the file to `size` bytes. Durable after `sync`; before, zeros may take the place of what is cut. */
   truncate(size: number): Promise<void>;
   close(): Promise<void>;

@@ -17,7 +17,7 @@ import { NextSegment, type OpenSegment } from "../segments/next.ts";
 import { isDiskFull } from "../files/new-file.ts";
 import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
-import { noteBatch, type Segment } from "../segments/file.ts";
+import { finishSegment, lowestOf, noteBatch, type Segment } from "../segments/file.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
 import { sectorBytes } from "../segments/segment.ts";
 
@@ -207,10 +207,10 @@ export class Wal {
       const segment = next?.segment ?? at(this.#segments, this.#segments.length - 1);
       const file = next?.file ?? this.#file;
       assert(file !== undefined, "the segment with room is open");
-      const bytes = this.#bufferOf(length);
+      const bytes = file.memoryFor?.(segment.end, length) ?? this.#bufferOf(length);
       encodeBatch(batch, segment.seed, bytes);
       try {
-        await file.writeSynced(segment.end, [bytes]);
+        await file.writeSynced(segment.end, [bytes], segment.header.fill);
       } catch (error) {
         await this.#writeAgain(error, { segment, file }, bytes, options.untilRoom);
       }
@@ -333,7 +333,7 @@ export class Wal {
     this.#noteWritten(batch, next.segment, length);
     // This comes last: a concurrent compaction must see all of the batch, or nothing of it.
     if (previous === undefined || before === undefined) return;
-    await this.#orFail(finish(before, previous));
+    await this.#orFail(finishSegment(before, previous));
   }
 
   /**
@@ -385,23 +385,4 @@ export class Wal {
       throw this.#life.fail(error, "writing the log failed");
     }
   }
-}
-
-/**
- * Closes the file of a segment once the next one has a batch, and cuts off what a crash left at its end. If
- * the power fails on the way, zeros may be left there; but now nothing depends on that any more.
- */
-async function finish(file: DiskFile, { size }: Segment): Promise<void> {
-  try {
-    if ((await file.size()) > size) await file.truncate(size);
-  } finally {
-    await file.close();
-  }
-}
-
-/** The earliest base among the batches of `segments`. */
-function lowestOf(segments: readonly Segment[]): LogIndex {
-  let lowest = Number.POSITIVE_INFINITY;
-  for (const segment of segments) lowest = Math.min(lowest, segment.lowest?.index ?? lowest);
-  return lowest;
 }

@@ -63,6 +63,8 @@ function forget(segment: Segment, base: EntryId): void {
 
 /** How much is filled and synced at once, so that appends to the current segment do not wait long. */
 const fillChunkBytes = 4 * 1024 * 1024;
+/** A file that fills itself does so from the first page after the header on. */
+const pageBytes = 4096;
 
 /**
  * Creates a segment of `size` bytes, all of them allocated on the disk, which gets its name only
@@ -84,17 +86,42 @@ export async function createSegment(
 }
 
 async function preallocate(file: DiskFile, header: SegmentHeader, size: number): Promise<void> {
-  const chunk = new Uint8Array(Math.min(size, fillChunkBytes));
-  for (let offset = 0; offset < chunk.length; offset += header.fill.length) {
-    chunk.set(header.fill, offset);
+  const firstBytes = file.fillSynced === undefined ? fillChunkBytes : pageBytes;
+  const chunk = new Uint8Array(Math.min(size, firstBytes));
+  chunk.set(header.fill);
+  for (let filled = header.fill.length; filled < chunk.length; filled *= 2) {
+    chunk.copyWithin(filled, 0, filled);
   }
   const head = encodeSegmentHeader(header);
-  await file.write(0, [head, chunk.subarray(0, Math.min(size, chunk.length) - head.length)]);
+  await file.write(0, [head, chunk.subarray(head.length)]);
   await file.sync();
   for (let offset = chunk.length; offset < size;) {
-    const length = Math.min(chunk.length, size - offset);
-    await file.write(offset, [chunk.subarray(0, length)]);
-    await file.sync();
+    const length = Math.min(fillChunkBytes - (offset % fillChunkBytes), size - offset);
+    if (file.fillSynced === undefined) {
+      await file.write(offset, [chunk.subarray(0, length)]);
+      await file.sync();
+    } else {
+      await file.fillSynced(offset, length, header.fill);
+    }
     offset += length;
   }
+}
+
+/**
+ * Closes the file of a segment once the next one has a batch, and cuts off what a crash left at its end. If
+ * the power fails on the way, zeros may be left there; but now nothing depends on that any more.
+ */
+export async function finishSegment(file: DiskFile, { size }: Segment): Promise<void> {
+  try {
+    if ((await file.size()) > size) await file.truncate(size);
+  } finally {
+    await file.close();
+  }
+}
+
+/** The earliest base among the batches of `segments`. */
+export function lowestOf(segments: readonly Segment[]): LogIndex {
+  let lowest = Number.POSITIVE_INFINITY;
+  for (const segment of segments) lowest = Math.min(lowest, segment.lowest?.index ?? lowest);
+  return lowest;
 }

@@ -1,0 +1,133 @@
+import fs from "node:fs";
+import { join } from "node:path";
+import { openWal, type Disk, type Wal } from "@quorate/wal";
+import { MemoryDisk } from "@quorate/wal/testing";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { takesDirectWrites } from "../src/disk/direct.ts";
+import { openNodeDisk } from "../src/disk/disk.ts";
+import { temporaryDirectory } from "./processes.ts";
+
+const identity = { nodeId: 1, clusterId: "direct" };
+const incarnation = new Uint8Array(16).fill(7);
+const hardState = { term: 1, vote: 1, commitIndex: 0 };
+const mebi = 1024 * 1024;
+
+async function open(disk: Disk, segmentBytes: number): Promise<Wal> {
+  return (await openWal(disk, { identity, incarnation, segmentBytes })).wal;
+}
+
+async function append(wal: Wal, length: number): Promise<void> {
+  const index = wal.lastIndex + 1;
+  const data = Buffer.alloc(length, `entry ${index}`);
+  const entries = [{ term: 1, index, kind: "command", data } as const];
+  await wal.append({ entries, hardState }, { untilRoom: async () => {} });
+}
+
+/** Appends values of the lengths of each run, and opens the log again between two runs. */
+async function write(disk: Disk, segmentBytes: number, runs: readonly number[][]): Promise<void> {
+  for (const lengths of runs) {
+    const wal = await open(disk, segmentBytes);
+    for (const length of lengths) await append(wal, length);
+    await wal.close();
+  }
+}
+
+/** Expects in `path` the very files that `runs` leave on a disk in memory. */
+async function expectFiles(path: string, segmentBytes: number, runs: number[][]): Promise<void> {
+  const model = new MemoryDisk();
+  await write(model, segmentBytes, runs);
+  expect(fs.readdirSync(path).toSorted()).toEqual((await model.list()).toSorted());
+  for (const name of await model.list()) {
+    expect(fs.readFileSync(join(path, name)).equals(model.readFile(name)), name).toBe(true);
+  }
+}
+
+/** Lets the next calls of `fs[name]` end with `outcomes`, an error's code or a count, having done nothing. */
+function mislead(name: "write" | "writev", ...outcomes: (string | number)[]): void {
+  const spy = vi.spyOn(fs, name);
+  onTestFinished(() => spy.mockRestore());
+  for (const code of outcomes) {
+    spy.mockImplementationOnce((...given: unknown[]) => {
+      const done = given.at(-1);
+      const result =
+        typeof code === "number" ? [null, code] : [Object.assign(new Error(code), { code })];
+      if (typeof done === "function") queueMicrotask(() => Reflect.apply(done, undefined, result));
+    });
+  }
+}
+
+const mixed = [0, 10, 2800, 3984, 4096, 1, 9000, 100, 70_000, 70_000, 33, 8080];
+
+test.each([
+  {
+    what: "short segments",
+    segmentBytes: 2048,
+    runs: [
+      [0, 10, 2800],
+      [9000, 1],
+    ],
+  },
+  {
+    what: "segments that end within a block",
+    segmentBytes: 12_800,
+    runs: [mixed, [5000, 5000, 1200, 100]],
+  },
+  {
+    what: "a log that is opened again",
+    segmentBytes: 256 * 1024,
+    runs: [mixed, mixed, [1], mixed],
+  },
+  {
+    what: "batches of megabytes",
+    segmentBytes: 12 * mebi,
+    runs: [[100_000, 5 * mebi - 9000, 6 * mebi, 7]],
+  },
+])("a real disk holds the same bytes as one in memory: $what", async ({ segmentBytes, runs }) => {
+  const path = await temporaryDirectory();
+  await write(await openNodeDisk(path), segmentBytes, runs);
+  await expectFiles(path, segmentBytes, runs);
+});
+
+test("an append is one write that is durable, past the cache where the file system is fit", async () => {
+  const path = await temporaryDirectory();
+  const wal = await open(await openNodeDisk(path), mebi);
+  await append(wal, 10);
+  const [direct, cached] = [vi.spyOn(fs, "write"), vi.spyOn(fs, "writev")];
+  onTestFinished(() => void vi.restoreAllMocks());
+  await append(wal, 5000);
+  const counts = [direct.mock.calls.length, cached.mock.calls.length];
+  expect(counts).toEqual((await takesDirectWrites(path)) ? [1, 0] : [0, 1]);
+  const wanted = fs.constants.O_DIRECT | fs.constants.O_DSYNC;
+  for (const [fd] of direct.mock.calls) {
+    const info = fs.readFileSync(`/proc/self/fdinfo/${fd}`, "utf8");
+    expect(Number.parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? "", 8) & wanted).toBe(wanted);
+  }
+  await wal.close();
+});
+
+test.each([
+  { what: "is refused", direct: ["EINVAL"], cached: [] },
+  { what: "is cut short", direct: [4096], cached: [] },
+  { what: "finds no room", direct: ["ENOSPC"], cached: ["ENOSPC"] },
+  { what: "is cut short for lack of room", direct: [4096], cached: ["ENOSPC"] },
+])("a batch is written whole if its direct write $what", async ({ direct, cached }) => {
+  const path = await temporaryDirectory();
+  const wal = await open(await openNodeDisk(path), mebi);
+  await append(wal, 10);
+  mislead("write", ...direct);
+  mislead("writev", ...cached);
+  for (const length of [9000, 20, 30]) await append(wal, length);
+  await wal.close();
+  await expectFiles(path, mebi, [[10, 9000, 20, 30]]);
+});
+
+test("a write that fails ends the log, and is not tried in another way", async () => {
+  const wal = await open(await openNodeDisk(await temporaryDirectory()), mebi);
+  await append(wal, 10);
+  mislead("write", "EIO");
+  mislead("writev", "EIO");
+  await expect(append(wal, 10)).rejects.toMatchObject({ code: "storage_failed" });
+  await expect(append(wal, 10)).rejects.toMatchObject({ code: "storage_failed" });
+  expect(vi.mocked(fs.write).mock.calls.length + vi.mocked(fs.writev).mock.calls.length).toBe(1);
+  await wal.close();
+});
