@@ -179,8 +179,9 @@ class NodeFile implements DiskFile {
   }
 
   async read(offset: number, length: number): Promise<Uint8Array> {
-    // Not a Buffer: its `slice` shares memory, whereas that of other byte arrays copies.
-    const bytes = new Uint8Array(length);
+    // Not a Buffer: its `slice` shares memory, whereas that of other byte arrays copies. It need not be
+    // zeroed: only what was read is returned.
+    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
     let done = 0;
     while (done < length) {
       const count = await this.#readSome(bytes, done, offset + done);

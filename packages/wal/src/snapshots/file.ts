@@ -101,11 +101,39 @@ export function encodeSnapshotHead(header: FileHeader, metadata: SnapshotMetadat
   return bytes;
 }
 
-/** The checksum of block `number`, counted from 0, with `content`. It is valid in no other place. */
-export function blockChecksum(content: Uint8Array, number: number, seed: number): number {
+/** What the checksum of block `number`, counted from 0, starts from. So it is valid in no other place. */
+export function blockSeed(number: number, seed: number): number {
   const bytes = new Uint8Array(8);
   setUint64(viewOf(bytes), 0, number);
-  return crc32c(content, crc32c(bytes, seed));
+  return crc32c(bytes, seed);
+}
+
+/**
+ * `crc32c(content, seed)` for the content of a block, whose checksum from `knownSeed` is `known`. A CRC is
+ * linear: the two differ by the difference of the seeds, times x to the number of bits. So a whole block is
+ * read only once for its own checksum and that of the snapshot.
+ */
+export function reseeded(
+  content: Uint8Array,
+  seed: number,
+  known: number,
+  knownSeed: number,
+): number {
+  if (content.length !== blockContentBytes) return crc32c(content, seed);
+  return (known ^ times(seed ^ knownSeed, blockFactor)) >>> 0;
+}
+
+/** x to the number of bits in a whole block, modulo the polynomial of CRC-32C; the highest bit is x⁰. */
+const blockFactor = 0xfe7740e6;
+
+/** The product of two polynomials in the form of `blockFactor`. */
+function times(a: number, b: number): number {
+  let product = 0;
+  for (let bit = 31, shifted = b; bit >= 0; bit--) {
+    if (((a >>> bit) & 1) === 1) product ^= shifted;
+    shifted = (shifted >>> 1) ^ ((shifted & 1) === 1 ? 0x82f63b78 : 0);
+  }
+  return product;
 }
 
 /** The trailer of a file whose content has `contentBytes` bytes and `checksum`. */

@@ -5,10 +5,11 @@ import { corrupt, remedied } from "../files/damage.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import {
   blockBytes,
-  blockChecksum,
   blockContentBytes,
   blockHeadBytes,
   blocksBytes,
+  blockSeed,
+  reseeded,
   type SnapshotFile,
 } from "./file.ts";
 import type { SnapshotReader, StoredSnapshot } from "./store.ts";
@@ -16,7 +17,12 @@ import { Turns } from "../files/turns.ts";
 
 /** How many blocks are read from the file at once, and how much content is handed out as one piece. */
 const groupBlockCount = 16;
-const pieceBytes: number = groupBlockCount * blockContentBytes;
+
+/** The content of some blocks, and the checksum of all content up to their end. */
+interface Piece {
+  readonly content: Uint8Array;
+  readonly checksum: number;
+}
 
 /** What a reader needs from its owner. */
 export interface ReaderHost {
@@ -60,26 +66,40 @@ export class FileSnapshotReader implements SnapshotReader {
   async read(offset: number, lengthMax: number): Promise<Uint8Array> {
     assert(offset >= 0 && lengthMax >= 0, "a piece of content lies after its start");
     return await this.#turns.take(async () => {
-      if (this.#file === undefined) throw new RaftError("closed", "the reader is closed");
+      const file = this.#openFile();
       const end = Math.min(offset + lengthMax, this.stored.contentBytes);
-      const bytes = new Uint8Array(Math.max(0, end - offset));
-      for (let at = offset; at < end;) {
-        const first = Math.floor(at / blockContentBytes);
-        const last = Math.min(first + groupBlockCount, Math.ceil(end / blockContentBytes));
-        at = await this.#readBlocks(this.#file, { first, last }, { bytes, offset });
+      if (end <= offset) return new Uint8Array(0);
+      const last = Math.ceil(end / blockContentBytes);
+      let bytes: Uint8Array | undefined;
+      for (let first = Math.floor(offset / blockContentBytes); first < last;) {
+        const until = Math.min(first + groupBlockCount, last);
+        const { content } = await this.#readBlocks(file, first, until, undefined);
+        const start = first * blockContentBytes;
+        if (start === offset && start + content.length === end) return content;
+        bytes ??= new Uint8Array(end - offset);
+        const from = Math.max(0, offset - start);
+        bytes.set(content.subarray(from, end - start), start + from - offset);
+        first = until;
       }
+      assert(bytes !== undefined, "a piece of content lies in a block");
       return bytes;
     });
   }
 
   async *chunks(): AsyncGenerator<Uint8Array> {
     const { contentBytes, checksum } = this.stored;
+    const count = Math.ceil(contentBytes / blockContentBytes);
     let found = 0;
-    for (let offset = 0; offset < contentBytes;) {
-      const bytes = await this.read(offset, pieceBytes);
-      found = crc32c(bytes, found);
-      offset += bytes.length;
-      yield bytes;
+    let ahead: Promise<Piece> | undefined;
+    for (let first = 0; first < count; first += groupBlockCount) {
+      const piece = await (ahead ?? this.#readPiece(first, found));
+      this.#openFile();
+      found = piece.checksum;
+      // The next piece is read while this one is used. If that fails, it is told when its turn has come.
+      const next = first + groupBlockCount;
+      ahead = next < count ? this.#readPiece(next, found) : undefined;
+      ahead?.catch(() => undefined);
+      yield piece.content;
     }
     if (found === checksum) return;
     const end = this.#place.blocksOffset + blocksBytes(contentBytes);
@@ -96,30 +116,48 @@ export class FileSnapshotReader implements SnapshotReader {
     });
   }
 
+  #openFile(): DiskFile {
+    if (this.#file === undefined) throw new RaftError("closed", "the reader is closed");
+    return this.#file;
+  }
+
+  /** Reads a group of blocks from `first` on, when its turn has come. */
+  #readPiece(first: number, before: number): Promise<Piece> {
+    const count = Math.ceil(this.stored.contentBytes / blockContentBytes);
+    const last = Math.min(first + groupBlockCount, count);
+    return this.#turns.take(() => this.#readBlocks(this.#openFile(), first, last, before));
+  }
+
   /**
-   * Reads the blocks from `first` up to but not including `last`, and copies their content to where it
-   * belongs in `bytes`, which begins at `offset` of the content. Returns where their content ends.
+   * Reads and verifies the blocks from `first` up to but not including `last`, and moves their content
+   * together. `before` is the checksum of all content before them, if that with them is wanted.
    */
   async #readBlocks(
     file: DiskFile,
-    blocks: { readonly first: number; readonly last: number },
-    into: { readonly bytes: Uint8Array; readonly offset: number },
-  ): Promise<number> {
+    first: number,
+    last: number,
+    before: number | undefined,
+  ): Promise<Piece> {
     const { seed, blocksOffset } = this.#place;
-    const contentEnd = Math.min(blocks.last * blockContentBytes, this.stored.contentBytes);
-    const start = blocks.first * blockBytes;
-    const group = await file.read(blocksOffset + start, blocksBytes(contentEnd) - start);
-    for (let number = blocks.first; number < blocks.last; number++) {
+    const contentEnd = Math.min(last * blockContentBytes, this.stored.contentBytes);
+    const start = first * blockBytes;
+    const length = blocksBytes(contentEnd) - start;
+    const group = await file.read(blocksOffset + start, length);
+    if (group.length !== length) throw this.#damaged(blocksOffset + start);
+    const view = viewOf(group);
+    let checksum = before ?? 0;
+    let end = 0;
+    for (let number = first; number < last; number++) {
       const at = number * blockBytes - start;
-      const block = group.subarray(at, at + blockBytes);
-      const content = block.subarray(blockHeadBytes);
-      const isWhole =
-        group.length === blocksBytes(contentEnd) - start &&
-        viewOf(block).getUint32(0, true) === blockChecksum(content, number, seed);
-      if (!isWhole) throw this.#damaged(blocksOffset + start + at);
-      copyPart(content, number * blockContentBytes, into);
+      const content = group.subarray(at + blockHeadBytes, at + blockBytes);
+      const ownSeed = blockSeed(number, seed);
+      const own = crc32c(content, ownSeed);
+      if (view.getUint32(at, true) !== own) throw this.#damaged(blocksOffset + start + at);
+      if (before !== undefined) checksum = reseeded(content, checksum, own, ownSeed);
+      group.copyWithin(end, at + blockHeadBytes, at + blockBytes);
+      end += content.length;
     }
-    return contentEnd;
+    return { content: group.subarray(0, end), checksum };
   }
 
   /** The error for content that is not what was written, noticed at `offset` of the file. */
@@ -127,15 +165,4 @@ export class FileSnapshotReader implements SnapshotReader {
     const error = corrupt(this.#place.name, offset, "the content does not match its checksum");
     return remedied(error, this.#host.remedy);
   }
-}
-
-/** Copies `content`, which begins at `start`, to its place; what falls outside `bytes` is left out. */
-function copyPart(
-  content: Uint8Array,
-  start: number,
-  { bytes, offset }: { readonly bytes: Uint8Array; readonly offset: number },
-): void {
-  const from = Math.max(0, offset - start);
-  const to = Math.min(content.length, offset + bytes.length - start);
-  bytes.set(content.subarray(from, to), start + from - offset);
 }

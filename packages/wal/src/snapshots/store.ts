@@ -35,6 +35,7 @@ export interface SnapshotWriter {
   readonly checksum: number;
   /**
    * Adds to the content. `chunk` may have any length. The caller owns it again when this resolves.
+   * Of a long snapshot, up to 4 MiB wait for the disk, so a failure may be that of an earlier chunk.
    *
    * Rejects with `disk_full` if there is no room: all the space that the attempt took is then free again,
    * and it may start over. Rejects with `storage_failed`, for good and for the whole store, if the disk
@@ -61,8 +62,8 @@ export interface SnapshotReader {
    */
   read(offset: number, lengthMax: number): Promise<Uint8Array>;
   /**
-   * The whole content in pieces of at most 1 MiB, for restoring a state machine. Verifies each
-   * piece, and the whole at the end. Rejects like `read`. Does not close the reader.
+   * The whole content in pieces of at most 1 MiB, for restoring a state machine. Reads one piece ahead.
+   * Verifies each piece, and the whole at the end. Rejects like `read`. Does not close the reader.
    */
   chunks(): AsyncIterable<Uint8Array>;
   /** Releases the file. Closing again does nothing. */

@@ -4,12 +4,14 @@ import { viewOf } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { FileHeader } from "../files/header.ts";
 import { temporaryName } from "../files/name.ts";
+import { isDiskFull } from "../files/new-file.ts";
 import {
   blockBytes,
-  blockChecksum,
   blockHeadBytes,
+  blockSeed,
   encodeSnapshotHead,
   encodeSnapshotTrailer,
+  reseeded,
   type SnapshotFile,
   snapshotName,
   snapshotSeed,
@@ -42,8 +44,14 @@ const syncBytes = 4 * 1024 * 1024;
  * follower that received 1 GiB spent a sixth of its time handing over blocks.
  */
 const groupBlockCount = 4;
+const groupBytes: number = groupBlockCount * blockBytes;
+/** How many groups of blocks may wait for the disk: as much as one sync takes, so that the next is ready. */
+const waitingCountMax = 16;
 
-/** Writes one snapshot under a temporary name, several blocks at a time. Created by a store. */
+/**
+ * Writes one snapshot under a temporary name, several blocks at a time, and takes more content while the
+ * disk is busy. Created by a store.
+ */
 export class FileSnapshotWriter implements SnapshotWriter {
   readonly #host: WriterHost;
   readonly #header: FileHeader;
@@ -53,7 +61,14 @@ export class FileSnapshotWriter implements SnapshotWriter {
   readonly #seed: number;
   readonly #turns = new Turns();
   /** The blocks that are being filled, one after the other. */
-  readonly #blocks = new Uint8Array(groupBlockCount * blockBytes);
+  #blocks: Uint8Array = new Uint8Array(groupBytes);
+  /** Whole groups that are not written yet, in order; and memory of those that are. */
+  readonly #waiting: Uint8Array[] = [];
+  readonly #unused: Uint8Array[] = [];
+  /** What the disk is doing for them, if anything. Never rejects. */
+  #step: Promise<void> | undefined;
+  /** What a step failed with. None follows it. */
+  #stepFailure: { readonly error: unknown } | undefined;
   /** Where the block being filled begins, and how far `#blocks` is filled. */
   #blockStart = 0;
   #filled = blockHeadBytes;
@@ -64,6 +79,8 @@ export class FileSnapshotWriter implements SnapshotWriter {
   #syncedEnd = 0;
   #written = 0;
   #checksum = 0;
+  /** The checksum of the content before the block being filled. */
+  #checksumBefore = 0;
   #file: DiskFile | undefined;
   /** Whether the file exists under its temporary name. */
   #isNamed = false;
@@ -94,7 +111,8 @@ export class FileSnapshotWriter implements SnapshotWriter {
       this.#file = await this.#host.lend(() => disk.create(this.#temporary));
       this.#isNamed = true;
       const head = encodeSnapshotHead(this.#header, this.#metadata);
-      await this.#append(head);
+      await this.#append([head]);
+      await this.#syncIfDue();
       this.#blocksOffset = head.length;
     });
   }
@@ -120,9 +138,11 @@ export class FileSnapshotWriter implements SnapshotWriter {
   async commit(): Promise<StoredSnapshot> {
     return await this.#attempt(async () => {
       if (this.#filled > this.#blockStart + blockHeadBytes) this.#endBlock();
-      if (this.#blockStart > 0) await this.#flush();
+      await this.#untilIdle();
+      this.#checkSteps();
+      if (this.#blockStart > 0) await this.#append([this.#blocks.subarray(0, this.#blockStart)]);
       const content = { contentBytes: this.#written, checksum: this.#checksum };
-      await this.#append(encodeSnapshotTrailer(content, this.#seed));
+      await this.#append([encodeSnapshotTrailer(content, this.#seed)]);
       await this.#file?.sync();
       await this.#closeFile();
       await this.#rename();
@@ -143,8 +163,13 @@ export class FileSnapshotWriter implements SnapshotWriter {
   async abort(): Promise<void> {
     await this.#turns.take(async () => {
       if (this.#over !== undefined) return;
-      this.#finish(new RaftError("closed", "the snapshot was abandoned"));
-      const failure = await this.#discard();
+      this.#over = new RaftError("closed", "the snapshot was abandoned");
+      await this.#untilIdle();
+      // A failed write or sync ends the store, even if nobody waits for it.
+      const step = this.#stepFailure;
+      const failed = step && this.#host.fail(step.error, `writing ${this.#name} failed`);
+      this.#finish(this.#over);
+      const failure = (await this.#discard()) ?? (isDiskFull(failed) ? undefined : failed);
       if (failure !== undefined) throw failure;
     });
   }
@@ -152,27 +177,74 @@ export class FileSnapshotWriter implements SnapshotWriter {
   /** Seals the block that was filled; the next begins after it. */
   #endBlock(): void {
     const block = this.#blocks.subarray(this.#blockStart, this.#filled);
-    const checksum = blockChecksum(block.subarray(blockHeadBytes), this.#blockCount, this.#seed);
-    viewOf(block).setUint32(0, checksum, true);
+    const content = block.subarray(blockHeadBytes);
+    const seed = blockSeed(this.#blockCount, this.#seed);
+    viewOf(block).setUint32(0, reseeded(content, seed, this.#checksum, this.#checksumBefore), true);
+    this.#checksumBefore = this.#checksum;
     this.#blockCount++;
     this.#blockStart = this.#filled;
     this.#filled += blockHeadBytes;
   }
 
-  /** Writes the blocks that were sealed. */
+  /** Hands the group that was filled to the disk, and waits only if too many are before it. */
   async #flush(): Promise<void> {
-    await this.#append(this.#blocks.subarray(0, this.#blockStart));
+    this.#waiting.push(this.#blocks);
+    this.#maybeStep();
+    // A short snapshot has no sync to overlap with, and makes do with the memory of one group.
+    const countMax = this.#end < syncBytes ? 1 : waitingCountMax;
+    while (this.#waiting.length >= countMax && this.#step !== undefined) await this.#step;
+    this.#checkSteps();
+    this.#blocks = this.#unused.pop() ?? new Uint8Array(groupBytes);
     this.#blockStart = 0;
     this.#filled = blockHeadBytes;
   }
 
-  async #append(bytes: Uint8Array): Promise<void> {
+  /** Keeps the disk busy, one call at a time, until nothing is left to do or something fails. */
+  #maybeStep(): void {
+    const isStopped = this.#stepFailure !== undefined || this.#over !== undefined;
+    if (isStopped || this.#step !== undefined) return;
+    const isSyncDue = this.#end - this.#syncedEnd >= syncBytes;
+    if (!isSyncDue && this.#waiting.length === 0) return;
+    this.#step = (isSyncDue ? this.#syncIfDue() : this.#writeWaiting()).then(
+      () => {
+        this.#step = undefined;
+        this.#maybeStep();
+      },
+      (error: unknown) => {
+        this.#step = undefined;
+        this.#stepFailure = { error };
+        // Frees the room now, even if no call follows. If one does, it rejects with the same error.
+        this.#attempt(async () => this.#checkSteps()).catch(() => undefined);
+      },
+    );
+  }
+
+  /** Writes the groups that wait, as far as the next sync. */
+  async #writeWaiting(): Promise<void> {
+    const countMax = Math.ceil((this.#syncedEnd + syncBytes - this.#end) / groupBytes);
+    const groups = this.#waiting.slice(0, countMax);
+    await this.#append(groups);
+    this.#unused.push(...this.#waiting.splice(0, groups.length));
+  }
+
+  async #untilIdle(): Promise<void> {
+    while (this.#step !== undefined) await this.#step;
+  }
+
+  #checkSteps(): void {
+    if (this.#stepFailure !== undefined) throw this.#stepFailure.error;
+  }
+
+  async #append(chunks: readonly Uint8Array[]): Promise<void> {
     const file = this.#file;
     if (file === undefined) return;
-    await this.#host.lend(() => file.write(this.#end, [bytes]));
-    this.#end += bytes.length;
+    await this.#host.lend(() => file.write(this.#end, chunks));
+    for (const chunk of chunks) this.#end += chunk.length;
+  }
+
+  async #syncIfDue(): Promise<void> {
     if (this.#end - this.#syncedEnd < syncBytes) return;
-    await file.sync();
+    await this.#file?.sync();
     this.#syncedEnd = this.#end;
   }
 
@@ -195,6 +267,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
       if (this.#over !== undefined) throw this.#over;
       this.#host.checkOpen();
       try {
+        this.#checkSteps();
         return await work();
       } catch (error) {
         const failure = this.#host.fail(error, `writing ${this.#name} failed`);
@@ -225,6 +298,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   }
 
   async #closeFile(): Promise<void> {
+    await this.#untilIdle();
     const file = this.#file;
     this.#file = undefined;
     await file?.close();
