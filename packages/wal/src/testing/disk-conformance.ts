@@ -20,6 +20,7 @@ export function diskConformance(createDisk: () => Promise<Disk>, tools: Conforma
   suite.names();
   suite.contents();
   suite.lengths();
+  suite.fills();
   suite.refusals();
   suite.persistence();
 }
@@ -159,6 +160,29 @@ class Suite {
       await file.write(3, [Uint8Array.of(9)]);
       this.#equal([...(await file.read(0, 10))], [1, 2, 0, 9], "the bytes");
     });
+  }
+
+  fills(): void {
+    this.#testFile(
+      "DiskFile.writeSynced over a fill changes only what it is given",
+      async (file) => {
+        const fill = Uint8Array.from({ length: 16 }, (_, i) => 101 + i);
+        const wanted = Uint8Array.from({ length: 16_384 }, (_, i) => 101 + (i % 16));
+        await file.write(0, [wanted.subarray(0, 4096)]);
+        await (file.fillSynced?.(4096, 12_288, fill) ?? file.write(4096, [wanted.subarray(4096)]));
+        await file.sync();
+        let offset = 1024;
+        for (const length of [96, 5008, 16, 2048, 112]) {
+          const bytes = (file.memoryFor?.(offset, length) ?? new Uint8Array(length)).fill(
+            length % 97,
+          );
+          wanted.set(bytes, offset);
+          await file.writeSynced(offset, [bytes], fill);
+          this.#equal((await file.read(0, 20_000)).join(), wanted.join(), "the bytes");
+          offset += length;
+        }
+      },
+    );
   }
 
   refusals(): void {
