@@ -155,7 +155,8 @@ function checksumOfBytes(bytes: Uint8Array, start: number, end: number, seed: nu
       (table[0x100 + (bytes[offset + 6] ?? 0)] ?? 0) ^
       (table[bytes[offset + 7] ?? 0] ?? 0);
   }
-  for (; offset < end; offset++)
+  for (; offset < end; offset++) {
     crc = (crc >>> 8) ^ (table[(crc ^ (bytes[offset] ?? 0)) & 0xff] ?? 0);
+  }
   return ~crc >>> 0;
 }
