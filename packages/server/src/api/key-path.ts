@@ -31,7 +31,8 @@ export function decodeKey(text: string): Uint8Array {
     count += 1;
   }
   if (count === 0) throw new ApiError("invalid_argument", "the key is empty");
-  return key.subarray(0, count);
+  // A view of a short array is expensive: it moves the bytes off the heap.
+  return count === key.length ? key : key.subarray(0, count);
 }
 
 /** Encodes `key` for the end of a request path, so that `decodeKey` returns the same bytes. */

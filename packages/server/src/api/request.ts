@@ -75,7 +75,7 @@ export function methodOf({ method = "" }: IncomingMessage): string {
 
 /** The path and the query of a request target, which may be in absolute form (RFC 9112, 3.2.2). */
 export function splitTarget(target: string): { readonly path: string; readonly query: string } {
-  const origin = target.replace(/^https?:\/\/[^/?]*/i, "");
+  const origin = target.startsWith("/") ? target : target.replace(/^https?:\/\/[^/?]*/i, "");
   const mark = origin.indexOf("?");
   return mark < 0
     ? { path: origin, query: "" }

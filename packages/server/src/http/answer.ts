@@ -31,11 +31,16 @@ export interface WholeAnswer extends HttpAnswer {
 }
 
 /** An answer with `value` as JSON. */
-export function jsonAnswer(status: number, value: unknown, index?: LogIndex): WholeAnswer {
+export function jsonAnswer(
+  status: number,
+  value: unknown,
+  index?: LogIndex,
+  headers: HttpAnswer["headers"] = {},
+): WholeAnswer {
   return {
     status,
     index,
-    headers: {},
+    headers,
     contentType: "application/json",
     body: Buffer.from(`${JSON.stringify(value)}\n`),
   };
@@ -69,19 +74,20 @@ export function errorAnswer(error: ApiError, index?: LogIndex): WholeAnswer {
 export async function sendAnswer(response: ServerResponse, answer: HttpAnswer): Promise<void> {
   const { body } = answer;
   if (body instanceof Uint8Array) {
-    if (!writeHead(response, answer, body.length)) return;
-    // Node.js leaves out the body if there must be none.
-    response.end(body);
+    if (!isAwaited(response)) return;
+    // All headers at once take much less time than one by one. Node.js leaves out the body if there must be
+    // none.
+    response.writeHead(answer.status, headersOf(answer, body.length)).end(body);
     return;
   }
   if (typeof body === "function") {
-    if (!writeHead(response, answer)) return;
+    if (!setHead(response, answer)) return;
     if (response.req.method === "HEAD") response.end();
     else await body();
     return;
   }
   try {
-    if (!writeHead(response, answer, body.bytes)) return;
+    if (!setHead(response, answer, body.bytes)) return;
     if (response.req.method === "HEAD") response.end();
     else await pipeline(Readable.from(body.chunks, { objectMode: false }), response);
   } finally {
@@ -105,15 +111,39 @@ export async function turnOf(response: ServerResponse): Promise<void> {
   });
 }
 
-/** Sets all headers. Returns whether the client is still there to receive them. */
-function writeHead(response: ServerResponse, answer: HttpAnswer, bodyBytes?: number): boolean {
-  if (response.destroyed || response.headersSent) return false;
+/** Node.js reports the end of a connection to the current response, but not to those that wait behind it. */
+export function closeWithConnection(response: ServerResponse): void {
+  const { socket } = response.req;
+  const tell = (): void => {
+    if (response.socket === null) response.destroy().emit("close");
+  };
+  // Every request that waits on a connection listens for its end.
+  socket.setMaxListeners(0).on("close", tell);
+  response.once("close", () => socket.off("close", tell));
+}
+
+/** Whether the client is still there to receive an answer. */
+function isAwaited(response: ServerResponse): boolean {
+  return !response.destroyed && !response.headersSent;
+}
+
+/** Sets all headers, to be sent with the first part of the body. Returns whether the answer is awaited. */
+function setHead(response: ServerResponse, answer: HttpAnswer, bodyBytes?: number): boolean {
+  if (!isAwaited(response)) return false;
   response.statusCode = answer.status;
-  for (const [name, value] of Object.entries(answer.headers)) response.setHeader(name, value);
-  if (answer.index !== undefined) response.setHeader("x-quorate-index", String(answer.index));
-  response.setHeader("content-type", answer.contentType);
-  if (bodyBytes !== undefined) response.setHeader("content-length", String(bodyBytes));
-  response.setHeader("cache-control", answer.headers["cache-control"] ?? "no-store");
-  response.setHeader("x-content-type-options", "nosniff");
+  for (const [name, value] of Object.entries(headersOf(answer, bodyBytes))) {
+    response.setHeader(name, value);
+  }
   return true;
+}
+
+function headersOf(answer: HttpAnswer, bodyBytes: number | undefined): Record<string, string> {
+  const headers: Record<string, string> = {};
+  Object.assign(headers, answer.headers);
+  if (answer.index !== undefined) headers["x-quorate-index"] = String(answer.index);
+  headers["content-type"] = answer.contentType;
+  if (bodyBytes !== undefined) headers["content-length"] = String(bodyBytes);
+  headers["cache-control"] ??= "no-store";
+  headers["x-content-type-options"] = "nosniff";
+  return headers;
 }

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import {
   explain,
   explainIndex,
+  type AbortSignalLike,
   type CallOptions,
   type LogIndex,
   type ReplicaStatus,
@@ -92,7 +93,7 @@ export class Answers {
   async answer(
     request: IncomingMessage,
     response: ServerResponse,
-    signal: AbortSignal,
+    signal: AbortSignalLike,
   ): Promise<HttpAnswer> {
     const { path, query } = splitTarget(request.url ?? "");
     const resource = resourceOf(path);
@@ -181,7 +182,7 @@ export class Answers {
   async #answerFlight(
     request: IncomingMessage,
     response: ServerResponse,
-    signal: AbortSignal,
+    signal: AbortSignalLike,
   ): Promise<HttpAnswer> {
     if (request.method === "POST") {
       const body = await readBody(request, response, this.#limits("body", adminBytesMax));
@@ -195,7 +196,7 @@ export class Answers {
     return { noun, bytesMax, budget: this.#budget };
   }
 
-  async #answerAboutGroup(kind: keyof typeof calls, signal: AbortSignal): Promise<HttpAnswer> {
+  async #answerAboutGroup(kind: keyof typeof calls, signal: AbortSignalLike): Promise<HttpAnswer> {
     if (kind !== "snapshot") return getMembers(this.#replica);
     this.#beginCopy(signal);
     return sendSnapshot(this.#options.openSnapshot);
@@ -205,7 +206,7 @@ export class Answers {
   async #saveSnapshot(
     request: IncomingMessage,
     response: ServerResponse,
-    signal: AbortSignal,
+    signal: AbortSignalLike,
   ): Promise<HttpAnswer> {
     this.#beginCopy(signal);
     await this.#change(request, response, { call: takeSnapshot, signal });
@@ -214,7 +215,7 @@ export class Answers {
   }
 
   /** Counts the copy of a large file until its request has ended. Throws `busy` if there are too many. */
-  #beginCopy(signal: AbortSignal): void {
+  #beginCopy(signal: AbortSignalLike): void {
     if (this.#copyCount >= this.#options.copyCountMax) {
       throw new ApiError("busy", `${this.#copyCount} copies are being sent`);
     }
@@ -228,7 +229,7 @@ export class Answers {
   async #change(
     request: IncomingMessage,
     response: ServerResponse,
-    { call, signal }: { call: PostCall; signal: AbortSignal },
+    { call, signal }: { call: PostCall; signal: AbortSignalLike },
   ): Promise<HttpAnswer> {
     refuseOtherThanJson(request);
     const timeoutMs = timeoutMsOf(request, adminTimeoutMsMax);

@@ -10,7 +10,7 @@ import {
   type Revision,
 } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
-import { errorAnswer, jsonAnswer, marked, type WholeAnswer, withHeaders } from "./answer.ts";
+import { errorAnswer, jsonAnswer, marked, type WholeAnswer } from "./answer.ts";
 import { type Conditions, entityTagOf, isMet } from "./conditions.ts";
 import { encodeOnce } from "../api/idempotency.ts";
 
@@ -35,8 +35,8 @@ export interface KeyWritten {
 export function putAnswer(write: KeyWritten): WholeAnswer {
   const { index, previousIndex, revision, lease, unmetAt } = write;
   if (unmetAt !== undefined) return marked(write, unmet(unmetAt, index));
-  const answer = jsonAnswer(200, { index, previousIndex, revision, lease }, index);
-  return marked(write, withHeaders(answer, { etag: entityTagOf(revision ?? index) }));
+  const headers = { etag: entityTagOf(revision ?? index) };
+  return marked(write, jsonAnswer(200, { index, previousIndex, revision, lease }, index, headers));
 }
 
 /** The answer to a `DELETE`: `not_found` if the key had no value, whatever the condition. */
@@ -73,8 +73,9 @@ export function valueAnswer(
 export async function propose(
   replica: KvReplica,
   command: PlainCommand,
-  { idempotency, ...options }: RawWriteOptions,
+  { idempotency, signal, timeoutMs }: RawWriteOptions,
 ): Promise<KeyWritten> {
+  const options = { signal, timeoutMs };
   const bytes = encodePlainCommand(command);
   if (idempotency === undefined) {
     const { index, result } = await replica.propose(bytes, options);

@@ -7,6 +7,8 @@ import { ApiError } from "../api/error.ts";
  */
 const discardBytesMax = 8 * 1024 * 1024;
 
+const nothing = new Uint8Array(0);
+
 /** Limits the total size of the request bodies that the server holds at once, over all connections. */
 export class BodyBudget {
   readonly bytesMax: number;
@@ -95,7 +97,7 @@ function expectsContinue(request: IncomingMessage): boolean {
 function collect(request: IncomingMessage, limits: BodyLimits): Promise<Body> {
   const { bytesMax, budget } = limits;
   return new Promise((resolve, reject) => {
-    let held: Uint8Array = new Uint8Array(0);
+    let held: Uint8Array = nothing;
     let bytes = 0;
     const release = (): void => budget.give(bytes);
     const refuse = (error: ApiError): void => {
@@ -114,7 +116,7 @@ function collect(request: IncomingMessage, limits: BodyLimits): Promise<Body> {
     };
     const onEnd = (): void => {
       request.off("close", onClose);
-      resolve({ bytes: held.subarray(0, bytes), release });
+      resolve({ bytes: bytes === held.length ? held : held.subarray(0, bytes), release });
     };
     const onClose = (): void => {
       release();

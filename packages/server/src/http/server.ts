@@ -3,7 +3,7 @@ import type { Server as NetServer, Socket } from "node:net";
 import type { RaftError, RegisteredTracer, ReplicaStatus, SnapshotArchive } from "@quorate/node";
 import { ApiError, apiErrorOf } from "../api/error.ts";
 import { valueBytesMax } from "../api/limits.ts";
-import { errorAnswer, sendAnswer, turnOf, type HttpAnswer } from "./answer.ts";
+import { closeWithConnection, errorAnswer, sendAnswer, turnOf, type HttpAnswer } from "./answer.ts";
 import { HttpAccess } from "./door/access.ts";
 import { Answers, type HttpServerMetrics, idleMs, stopping } from "./answers.ts";
 import { type DoorLimits, HttpDoor } from "./door/door.ts";
@@ -16,6 +16,7 @@ import { answerClientError } from "./refusal.ts";
 import { methodOf, timeoutMsMax } from "../api/request.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import { hasBody, refuseBody } from "./request-body.ts";
+import { RequestSignal } from "./request-signal.ts";
 import type { ServedStore } from "./served-store.ts";
 import { HttpWatches, refusalAsStream } from "./watches.ts";
 
@@ -250,7 +251,7 @@ class KvHttpServer implements HttpServer {
   /** Handles the connections of `server`, encrypted or not. */
   #follow(server: NetServer): void {
     const listener: RequestListener = (request, response) => {
-      this.#serve(request, response);
+      void this.#serve(request, response);
     };
     server.on("request", listener);
     server.on("checkContinue", listener);
@@ -324,44 +325,38 @@ class KvHttpServer implements HttpServer {
     await closed;
   }
 
-  #serve(request: IncomingMessage, response: ServerResponse): void {
-    const abort = new AbortController();
+  /** Never rejects. */
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const signal = new RequestSignal();
     this.#active.add(request);
-    const { socket } = request;
-    // Every request that waits on a connection listens for its end.
-    socket.setMaxListeners(0);
-    // Node.js reports the end of a connection to the current response, but not to those that wait behind it.
-    const tell = (): void => {
-      if (response.socket === null) response.destroy().emit("close");
-    };
-    socket.on("close", tell);
-    response.once("close", () => {
-      socket.off("close", tell);
-      abort.abort();
-      this.#active.delete(request);
-      for (const look of this.#onEnd) look();
+    if (response.socket === null) closeWithConnection(response);
+    response.on("close", () => {
+      signal.abort();
+      if (this.#active.delete(request)) for (const look of this.#onEnd) look();
     });
-    this.#answer(request, response, abort.signal)
-      .catch((thrown: unknown) => {
+    try {
+      let answer: HttpAnswer;
+      try {
+        answer = await this.#answer(request, response, signal);
+      } catch (thrown) {
         const error = apiErrorOf(thrown, methodOf(request) === "GET" ? "read" : "write");
         if (error.code === "internal") this.#onDefect(error);
-        return refusalAsStream(request, error) ?? errorAnswer(error);
-      })
-      .then((answer) => {
-        // Nobody wanted the body, or looked at it.
-        if (!request.complete && request.readableFlowing === null) refuseBody(request, response);
-        return this.#send(response, answer);
-      })
-      .catch((thrown: unknown) => {
-        const isGone = response.destroyed && response.errored === null;
-        if (!isGone) this.#onDefect(new Error("an answer could not be sent", { cause: thrown }));
-      });
+        answer = refusalAsStream(request, error) ?? errorAnswer(error);
+      }
+      // Nobody wanted the body, or looked at it.
+      if (!request.complete && request.readableFlowing === null) refuseBody(request, response);
+      if (this.#draining && !response.headersSent) response.setHeader("connection", "close");
+      await sendAnswer(response, answer);
+    } catch (thrown) {
+      const isGone = response.destroyed && response.errored === null;
+      if (!isGone) this.#onDefect(new Error("an answer could not be sent", { cause: thrown }));
+    }
   }
 
   async #answer(
     request: IncomingMessage,
     response: ServerResponse,
-    signal: AbortSignal,
+    signal: RequestSignal,
   ): Promise<HttpAnswer> {
     try {
       this.#door.enter(response, this.#watches.count + this.#groupStreams.count);
@@ -371,15 +366,10 @@ class KvHttpServer implements HttpServer {
       if (isUnknown && !hasBody(request)) response.setHeader("connection", "close");
       throw error;
     }
-    await turnOf(response);
+    if (response.socket === null) await turnOf(response);
     if (signal.aborted) throw new ApiError("aborted", "the connection ended before it was served");
     const answer = (): Promise<HttpAnswer> => this.#answers.answer(request, response, signal);
     return this.#continueTrace(request.headers, answer);
-  }
-
-  async #send(response: ServerResponse, answer: HttpAnswer): Promise<void> {
-    if (this.#draining && !response.headersSent) response.setHeader("connection", "close");
-    await sendAnswer(response, answer);
   }
 }
 

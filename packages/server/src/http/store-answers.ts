@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { byteArrayOf, byteStringOf } from "@quorate/store";
+import type { AbortSignalLike } from "@quorate/node";
+import { byteArrayOf, byteStringOf, type RawWriteOptions } from "@quorate/store";
 import { idempotencyOf } from "../api/idempotency.ts";
 import { decodeKey } from "../api/key-path.ts";
 import { freshnessIn } from "../api/store/key-range.ts";
@@ -38,7 +39,7 @@ export interface StoreRequest {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly query: string;
-  readonly options: { readonly signal: AbortSignal; readonly timeoutMs: number };
+  readonly options: { readonly signal: AbortSignalLike; readonly timeoutMs: number };
 }
 
 /** What serves such requests. */
@@ -146,7 +147,8 @@ async function put(
   { request, response, query, options }: StoreRequest,
 ): Promise<KeyWritten> {
   const fields = new QueryFields(query);
-  const [lease, ttlMs] = [fields.text("lease"), fields.integer("ttlMs", 1)];
+  const lease = fields.text("lease");
+  const ttlMs = fields.integer("ttlMs", 1);
   fields.finish();
   // Otherwise a variable of the shell that is not set would make the key last for ever.
   if (lease === "") throw fields.invalid("lease", "is empty, must be the id of a lease");
@@ -154,7 +156,7 @@ async function put(
     throw fields.invalid("lease", "and ttlMs cannot be used together");
   }
   const condition = allOf(conditionsOf(request.headers));
-  const once = { ...options, idempotency: idempotencyOf(request.headers) };
+  const once = writeOptionsOf(request, options);
   const body = await readBody(request, response, {
     noun: "value",
     bytesMax: valueBytesMax,
@@ -175,6 +177,13 @@ async function put(
   }
 }
 
+function writeOptionsOf(
+  { headers }: IncomingMessage,
+  { signal, timeoutMs }: StoreRequest["options"],
+): RawWriteOptions & StoreRequest["options"] {
+  return { signal, timeoutMs, idempotency: idempotencyOf(headers) };
+}
+
 async function remove(
   { replica, store }: StoreParts,
   key: Uint8Array,
@@ -182,7 +191,7 @@ async function remove(
 ): Promise<KeyWritten> {
   new QueryFields(query).finish();
   const condition = allOf(conditionsOf(request.headers));
-  const once = { ...options, idempotency: idempotencyOf(request.headers) };
+  const once = writeOptionsOf(request, options);
   if (condition === undefined) return propose(replica, { kind: "delete", key }, once);
   const usable = usableStore(replica, store);
   return writeIf(usable, { kind: "delete", key: byteStringOf(key) }, { ...once, condition });

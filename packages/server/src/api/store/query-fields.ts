@@ -10,6 +10,7 @@ export class QueryFields {
   readonly #fields = new Map<string, ByteString>();
 
   constructor(query: string) {
+    if (query === "") return;
     for (const part of query.split("&")) {
       if (part === "") continue;
       const [name = "", ...value] = part.split("=").map(unescaped);
@@ -51,8 +52,9 @@ export class QueryFields {
 
   /** Throws if any parameter was not taken. */
   finish(): void {
-    const [name] = this.#fields.keys();
-    if (name !== undefined) throw new ApiError("invalid_argument", `unknown parameter "${name}"`);
+    if (this.#fields.size === 0) return;
+    const [name = ""] = this.#fields.keys();
+    throw new ApiError("invalid_argument", `unknown parameter "${name}"`);
   }
 }
 

@@ -4,6 +4,7 @@
  */
 export function clientAddressOf(remoteAddress: string | undefined): string {
   if (remoteAddress === undefined) return "unknown";
+  if (!remoteAddress.includes(":")) return remoteAddress;
   const address = remoteAddress.replace(/%.*$/, "").replace(/^::ffff:(?=\d+\.)/, "");
   return address.includes(":") ? networkOf(address) : address;
 }

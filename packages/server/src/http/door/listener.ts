@@ -80,7 +80,7 @@ export class HttpListener {
       this.server = server;
     }
     this.server.on("request", ({ socket }: IncomingMessage, response: ServerResponse) => {
-      response.once("finish", () => {
+      response.on("finish", () => {
         // Recent versions of Node.js add a margin by themselves.
         if (socket.timeout !== limits.idleTimeoutMs) return;
         socket.setTimeout(limits.idleTimeoutMs + idleMarginMs);

@@ -23,6 +23,8 @@ export class RateLimiter {
   readonly #now: () => number;
   /** The clients, starting with the one that has been quiet longest. */
   readonly #buckets = new Map<string, Bucket>();
+  /** The last of them. */
+  #latest: string | undefined;
 
   /** `now` returns the time in milliseconds, from any origin. */
   constructor(limits: RateLimits, now: () => number) {
@@ -37,19 +39,25 @@ export class RateLimiter {
 
   /** Whether `client` may make another request now. If so, it is counted. */
   take(client: string): boolean {
-    const { perSecond, burst, clientCountMax } = this.#limits;
+    const { perSecond, burst } = this.#limits;
     if (perSecond === 0) return true;
     const nowMs = this.#now();
     const bucket = this.#buckets.get(client) ?? { tokens: burst, atMs: nowMs };
     const gained = ((nowMs - bucket.atMs) * perSecond) / 1000;
     bucket.tokens = Math.min(burst, bucket.tokens + Math.max(0, gained));
     bucket.atMs = nowMs;
-    this.#buckets.delete(client);
-    this.#buckets.set(client, bucket);
-    const [quietest = client] = this.#buckets.keys();
-    if (this.#buckets.size > clientCountMax) this.#buckets.delete(quietest);
+    if (client !== this.#latest) this.#putLast(client, bucket);
     if (bucket.tokens < 1) return false;
     bucket.tokens -= 1;
     return true;
+  }
+
+  #putLast(client: string, bucket: Bucket): void {
+    this.#latest = client;
+    this.#buckets.delete(client);
+    this.#buckets.set(client, bucket);
+    if (this.#buckets.size <= this.#limits.clientCountMax) return;
+    const [quietest = client] = this.#buckets.keys();
+    this.#buckets.delete(quietest);
   }
 }

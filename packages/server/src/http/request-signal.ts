@@ -1,0 +1,30 @@
+import type { AbortSignalLike } from "@quorate/node";
+
+/**
+ * Tells the work of a request that its response has ended, whether it was sent or the client went away. So
+ * every request is aborted in the end, which with an `AbortController` takes an event and an exception with a
+ * stack trace, even if nobody listens any more.
+ */
+export class RequestSignal implements AbortSignalLike {
+  #isAborted = false;
+  #listeners: readonly (() => void)[] = [];
+
+  get aborted(): boolean {
+    return this.#isAborted;
+  }
+
+  addEventListener(_type: "abort", listener: () => void): void {
+    if (!this.#listeners.includes(listener)) this.#listeners = [...this.#listeners, listener];
+  }
+
+  removeEventListener(_type: "abort", listener: () => void): void {
+    this.#listeners = this.#listeners.filter((each) => each !== listener);
+  }
+
+  /** Calls the listeners, the first time only; not those that an earlier one removes. */
+  abort(): void {
+    if (this.#isAborted) return;
+    this.#isAborted = true;
+    for (const listener of this.#listeners) if (this.#listeners.includes(listener)) listener();
+  }
+}
