@@ -99,11 +99,11 @@ function probesOf(rule: PackageRule): readonly Probe[] {
     ...harmless,
     ...above.map(({ name }) => ({ what: `imports ${name}`, code: importing(name), refusedBy: [] })),
     ...impurities,
-    // The compiler follows names, wherever they lead.
+    // The compiler follows names, wherever they lead. The dashboard exports nothing.
     ...below.map(({ name }) => ({
       what: `imports ${name}`,
       code: importing(name),
-      refusedBy: lintAndTidy,
+      refusedBy: name === "@quorate/dashboard" ? everyone : lintAndTidy,
     })),
     ...below.map((other) => ({
       what: `imports ${other.name} by its path`,

@@ -20,8 +20,9 @@ class Pack {
     const { term } = at(entries, 0);
     let bytes = 0;
     for (const entry of entries) {
-      if (entry.kind !== "command" || entry.term !== term || entry.encoded !== undefined)
+      if (entry.kind !== "command" || entry.term !== term || entry.encoded !== undefined) {
         return undefined;
+      }
       bytes += entry.data.length;
     }
     return bytes > packedBytesMax ? undefined : new Pack(term, entries, bytes);

@@ -49,8 +49,9 @@ export function matchIn(scene: Scene, node: SceneNode): LogIndex | undefined {
 /** How many of the leader's committed entries another member has not applied, or, if it is silent, lacks. */
 export function lagIn(scene: Scene, node: SceneNode): number {
   const leader = leaderIn(scene);
-  if (leader === undefined || leader.id === node.id || !isMember(leader.confState, node.id))
+  if (leader === undefined || leader.id === node.id || !isMember(leader.confState, node.id)) {
     return 0;
+  }
   const applied = node.status?.appliedIndex ?? 0;
   const index = node.presence === "up" ? applied : Math.max(applied, matchIn(scene, node) ?? 0);
   return Math.max(0, leader.commitIndex - index);

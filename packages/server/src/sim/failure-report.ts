@@ -29,7 +29,8 @@ export class FailureReport {
     const failure = { ...subjectOf(this.#subject, seed), seed, commit: this.#commit, what };
     this.#toldCount += 1;
     const isFull = this.#toldCount <= fullCountMax;
-    const level = failure.level === "core" ? "" : ` --level whole --service ${failure.service}`;
+    const level =
+      failure.service === undefined ? "" : ` --level whole --service ${failure.service}`;
     const look = `to see it in a browser: quorate sim --seed ${seed}${level} --open`;
     this.#print(isFull ? `${message}\ncommit ${failure.commit}\n${look}` : what);
     this.#list.add(failure);

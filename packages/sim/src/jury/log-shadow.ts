@@ -66,8 +66,9 @@ export class LogShadow {
 function stillHas(node: RaftNode, entry: Entry): boolean {
   const own = at(node.entries(entry.index, entry.index), 0);
   if (own === entry) return true;
-  if (entry.index > node.appliedIndex || own.term !== entry.term || own.kind !== entry.kind)
+  if (entry.index > node.appliedIndex || own.term !== entry.term || own.kind !== entry.kind) {
     return false;
+  }
   return (
     own.data.length === entry.data.length &&
     own.data.every((byte, offset) => byte === entry.data[offset])
