@@ -25,7 +25,7 @@ interface Held {
 }
 
 /** A writer that has taken 6 MiB, while its first sync has not ended. Calls on its file must not overlap. */
-async function heldWriter(): Promise<Held> {
+async function heldWriter(beforeRemoval = async (): Promise<void> => {}): Promise<Held> {
   const disk = new MemoryDisk();
   let release = (): void => expect.unreachable();
   const released = new Promise<void>((done) => (release = done));
@@ -39,7 +39,7 @@ async function heldWriter(): Promise<Held> {
     list: () => disk.list(),
     open: (name) => disk.open(name),
     rename: (from, to) => disk.rename(from, to),
-    remove: (name) => disk.remove(name),
+    remove: (name) => beforeRemoval().then(() => disk.remove(name)),
     syncDirectory: () => disk.syncDirectory(),
     create: async (name) => {
       const file = await disk.create(name);
@@ -105,4 +105,17 @@ test("a store that is closed waits for a sync in the background, and leaves noth
   release();
   await closing;
   expect(await disk.list()).toEqual([]);
+});
+
+test("a store that is closed waits for a writer that is giving its room back unasked", async () => {
+  let remove: (() => void) | undefined;
+  const { disk, store, release } = await heldWriter(() => new Promise((done) => (remove = done)));
+  disk.capacityBytes = disk.bytes;
+  release();
+  await expect.poll(() => remove).toBeDefined();
+  const bytesAtClose = store.close().then(() => disk.bytes);
+  // Time enough for a store that waits for nothing.
+  for (let count = 0; count < 100; count++) await Promise.resolve();
+  remove?.();
+  expect(await bytesAtClose).toBe(0);
 });

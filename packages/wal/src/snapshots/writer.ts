@@ -155,7 +155,8 @@ export class FileSnapshotWriter implements SnapshotWriter {
         seed: this.#seed,
         stored,
       });
-      this.#finish(new RaftError("closed", "the snapshot is stored already"));
+      this.#over = new RaftError("closed", "the snapshot is stored already");
+      this.#host.onOver(this);
       return stored;
     });
   }
@@ -168,7 +169,6 @@ export class FileSnapshotWriter implements SnapshotWriter {
       // A failed write or sync ends the store, even if nobody waits for it.
       const step = this.#stepFailure;
       const failed = step && this.#host.fail(step.error, `writing ${this.#name} failed`);
-      this.#finish(this.#over);
       const failure = (await this.#discard()) ?? (isDiskFull(failed) ? undefined : failed);
       if (failure !== undefined) throw failure;
     });
@@ -271,15 +271,10 @@ export class FileSnapshotWriter implements SnapshotWriter {
         return await work();
       } catch (error) {
         const failure = this.#host.fail(error, `writing ${this.#name} failed`);
-        this.#finish(failure);
+        this.#over = failure;
         throw (await this.#discard()) ?? failure;
       }
     });
-  }
-
-  #finish(reason: RaftError): void {
-    this.#over = reason;
-    this.#host.onOver(this);
   }
 
   /** Frees what was taken. An error here is not a full disk, and replaces the original one. */
@@ -294,6 +289,9 @@ export class FileSnapshotWriter implements SnapshotWriter {
       });
       this.#over = this.#host.fail(error, error.message);
       return this.#over;
+    } finally {
+      // Not before: a store that is closed waits only for the writers that it knows.
+      this.#host.onOver(this);
     }
   }
 
