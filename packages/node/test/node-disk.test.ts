@@ -1,7 +1,9 @@
 import fs from "node:fs";
 import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
+import { constants } from "node:os";
 import { join } from "node:path";
+import { getSystemErrorName } from "node:util";
 import { AssertionError, RaftError } from "@quorate/core";
 import { diskConformance } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -154,6 +156,12 @@ test("a full disk may recover, and nothing else may: least of all a failed sync"
   );
   expect(syncError("f", system("ENOSPC")).code).toBe("storage_failed");
   expect(storageError("write f", system("EIO")).cause).toBeInstanceOf(Error);
+});
+
+test.runIf(process.platform !== "win32")("an exceeded quota is a full disk, named or not", () => {
+  const errno = -constants.errno.EDQUOT;
+  const error = Object.assign(new Error("told"), { errno, code: getSystemErrorName(errno) });
+  expect(storageError("write f", error).code).toBe("disk_full");
 });
 
 // Linux has a device that is always full.

@@ -1,3 +1,4 @@
+import { constants } from "node:os";
 import { RaftError } from "@quorate/core";
 
 /** The code of an error of the operating system, such as `ENOENT`; empty for any other error. */
@@ -13,7 +14,7 @@ export function systemCode(error: unknown): string {
  */
 export function storageError(doing: string, cause: unknown): RaftError {
   const code = systemCode(cause);
-  const full = code === "ENOSPC" || code === "EDQUOT";
+  const full = code === "ENOSPC" || code === "EDQUOT" || isUnnamedQuotaError(cause);
   return new RaftError(full ? "disk_full" : "storage_failed", `cannot ${doing}: ${reason(cause)}`, {
     cause,
   });
@@ -25,6 +26,11 @@ export function storageError(doing: string, cause: unknown): RaftError {
  */
 export function syncError(path: string, cause: unknown): RaftError {
   return new RaftError("storage_failed", `cannot sync ${path}: ${reason(cause)}`, { cause });
+}
+
+/** Node.js has no name for `EDQUOT`: its code is "Unknown system error" and the number. */
+function isUnnamedQuotaError(error: unknown): boolean {
+  return error instanceof Error && "errno" in error && error.errno === -constants.errno.EDQUOT;
 }
 
 function reason(cause: unknown): string {
