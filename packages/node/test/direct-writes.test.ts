@@ -43,7 +43,7 @@ async function expectFiles(path: string, segmentBytes: number, runs: number[][])
 }
 
 /** Lets the next calls of `fs[name]` end with `outcomes`, an error's code or a count, having done nothing. */
-function mislead(name: "write" | "writev", ...outcomes: (string | number)[]): void {
+function mislead(name: "read" | "write" | "writev", ...outcomes: (string | number)[]): void {
   const spy = vi.spyOn(fs, name);
   onTestFinished(() => spy.mockRestore());
   for (const code of outcomes) {
@@ -130,4 +130,32 @@ test("a write that fails ends the log, and is not tried in another way", async (
   await expect(append(wal, 10)).rejects.toMatchObject({ code: "storage_failed" });
   expect(vi.mocked(fs.write).mock.calls.length + vi.mocked(fs.writev).mock.calls.length).toBe(1);
   await wal.close();
+});
+
+function refuseMemory(): void {
+  const spy = vi.spyOn(Buffer, "allocUnsafeSlow").mockImplementationOnce(() => {
+    throw new RangeError("Array buffer allocation failed");
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
+test.each([
+  { what: "there is no memory for direct writes", spoil: refuseMemory },
+  { what: "the search for aligned memory fails", spoil: () => mislead("read", "EFAULT") },
+])("a log is written through the cache if $what", async ({ spoil }) => {
+  const path = await temporaryDirectory();
+  spoil();
+  await write(await openNodeDisk(path), mebi, [[10, 9000]]);
+  await expectFiles(path, mebi, [[10, 9000]]);
+});
+
+test("a fill ends with a sync, which alone makes the new length durable in some kernels", async () => {
+  const disk = await openNodeDisk(await temporaryDirectory());
+  const file = await disk.create("a");
+  await file.write(0, [new Uint8Array(4096)]);
+  const sync = vi.spyOn(fs, "fdatasync");
+  onTestFinished(() => sync.mockRestore());
+  await file.fillSynced?.(4096, 8192, incarnation);
+  expect([await file.size(), sync.mock.calls.length]).toEqual([12_288, 1]);
+  await file.close();
 });

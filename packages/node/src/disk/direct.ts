@@ -111,7 +111,10 @@ export class DirectWriter {
     });
   }
 
-  /** Writes `length` bytes of `fill` at `offset`. Resolves with false if that is left to the caller. */
+  /**
+   * Writes `length` bytes of `fill` at `offset`. Resolves with false if that is left to the caller. If the
+   * file grows, its length is durable only after a sync.
+   */
   async fill(offset: number, length: number, fill: Uint8Array): Promise<boolean> {
     this.forget();
     if (offset === 0 || offset % blockBytes !== 0 || length % blockBytes !== 0) return false;
@@ -155,22 +158,28 @@ export class DirectWriter {
     this.#place = headBytes;
   }
 
-  /**
-   * JavaScript does not tell addresses. So the first block of the file is read to one place after another,
-   * until the system takes one.
-   */
+  /** The memory of this file; undefined if it takes no direct writes. */
   async #alignedMemory(): Promise<Buffer | undefined> {
     if (this.#isRefused) return undefined;
     this.#memory ??= this.#host.spare.pop();
     if (this.#memory !== undefined) return this.#memory;
+    // Without memory, or if the reads fail, there is still the cache.
+    this.#memory = await this.#findMemory().catch(() => undefined);
+    if (this.#memory === undefined) this.#refuse();
+    return this.#memory;
+  }
+
+  /**
+   * JavaScript does not tell addresses. So the first block of the file is read to one place after another,
+   * until the system takes one.
+   */
+  async #findMemory(): Promise<Buffer | undefined> {
     const memory = Buffer.allocUnsafeSlow(memoryBytes + blockBytes);
-    // Downwards: large allocations tend to begin just after the start of a page.
-    for (let start = blockBytes; start > 0; start -= allocationBytes) {
+    // Downwards: large allocations tend to begin just after the start of a page, so the first try is a page.
+    for (let start = blockBytes - allocationBytes; start >= 0; start -= allocationBytes) {
       if (!(await this.#readBlock(memory, start, 0))) continue;
-      this.#memory = memory.subarray(start, start + memoryBytes);
-      return this.#memory;
+      return memory.subarray(start, start + memoryBytes);
     }
-    this.#refuse();
     return undefined;
   }
 

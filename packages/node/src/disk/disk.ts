@@ -218,9 +218,11 @@ class NodeFile implements DiskFile {
 
   async fillSynced(offset: number, length: number, fill: Uint8Array): Promise<void> {
     assert(this.#open, "the file is open");
-    if (await this.#direct?.fill(offset, length, fill)) return;
-    const piece = Buffer.alloc(Math.min(length, fillPieceBytes), fill);
-    await this.write(offset, repeated(piece, length));
+    if (!(await this.#direct?.fill(offset, length, fill))) {
+      const piece = Buffer.alloc(Math.min(length, fillPieceBytes), fill);
+      await this.write(offset, repeated(piece, length));
+    }
+    // Also after a direct write: in some versions of Linux, ext4 syncs that before it notes the new length.
     await this.sync();
   }
 
