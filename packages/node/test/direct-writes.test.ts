@@ -1,6 +1,6 @@
 import fs from "node:fs";
 import { join } from "node:path";
-import { openWal, type Disk, type Wal } from "@quorate/wal";
+import { openWal, type Disk, type DiskFile, type Wal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { takesDirectWrites } from "../src/disk/direct.ts";
@@ -149,13 +149,55 @@ test.each([
   await expectFiles(path, mebi, [[10, 9000]]);
 });
 
+const fill = Buffer.from("sixteen of fill.");
+
+/** A new file with one block of fill, which grows by two more after `beforeFill`. */
+async function filled(disk: Disk, name: string, beforeFill = (): void => {}): Promise<DiskFile> {
+  const file = await disk.create(name);
+  await file.write(0, [Buffer.alloc(4096, fill)]);
+  beforeFill();
+  await file.fillSynced?.(4096, 8192, fill);
+  return file;
+}
+
+/** Expects such a file to hold 16 of each of `letters`, and then fill. Closes it. */
+async function expectLetters(file: DiskFile, letters: string): Promise<void> {
+  const wanted = Buffer.alloc(12_288, fill);
+  wanted.write(letters.replaceAll(/./g, (letter) => letter.repeat(16)));
+  expect(Buffer.from(await file.read(0, 20_000)).toString()).toBe(wanted.toString());
+  await file.close();
+}
+
 test("a fill ends with a sync, which alone makes the new length durable in some kernels", async () => {
   const disk = await openNodeDisk(await temporaryDirectory());
-  const file = await disk.create("a");
-  await file.write(0, [new Uint8Array(4096)]);
   const sync = vi.spyOn(fs, "fdatasync");
   onTestFinished(() => sync.mockRestore());
-  await file.fillSynced?.(4096, 8192, incarnation);
-  expect([await file.size(), sync.mock.calls.length]).toEqual([12_288, 1]);
-  await file.close();
+  await expectLetters(await filled(disk, "a"), "");
+  expect(sync).toHaveBeenCalledOnce();
+});
+
+test("a fill is written whole if its direct write is cut short", async () => {
+  const path = await temporaryDirectory();
+  const outcomes = (await takesDirectWrites(path)) ? [4096] : [];
+  const file = await filled(await openNodeDisk(path), "a", () => mislead("writev", ...outcomes));
+  await expectLetters(file, "");
+});
+
+test("a direct write keeps what was written into its block through the cache", async () => {
+  const file = await filled(await openNodeDisk(await temporaryDirectory()), "a");
+  await file.writeSynced(0, [Buffer.alloc(16, "a")], fill);
+  await file.writeSynced(0, [Buffer.alloc(16, "b")]);
+  await file.writeSynced(16, [Buffer.alloc(16, "c")], fill);
+  await expectLetters(file, "bc");
+});
+
+test("the memory of a closed file goes to only one other", async () => {
+  const disk = await openNodeDisk(await temporaryDirectory());
+  await (await filled(disk, "closed")).close();
+  const [first, second] = [await filled(disk, "first"), await filled(disk, "second")];
+  await first.writeSynced(0, [Buffer.alloc(16, "a")], fill);
+  await second.writeSynced(0, [Buffer.alloc(16, "x")], fill);
+  await first.writeSynced(16, [Buffer.alloc(16, "b")], fill);
+  await expectLetters(first, "ab");
+  await expectLetters(second, "x");
 });
