@@ -201,3 +201,39 @@ test("the memory of a closed file goes to only one other", async () => {
   await expectLetters(first, "ab");
   await expectLetters(second, "x");
 });
+
+test("a block keeps its bytes even if a direct read misses its memory, as during a fork", async () => {
+  const path = await temporaryDirectory();
+  await write(await openNodeDisk(path), mebi, [[10]]);
+  const wal = await open(await openNodeDisk(path), mebi);
+  const { read } = fs;
+  const spy = vi.spyOn(fs, "read").mockImplementation((...given: unknown[]) => {
+    const [, memory, , length, , done] = given as [
+      number,
+      Buffer,
+      0,
+      number,
+      0,
+      (...all: unknown[]) => void,
+    ];
+    if (memory.length < mebi) return Reflect.apply(read, fs, given);
+    Reflect.apply(
+      read,
+      fs,
+      given.with(-1, (error: unknown) => {
+        memory.fill(0, 0, 2 * length);
+        done(error, length);
+      }),
+    );
+  });
+  onTestFinished(() => spy.mockRestore());
+  await append(wal, 20);
+  await wal.close();
+  await expectFiles(path, mebi, [[10], [20]]);
+});
+
+test("QUORATE_DIRECT_WRITES=0 keeps a log in the page cache", async () => {
+  vi.stubEnv("QUORATE_DIRECT_WRITES", "0");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await takesDirectWrites(await temporaryDirectory())).toBe(false);
+});

@@ -15,10 +15,11 @@ const allocationBytes = 16;
 /** The numbers by which Linux tells ext4 and XFS. Others emulate direct writes, or are slower with them. */
 const fileSystems: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
 
-/** Whether files in `directory` are better written without the page cache. */
+/** Whether files in `directory` are better written without the page cache, and may be. */
 export function takesDirectWrites(directory: string): Promise<boolean> {
   return new Promise((done) => {
     if (process.platform !== "linux" || !(fs.constants.O_DIRECT > 0)) return done(false);
+    if (process.env["QUORATE_DIRECT_WRITES"] === "0") return done(false);
     fs.statfs(directory, (error, stats) => done(!error && fileSystems.has(stats.type)));
   });
 }
@@ -29,6 +30,7 @@ export interface DirectHost {
   /** Aligned memory that a closed file of the same disk has left. */
   readonly spare: Buffer[];
   size(): Promise<number>;
+  readCached(offset: number, length: number): Promise<Uint8Array>;
   /** Writes durably through the cache. */
   writeCached(offset: number, chunks: readonly Uint8Array[]): Promise<void>;
 }
@@ -153,7 +155,11 @@ export class DirectWriter {
     if (offset + length > this.#limit) return;
     const memory = await this.#alignedMemory();
     const headBytes = offset % blockBytes;
-    if (memory === undefined || !(await this.#readBlock(memory, 0, offset - headBytes))) return;
+    if (memory === undefined) return;
+    // Not a direct read: if the process forks meanwhile, that may land in the memory of the child (open(2)).
+    const head = await this.#host.readCached(offset - headBytes, headBytes);
+    if (head.length < headBytes) return;
+    memory.set(head);
     this.#end = offset;
     this.#place = headBytes;
   }
@@ -177,16 +183,16 @@ export class DirectWriter {
     const memory = Buffer.allocUnsafeSlow(memoryBytes + blockBytes);
     // Downwards: large allocations tend to begin just after the start of a page, so the first try is a page.
     for (let start = blockBytes - allocationBytes; start >= 0; start -= allocationBytes) {
-      if (!(await this.#readBlock(memory, start, 0))) continue;
+      if (!(await this.#readsTo(memory, start))) continue;
       return memory.subarray(start, start + memoryBytes);
     }
     return undefined;
   }
 
-  /** Reads the block at `offset` of the file to `start` of `memory`. Resolves with whether it could. */
-  #readBlock(memory: Buffer, start: number, offset: number): Promise<boolean> {
+  /** Whether the first block of the file can be read to `start` of `memory`. */
+  #readsTo(memory: Buffer, start: number): Promise<boolean> {
     return new Promise((done, fail) => {
-      fs.read(this.fd, memory, start, blockBytes, offset, (error, count) => {
+      fs.read(this.fd, memory, start, blockBytes, 0, (error, count) => {
         if (!error || systemCode(error) === "EINVAL") done(!error && count === blockBytes);
         else fail(storageError(`read ${this.#host.path}`, error));
       });

@@ -165,6 +165,7 @@ class NodeFile implements DiskFile {
       path,
       spare: ways.spare,
       size: () => this.size(),
+      readCached: (offset, length) => this.read(offset, length),
       writeCached: (offset, chunks) => this.writeSynced(offset, chunks),
     });
   }
