@@ -26,6 +26,13 @@ test("FileMeter tells writes from syncs, and one directory from another", async 
   await file.writeSynced(30, [new Uint8Array(5)]);
   expect(difference(meter, directory, before)).toEqual({ writes: 2, writtenBytes: 35, syncs: 2 });
 
+  const fd = await new Promise<number>((done) =>
+    fs.open(join(directory, "file"), "r+", (_, opened) => done(opened)),
+  );
+  fs.writeSync(fd, new Uint8Array(100), 10, 7, 0);
+  fs.closeSync(fd);
+  expect(difference(meter, directory, before).writtenBytes).toBe(42);
+
   expect(meter.below(other)).toEqual({ writes: 0, writtenBytes: 0, syncs: 0 });
   await file.close();
 });

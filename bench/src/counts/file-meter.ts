@@ -31,7 +31,9 @@ export class FileMeter {
   /** Starts to count. */
   constructor() {
     const written = (name: string): (() => void) =>
-      observe(fs, name, ({ args: [fd, data] }) => this.#onWrite(fd, bytesIn(data)));
+      observe(fs, name, ({ args: [fd, data, , length] }) =>
+        this.#onWrite(fd, typeof length === "number" ? length : bytesIn(data)),
+      );
     const synced = (name: string): (() => void) =>
       observe(fs, name, ({ args: [fd] }) =>
         this.#add(fd, { writes: 0, writtenBytes: 0, syncs: 1 }),
