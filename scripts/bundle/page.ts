@@ -14,6 +14,8 @@ export interface BuiltPage {
 /** Builds what index.html of the dashboard refers to. Rejects at any warning of the bundler. */
 export async function builtPage(): Promise<BuiltPage> {
   let libraries: readonly Library[] = [];
+  // Vite sets NODE_ENV if that is not set, and the tests that `npm test` starts next would inherit it.
+  const hadMode = "NODE_ENV" in process.env;
   const result = await build({
     root: join(root, "packages/dashboard"),
     // The page may be served below any path.
@@ -38,6 +40,8 @@ export async function builtPage(): Promise<BuiltPage> {
         },
       },
     },
+  }).finally(() => {
+    if (!hadMode) delete process.env["NODE_ENV"];
   });
   if (!("output" in result)) throw new Error("the page was not built once");
   const text = new TextDecoder("utf-8", { fatal: true });
