@@ -17,8 +17,8 @@ import { LocalGroup } from "./local-group.ts";
 
 describe("the core", () => {
   test.each([
-    { perReady: 1, objectsMax: 165, bytesMax: 9600 },
-    { perReady: 64, objectsMax: 5.7, bytesMax: 375 },
+    { perReady: 1, objectsMax: 108, bytesMax: 5800 },
+    { perReady: 64, objectsMax: 5.6, bytesMax: 510 },
   ])("allocates little for an entry, $perReady per Ready", ({ perReady, objectsMax, bytesMax }) => {
     const { objects, bytes } = coreAllocations({ voters: 3, perReady });
     expect(objects).toBeLessThan(objectsMax);
@@ -40,8 +40,8 @@ describe("a replica in a process of its own", () => {
     onTestFinished(() => group.close());
     const { leader, follower } = await countLoneHeap(group);
     expect(Math.min(leader, follower)).toBeGreaterThan(0);
-    expect(leader).toBeLessThan(40_000);
-    expect(follower).toBeLessThan(27_000);
+    expect(leader).toBeLessThan(19_000);
+    expect(follower).toBeLessThan(12_500);
   });
 });
 
