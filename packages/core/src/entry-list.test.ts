@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { AssertionError } from "./assert.ts";
 import { type Entry, entryBytes, newEntry } from "./entry.ts";
-import { chunkLength, EntryList } from "./entry-list.ts";
+import { chunkLength, EntryList, packedCountMax } from "./entry-list.ts";
 import { SeededRandom } from "./random.ts";
 import { RaftNode } from "./raft-node.ts";
 
@@ -80,6 +80,17 @@ test.each([
   list.push(odd);
   list.pack(chunkLength);
   expect(list.at(chunkLength)).toBe(odd);
+});
+
+test("pack leaves what is too much for one call to the next", () => {
+  const last = packedCountMax + chunkLength;
+  const entries = Array.from({ length: last }, (_, offset) => newEntry({ term: 1, index: offset + 1 }, "command"));
+  const list = new EntryList(1, entries);
+  const isLoose = (index: number): boolean => list.at(index) === entries[index - 1];
+  list.pack(last);
+  expect([isLoose(packedCountMax), isLoose(last)]).toEqual([false, true]);
+  list.pack(last);
+  expect(isLoose(last)).toBe(false);
 });
 
 test("a node packs what it has applied, and sends it to a follower that comes late", () => {

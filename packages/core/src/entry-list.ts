@@ -8,6 +8,9 @@ export const chunkLength = 256;
 /** The most data that is packed, in bytes: the objects of longer commands matter less than copying them. */
 const packedBytesMax = 512 * chunkLength;
 
+/** The most entries that one call packs: a node may start with millions that are applied. */
+export const packedCountMax: number = 1024 * chunkLength;
+
 /** A full chunk of commands of one term, without an object for each. Never changes. */
 class Pack {
   readonly term: Term;
@@ -158,9 +161,10 @@ export class EntryList {
     if (!(chunk instanceof Pack)) this.#old[0] = [...chunk].fill(gone, 0, place);
   }
 
-  /** Moves the entries up to `index`, which must exist, into chunks, as far as they fill them. */
+  /** Moves the entries up to `index`, which must exist, into full chunks; at most `packedCountMax`. */
   pack(index: LogIndex): void {
-    while (this.#oldEnd + chunkLength - 1 <= index) {
+    const end = Math.min(index + 1, this.#oldEnd + packedCountMax);
+    while (this.#oldEnd + chunkLength <= end) {
       const start = this.#oldEnd - this.#recentStart;
       const chunk = this.#recent.slice(start, start + chunkLength);
       this.#old.push(Pack.of(chunk) ?? chunk);
