@@ -38,6 +38,9 @@ const unwanted = new Set([
   "--single-process",
 ]);
 
+/** To draw on an emulated graphics processor takes many times as long as to draw without one. */
+const emulatesGpu = /gpu|swiftshader|--use-gl/;
+
 /** How to start `CHROME_BIN`, or else the Chromium from npm, or else, where that has no build, Chrome. */
 export async function chromiumOptions(): Promise<ChromiumOptions> {
   const given = process.env["CHROME_BIN"] ?? "";
@@ -53,7 +56,11 @@ export async function chromiumOptions(): Promise<ChromiumOptions> {
   );
   return {
     executablePath,
-    args: [...packaged.args.filter((arg) => !unwanted.has(arg)), ...quiet],
+    args: [
+      ...packaged.args.filter((arg) => !unwanted.has(arg) && !emulatesGpu.test(arg)),
+      "--disable-gpu",
+      ...quiet,
+    ],
     env: { ...process.env, ...libraries, FONTCONFIG_FILE: join(folder, "fonts.conf") },
   };
 }
