@@ -4,7 +4,7 @@ import { withGroup } from "./group.ts";
 await withGroup(1, async (browser, [node]) => {
   const writes = Array.from(
     { length: 900 },
-    (_, count) => `${400 + Math.floor(14.5 * count)}write0`,
+    (_, count) => `${400 + Math.floor(15.3 * count)}write0`,
   );
   for (const [name, edits] of Object.entries({ idle: "", flooded: `&do=${writes.join("-")}` })) {
     for (let run = 0; run < 3; run++) {

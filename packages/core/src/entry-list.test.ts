@@ -84,7 +84,9 @@ test.each([
 
 test("pack leaves what is too much for one call to the next", () => {
   const last = packedCountMax + chunkLength;
-  const entries = Array.from({ length: last }, (_, offset) => newEntry({ term: 1, index: offset + 1 }, "command"));
+  const entries = Array.from({ length: last }, (_, offset) =>
+    newEntry({ term: 1, index: offset + 1 }, "command"),
+  );
   const list = new EntryList(1, entries);
   const isLoose = (index: number): boolean => list.at(index) === entries[index - 1];
   list.pack(last);

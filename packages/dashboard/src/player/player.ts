@@ -14,6 +14,8 @@ export interface Place {
 export const editCountMax = 1000;
 /** The most time that one frame stands for, in milliseconds: after a hidden tab, nothing jumps. */
 const frameMsMax = 100;
+/** The least time between two scenes while it plays, in milliseconds. Messages move in every frame. */
+const sceneMsMin = 90;
 
 /** Plays a run that a worker holds: the state of the page, and all that its controls do. */
 export class Player {
@@ -32,6 +34,8 @@ export class Player {
   readonly error: Signal<string | undefined> = signal();
   readonly #line = new WorkerLine((request, reply) => this.#receive(request, reply));
   #frame = 0;
+  /** When it last asked for a scene while playing. */
+  #askedAt = -Infinity;
 
   constructor(place: Place) {
     this.edits = signal(place.edits);
@@ -103,7 +107,9 @@ export class Player {
     const passed = (Math.min(frameMsMax, now - before) / 1000) * outline.pace * this.speed.value;
     const time = this.time.value + passed;
     this.time.value = time;
-    if (isIdle && time >= (moment.nextTime ?? 0)) this.#line.ask({ kind: "play", time, until });
+    if (!isIdle || time < (moment.nextTime ?? 0) || now < this.#askedAt + sceneMsMin) return;
+    this.#askedAt = now;
+    this.#line.ask({ kind: "play", time, until });
   }
 
   #receive(request: Request, reply: Reply): void {
