@@ -220,7 +220,7 @@ test("a block keeps its bytes even if a direct read misses its memory, as during
     Reflect.apply(
       read,
       fs,
-      given.with(-1, (error: unknown) => {
+      given.with(5, (error: unknown) => {
         memory.fill(0, 0, 2 * length);
         done(error, length);
       }),
