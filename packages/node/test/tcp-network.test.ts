@@ -100,7 +100,7 @@ test("a peer that comes in is connected to at once", async () => {
   await until("they are connected", () => one.connected.has(2) && two.connected.has(1));
 });
 
-test("frames sent in one turn of the event loop leave in one write", async () => {
+test("commands forwarded in one turn of the event loop leave in one write", async () => {
   // A relay counts the pieces in which the bytes arrive: on loopback, one write is one piece.
   let pieces: number | undefined;
   const relay = await listen((from) => {
@@ -116,7 +116,7 @@ test("frames sent in one turn of the event loop leave in one write", async () =>
   pointTo(one, new Map([[2, relay]]));
   await until("they are connected", () => one.connected.has(2));
   pieces = 0;
-  for (let i = 0; i < 50; i++) one.network.send(2, textFrame(`frame ${i}`));
+  for (let i = 0; i < 50; i++) one.network.send(2, encodeFrame("forward", [Buffer.of(i)]));
   await until("all has arrived", () => two.frames.length === 50);
   expect(pieces).toBe(1);
 });
