@@ -274,7 +274,12 @@ test("serve stops on SIGTERM with status 0, and finds its data again", async () 
     expect([await node.exited, node.stderr]).toEqual([{ status: 0, signal: null }, ""]);
     const messages = messagesOf(node.stdout);
     expect(messages).toContain("node 1 leads");
-    expect(messages.slice(-2)).toEqual(["stopping", "stopped"]);
+    // On a busy machine, a warning of a late event loop may come between the two.
+    expect(messages.filter((message) => message.startsWith("stop"))).toEqual([
+      "stopping",
+      "stopped",
+    ]);
+    expect(messages.at(-1)).toBe("stopped");
   }
 });
 
