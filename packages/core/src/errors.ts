@@ -98,6 +98,10 @@ export type ErrorCode =
   | "lease_not_found"
   /** There already is a lease with this id. */
   | "lease_exists"
+  /** The store controls access, and no role of the user permits this. */
+  | "permission_denied"
+  /** The store has outgrown its quota, and takes nothing new until its alarm is cleared. */
+  | "quota_exceeded"
   /** A condition of a write does not hold: the key was written since, or has a value, or has none. */
   | "precondition_failed"
   /** Another leader's entry was committed in place of this one. */
@@ -160,6 +164,8 @@ const outcomes: Record<ErrorCode, Outcome> = {
   key_not_found: "not-applied",
   lease_not_found: "not-applied",
   lease_exists: "not-applied",
+  permission_denied: "not-applied",
+  quota_exceeded: "not-applied",
   precondition_failed: "not-applied",
   superseded: "not-applied",
   leadership_lost: "unknown",

@@ -126,3 +126,17 @@ export type {
   JobWork,
 } from "./jobs/job.ts";
 export { jobSettingsOf } from "./jobs/settings.ts";
+export { AccessError, type AccessFlaw } from "./model/access-error.ts";
+export {
+  type AccessChange,
+  type AccessRules,
+  type Admin,
+  type AdminChange,
+  type Alarm,
+  anonymous,
+  blankAdmin,
+  type Caller,
+  type Permission,
+  root,
+  type User,
+} from "./model/admin.ts";

@@ -134,6 +134,7 @@ function statusOf(code: ApiErrorCode, outcome: Outcome): number {
     case "unauthenticated":
       return 401;
     case "forbidden":
+    case "permission_denied":
       return 403;
     case "not_found":
     case "unknown_path":
@@ -183,6 +184,7 @@ function statusOf(code: ApiErrorCode, outcome: Outcome): number {
     case "bad_answer":
       return 502;
     case "disk_full":
+    case "quota_exceeded":
       return 507;
     default:
       return outcome === "unknown" ? 504 : 503;

@@ -1,0 +1,32 @@
+import { type ErrorCode, RaftError } from "@quorate/core";
+
+const meanings = {
+  anonymous: ["unauthenticated", "the store controls access: log in as one of its users"],
+  "stale-login": ["unauthenticated", "the user has a new password, or is deleted: log in again"],
+  denied: ["permission_denied", "no role of the user permits this"],
+  "user-exists": ["invalid_change", "there already is a user with this name"],
+  "user-not-found": ["invalid_change", "there is no user with this name"],
+  "role-exists": ["invalid_change", "there already is a role with this name"],
+  "role-not-found": ["invalid_change", "there is no role with this name"],
+  "role-not-granted": ["invalid_change", "the user does not have this role"],
+  "permission-not-granted": ["invalid_change", "the role has no permission for this very range"],
+  "no-root-user": ["invalid_change", "add the user root first"],
+  "no-root-role": ["invalid_change", "give the user root the role root first"],
+  "root-needed": ["invalid_change", "the user root keeps the role root while access is controlled"],
+} as const satisfies Record<string, readonly [ErrorCode, string]>;
+
+/** Why the rules refuse a call, or a change of them. */
+export type AccessFlaw = keyof typeof meanings;
+
+/** All of them. Results have their places in this list. */
+export const accessFlaws: readonly AccessFlaw[] = Object.keys(meanings) as AccessFlaw[];
+
+/** A refusal by the rules, with the code `unauthenticated`, `permission_denied` or `invalid_change`. */
+export class AccessError extends RaftError {
+  readonly flaw: AccessFlaw;
+
+  constructor(flaw: AccessFlaw) {
+    super(meanings[flaw][0], meanings[flaw][1]);
+    this.flaw = flaw;
+  }
+}
