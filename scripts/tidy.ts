@@ -7,7 +7,13 @@ import { manifestsAgree } from "./tidy/manifests.ts";
 import { coreNeverWaits, mathByMembers } from "./tidy/purity.ts";
 import { folderSize, roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
 import { fileSize, functionSize, lineSize } from "./tidy/size.ts";
-import type { FileRule, Finding, SourceText, TreeRule } from "./tidy/source.ts";
+import {
+  type FileRule,
+  type Finding,
+  isHandWritten,
+  type SourceText,
+  type TreeRule,
+} from "./tidy/source.ts";
 import { houseWords, noMachinePaths, nothingUndone, suppressionsExplained } from "./tidy/words.ts";
 
 const fileRules: readonly FileRule[] = [
@@ -41,7 +47,7 @@ const treeRules: readonly TreeRule[] = [
 /** All violations of house rules that no linter knows, in the order of the files. */
 export function tidy(files: readonly SourceText[]): readonly Finding[] {
   const findings = [
-    ...files.flatMap((file) => fileRules.flatMap((rule) => rule(file))),
+    ...files.filter(isHandWritten).flatMap((file) => fileRules.flatMap((rule) => rule(file))),
     ...treeRules.flatMap((rule) => rule(files)),
   ];
   return findings.toSorted((a, b) =>

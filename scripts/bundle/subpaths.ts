@@ -26,6 +26,7 @@ export const subpaths: readonly Subpath[] = [
   { name: "core", source: "packages/core/src/index.ts" },
   { name: "client", source: "packages/server/src/clients.ts" },
   { name: "server", source: "packages/server/src/index.ts" },
+  { name: "etcd", source: "packages/etcd/src/index.ts" },
   { name: "sim", source: "packages/sim/src/index.ts" },
   { name: "testing", source: "packages/node/src/testing.ts" },
   { name: "wire", source: "packages/wire/src/index.ts" },

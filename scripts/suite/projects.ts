@@ -14,6 +14,7 @@ export const pureFolders: readonly string[] = [
 /** The folders whose tests use real files, sockets and processes, and often wait for them. */
 export const realFolders: readonly string[] = [
   "packages/node",
+  "packages/etcd",
   "packages/server",
   "packages/dashboard",
   "bench",

@@ -69,7 +69,12 @@ function isText(node: ts.Node): boolean {
   );
 }
 
-/** Whether a file is hand-written TypeScript. */
+/** Whether people wrote a file. The others are generated from `.proto` files. */
+export function isHandWritten({ path }: SourceText): boolean {
+  return !path.endsWith("_pb.ts");
+}
+
+/** Whether a file is TypeScript other than declarations. */
 export function isTypeScript({ path }: SourceText): boolean {
   return /\.tsx?$/.test(path) && !path.endsWith(".d.ts");
 }

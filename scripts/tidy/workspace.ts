@@ -77,10 +77,18 @@ export const packageRules: readonly PackageRule[] = [
     mayUse: ["@opentelemetry/api", "croner"],
   },
   {
+    folder: "packages/etcd",
+    name: "@quorate/etcd",
+    pure: false,
+    mayImport: ["@quorate/store", "@quorate/node"],
+    testsMayImport: ["packages/node/test/certificates.ts", "packages/server/test/"],
+    mayUse: undefined,
+  },
+  {
     folder: "packages/server",
     name: "@quorate/server",
     pure: false,
-    mayImport: ["@quorate/store", "@quorate/node", "@quorate/sim"],
+    mayImport: ["@quorate/store", "@quorate/node", "@quorate/etcd", "@quorate/sim"],
     mayUse: undefined,
   },
   {

@@ -1,0 +1,91 @@
+import { RaftError, type Replica, type TlsChange, type TlsSource } from "@quorate/node";
+import { type KvAnswer, type KvQuery, operationCountMax, type RawStore } from "@quorate/store";
+import type { EtcdLimits } from "./limits.ts";
+
+/** The credentials of the `https` and `unixs` listeners. Files are read again when they change. */
+export interface EtcdTlsOptions extends TlsSource {
+  /** The authorities of clients. If it is given, every client needs a certificate from one of them. */
+  readonly ca?: TlsSource["ca"];
+  /** @default "TLSv1.2" */
+  readonly versionMin?: TlsSource["versionMin"];
+  /** Whether the common name of a client's certificate is its user, unless it has a token. Needs `ca`. */
+  readonly commonNameIsUser?: boolean | undefined;
+  readonly onChange?: ((change: TlsChange) => void) | undefined;
+}
+
+/** What a server takes on from its clients. */
+export interface EtcdDoorLimits {
+  /** The most connections, of all listeners together. @default 10,000 */
+  readonly connectionCountMax: number;
+  /** The most calls at a time on one connection; its client holds back further ones. @default 65,536 */
+  readonly streamCountMax: number;
+  /** The most calls at a time. Further ones are refused. @default 200,000 */
+  readonly callCountMax: number;
+  /** The most bytes in requests that have partly arrived, or wait for their turn. @default 256 MiB */
+  readonly bufferedBytesMax: number;
+  /** How long a connection may take to say what it speaks, and a request to arrive. @default 20,000 */
+  readonly handshakeMs: number;
+  /** How long a client may be silent until it is sent a ping, which it has `handshakeMs` to answer. @default 120,000 */
+  readonly idleMs: number;
+  /** How long `close` waits for calls that are under way. @default 2000 */
+  readonly drainMs: number;
+}
+
+/** The options of `createEtcdServer`. */
+export interface EtcdServerOptions {
+  /** What `openStore` has returned. */
+  readonly store: { readonly raw: RawStore; readonly replica: Replica<KvQuery, KvAnswer> };
+  /**
+   * Where to serve: `http://HOST:PORT` or just `HOST:PORT`, `https://HOST:PORT`, `unix://PATH` or
+   * `unixs://PATH`. With port 0 the system picks one.
+   *
+   * @default "http://127.0.0.1:2379"
+   */
+  readonly listen?: string | readonly string[] | undefined;
+  /** Where to serve only `/metrics` and the pages about health. */
+  readonly listenMetrics?: readonly string[] | undefined;
+  readonly tls?: EtcdTlsOptions | undefined;
+  /** The origins of web pages that may call this server, such as `https://example.com`, or `*`. @default none */
+  readonly origins?: readonly string[] | undefined;
+  /**
+   * Further names by which HTTP requests may address a loopback port without TLS or users, or `*`.
+   *
+   * @default only IP addresses, `localhost`, and names without a dot
+   */
+  readonly hostNames?: readonly string[] | undefined;
+  readonly limits?: {
+    readonly [Name in keyof (EtcdLimits & EtcdDoorLimits)]?: number | undefined;
+  };
+  /** More text for `/metrics`, in the format of Prometheus. */
+  readonly metrics?: (() => string | Promise<string>) | undefined;
+  /** Is told of what a call threw unexpectedly, and of errors of listeners. */
+  readonly onError?: ((error: unknown) => void) | undefined;
+}
+
+const mebibyte = 1024 * 1024;
+
+/** The limits with their defaults. Throws `invalid_options`. */
+export function limitsOf(given: EtcdServerOptions["limits"] = {}): EtcdLimits & EtcdDoorLimits {
+  const limit = (name: keyof typeof given, usual: number, most = 2 ** 31 - 1): number => {
+    const value = given[name] ?? usual;
+    if (Number.isInteger(value) && value >= 1 && value <= most) return value;
+    const message = `limits.${name} must be a whole number from 1 to ${most}: got ${value}`;
+    throw new RaftError("invalid_options", message);
+  };
+  const electionMs = limit("electionMs", 1000, 3_600_000);
+  return {
+    requestBytesMax: limit("requestBytesMax", 1.5 * mebibyte),
+    operationCountMax: limit("operationCountMax", operationCountMax, operationCountMax),
+    leaseTtlSecondsMin: limit("leaseTtlSecondsMin", Math.ceil((1.5 * electionMs) / 1000)),
+    progressMs: limit("progressMs", 600_000),
+    electionMs,
+    callTimeoutMs: limit("callTimeoutMs", 5000 + 2 * electionMs),
+    connectionCountMax: limit("connectionCountMax", 10_000),
+    streamCountMax: limit("streamCountMax", 65_536),
+    callCountMax: limit("callCountMax", 200_000),
+    bufferedBytesMax: limit("bufferedBytesMax", 256 * mebibyte),
+    handshakeMs: limit("handshakeMs", 20_000),
+    idleMs: limit("idleMs", 120_000),
+    drainMs: limit("drainMs", 2000),
+  };
+}

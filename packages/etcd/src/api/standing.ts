@@ -1,0 +1,25 @@
+import type { NodeId, Replica } from "@quorate/node";
+
+/** What each call asks about the replica. It is kept at hand, since a whole status takes long to make. */
+export class Standing {
+  /** Never 0. */
+  term = 1;
+  /** 0 if none is known. */
+  leader: NodeId = 0;
+  isLearner = false;
+  /** Stops following the replica. */
+  readonly close: () => void;
+
+  constructor(replica: Pick<Replica<never, unknown>, "status" | "subscribe">) {
+    const look = (): void => {
+      const { id, term, leader, confState, state } = replica.status();
+      this.term = Math.max(term, 1);
+      this.leader = state === "running" || state === "full" ? leader : 0;
+      this.isLearner = confState.learners.includes(id);
+    };
+    look();
+    this.close = replica.subscribe(({ kind }) => {
+      if (kind !== "message-refused") look();
+    });
+  }
+}

@@ -1,0 +1,3 @@
+export type { EtcdLimits } from "./api/limits.ts";
+export type { EtcdDoorLimits, EtcdServerOptions, EtcdTlsOptions } from "./api/options.ts";
+export { createEtcdServer, type EtcdServer } from "./server.ts";

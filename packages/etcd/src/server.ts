@@ -1,0 +1,58 @@
+import { RaftError } from "@quorate/node";
+import { anonymous, StoreMember } from "@quorate/store";
+import type { Served } from "./api/call.ts";
+import type { EtcdNode } from "./api/node.ts";
+import { type EtcdServerOptions, limitsOf } from "./api/options.ts";
+import { Standing } from "./api/standing.ts";
+
+/** A server of etcd's API. */
+export interface EtcdServer {
+  /** Where it serves, in the order of `listen`, with the ports that the system has picked. */
+  readonly urls: readonly string[];
+  /** The same for `listenMetrics`. */
+  readonly metricsUrls: readonly string[];
+  /** Stops listening, lets calls finish, and ends streams. The store stays open. Safe to call again. */
+  close(): Promise<void>;
+}
+
+/** Serves etcd's API over the store of a member. Rejects with `invalid_options`, or if it cannot listen. */
+export async function createEtcdServer(options: EtcdServerOptions): Promise<EtcdServer> {
+  const { raw: store, replica } = options.store;
+  if (!(store instanceof StoreMember)) {
+    throw new RaftError("invalid_options", "store must be what openStore has returned");
+  }
+  const limits = limitsOf(options.limits);
+  const standing = new Standing(replica);
+  /** All that has to be stopped with the server. */
+  const parts: { close(): void | Promise<void> }[] = [standing];
+  const node: EtcdNode = {
+    store,
+    replica,
+    standing,
+    limits,
+    header: (revision = store.revision) => ({
+      $typeName: "etcdserverpb.ResponseHeader",
+      clusterId: 1n,
+      memberId: BigInt(replica.id),
+      revision: BigInt(revision),
+      raftTerm: BigInt(standing.term),
+    }),
+    callerOf: () => anonymous,
+    enter(call) {
+      const caller = node.callerOf(call);
+      return caller instanceof Promise ? caller.then((known) => store.as(known)) : store.as(caller);
+    },
+    options: ({ timeoutMs = Infinity }) => ({
+      timeoutMs: Math.min(timeoutMs, limits.callTimeoutMs),
+    }),
+    admit: () => {},
+  };
+  const services: readonly Served[] = [];
+  return {
+    urls: services.map(() => ""),
+    metricsUrls: [],
+    async close() {
+      for (const part of parts.splice(0).toReversed()) await part.close();
+    },
+  };
+}
