@@ -31,6 +31,7 @@ export const floorPlan: FloorPlan = {
   store: [
     "model/",
     "tree/",
+    "admin/",
     "state/",
     "format/",
     "machine/",

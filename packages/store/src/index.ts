@@ -66,6 +66,7 @@ export {
   type HistoryLimits,
   keyBytesMax,
   operationCountMax,
+  storedValueBytesMax,
   storeFormat,
   valueBytesMax,
 } from "./model/limits.ts";
@@ -110,12 +111,15 @@ export {
   type PlainResult,
 } from "./format/plain.ts";
 export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
-export { decodeStoreResult, type StepOutcome } from "./format/result.ts";
+export { decodeStoreResult, refusalOfPlain, type StepOutcome } from "./format/result.ts";
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
+export { checkCaller, checkRoot } from "./admin/rights.ts";
+export type { GuardedStore } from "./member/calls.ts";
+export type { View } from "./state/view.ts";
 export { StoreMember } from "./member/member.ts";
 export type { StoreMemberOptions, StoreTuning } from "./member/options.ts";
-export { checkOperation, checkRangeRequest } from "./model/rules.ts";
+export { checkOperation, checkRangeRequest, onlyReads } from "./model/rules.ts";
 export type {
   Job,
   JobAttempt,

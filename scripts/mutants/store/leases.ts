@@ -7,7 +7,8 @@ const execution = "packages/store/src/state/execution.ts";
 const expiry = "packages/store/src/leases/expiry.ts";
 const group = "packages/store/src/group/group.ts";
 const machine = "packages/store/src/machine/machine.ts";
-const member = "packages/store/src/member/member.ts";
+const calls = "packages/store/src/member/calls.ts";
+const home = "packages/store/src/member/home.ts";
 const renewals = "packages/store/src/leases/renewals.ts";
 const times = "packages/store/src/leases/times.ts";
 
@@ -195,7 +196,7 @@ export const expiryMutants: readonly Mutant[] = [
     ...guarded,
     patches: [
       { file: machine, find: "onGranted(lease);", replace: "onGranted({ ...lease, at: -1e9 });" },
-      { file: member, find: "times.add(lease, ", replace: "times.add(lease, lease.at ?? " },
+      { file: home, find: "times.add(lease, ", replace: "times.add(lease, lease.at ?? " },
     ],
     why: "A member takes the leases in a snapshot for long unrenewed.",
   },
@@ -260,7 +261,7 @@ export const expiryMutants: readonly Mutant[] = [
     rows: ["K23"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: member, find: "patience)) ?? 0", replace: "patience)) ?? 1" }],
+    patches: [{ file: calls, find: "patience)) ?? 0", replace: "patience)) ?? 1" }],
     why: "The renewal of a lease that is over succeeds.",
   },
   {
@@ -270,7 +271,7 @@ export const expiryMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: member,
+        file: calls,
         find: "leftMs === undefined) return undefined",
         replace: "leftMs === undefined) return { ttlMs: 0, leftMs: 0, keys: [] }",
       },

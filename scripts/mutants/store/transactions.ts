@@ -4,7 +4,7 @@ import { guarded, simulated } from "./catchers.ts";
 const applier = "packages/store/src/machine/applier.ts";
 const execution = "packages/store/src/state/execution.ts";
 const machine = "packages/store/src/machine/machine.ts";
-const member = "packages/store/src/member/member.ts";
+const calls = "packages/store/src/member/calls.ts";
 const range = "packages/store/src/state/range.ts";
 const restorer = "packages/store/src/format/restorer.ts";
 const rules = "packages/store/src/model/rules.ts";
@@ -100,7 +100,7 @@ export const transactionMutants: readonly Mutant[] = [
     rows: ["K2"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: execution, find: "      return holds;", replace: "      return !holds;" }],
+    patches: [{ file: execution, find: "    return holds;", replace: "    return !holds;" }],
     why: "A comparison of a range holds if it does for any key.",
   },
   {
@@ -327,9 +327,9 @@ export const transactionMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: member,
+        file: calls,
         find: "findRange(view, asked,",
-        replace: "findRange(this.machine.view ?? view, asked,",
+        replace: "findRange(this.#home.machine.view ?? view, asked,",
       },
     ],
     why: "Each page of a scan is read from the newest state.",
@@ -341,7 +341,7 @@ export const transactionMutants: readonly Mutant[] = [
     ...guarded,
     patches: [
       {
-        file: member,
+        file: calls,
         find: "views.atHand(options) ?? (await views.fresh(options))",
         replace: "await views.fresh({})",
       },

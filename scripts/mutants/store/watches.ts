@@ -1,7 +1,8 @@
 import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
-const member = "packages/store/src/member/member.ts";
+const calls = "packages/store/src/member/calls.ts";
+const home = "packages/store/src/member/home.ts";
 const watcher = "packages/store/src/watches/watcher.ts";
 
 /** Bugs in the store's watches. */
@@ -12,7 +13,7 @@ export const watchMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [
-      { file: member, find: "if (from === 0) await group.catchUp(patience.left);", replace: "" },
+      { file: calls, find: "if (from === 0) await group.catchUp(patience.left);", replace: "" },
     ],
     why: "A watch from now begins wherever its node happens to be.",
   },
@@ -21,7 +22,7 @@ export const watchMutants: readonly Mutant[] = [
     rows: ["K12"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: member, find: ": from - 1)", replace: ": from)" }],
+    patches: [{ file: calls, find: ": from - 1,", replace: ": from," }],
     why: "A watch begins after the revision that it names.",
   },
   {
@@ -209,7 +210,7 @@ export const watchMutants: readonly Mutant[] = [
     rows: ["K19"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: member, find: "watches.onRestoring();", replace: "" }],
+    patches: [{ file: home, find: "watches.onRestoring();", replace: "" }],
     why: "A watch misses the changes that its node gets in a snapshot.",
   },
 ];

@@ -1,15 +1,23 @@
 import { RaftError, type Term } from "@quorate/core";
+import { checkAdminChange, checkCallerFields } from "../admin/checks.ts";
+import type { AdminChange, Caller } from "../model/admin.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
 import { type HistoryLimits, storeFormat, ttlMsMax } from "../model/limits.ts";
 import type { Operation } from "../model/operations.ts";
 import { checkLeaseId, checkOperation, checkWhole } from "../model/rules.ts";
+import { adminChangeFrom, writeAdminChange } from "./admin.ts";
 import { operationFrom, writeOperation } from "./operation.ts";
 import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.ts";
 import { malformed, Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
 /** A part of a command of format 2. Each succeeds or fails by itself, and has its own revision. */
-export type Step =
+export type Step = Deed & {
+  /** Whose rights are checked when it is applied. @default nobody's: a member itself wants it */
+  readonly caller?: Caller | undefined;
+};
+
+type Deed =
   /** Begins to use format 2, unless the group already does. */
   | { readonly kind: "upgrade"; readonly limits: HistoryLimits }
   | { readonly kind: "write"; readonly operation: Operation }
@@ -17,6 +25,7 @@ export type Step =
   | { readonly kind: "limit-history"; readonly limits: HistoryLimits }
   | { readonly kind: "grant"; readonly id: LeaseId; readonly ttlMs: number }
   | { readonly kind: "revoke"; readonly id: LeaseId }
+  | { readonly kind: "administer"; readonly change: AdminChange }
   /** Revokes the lease of the grant with this number, but only in an entry of `term`. */
   | { readonly kind: "expire"; readonly id: LeaseId; readonly serial: number; readonly term: Term };
 
@@ -34,6 +43,8 @@ const kinds = [
   "grant",
   "revoke",
   "expire",
+  "administer",
+  "caller",
 ] as const;
 /** The number of the first of them. Those before it are the kinds of format 1. */
 const firstKind = 3;
@@ -47,6 +58,7 @@ export function encodeStoreCommand(steps: readonly Step[]): Uint8Array {
 
 /** Returns `step`, or throws `invalid_argument` or `too_large`. */
 export function checkStep(step: Step): Step {
+  if (step.caller !== undefined) checkCallerFields(step.caller);
   switch (step.kind) {
     case "write":
       checkOperation(step.operation);
@@ -67,6 +79,9 @@ export function checkStep(step: Step): Step {
     case "expire":
       checkLeaseId(step.id);
       break;
+    case "administer":
+      checkAdminChange(step.change);
+      break;
   }
   return step;
 }
@@ -74,6 +89,10 @@ export function checkStep(step: Step): Step {
 /** Adds a step that has been checked to the command in `writer`, or begins one with it. */
 export function writeStep(writer: Writer, step: Step): void {
   if (writer.length === 0) writer.number(2);
+  if (step.caller !== undefined) {
+    writer.number(firstKind + kinds.indexOf("caller"));
+    writer.bytes(step.caller.user).number(step.caller.since);
+  }
   writer.number(firstKind + kinds.indexOf(step.kind));
   switch (step.kind) {
     case "write":
@@ -94,6 +113,9 @@ export function writeStep(writer: Writer, step: Step): void {
       break;
     case "expire":
       writer.lease(step.id).number(step.serial).number(step.term);
+      break;
+    case "administer":
+      writeAdminChange(writer, step.change);
       break;
   }
 }
@@ -124,12 +146,19 @@ export function mayGrow(step: Step | Operation): boolean {
   return step.kind === "put" || step.kind === "grant";
 }
 
-function stepFrom(reader: Reader): Step {
+function stepFrom(reader: Reader, caller?: Caller): Step {
   const kind = kinds[reader.number() - firstKind];
   if (kind === undefined) throw malformed("a step has an unknown kind");
+  if (kind === "write") return { kind, operation: operationFrom(reader), caller };
+  if (kind !== "caller") return { ...deedFrom(reader, kind), caller };
+  if (caller !== undefined) throw malformed("a step has two callers");
+  return stepFrom(reader, { user: reader.string(), since: reader.number() });
+}
+
+function deedFrom(reader: Reader, kind: Exclude<Deed["kind"], "write">): Deed {
   switch (kind) {
-    case "write":
-      return { kind, operation: operationFrom(reader) };
+    case "administer":
+      return { kind, change: adminChangeFrom(reader) };
     case "upgrade":
     case "limit-history":
       return { kind, limits: { countMax: reader.number(), bytesMax: reader.number() } };

@@ -1,3 +1,4 @@
+import { pourRange } from "../admin/fields.ts";
 import { endOfKeys, type KeyRange, noLease } from "../model/keys.ts";
 import { operationCountMax } from "../model/limits.ts";
 import type { Comparison, Operation, OperationResult, RangeRequest } from "../model/operations.ts";
@@ -108,13 +109,13 @@ export function operationResultFrom(
   }
 }
 
-function writeRange(writer: Writer, { key, end }: KeyRange): Writer {
-  writer.bytes(key);
-  if (end === undefined) return writer.number(0);
-  return end === endOfKeys ? writer.number(1) : writer.number(2).bytes(end);
+function writeRange(writer: Writer, range: KeyRange): Writer {
+  pourRange(range, writer);
+  return writer;
 }
 
-function endFrom(reader: Reader): KeyRange["end"] {
+/** The end of a range whose key has been read. */
+export function endFrom(reader: Reader): KeyRange["end"] {
   const form = reader.number(2);
   if (form === 0) return undefined;
   return form === 1 ? endOfKeys : reader.string();

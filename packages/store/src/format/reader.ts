@@ -2,7 +2,7 @@ import { at, RaftError } from "@quorate/core";
 import { type Bytes, type ByteString, byteStringAt } from "../model/bytes.ts";
 import { type KeyValue, type LeaseId, noLease } from "../model/keys.ts";
 import { isLeaseId } from "../model/lease-id.ts";
-import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
+import { keyBytesMax, storedValueBytesMax } from "../model/limits.ts";
 
 /** The longest value that is kept as a string: up to here, an array would take as much of the heap. */
 const stringBytesMax = 208;
@@ -57,7 +57,7 @@ export class Reader {
     return byteStringAt(this.#bytes, this.#pass(length), this.#offset);
   }
 
-  value(length: number = this.number(valueBytesMax)): Bytes {
+  value(length: number = this.number(storedValueBytesMax)): Bytes {
     if (length <= stringBytesMax) return this.string(length);
     // Not `slice`: that of a Buffer shares its memory.
     return new Uint8Array(this.#bytes.subarray(this.#pass(length), this.#offset));

@@ -1,15 +1,22 @@
 import { RaftError } from "@quorate/core";
 import { type KeyValue, noLease } from "../model/keys.ts";
-import { keyBytesMax, storeFormat, ttlMsMax, valueBytesMax } from "../model/limits.ts";
+import {
+  keyBytesMax,
+  storedValueBytesMax,
+  storeFormat,
+  ttlMsMax,
+  valueBytesMax,
+} from "../model/limits.ts";
 import type { State } from "../state/state.ts";
 import { plainKey } from "../state/version.ts";
 import type { Pace, Work } from "../tree/work.ts";
+import { adminFrom } from "./admin.ts";
 import { malformed, Reader } from "./reader.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
 /** No record is longer. With so many bytes at hand, one can be read without asking whether it is complete. */
-export const recordBytesMax: number = keyBytesMax + valueBytesMax + 128;
+export const recordBytesMax: number = keyBytesMax + storedValueBytesMax + 128;
 
 /** Fills an empty `state` from a snapshot of any format. Throws `malformed` or `unsupported_version`. */
 export async function restoreState(
@@ -74,7 +81,7 @@ class Restorer {
   #head(reader: Reader): void {
     const state = this.#state;
     const format = formatFrom(reader);
-    this.#tag = tags.lease;
+    this.#tag = tags.admin;
     state.format = format;
     if (format === 1) return;
     state.revision = reader.number();
@@ -101,6 +108,7 @@ class Restorer {
     if (tag < lastTag) throw malformed("its records are out of order");
     this.#tag = tag;
     if (tag === tags.end) this.#end(reader.number());
+    else if (tag === tags.admin) this.#state.setAdmin(adminFrom(reader));
     else if (tag === tags.lease) this.#lease(reader);
     else if (tag === tags.change) this.#change(reader.entry());
     else {

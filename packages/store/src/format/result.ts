@@ -1,14 +1,15 @@
 import { RaftError } from "@quorate/core";
+import { AccessError, type AccessFlaw, accessFlaws } from "../model/access-error.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import type { Revision } from "../model/keys.ts";
-import { resultBytesMax } from "../model/limits.ts";
+import { adminBytesMax, resultBytesMax } from "../model/limits.ts";
 import type { OperationResult } from "../model/operations.ts";
 import { operationResultFrom, writeOperationResult } from "./operation.ts";
 import { malformed, Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /** The errors with which a step can fail. Their texts are not in its result, which must never change. */
-export const failures = [
+const errorCodes = [
   "compacted",
   "future_revision",
   "key_not_found",
@@ -16,13 +17,16 @@ export const failures = [
   "lease_exists",
   "too_large",
   "unsupported_version",
+  "quota_exceeded",
 ] as const;
+
+const failures = [...errorCodes, ...accessFlaws];
 
 /** A step that changed nothing. `revision` is that of the store; for `compacted`, the compacted one. */
 export interface StepFailure {
   readonly kind: "failed";
   readonly revision: Revision;
-  readonly code: (typeof failures)[number];
+  readonly code: (typeof errorCodes)[number] | AccessFlaw;
 }
 
 /** The outcome of a step, with the revision of the store after it. */
@@ -53,16 +57,37 @@ export function decodeStoreResult(bytes: Uint8Array): StepOutcome[] {
   });
 }
 
+/** How a result tells of `error`; undefined if it cannot be the outcome of a step. */
+export function failureOf(error: unknown): StepFailure["code"] | undefined {
+  if (error instanceof AccessError) return error.flaw;
+  return errorCodes.find((code) => error instanceof RaftError && error.code === code);
+}
+
+/** Why a plain put or delete with this result was refused; undefined if it was not. Never throws. */
+export function refusalOfPlain(result: Uint8Array): RaftError | undefined {
+  if (result[0] !== 2 || result[1] !== 2 || result[2] !== kinds.indexOf("failed")) return undefined;
+  const code = failures[result.at(-1) ?? -1];
+  return code && errorOf({ kind: "failed", revision: 0, code });
+}
+
 /** What the caller of a step is told. */
 export function errorOf({ code, revision }: StepFailure): RaftError {
   if (code === "compacted") return new CompactedError(revision);
+  if (isFlaw(code)) return new AccessError(code);
   const reasons = {
     future_revision: `the store is only at revision ${revision}`,
     key_not_found: "a key whose value or lease was to be kept does not exist",
     lease_not_found: "the lease has expired, or was revoked: take a new one",
     lease_exists: "there already is a lease with this id",
-    too_large: `the write would return more than ${resultBytesMax} bytes: ask for less, or list the keys`,
+    too_large:
+      `the write would return more than ${resultBytesMax} bytes: ask for less, or list the keys ` +
+      `(users, roles and notes may have ${adminBytesMax} bytes)`,
+    quota_exceeded: "the store is over its quota: delete keys, compact, and clear the alarm",
     unsupported_version: "the group still uses format 1: upgrade all its members",
   };
   return new RaftError(code, reasons[code]);
+}
+
+function isFlaw(code: string): code is AccessFlaw {
+  return accessFlaws.some((flaw) => flaw === code);
 }

@@ -1,9 +1,10 @@
+import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { endOfKeys } from "../model/keys.ts";
 import { versionAt, type View } from "../state/view.ts";
 import { Writer } from "./writer.ts";
 
 /** What begins each record of a snapshot of format 2. They come in this order, and `end` is last. */
-export const tags = { lease: 1, key: 2, change: 3, end: 4 } as const;
+export const tags = { admin: 0, lease: 1, key: 2, change: 3, end: 4 } as const;
 
 /** The size at which a chunk is handed out, in bytes. */
 const chunkBytes = 64 * 1024;
@@ -33,6 +34,7 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
   const { history, limits, compactedRevision } = view;
   writer.number(view.revision).number(compactedRevision).number(view.grantCount);
   writer.number(limits.countMax).number(limits.bytesMax);
+  if (!isBlankAdmin(view.admin)) pourAdmin(view.admin, writer.number(tags.admin));
   for (const some of view.leases.walk(all)) {
     for (const { key, ttlMs, serial } of some) {
       yield writer.number(tags.lease).lease(key).number(ttlMs).number(serial);

@@ -1,5 +1,6 @@
 import type { Revision } from "../model/keys.ts";
 import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
+import { adminFrom } from "./admin.ts";
 import { malformed, Reader } from "./reader.ts";
 import { formatFrom, recordBytesMax } from "./restorer.ts";
 import { tags } from "./snapshot.ts";
@@ -69,11 +70,12 @@ function takeRecord(reader: Reader, summary: SnapshotSummary): boolean {
   const tag = reader.number(tags.end);
   if (tag === tags.end) summary.keyCount = reader.number();
   else if (tag === tags.key || tag === tags.change) reader.entry();
-  else if (tag === tags.lease) {
+  else if (tag === tags.admin) adminFrom(reader);
+  else {
     reader.lease();
     reader.number();
     reader.number();
     summary.leaseCount += 1;
-  } else throw malformed("a record of the snapshot has no tag");
+  }
   return tag === tags.end;
 }

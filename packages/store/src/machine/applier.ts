@@ -1,13 +1,17 @@
 import { type Entry, type LogIndex, none, RaftError } from "@quorate/core";
-import { decodeStoreCommand, type Step } from "../format/command.ts";
+import { changedAdmin } from "../admin/changes.ts";
+import { checkCaller, checkRoot } from "../admin/rights.ts";
+import { decodeStoreCommand, mayGrow, type Step } from "../format/command.ts";
 import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
 import { Reader } from "../format/reader.ts";
-import { failures, type StepOutcome, writeStepOutcome } from "../format/result.ts";
+import { failureOf, type StepOutcome, writeStepOutcome } from "../format/result.ts";
 import { Writer } from "../format/writer.ts";
+import type { Caller } from "../model/admin.ts";
 import { byteStringOf } from "../model/bytes.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import { Execution } from "../state/execution.ts";
+import { guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
 import { live, plainKey, tombstone } from "../state/version.ts";
 import { checkRevision, keysOfLease, type Lease } from "../state/view.ts";
@@ -40,7 +44,9 @@ export class Applier {
         return this.#results.take();
       case "put":
       case "delete":
-        return encodePlainResult(yield* this.#plain(command, entry.index));
+        return (
+          this.#refusal(command) ?? encodePlainResult(yield* this.#plain(command, entry.index))
+        );
       case "malformed":
         return encodePlainResult(command);
       case "unsupported":
@@ -49,6 +55,29 @@ export class Applier {
           `the entry at ${entry.index} has a command of version ${command.version}; upgrade this node`,
         );
     }
+  }
+
+  /** The result of a plain command that may not run. It cannot say who wants it. */
+  #refusal({ kind }: PlainCommand): Uint8Array | undefined {
+    const { admin, revision } = this.state;
+    if (!admin.access.isEnabled && !(kind === "put" && this.#isOverQuota)) return undefined;
+    const code = admin.access.isEnabled ? "anonymous" : "quota_exceeded";
+    writeStepOutcome(this.#results, { kind: "failed", revision, code });
+    return this.#results.take();
+  }
+
+  get #isOverQuota(): boolean {
+    const { alarms } = this.state.admin;
+    return alarms.length > 0 && alarms.some(({ kind }) => kind === "no-space");
+  }
+
+  /** Throws an `AccessError` unless `caller` may take `step`. */
+  *#guard(step: Step, caller: Caller): Work {
+    const { state } = this;
+    if (step.kind === "write") yield* guardOperation(state, caller, step.operation, this.#pace);
+    else if (step.kind === "revoke") yield* guardLease(state, caller, "write", step.id, this.#pace);
+    else if (step.kind === "grant") checkCaller(state.admin.access, caller);
+    else checkRoot(state.admin.access, caller);
   }
 
   *#plain(command: PlainCommand, index: LogIndex): Work<PlainResult> {
@@ -71,6 +100,9 @@ export class Applier {
       if (state.format === 1 && step.kind !== "upgrade") {
         throw new RaftError("unsupported_version", "");
       }
+      const { caller } = step;
+      if (caller !== undefined && state.admin.access.isEnabled) yield* this.#guard(step, caller);
+      if (this.#isOverQuota && mayGrow(step)) throw new RaftError("quota_exceeded", "");
       if (step.kind === "write") {
         const result = yield* this.#write(step.operation, entry.index);
         return { kind: "written", revision: state.revision, result };
@@ -78,7 +110,7 @@ export class Applier {
       yield* this.#perform(step, entry);
       return { kind: "done", revision: state.revision };
     } catch (error) {
-      const code = failures.find((one) => error instanceof RaftError && error.code === one);
+      const code = failureOf(error);
       if (code === undefined) throw error;
       const revision = code === "compacted" ? state.compactedRevision : state.revision;
       return { kind: "failed", revision, code };
@@ -99,6 +131,10 @@ export class Applier {
       case "limit-history":
         state.limits = step.limits;
         yield* this.#commit(state.history.end);
+        break;
+      case "administer":
+        state.setAdmin(changedAdmin(state.admin, step.change));
+        this.#pace.add(8 * (state.admin.access.users.size + state.admin.access.roles.size));
         break;
       case "grant": {
         if (state.leases.get(step.id) !== undefined) throw new RaftError("lease_exists", "");

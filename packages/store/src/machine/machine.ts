@@ -3,6 +3,7 @@ import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { decodeStoreCommand, isUnsupported, mayGrow } from "../format/command.ts";
 import { restoreState } from "../format/restorer.ts";
 import { encodeStoreSnapshot } from "../format/snapshot.ts";
+import type { Admin } from "../model/admin.ts";
 import { byteArrayOf, byteStringOf } from "../model/bytes.ts";
 import { endOfKeys, type Revision } from "../model/keys.ts";
 import { historyDefault, storeFormat } from "../model/limits.ts";
@@ -36,6 +37,8 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   readonly #observer: MachineObserver;
   #applier: Applier;
   #view: View | undefined;
+  /** Stands for that of the state while a snapshot is being restored. */
+  #lastAdmin: Admin | undefined;
   #isChanging = false;
   #isBlank = true;
   readonly snapshots: MemorySnapshots;
@@ -63,6 +66,16 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
 
   get format(): number {
     return this.#applier.state.format;
+  }
+
+  get admin(): Admin {
+    return this.#lastAdmin ?? this.#applier.state.admin;
+  }
+
+  /** The size of the keys, the leases and the history, in bytes. It is the same on all members. */
+  get sizeBytes(): number {
+    const { heapBytes, arrayBytes, historyBytes } = this.#applier.state;
+    return heapBytes + arrayBytes + historyBytes;
   }
 
   /** Whether it has had neither a command nor a snapshot. */
@@ -143,6 +156,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
 
   async #restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#begin();
+    this.#lastAdmin = this.admin;
     this.#observer.onRestoring();
     // The old state is released first, so that two are in memory only if somebody still reads it.
     const state = new State();
@@ -152,6 +166,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
       for (const lease of some) this.#observer.onGranted(lease);
       if (this.#pace.spend(2 * some.length)) await this.#pace.rest();
     }
+    this.#lastAdmin = undefined;
     this.#observer.onRevision(state.revision);
     this.#settle();
   }

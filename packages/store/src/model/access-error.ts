@@ -1,6 +1,25 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
 
-const meanings = {
+/** Why the rules can refuse a call, or a change of them. Results have the places in this list. */
+export const accessFlaws = [
+  "anonymous",
+  "stale-login",
+  "denied",
+  "user-exists",
+  "user-not-found",
+  "role-exists",
+  "role-not-found",
+  "role-not-granted",
+  "permission-not-granted",
+  "no-root-user",
+  "no-root-role",
+  "root-needed",
+] as const;
+
+/** One of them. */
+export type AccessFlaw = (typeof accessFlaws)[number];
+
+const meanings: Record<AccessFlaw, readonly [ErrorCode, string]> = {
   anonymous: ["unauthenticated", "the store controls access: log in as one of its users"],
   "stale-login": ["unauthenticated", "the user has a new password, or is deleted: log in again"],
   denied: ["permission_denied", "no role of the user permits this"],
@@ -13,13 +32,7 @@ const meanings = {
   "no-root-user": ["invalid_change", "add the user root first"],
   "no-root-role": ["invalid_change", "give the user root the role root first"],
   "root-needed": ["invalid_change", "the user root keeps the role root while access is controlled"],
-} as const satisfies Record<string, readonly [ErrorCode, string]>;
-
-/** Why the rules refuse a call, or a change of them. */
-export type AccessFlaw = keyof typeof meanings;
-
-/** All of them. Results have their places in this list. */
-export const accessFlaws: readonly AccessFlaw[] = Object.keys(meanings) as AccessFlaw[];
+};
 
 /** A refusal by the rules, with the code `unauthenticated`, `permission_denied` or `invalid_change`. */
 export class AccessError extends RaftError {

@@ -4,9 +4,14 @@ import type { KeyRange } from "./keys.ts";
 /** The name of the user who must exist while access is controlled, and of the role that may do anything. */
 export const root: ByteString = "root";
 
+/** What a permission can allow. Commands and snapshots have the places in this list, and in the next. */
+export const rights = ["read", "write", "both"] as const;
+/** What an alarm can be about. */
+export const alarmKinds = ["no-space", "corrupt"] as const;
+
 /** What the users of a role may do with some keys. */
 export interface Permission extends KeyRange {
-  readonly may: "read" | "write" | "both";
+  readonly may: (typeof rights)[number];
 }
 
 /** Somebody who can log in. */
@@ -34,7 +39,7 @@ export interface AccessRules {
 
 /** Trouble that lasts until somebody clears it. With `no-space`, the store refuses all that may grow it. */
 export interface Alarm {
-  readonly kind: "no-space" | "corrupt";
+  readonly kind: (typeof alarmKinds)[number];
   /** Whom it is about. */
   readonly member: ByteString;
 }

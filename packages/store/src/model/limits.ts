@@ -3,8 +3,17 @@
 /** The longest key, in bytes. The shortest has one byte. */
 export const keyBytesMax = 1024;
 
-/** The longest value, in bytes. */
+/** The longest value of format 1, and so of a plain put, in bytes. */
 export const valueBytesMax: number = 1024 * 1024;
+
+/** The longest value from format 2 on, in bytes. */
+export const storedValueBytesMax: number = 1536 * 1024;
+
+/** The longest note, in bytes. Names of users, roles and notes may be as long as keys. */
+export const noteBytesMax: number = 16 * 1024;
+
+/** The most that users, roles, alarms and notes may take together, in bytes. */
+export const adminBytesMax: number = 1024 * 1024;
 
 /** The most comparisons in a transaction, and operations in a branch. Nested ones share what is left. */
 export const operationCountMax = 128;

@@ -2,7 +2,12 @@ import { RaftError, shown } from "@quorate/core";
 import type { Bytes, ByteString } from "./bytes.ts";
 import { endOfKeys, isInRange, type KeyRange, type LeaseId, noLease } from "./keys.ts";
 import { isLeaseId } from "./lease-id.ts";
-import { keyBytesMax, operationCountMax, operationTotalMax, valueBytesMax } from "./limits.ts";
+import {
+  keyBytesMax,
+  operationCountMax,
+  operationTotalMax,
+  storedValueBytesMax,
+} from "./limits.ts";
 import type { Comparison, Operation, PutOperation, RangeRequest } from "./operations.ts";
 
 // All checks throw `invalid_argument` or `too_large`. Commands have the places of these words in their lists.
@@ -27,6 +32,12 @@ export function checkOperation(operation: Operation): void {
   if (totalOf(operation, operationCountMax) > operationTotalMax) throw tooMany();
   checkFields(operation);
   writesOf(operation);
+}
+
+/** Whether `operation` changes nothing, on any of its branches. */
+export function onlyReads(operation: Operation): boolean {
+  if (operation.kind !== "transaction") return operation.kind === "range";
+  return operation.success.every(onlyReads) && operation.failure.every(onlyReads);
 }
 
 /** Checks a read of keys. */
@@ -135,11 +146,12 @@ function checkComparison(comparison: Comparison): void {
 }
 
 function checkValue(value: Bytes): void {
-  if (value instanceof Uint8Array) checkLength("a value", value, valueBytesMax);
-  else checkString("a value", value, valueBytesMax);
+  if (value instanceof Uint8Array) checkLength("a value", value, storedValueBytesMax);
+  else checkString("a value", value, storedValueBytesMax);
 }
 
-function checkString(name: string, bytes: ByteString, bytesMax: number): void {
+/** Checks that `bytes`, which are called `name`, are a byte string within a limit. */
+export function checkString(name: string, bytes: ByteString, bytesMax: number): void {
   if (typeof bytes !== "string" || beyondByte.test(bytes)) {
     throw invalid(`${name} must be a string with one character per byte`);
   }

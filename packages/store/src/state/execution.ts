@@ -1,4 +1,4 @@
-import { type LogIndex, RaftError } from "@quorate/core";
+import { assert, type LogIndex, RaftError } from "@quorate/core";
 import { compareBytes } from "../model/bytes.ts";
 import { type KeyValue, noLease } from "../model/keys.ts";
 import { resultBytesMax } from "../model/limits.ts";
@@ -14,6 +14,7 @@ import type { Pace, Work } from "../tree/work.ts";
 import { eachKey, findRange } from "./range.ts";
 import type { State } from "./state.ts";
 import { effortOf, live, tombstone } from "./version.ts";
+import type { View } from "./view.ts";
 
 const absent = tombstone("", 0, 0);
 
@@ -50,22 +51,11 @@ export class Execution {
 
   /** Chooses all branches before anything changes. */
   *#decide(transaction: TransactionOperation): Work {
-    let holds = true;
-    for (const comparison of transaction.comparisons) holds &&= yield* this.#holds(comparison);
+    const holds = yield* allHold(this.#state, transaction, this.#pace);
     if (holds) (this.#succeeding ??= new Set()).add(transaction);
     for (const operation of holds ? transaction.success : transaction.failure) {
       if (operation.kind === "transaction") yield* this.#decide(operation);
     }
-  }
-
-  *#holds(comparison: Comparison): Work<boolean> {
-    let holds = comparison.target !== "value" && isMet(comparison, absent);
-    yield* eachKey(this.#state, comparison, this.#pace, (version) => {
-      this.#pace.add(comparison.target === "value" ? effortOf(version) : 0);
-      holds = isMet(comparison, version);
-      return holds;
-    });
-    return holds;
   }
 
   *#perform(operation: Operation): Work<OperationResult> {
@@ -139,6 +129,37 @@ export class Execution {
     if (this.#resultBytes > resultBytesMax) throw new RaftError("too_large", "");
     return entry;
   }
+}
+
+/** Answers an operation that changes nothing, on any of its branches. Its result has no limit. */
+export function* inspect(view: View, operation: Operation, pace: Pace): Work<OperationResult> {
+  if (operation.kind === "range") {
+    return { kind: "range", ...(yield* findRange(view, operation, pace)) };
+  }
+  assert(operation.kind === "transaction", "an operation that only reads is inspected");
+  const succeeded = yield* allHold(view, operation, pace);
+  const results: OperationResult[] = [];
+  for (const inner of succeeded ? operation.success : operation.failure) {
+    results.push(yield* inspect(view, inner, pace));
+    if (pace.spend(1)) yield;
+  }
+  return { kind: "transaction", succeeded, results };
+}
+
+function* allHold(view: View, transaction: TransactionOperation, pace: Pace): Work<boolean> {
+  let holds = true;
+  for (const comparison of transaction.comparisons) holds &&= yield* held(view, comparison, pace);
+  return holds;
+}
+
+function* held(view: View, comparison: Comparison, pace: Pace): Work<boolean> {
+  let holds = comparison.target !== "value" && isMet(comparison, absent);
+  yield* eachKey(view, comparison, pace, (version) => {
+    pace.add(comparison.target === "value" ? effortOf(version) : 0);
+    holds = isMet(comparison, version);
+    return holds;
+  });
+  return holds;
 }
 
 function isMet(comparison: Comparison, entry: KeyValue): boolean {

@@ -1,3 +1,5 @@
+import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
+import { type Admin, blankAdmin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
 import { type KeyValue, noLease, type Revision } from "../model/keys.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
@@ -35,8 +37,13 @@ export class State implements View {
   /** What the history counts towards its limit. */
   historyBytes = 0;
   readonly #keySum = new HashSum();
-  /** Of the history and the leases. */
+  /** Of the history, the leases and the administration. */
   readonly #otherSum = new HashSum();
+  #admin = blankAdmin;
+
+  get admin(): Admin {
+    return this.#admin;
+  }
 
   /** The state as it is now, for good. Not within a transaction. */
   view(): View {
@@ -48,6 +55,7 @@ export class State implements View {
       limits: this.limits,
       keys: this.keys.copy(),
       history: this.history.view(),
+      admin: this.#admin,
       leases: this.leases.copy(),
       attachments: this.attachments.copy(),
     };
@@ -94,6 +102,12 @@ export class State implements View {
       if (after.version === 0 && keys.get(after.key) === after) keys.delete(after.key);
       if (pace.spend(after.version === 0 ? 3 : 0.5)) yield;
     }
+  }
+
+  setAdmin(admin: Admin): void {
+    this.#countAdmin(-1);
+    this.#admin = admin;
+    this.#countAdmin(1);
   }
 
   addLease(lease: Lease): void {
@@ -151,6 +165,16 @@ export class State implements View {
     this.historyBytes += sign * (changeBytes + after.key.length + (previous?.value.length ?? 0));
     this.#otherSum.count(after, sign);
     if (previous !== undefined) this.#otherSum.count(previous, sign);
+  }
+
+  #countAdmin(sign: number): void {
+    if (isBlankAdmin(this.#admin)) return;
+    const hash = new Hash();
+    pourAdmin(this.#admin, {
+      number: (number) => hash.number(number),
+      bytes: (bytes) => hash.word(bytes.length).bytes(bytes),
+    });
+    this.#otherSum.count(hash, sign);
   }
 
   #countLease({ key, ttlMs, serial }: Lease, sign: number): void {

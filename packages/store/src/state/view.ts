@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import type { Admin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import { type LeaseId, prefixRange, type Revision } from "../model/keys.ts";
@@ -34,6 +35,7 @@ export interface View extends StateHead {
   readonly keys: Readable<Version>;
   /** All changes from `compactedRevision` on. */
   readonly history: TapeView<Change>;
+  readonly admin: Admin;
   readonly leases: Readable<Lease>;
   /** For each key that has a lease, the id followed by the key. */
   readonly attachments: Readable<Keyed>;

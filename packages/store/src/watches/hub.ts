@@ -35,12 +35,12 @@ export class WatchHub implements WatcherHost {
     return this.#all.size;
   }
 
-  /** Begins to watch the changes after the revision `after`. Throws `busy`. */
-  open(request: WatchRequest, after: Revision): RawWatch {
+  /** Begins to watch the changes after the revision `after`. Throws `busy`. See `Watcher` for `review`. */
+  open(request: WatchRequest, after: Revision, review?: () => void): RawWatch {
     if (this.count >= watchCountMax) {
       throw new RaftError("busy", `${this.count} watches are open: close those that are not read`);
     }
-    const watcher = new Watcher(this, ++this.#serial, { ...request }, after);
+    const watcher = new Watcher(this, ++this.#serial, { ...request }, after, review);
     this.#all.add(watcher);
     this.listen(watcher);
     return watcher;

@@ -53,6 +53,7 @@ export class Watcher implements RawWatch, Ranged {
   readonly serial: number;
   readonly #host: WatcherHost;
   readonly #request: WatchRequest;
+  readonly #review: (() => void) | undefined;
   /** Everything up to here was returned, or not asked for. */
   #told: Revision;
   #queue = new Queue();
@@ -66,13 +67,20 @@ export class Watcher implements RawWatch, Ranged {
   #wake: (() => void) | undefined;
   #end: RaftError | "closed" | undefined;
 
-  /** Reports the changes after the revision `after`. */
-  constructor(host: WatcherHost, serial: number, request: WatchRequest, after: Revision) {
+  /** Reports the changes after the revision `after`. Ends with what `review` throws before any batch. */
+  constructor(
+    host: WatcherHost,
+    serial: number,
+    request: WatchRequest,
+    after: Revision,
+    review?: () => void,
+  ) {
     this.from = request.key;
     this.to = endOf(request);
     this.serial = serial;
     this.#host = host;
     this.#request = request;
+    this.#review = review;
     this.#told = after;
     this.#heardAfter = after;
     this.#heardUntil = after;
@@ -98,6 +106,7 @@ export class Watcher implements RawWatch, Ranged {
         const batch = this.#view === undefined ? this.#take() : await this.#catchUp(this.#view);
         if (this.#end !== undefined) break;
         if (batch !== undefined) {
+          if (batch.changes.length > 0) this.#pass();
           const isNews = batch.changes.length > 0 || (batch.isCurrent && !this.#isCurrent);
           this.#told = batch.revision;
           if (!isNews) continue;
@@ -159,6 +168,17 @@ export class Watcher implements RawWatch, Ranged {
   wake(): void {
     this.#wake?.();
     this.#wake = undefined;
+  }
+
+  /** Throws, and ends the watch where it is, if it fails its review. */
+  #pass(): void {
+    try {
+      this.#review?.();
+    } catch (error) {
+      this.#heardUntil = this.#told;
+      this.end(error instanceof RaftError ? error : "closed");
+      throw error;
+    }
   }
 
   /** The complete revisions in the queue; undefined if it is not their turn, or there is nothing to say. */

@@ -1,4 +1,5 @@
 import {
+  type AdminChange,
   type Bytes,
   type Comparison,
   decodeStoreCommand,
@@ -26,7 +27,7 @@ export function describeStoreCommand(data: Uint8Array): string {
     case "delete":
       return `delete ${quoted(command.key)}`;
     case "steps":
-      return command.steps.map(describeStep).join("; ");
+      return command.steps.map((step) => describeStep(step) + describeCaller(step)).join("; ");
     case "malformed":
     case "unsupported":
       return describeUnreadable(command, data);
@@ -48,7 +49,26 @@ function describeStep(step: Step): string {
     case "revoke":
     case "expire":
       return `${step.kind} lease ${step.id}`;
+    case "administer":
+      return describeAdminChange(step.change);
   }
+}
+
+function describeCaller({ caller }: Step): string {
+  return caller === undefined || caller.user === "" ? "" : ` as ${quoted(caller.user)}`;
+}
+
+/** Leaves out secrets, and the hashes of passwords. */
+function describeAdminChange(change: AdminChange): string {
+  const words: string[] = [change.kind];
+  if ("user" in change) words.push(quoted(change.user));
+  if ("role" in change) words.push(quoted(change.role));
+  if ("permission" in change) words.push(change.permission.may, describeKeys(change.permission));
+  if ("range" in change) words.push(describeKeys(change.range));
+  if ("alarm" in change) words.push(change.alarm.kind, "of", quoted(change.alarm.member));
+  if ("name" in change) words.push(quoted(change.name), "=", beginningOf(change.text));
+  if (change.kind === "enable" || change.kind === "disable") words.push("access control");
+  return words.join(" ");
 }
 
 function describeLimits({ countMax, bytesMax }: HistoryLimits): string {

@@ -45,6 +45,8 @@ function stateAfter(
       if (command.revision <= state.compactedRevision) throw new Refusal("compacted");
       if (command.revision > state.revision) throw new Refusal("future_revision");
       return { ...state, compactedRevision: command.revision };
+    case "administer":
+      throw new Refusal("invalid_argument");
     case "limit-history":
       return { ...state, limits: command.limits };
     case "grant": {

@@ -1,0 +1,147 @@
+import { pourPermission, pourRange } from "../admin/fields.ts";
+import {
+  type Admin,
+  type AdminChange,
+  type Alarm,
+  alarmKinds,
+  type Permission,
+  rights,
+  type User,
+} from "../model/admin.ts";
+import type { ByteString } from "../model/bytes.ts";
+import { noteBytesMax } from "../model/limits.ts";
+import { endFrom } from "./operation.ts";
+import type { Reader } from "./reader.ts";
+import type { Writer } from "./writer.ts";
+
+/** What can be changed. Commands have the places in this list. */
+export const changeKinds: readonly AdminChange["kind"][] = [
+  "enable",
+  "disable",
+  "add-user",
+  "delete-user",
+  "set-password",
+  "grant-role",
+  "revoke-role",
+  "add-role",
+  "delete-role",
+  "permit",
+  "forbid",
+  "raise",
+  "clear",
+  "note",
+];
+
+/** Writes a change that has been checked. */
+export function writeAdminChange(writer: Writer, change: AdminChange): void {
+  writer.number(changeKinds.indexOf(change.kind));
+  switch (change.kind) {
+    case "enable":
+      writer.bytes(change.secret);
+      break;
+    case "disable":
+      break;
+    case "add-user":
+      writer.bytes(change.user).flag(change.passwordHash !== undefined);
+      if (change.passwordHash !== undefined) writer.bytes(change.passwordHash);
+      break;
+    case "delete-user":
+      writer.bytes(change.user);
+      break;
+    case "set-password":
+      writer.bytes(change.user).bytes(change.passwordHash);
+      break;
+    case "grant-role":
+    case "revoke-role":
+      writer.bytes(change.user).bytes(change.role);
+      break;
+    case "add-role":
+    case "delete-role":
+      writer.bytes(change.role);
+      break;
+    case "permit":
+      pourPermission(change.permission, writer.bytes(change.role));
+      break;
+    case "forbid":
+      pourRange(change.range, writer.bytes(change.role));
+      break;
+    case "raise":
+    case "clear":
+      writer.number(alarmKinds.indexOf(change.alarm.kind)).bytes(change.alarm.member);
+      break;
+    case "note":
+      writer.bytes(change.name).bytes(change.text).flag(change.ifAbsent);
+      break;
+  }
+}
+
+/** The next change. */
+export function adminChangeFrom(reader: Reader): AdminChange {
+  const kind = reader.choice(changeKinds);
+  switch (kind) {
+    case "enable":
+      return { kind, secret: reader.string() };
+    case "disable":
+      return { kind };
+    case "add-user": {
+      const user = reader.string();
+      return reader.flag() ? { kind, user, passwordHash: reader.string() } : { kind, user };
+    }
+    case "delete-user":
+      return { kind, user: reader.string() };
+    case "set-password":
+      return { kind, user: reader.string(), passwordHash: reader.string() };
+    case "grant-role":
+    case "revoke-role":
+      return { kind, user: reader.string(), role: reader.string() };
+    case "add-role":
+    case "delete-role":
+      return { kind, role: reader.string() };
+    case "permit":
+      return { kind, role: reader.string(), permission: permissionFrom(reader) };
+    case "forbid":
+      return { kind, role: reader.string(), range: { key: reader.string(), end: endFrom(reader) } };
+    case "raise":
+    case "clear":
+      return { kind, alarm: alarmFrom(reader) };
+    case "note":
+      return { kind, name: reader.string(), text: textFrom(reader), ifAbsent: reader.flag() };
+  }
+}
+
+/** The next `Admin`, as `pourAdmin` gives it to a writer. */
+export function adminFrom(reader: Reader): Admin {
+  const named = <Item>(next: (reader: Reader) => Item): Map<ByteString, Item> =>
+    new Map(reader.list(() => [reader.string(), next(reader)] as const));
+  return {
+    access: {
+      isEnabled: reader.flag(),
+      revision: reader.number(),
+      secret: reader.string(),
+      users: named(userFrom),
+      roles: named(() => reader.list(() => permissionFrom(reader))),
+    },
+    alarms: reader.list(() => alarmFrom(reader)),
+    notes: named(textFrom),
+  };
+}
+
+function userFrom(reader: Reader): User {
+  return {
+    passwordHash: reader.flag() ? reader.string() : undefined,
+    roles: reader.list(() => reader.string()),
+    revision: reader.number(),
+  };
+}
+
+function permissionFrom(reader: Reader): Permission {
+  return { key: reader.string(), end: endFrom(reader), may: reader.choice(rights) };
+}
+
+function alarmFrom(reader: Reader): Alarm {
+  return { kind: reader.choice(alarmKinds), member: reader.string() };
+}
+
+function textFrom(reader: Reader): ByteString {
+  return reader.string(reader.number(noteBytesMax));
+}

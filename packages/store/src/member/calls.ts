@@ -1,0 +1,237 @@
+import { RaftError } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import type { Step } from "../format/command.ts";
+import type { AdminChange, Caller } from "../model/admin.ts";
+import { endOfKeys, type KeyRange, type LeaseId, type Revision } from "../model/keys.ts";
+import type { HistoryLimits } from "../model/limits.ts";
+import type { Operation, OperationResult, RangeRequest } from "../model/operations.ts";
+import type {
+  LeaseState,
+  RawPage,
+  RawStore,
+  RawWatch,
+  RawWriteOptions,
+  RawWritten,
+  ScanRequest,
+  StoreReadOptions,
+  WatchRequest,
+} from "../model/raw-store.ts";
+import {
+  checkChoice,
+  checkLeaseId,
+  checkOperation,
+  checkRange,
+  checkRangeRequest,
+  checkWhole,
+  onlyReads,
+} from "../model/rules.ts";
+import { checkCaller } from "../admin/rights.ts";
+import { inspect } from "../state/execution.ts";
+import { guardLease, guardOperation, guardRead } from "../state/guard.ts";
+import { findKey, findRange } from "../state/range.ts";
+import { keysOfLease, type View } from "../state/view.ts";
+import { type Home, unstarted } from "./home.ts";
+import type { Written } from "./writes.ts";
+
+/** At about this size a page of a scan is full, in bytes. */
+const pageBytesMax = 1024 * 1024;
+
+/** What a transaction that only reads has found. */
+export interface RawRead {
+  readonly revision: Revision;
+  readonly result: OperationResult;
+}
+
+/**
+ * The store as a member offers it to one caller. While access is controlled, calls reject with an
+ * `AccessError` unless the caller may make them, and a watch ends with one at the first changes that the
+ * caller may no longer read.
+ *
+ * - Reading, comparing and watching keys need `read`, changing them `write`, and both with `previous`.
+ * - To attach a key to a lease, to renew it or to revoke it needs `write` for all its keys; to list it or its
+ *   keys, `read`.
+ * - `compact`, `limitHistory` and `administer` need the role `root`. `close` does nothing.
+ */
+export interface GuardedStore extends RawStore {
+  /** Answers a transaction that changes nothing, without the log. Rejects as `range` does. */
+  read(operation: Operation, options?: StoreReadOptions): Promise<RawRead>;
+  /** Changes users, roles, alarms or notes. Rejects with an `AccessError` if the rules refuse that. */
+  administer(change: AdminChange, options?: RawWriteOptions): Promise<RawWritten>;
+}
+
+/** The calls to a member. A write is checked when it is applied, and a read against the state that it reads. */
+export class StoreCalls implements GuardedStore {
+  readonly #home: Home;
+  /** Undefined for the member's own process, which may do anything. */
+  readonly #caller: Caller | undefined;
+
+  constructor(home: Home, caller: Caller | undefined) {
+    this.#home = home;
+    this.#caller = caller;
+  }
+
+  async range(request: RangeRequest, options: StoreReadOptions = {}): Promise<RawPage> {
+    checkRangeRequest(request);
+    const { views } = this.#home.running;
+    const view = views.atHand(options) ?? (await views.fresh(options));
+    this.#guardRead(view, request);
+    const { entries, more, count } =
+      request.end === undefined
+        ? findKey(view, request)
+        : await this.#home.pace.run(findRange(view, request, this.#home.pace));
+    return { entries, more, count, revision: view.revision };
+  }
+
+  async read(operation: Operation, options: StoreReadOptions = {}): Promise<RawRead> {
+    checkOperation(operation);
+    if (!onlyReads(operation))
+      throw new RaftError("invalid_argument", "a read must change nothing");
+    const { pace, running } = this.#home;
+    const view = await running.views.fresh(options);
+    const caller = this.#caller;
+    if (caller !== undefined) await pace.run(guardOperation(view, caller, operation, pace));
+    return { revision: view.revision, result: await pace.run(inspect(view, operation, pace)) };
+  }
+
+  async *scan(
+    request: ScanRequest,
+    options: StoreReadOptions = {},
+  ): AsyncGenerator<RawPage, undefined> {
+    checkRangeRequest(request);
+    const { revision, descending, keysOnly, limit: wanted = 0 } = request;
+    let { key, end } = request;
+    const view = await this.#home.running.views.fresh(options);
+    this.#guardRead(view, request);
+    for (let left = wanted > 0 ? wanted : Infinity; ;) {
+      const limit = Math.min(left, this.#home.options.pageCountMax);
+      const asked = { key, end, revision, descending, keysOnly, limit, bytesMax: pageBytesMax };
+      const page = await this.#home.pace.run(findRange(view, asked, this.#home.pace));
+      const last = page.entries.at(-1);
+      left -= page.entries.length;
+      yield { ...page, revision: view.revision };
+      if (!page.more || last === undefined || left === 0) return;
+      if (descending === true) end = last.key;
+      else key = `${last.key}\0`;
+      await this.#home.pace.rest();
+      // Throws if the store was closed meanwhile, or the signal aborted.
+      this.#home.running.views.patience(options);
+    }
+  }
+
+  write(operation: Operation, options: RawWriteOptions = {}): Promise<Written> {
+    const step: Step = { kind: "write", operation, caller: this.#caller };
+    return this.#home.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
+  }
+
+  async watch(request: WatchRequest, options: CallOptions = {}): Promise<RawWatch> {
+    checkRange(request);
+    const { from = 0, only = "put" } = request;
+    checkWhole("from", from);
+    checkChoice("only", only, ["put", "delete"]);
+    const { views, group } = this.#home.running;
+    const patience = views.patience(options);
+    if (from === 0) await group.catchUp(patience.left);
+    this.#guardRead(await views.reach(0, patience), request);
+    if (group.end !== undefined) throw group.end;
+    const { watches } = this.#home;
+    return watches.open(request, from === 0 ? watches.revision : from - 1, this.#review(request));
+  }
+
+  compact(revision: Revision, options?: RawWriteOptions): Promise<RawWritten> {
+    return this.#submit({ kind: "compact", revision }, options);
+  }
+
+  limitHistory(limits: HistoryLimits, options?: RawWriteOptions): Promise<RawWritten> {
+    return this.#submit({ kind: "limit-history", limits }, options);
+  }
+
+  administer(change: AdminChange, options?: RawWriteOptions): Promise<RawWritten> {
+    return this.#submit({ kind: "administer", change }, options);
+  }
+
+  grant(id: LeaseId, ttlMs: number, options?: RawWriteOptions): Promise<RawWritten> {
+    return this.#submit({ kind: "grant", id, ttlMs }, options);
+  }
+
+  revoke(id: LeaseId, options?: RawWriteOptions): Promise<RawWritten> {
+    return this.#submit({ kind: "revoke", id }, options);
+  }
+
+  async renew(id: LeaseId, options: CallOptions = {}): Promise<number> {
+    checkLeaseId(id);
+    const { views, renewals } = this.#home.running;
+    const patience = views.patience(options);
+    if (this.#home.machine.format === 1) await views.reach(0, patience);
+    if (this.#caller !== undefined && this.#home.machine.admin.access.isEnabled) {
+      await this.#guardLease(await views.fresh(patience.left), "write", id);
+    }
+    return (await renewals.ask("renew", id, patience)) ?? 0;
+  }
+
+  async lease(
+    id: LeaseId,
+    options: CallOptions & { readonly keys?: boolean | undefined } = {},
+  ): Promise<LeaseState | undefined> {
+    checkLeaseId(id);
+    const { views, renewals } = this.#home.running;
+    const patience = views.patience(options);
+    const view = await views.fresh(patience.left);
+    this.#guardCaller(view);
+    if (options.keys === true) await this.#guardLease(view, "read", id);
+    const lease = view.leases.get(id);
+    const leftMs = lease && (await renewals.ask("look", id, patience));
+    if (lease === undefined || leftMs === undefined) return undefined;
+    const keys =
+      options.keys === true
+        ? await this.#home.pace.run(keysOfLease(view, id, this.#home.pace))
+        : [];
+    return { ttlMs: lease.ttlMs, leftMs: Math.min(leftMs, lease.ttlMs), keys };
+  }
+
+  async leases(after: LeaseId, limit: number, options: CallOptions = {}): Promise<LeaseId[]> {
+    checkWhole("limit", limit, 1);
+    const view = await this.#home.running.views.fresh(options);
+    this.#guardCaller(view);
+    const { isEnabled } = view.admin.access;
+    const ids: LeaseId[] = [];
+    for (const some of view.leases.walk({ from: `${after}\0`, to: endOfKeys })) {
+      for (const { key } of some) {
+        if (isEnabled) await this.#guardLease(view, "read", key);
+        if (ids.push(key) === limit) return ids;
+      }
+      if (this.#home.pace.spend(some.length / 4)) await this.#home.pace.rest();
+    }
+    return ids;
+  }
+
+  async close(): Promise<void> {
+    if (this.#caller === undefined) await this.#home.parts?.group.replica.close();
+  }
+
+  async #submit(step: Step, options: RawWriteOptions = {}): Promise<RawWritten> {
+    const { writes } = this.#home.running;
+    const written = await writes.submit({ ...step, caller: this.#caller }, options);
+    return { revision: written.revision, index: written.index, isReplay: written.isReplay };
+  }
+
+  #guardRead({ admin }: View, range: KeyRange): void {
+    if (this.#caller !== undefined) guardRead(admin.access, this.#caller, range);
+  }
+
+  async #guardLease(view: View, right: "read" | "write", id: LeaseId): Promise<void> {
+    const { pace } = this.#home;
+    if (this.#caller !== undefined) await pace.run(guardLease(view, this.#caller, right, id, pace));
+  }
+
+  #guardCaller({ admin }: View): void {
+    if (this.#caller !== undefined) checkCaller(admin.access, this.#caller);
+  }
+
+  /** What throws once the caller may no longer watch these keys. A new password is no reason. */
+  #review({ key, end }: KeyRange): (() => void) | undefined {
+    if (this.#caller === undefined) return undefined;
+    const caller = { user: this.#caller.user, since: 0 };
+    const { machine } = this.#home;
+    return () => guardRead(machine.admin.access, caller, { key, end });
+  }
+}

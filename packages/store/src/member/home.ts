@@ -1,0 +1,89 @@
+import { assert, RaftError } from "@quorate/core";
+import type { Companion } from "@quorate/runtime";
+import { LeaseTimes } from "../leases/times.ts";
+import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
+import type { MachineObserver } from "../machine/observer.ts";
+import { type Admin, blankAdmin } from "../model/admin.ts";
+import { Pace } from "../tree/work.ts";
+import { WatchHub } from "../watches/hub.ts";
+import type { CompleteMemberOptions } from "./options.ts";
+import { MemberParts } from "./parts.ts";
+
+/** All that a member consists of, and that its callers share. */
+export class Home {
+  readonly options: CompleteMemberOptions;
+  readonly machine: StoreMachine;
+  readonly companion: Companion<KvQuery, KvAnswer>;
+  /** Of all reads together. */
+  readonly pace: Pace;
+  readonly watches: WatchHub;
+  readonly adminListeners: Set<(admin: Admin) => void> = new Set();
+  /** Undefined until the replica has started. */
+  parts: MemberParts | undefined;
+  /** What the listeners have last heard. */
+  #admin = blankAdmin;
+
+  constructor(options: CompleteMemberOptions) {
+    this.options = options;
+    const { clock, sliceEffort, watchQueueCountMax } = options;
+    const times = new LeaseTimes();
+    this.pace = new Pace(sliceEffort, clock);
+    this.watches = new WatchHub(() => this.machine.view, this.pace, watchQueueCountMax);
+    this.machine = new StoreMachine(new Pace(sliceEffort, clock), this.#observer(times));
+    this.companion = {
+      awaitsCommits: true,
+      start: (host) => {
+        assert(this.parts === undefined, "a member of a store has one replica");
+        this.parts = new MemberParts(host, this.machine, times, options);
+      },
+      answer: async (request) => this.running.answer(request),
+      stop: () => this.watches.stop(this.running.stop()),
+    };
+  }
+
+  /** The parts. Throws before the replica has started, and after it has ended. */
+  get running(): MemberParts {
+    const { parts } = this;
+    if (parts === undefined) throw unstarted();
+    if (parts.group.end !== undefined) throw parts.group.end;
+    return parts;
+  }
+
+  #observer(times: LeaseTimes): MachineObserver {
+    const { watches } = this;
+    return {
+      onChange: (change) => watches.onChange(change),
+      onRevision: (revision) => watches.onRevision(revision),
+      onGranted: (lease) => {
+        times.add(lease, this.options.clock.now());
+        this.parts?.expiry.observe();
+      },
+      onEnded: (lease) => times.remove(lease.key),
+      onRestoring: () => {
+        times.clear();
+        watches.onRestoring();
+      },
+      onSettled: () => {
+        watches.onSettled();
+        this.parts?.views.onSettled();
+        this.#tellAdmin();
+      },
+    };
+  }
+
+  #tellAdmin(): void {
+    const { admin } = this.machine;
+    if (admin === this.#admin) return;
+    this.#admin = admin;
+    // Not from within the state machine, which an exception would stop.
+    for (const listener of this.adminListeners) void Promise.resolve(admin).then(listener);
+  }
+}
+
+/** The error of a call to a member that has no replica yet. */
+export function unstarted(): RaftError {
+  return new RaftError(
+    "unavailable",
+    "start a replica with the stateMachine and companion of the store",
+  );
+}
