@@ -1,9 +1,14 @@
 import { RaftError } from "@quorate/node";
 import { anonymous, StoreMember } from "@quorate/store";
-import type { Served } from "./api/call.ts";
+import { type Served, served } from "./api/call.ts";
 import type { EtcdNode } from "./api/node.ts";
 import { type EtcdServerOptions, limitsOf } from "./api/options.ts";
 import { Standing } from "./api/standing.ts";
+import { Calls } from "./calls/calls.ts";
+import { methodsOf } from "./calls/methods.ts";
+import { openDoor } from "./door/door.ts";
+import { healthService } from "./grpc/health.ts";
+import { Health } from "./proto/health_pb.ts";
 
 /** A server of etcd's API. */
 export interface EtcdServer {
@@ -47,12 +52,19 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     }),
     admit: () => {},
   };
-  const services: readonly Served[] = [];
-  return {
-    urls: services.map(() => ""),
-    metricsUrls: [],
-    async close() {
-      for (const part of parts.splice(0).toReversed()) await part.close();
-    },
+  const services: readonly Served[] = [served(Health, healthService)];
+  const { onError = () => {} } = options;
+  const calls = new Calls({ methods: methodsOf(services), standing, limits, onError });
+  let closing: Promise<void> | undefined;
+  const close = async (): Promise<void> => {
+    for (const part of parts.toReversed()) await part.close();
   };
+  try {
+    const door = await openDoor(calls, options);
+    parts.push(door);
+    return { urls: door.urls, metricsUrls: door.metricsUrls, close: () => (closing ??= close()) };
+  } catch (error) {
+    await close();
+    throw error;
+  }
 }

@@ -1,0 +1,39 @@
+/** Counts the bytes that the server holds for its clients: requests, and answers that have not left. */
+export class Budget {
+  readonly bytesMax: number;
+  bytes = 0;
+  /** How many accounts have any. */
+  holderCount = 0;
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax;
+  }
+}
+
+/** The part of one connection. */
+export class Account {
+  readonly #budget: Budget;
+  #bytes = 0;
+
+  constructor(budget: Budget) {
+    this.#budget = budget;
+  }
+
+  /**
+   * Whether the budget is spent, and this connection has at least its share of it. So a client that stops
+   * reading, or never completes its requests, is refused, and the others are not.
+   */
+  get isOverdrawn(): boolean {
+    const { bytes, bytesMax, holderCount } = this.#budget;
+    return bytes > bytesMax && this.#bytes * holderCount >= bytesMax;
+  }
+
+  /** Adds `bytes`, which may be negative. */
+  add(bytes: number): void {
+    const budget = this.#budget;
+    if (this.#bytes === 0) budget.holderCount += 1;
+    this.#bytes += bytes;
+    budget.bytes += bytes;
+    if (this.#bytes === 0) budget.holderCount -= 1;
+  }
+}

@@ -1,0 +1,115 @@
+import type { Message } from "@bufbuild/protobuf";
+import { Code, EtcdError, etcdError } from "../api/errors.ts";
+import type { EtcdLimits } from "../api/limits.ts";
+import type { EtcdDoorLimits } from "../api/options.ts";
+import type { Standing } from "../api/standing.ts";
+import { Account, Budget } from "./budget.ts";
+import { Exchange, type ExchangeHost, type Metadata, type Outlet } from "./exchange.ts";
+import type { Method } from "./methods.ts";
+
+/** What the calls of a server are made with. */
+export interface CallsOptions {
+  readonly methods: ReadonlyMap<string, Method>;
+  readonly standing: Pick<Standing, "leader" | "isLearner">;
+  readonly limits: EtcdLimits & EtcdDoorLimits;
+  readonly onError: (error: unknown) => void;
+}
+
+/** After this many election timeouts without a leader, streams that need one are ended. */
+const leaderlessCountMax = 3;
+/** How much larger than `requestBytesMax` a message may be that is still read, and refused in etcd's words. */
+const messageMarginBytes = 512 * 1024;
+
+/** All calls that are under way, whichever way they came. */
+export class Calls implements ExchangeHost {
+  readonly methods: ReadonlyMap<string, Method>;
+  readonly limits: EtcdLimits & EtcdDoorLimits;
+  /** The largest message of a client. */
+  readonly messageBytesMax: number;
+  readonly onError: (error: unknown) => void;
+  readonly #standing: CallsOptions["standing"];
+  readonly #budget: Budget;
+  readonly #open = new Set<Exchange>();
+  readonly #timer: NodeJS.Timeout;
+  #leaderlessCount = 0;
+  #isClosed = false;
+  #onEmpty: (() => void) | undefined;
+
+  constructor({ methods, standing, limits, onError }: CallsOptions) {
+    this.methods = methods;
+    this.limits = limits;
+    this.messageBytesMax = limits.requestBytesMax + messageMarginBytes;
+    this.onError = onError;
+    this.#standing = standing;
+    this.#budget = new Budget(limits.bufferedBytesMax);
+    this.#timer = setInterval(() => this.#sweep(), limits.electionMs).unref();
+  }
+
+  get count(): number {
+    return this.#open.size;
+  }
+
+  /** The bytes of requests, and of answers that have not left. */
+  get bufferedBytes(): number {
+    return this.#budget.bytes;
+  }
+
+  /** An account for a new connection. */
+  newAccount(): Account {
+    return new Account(this.#budget);
+  }
+
+  /** A new call. Have it `begin` once `outlet` is ready. */
+  open(method: Method, metadata: Metadata, outlet: Outlet, account: Account): Exchange {
+    const exchange = new Exchange(this, method, metadata, outlet, account);
+    this.#open.add(exchange);
+    return exchange;
+  }
+
+  refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined {
+    const { method, needsLeader, account } = exchange;
+    if (this.#isClosed) return etcdError("stopped");
+    if (this.#open.size > this.limits.callCountMax || account.isOverdrawn) {
+      return etcdError("tooManyRequests");
+    }
+    if (this.#standing.isLearner && !isForLearners(method, request)) {
+      return etcdError("notSupportedForLearner");
+    }
+    return needsLeader && this.#standing.leader === 0 ? etcdError("noLeader") : undefined;
+  }
+
+  onDone(exchange: Exchange): void {
+    this.#open.delete(exchange);
+    if (this.#open.size === 0) this.#onEmpty?.();
+  }
+
+  /** Refuses new calls, ends those that may wait for ever, and gives the others `drainMs`. Call it once. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    const stopped = etcdError("stopped");
+    for (const exchange of this.#open) if (exchange.isOpenEnded) exchange.end(stopped);
+    if (this.#open.size === 0) return;
+    const timer = setTimeout(() => this.#onEmpty?.(), this.limits.drainMs);
+    await new Promise<void>((resolve) => (this.#onEmpty = resolve));
+    clearTimeout(timer);
+    for (const exchange of this.#open) exchange.end(stopped);
+  }
+
+  #sweep(): void {
+    this.#leaderlessCount = this.#standing.leader === 0 ? this.#leaderlessCount + 1 : 0;
+    const noLeader = this.#leaderlessCount >= leaderlessCountMax && etcdError("noLeader");
+    const tooOld = performance.now() - this.limits.handshakeMs;
+    for (const exchange of this.#open) {
+      if (noLeader && exchange.needsLeader && exchange.method.givesStream) exchange.end(noLeader);
+      else if ((exchange.waitsSince ?? Infinity) < tooOld) {
+        exchange.end(new EtcdError(Code.deadlineExceeded, "the request took too long to arrive"));
+      }
+    }
+  }
+}
+
+function isForLearners({ path }: Method, request: Message | undefined): boolean {
+  if (/^\/etcdserverpb\.Maintenance\/(Status|Snapshot)$/.test(path)) return true;
+  return request !== undefined && "serializable" in request && request.serializable === true;
+}

@@ -1,0 +1,247 @@
+import type { Message } from "@bufbuild/protobuf";
+import type { Call, Sink } from "../api/call.ts";
+import { Code, EtcdError, etcdError } from "../api/errors.ts";
+import { statusOf, statusOfWrite } from "../api/status.ts";
+import type { Account } from "./budget.ts";
+import { Inbox } from "./inbox.ts";
+import type { Answer, Method } from "./methods.ts";
+
+/** What a client says about a call besides its requests. */
+export interface Metadata extends Omit<Call, "signal"> {
+  /** Whether the call is to fail if this member has no leader. */
+  readonly needsLeader: boolean;
+}
+
+/** The way back to the client. */
+export interface Outlet {
+  /** Sends a message of a stream. After false, it calls `onRoom` of the exchange once there is room again. */
+  write(answer: Answer): boolean;
+  /** Ends the call: with a status if it has failed, with its only answer, or with nothing more. Comes once. */
+  finish(outcome: EtcdError | Answer | undefined): void;
+  /** Stops reading requests, or carries on. */
+  hold(isHeld: boolean): void;
+}
+
+/** What an exchange needs of its server. */
+export interface ExchangeHost {
+  /** Why the call is refused, if it is. A stream of requests begins without one. */
+  refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined;
+  /** The call is over, and its handler has settled. */
+  onDone(exchange: Exchange): void;
+  onError(error: unknown): void;
+}
+
+/** At this many waiting requests, a stream is no longer read. */
+const waitingCountMax = 64;
+/** What a waiting request counts besides its bytes. */
+const requestOverheadBytes = 128;
+
+const settled = Promise.resolve();
+/** Why a call is over whose handler has ended well. An error takes long to make. */
+const finished = etcdError("canceled");
+
+/** One call from its first byte to its end: runs the handler, and is its `Call` and its `Sink`. */
+export class Exchange implements Call, Sink<Answer> {
+  readonly method: Method;
+  readonly token: string | undefined;
+  readonly commonName: string | undefined;
+  readonly needsLeader: boolean;
+  readonly account: Account;
+  readonly #host: ExchangeHost;
+  readonly #outlet: Outlet;
+  readonly #deadline: number | undefined;
+  readonly #inbox: Inbox | undefined;
+  #phase: "receiving" | "running" | "settled" = "receiving";
+  #end: EtcdError | undefined;
+  #controller: AbortController | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #room: { promise: Promise<void>; resolve(): void; reject(error: Error): void } | undefined;
+  /** Of requests that have arrived in part, and of whole ones. */
+  #partBytes = 0;
+  #requestBytes = 0;
+  /** When the request began that has not arrived whole, by `performance.now()`. */
+  waitsSince: number | undefined;
+
+  constructor(
+    host: ExchangeHost,
+    method: Method,
+    metadata: Metadata,
+    outlet: Outlet,
+    account: Account,
+  ) {
+    const now = performance.now();
+    this.method = method;
+    this.token = metadata.token;
+    this.commonName = metadata.commonName;
+    this.needsLeader = metadata.needsLeader;
+    this.account = account;
+    this.#host = host;
+    this.#outlet = outlet;
+    this.#deadline = metadata.timeoutMs === undefined ? undefined : now + metadata.timeoutMs;
+    this.#inbox = method.takesStream ? new Inbox((bytes) => this.#onTaken(bytes)) : undefined;
+    this.waitsSince = method.takesStream ? undefined : now;
+  }
+
+  get timeoutMs(): number | undefined {
+    if (this.#deadline === undefined) return undefined;
+    return Math.max(1, Math.ceil(this.#deadline - performance.now()));
+  }
+
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.#end === undefined) this.#watchDeadline();
+    else this.#controller.abort(this.#end);
+    return this.#controller.signal;
+  }
+
+  /** Whether it may wait for as long as its client likes. */
+  get isOpenEnded(): boolean {
+    return this.method.givesStream || this.#controller !== undefined;
+  }
+
+  /** Whether further requests would be used. */
+  get wantsRequests(): boolean {
+    return this.#end === undefined && (this.#inbox !== undefined || this.#phase === "receiving");
+  }
+
+  /** Starts the handler, if it does not have to wait for a request. */
+  begin(): void {
+    if (this.#inbox !== undefined) this.#run(this.#inbox, undefined);
+  }
+
+  /** Takes a request, which had so many bytes. */
+  receive(request: Message, bytes: number): void {
+    if (!this.wantsRequests) return;
+    this.waitsSince = undefined;
+    this.#requestBytes += bytes + requestOverheadBytes;
+    this.account.add(bytes + requestOverheadBytes);
+    if (this.#inbox === undefined) return this.#run(request, request);
+    this.#inbox.add(request, bytes + requestOverheadBytes);
+    if (this.#inbox.count >= waitingCountMax) this.#outlet.hold(true);
+    if (this.account.isOverdrawn) this.end(etcdError("tooManyRequests"));
+  }
+
+  /** Says how many bytes of an incomplete request the transport now holds. */
+  onPart(bytes: number): void {
+    if (bytes === this.#partBytes || this.#end !== undefined) return;
+    this.account.add(bytes - this.#partBytes);
+    this.#partBytes = bytes;
+    if (bytes > 0 && this.account.isOverdrawn) this.end(etcdError("tooManyRequests"));
+  }
+
+  /** The client has sent all its requests. */
+  onLastRequest(): void {
+    if (!this.wantsRequests) return;
+    if (this.#inbox !== undefined && this.#partBytes === 0) this.#inbox.complete();
+    else this.end(new EtcdError(Code.internal, "grpc: the request is missing or cut short"));
+  }
+
+  send(answer: Answer): Promise<void> {
+    if (this.#end !== undefined) return quietly(Promise.reject(this.#end));
+    if (this.#outlet.write(answer)) return this.#room?.promise ?? settled;
+    if (this.#room === undefined) {
+      const room = { promise: settled, resolve: () => {}, reject: (_: Error) => {} };
+      room.promise = quietly(
+        new Promise((resolve, reject) => Object.assign(room, { resolve, reject })),
+      );
+      this.#room = room;
+    }
+    return this.#room.promise;
+  }
+
+  /** The outlet takes messages again. */
+  onRoom(): void {
+    this.#room?.resolve();
+    this.#room = undefined;
+  }
+
+  /** Ends the call, whatever its handler is doing. Does nothing if it is over. */
+  end(status: EtcdError): void {
+    if (this.#end !== undefined) return;
+    const mayApply = this.method.isWrite && this.#phase === "running";
+    // As `statusOfWrite` has it.
+    this.#finish(mayApply ? new EtcdError(Code.failedPrecondition, status.message) : status);
+    if (this.#phase === "receiving") this.#onSettled();
+  }
+
+  /** The client is gone. */
+  cancel(): void {
+    if (this.#end === undefined) this.end(etcdError("canceled"));
+  }
+
+  #run(input: Message | Inbox, request: Message | undefined): void {
+    const refusal = this.#host.refusalOf(this, request);
+    if (refusal !== undefined) return this.end(refusal);
+    this.#phase = "running";
+    if (this.method.givesStream) this.#watchDeadline();
+    try {
+      this.method.run(input, this, this).then(
+        (answer) => this.#onAnswer(answer),
+        (thrown: unknown) => this.#onThrown(thrown),
+      );
+    } catch (thrown) {
+      this.#onThrown(thrown);
+    }
+  }
+
+  #onAnswer(answer: Answer | undefined): void {
+    if (this.#end === undefined) this.#finish(this.method.givesStream ? undefined : answer);
+    this.#onSettled();
+  }
+
+  #onThrown(thrown: unknown): void {
+    if (this.#end === undefined) {
+      const status = statusOf(thrown);
+      if (status.code === Code.internal && status !== thrown) this.#host.onError(thrown);
+      const isLate = status.code === Code.unavailable && this.timeoutMs === 1;
+      if (this.method.isWrite) this.#finish(statusOfWrite(thrown));
+      else this.#finish(isLate ? deadlineExceeded() : status);
+    }
+    this.#onSettled();
+  }
+
+  #finish(outcome: EtcdError | Answer | undefined): void {
+    const end = outcome instanceof EtcdError ? outcome : finished;
+    this.#end = end;
+    clearTimeout(this.#timer);
+    try {
+      this.#outlet.finish(outcome);
+    } catch (thrown) {
+      // The answer cannot be encoded.
+      this.#host.onError(thrown);
+      this.#outlet.finish(this.method.isWrite ? statusOfWrite(thrown) : statusOf(thrown));
+    }
+    this.#room?.reject(end);
+    this.#inbox?.fail(end);
+    this.#controller?.abort(end);
+  }
+
+  #onSettled(): void {
+    this.#phase = "settled";
+    this.account.add(-this.#partBytes - this.#requestBytes);
+    this.#host.onDone(this);
+  }
+
+  #onTaken(bytes: number): void {
+    this.#requestBytes -= bytes;
+    this.account.add(-bytes);
+    if (this.#inbox?.count === 0) this.#outlet.hold(false);
+  }
+
+  /** Other calls need no timer, since all that they wait for has their `timeoutMs`. */
+  #watchDeadline(): void {
+    const { timeoutMs } = this;
+    if (timeoutMs === undefined || timeoutMs >= 2 ** 31) return;
+    this.#timer ??= setTimeout(() => this.end(deadlineExceeded()), timeoutMs);
+  }
+}
+
+function deadlineExceeded(): EtcdError {
+  return new EtcdError(Code.deadlineExceeded, "context deadline exceeded");
+}
+
+/** `promise`, whose rejection nobody has to handle. */
+function quietly(promise: Promise<void>): Promise<void> {
+  promise.catch(() => {});
+  return promise;
+}
