@@ -66,6 +66,7 @@ export {
   type HistoryLimits,
   keyBytesMax,
   operationCountMax,
+  operationTotalMax,
   storedValueBytesMax,
   storeFormat,
   valueBytesMax,

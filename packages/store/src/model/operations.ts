@@ -34,7 +34,7 @@ export interface RangeResult {
 
 /**
  * A condition on all keys of a range. If there are none, a comparison of values is false, and the others
- * compare 0, or `noLease`.
+ * compare 0, or `noLease`. Leases compare as signed numbers of 64 bits, with `noLease` as 0.
  */
 export type Comparison = KeyRange & { readonly is: "=" | "!=" | "<" | ">" } & (
     | { readonly target: "version" | "createRevision" | "modRevision"; readonly operand: number }

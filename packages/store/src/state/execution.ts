@@ -1,6 +1,6 @@
 import { assert, type LogIndex, RaftError } from "@quorate/core";
 import { compareBytes } from "../model/bytes.ts";
-import { type KeyValue, noLease } from "../model/keys.ts";
+import { type KeyValue, type LeaseId, noLease } from "../model/keys.ts";
 import { resultBytesMax } from "../model/limits.ts";
 import type {
   Comparison,
@@ -163,10 +163,7 @@ function* held(view: View, comparison: Comparison, pace: Pace): Work<boolean> {
 }
 
 function isMet(comparison: Comparison, entry: KeyValue): boolean {
-  const difference =
-    comparison.target === "value" || comparison.target === "lease"
-      ? compareBytes(entry[comparison.target], comparison.operand)
-      : entry[comparison.target] - comparison.operand;
+  const difference = differenceOf(entry, comparison);
   switch (comparison.is) {
     case "=":
       return difference === 0;
@@ -177,4 +174,18 @@ function isMet(comparison: Comparison, entry: KeyValue): boolean {
     case ">":
       return difference > 0;
   }
+}
+
+function differenceOf(entry: KeyValue, { target, operand }: Comparison): number {
+  if (target === "value") return compareBytes(entry.value, operand);
+  if (target !== "lease") return entry[target] - operand;
+  return (
+    Number(isNegative(operand)) - Number(isNegative(entry.lease)) ||
+    compareBytes(entry.lease, operand)
+  );
+}
+
+/** Leases are ordered as signed numbers, which is what their ids are to etcd's clients. */
+function isNegative(id: LeaseId): boolean {
+  return id >= "8";
 }
