@@ -6,9 +6,17 @@ import { type EtcdServerOptions, limitsOf } from "./api/options.ts";
 import { Standing } from "./api/standing.ts";
 import { Calls } from "./calls/calls.ts";
 import { methodsOf } from "./calls/methods.ts";
+import { electionService } from "./concurrency/election.ts";
+import { lockService } from "./concurrency/lock.ts";
 import { openDoor } from "./door/door.ts";
 import { healthService } from "./grpc/health.ts";
+import { kvService } from "./kv/service.ts";
+import { leaseService } from "./lease/service.ts";
+import { Election } from "./proto/election_pb.ts";
 import { Health } from "./proto/health_pb.ts";
+import { Lock } from "./proto/lock_pb.ts";
+import { KV, Lease, Watch } from "./proto/rpc_pb.ts";
+import { watchService } from "./watch/service.ts";
 
 /** A server of etcd's API. */
 export interface EtcdServer {
@@ -52,7 +60,14 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     }),
     admit: () => {},
   };
-  const services: readonly Served[] = [served(Health, healthService)];
+  const services: readonly Served[] = [
+    served(KV, kvService(node)),
+    served(Watch, watchService(node)),
+    served(Lease, leaseService(node)),
+    served(Lock, lockService(node)),
+    served(Election, electionService(node)),
+    served(Health, healthService),
+  ];
   const { onError = () => {} } = options;
   const calls = new Calls({ methods: methodsOf(services), standing, limits, onError });
   let closing: Promise<void> | undefined;

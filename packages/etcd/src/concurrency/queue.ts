@@ -1,0 +1,192 @@
+import {
+  type Bytes,
+  type ByteString,
+  CompactedError,
+  type GuardedStore,
+  type KeyValue,
+  type Operation,
+  type OperationResult,
+  prefixRange,
+  type RawChange,
+  type Revision,
+  type WatchRequest,
+} from "@quorate/store";
+import { fromWire, leaseFromWire } from "../api/bytes.ts";
+import type { Call } from "../api/call.ts";
+import type { EtcdNode } from "../api/node.ts";
+import { resultOf } from "../kv/answers.ts";
+import { clipped } from "../kv/bounds.ts";
+import { checkKeyLength } from "../kv/requests.ts";
+import { costOf } from "../kv/sizes.ts";
+import { grant } from "../lease/grant.ts";
+
+/** The time to live of the lease that is granted for a request without one. */
+const ttlSecondsDefault = 60n;
+
+/** A key in a queue. Its revision orders the queue, and tells it from a later key of the same name. */
+export type Place = Pick<KeyValue, "key" | "createRevision">;
+
+/** The outcome of joining a queue. */
+export interface Joined {
+  /** The caller's key as it is now. */
+  readonly own: KeyValue;
+  readonly isFirst: boolean;
+  readonly revision: Revision;
+}
+
+/**
+ * Those who want a lock or an office, as one call sees them. Each has the key `NAME/LEASE`, with the lease in
+ * hexadecimal, and the oldest key has it. Clients of etcd do the same by themselves, so both can be mixed.
+ */
+export class Queue {
+  readonly #node: EtcdNode;
+  readonly #call: Call;
+  readonly #store: GuardedStore;
+  readonly #prefix: ByteString;
+
+  private constructor(node: EtcdNode, call: Call, store: GuardedStore, name: Uint8Array) {
+    this.#node = node;
+    this.#call = call;
+    this.#store = store;
+    this.#prefix = `${fromWire(name)}/`;
+  }
+
+  /** The queue of this name, with the rights of the caller. */
+  static async of(node: EtcdNode, call: Call, name: Uint8Array): Promise<Queue> {
+    return new Queue(node, call, await node.enter(call), name);
+  }
+
+  /** `lease`, or a new one for 0. */
+  async leaseFor(lease: bigint): Promise<bigint> {
+    if (lease !== 0n) return lease;
+    return (await grant(this.#node, this.#call, { ID: 0n, TTL: ttlSecondsDefault })).ID;
+  }
+
+  /** Adds the key of `lease`, unless it is there. */
+  async join(lease: bigint, value: Bytes): Promise<Joined> {
+    const key = this.#prefix + lease.toString(16);
+    checkKeyLength(key.length);
+    const put: Operation = { kind: "put", key, value, lease: leaseFromWire(lease) };
+    const look: Operation[] = [{ kind: "range", key }, this.#first()];
+    const { revision, results } = await this.#write(
+      { key, createRevision: 0 },
+      [put, ...look],
+      look,
+    );
+    const [own, first] = results.slice(-2).map(entryOf);
+    if (own === undefined) throw new Error("the store lacks a key that it has just found or put");
+    return { own, isFirst: first?.createRevision === own.createRevision, revision };
+  }
+
+  /**
+   * Waits until no key is before `place`, for as long as the call lasts. Returns a revision at which that was
+   * so; undefined if the place is lost.
+   */
+  async reach({ key, createRevision }: Place): Promise<Revision | undefined> {
+    const before = { ...this.#first(), descending: true, createRevisionMax: createRevision - 1 };
+    const success: Operation[] = [{ kind: "range", key }, before];
+    for (;;) {
+      const { revision, result } = await this.#store.read(
+        { kind: "transaction", comparisons: [], success, failure: [] },
+        this.#node.options(this.#call),
+      );
+      const [own, ahead] = resultOf("transaction", result).results.map(entryOf);
+      if (own?.createRevision !== createRevision) return undefined;
+      if (ahead === undefined) return revision;
+      await this.next({ key: ahead.key, from: revision + 1, only: "delete" });
+    }
+  }
+
+  /** Gives the key a new value, and returns the revision; undefined if the place is lost. */
+  async change(place: Place, lease: bigint, value: Bytes): Promise<Revision | undefined> {
+    const put: Operation = { kind: "put", key: place.key, value, lease: leaseFromWire(lease) };
+    const { revision, results } = await this.#write(place, [put], []);
+    return results.length > 0 ? revision : undefined;
+  }
+
+  /** Deletes the key, unless the place is lost anyway. */
+  async leave(place: Place): Promise<Revision> {
+    const operation: Operation = { kind: "delete", key: place.key };
+    // With a time of its own, since that of the call may be what has run out.
+    return (await this.#write(place, [operation], [], this.#node.limits.callTimeoutMs)).revision;
+  }
+
+  /** Runs `wait`. If that fails, or the call ends first, it gives up `place`, which nobody would use. */
+  async holding<Result>(place: Place, wait: () => Promise<Result>): Promise<Result> {
+    try {
+      const result = await wait();
+      this.#call.signal.throwIfAborted();
+      return result;
+    } catch (error) {
+      // If this fails too, the key goes with its lease.
+      await this.leave(place).catch(() => {});
+      throw error;
+    }
+  }
+
+  /** The oldest key, and the revision of the store. */
+  async first(): Promise<{ readonly entry: KeyValue | undefined; readonly revision: Revision }> {
+    const { entries, revision } = await this.#store.range(
+      this.#first(),
+      this.#node.options(this.#call),
+    );
+    return { entry: entries[0], revision };
+  }
+
+  /** The first key that is put after `revision`; undefined if the history no longer says. */
+  async firstAfter(revision: Revision): Promise<KeyValue | undefined> {
+    const { key, end } = this.#first();
+    return (await this.next({ key, end, from: revision + 1, only: "put" }))?.entry;
+  }
+
+  /** The first of `changes`. */
+  async next(request: WatchRequest): Promise<RawChange | undefined> {
+    for await (const change of this.changes(request)) return change;
+    return undefined;
+  }
+
+  /** Ends early if the history no longer has them: read again then. Throws when the call is over. */
+  async *changes(request: WatchRequest): AsyncGenerator<RawChange, undefined> {
+    const { signal } = this.#call;
+    const watch = await this.#store.watch(request, this.#node.options(this.#call));
+    const close = (): void => watch.close();
+    signal.addEventListener("abort", close);
+    try {
+      while (!signal.aborted) yield* (await watch.next())?.changes ?? [];
+      signal.throwIfAborted();
+    } catch (error) {
+      if (!(error instanceof CompactedError)) throw error;
+    } finally {
+      signal.removeEventListener("abort", close);
+      close();
+    }
+  }
+
+  #first(): Operation & { readonly kind: "range" } {
+    const range = clipped(prefixRange(this.#prefix));
+    return { kind: "range", ...range, sortBy: "createRevision", limit: 1 };
+  }
+
+  /** Does `success` if `place` is in the store, and otherwise `failure`. */
+  async #write(
+    { key, createRevision }: Place,
+    success: readonly Operation[],
+    failure: readonly Operation[],
+    timeoutMs = this.#node.options(this.#call).timeoutMs,
+  ): Promise<{ readonly revision: Revision; readonly results: readonly OperationResult[] }> {
+    const operation: Operation = {
+      kind: "transaction",
+      comparisons: [{ key, target: "createRevision", is: "=", operand: createRevision }],
+      success,
+      failure,
+    };
+    const cost = costOf(operation);
+    if (cost > 0) await this.#node.admit(cost);
+    const { revision, result } = await this.#store.write(operation, { timeoutMs });
+    return { revision, results: resultOf("transaction", result).results };
+  }
+}
+
+function entryOf(result: OperationResult): KeyValue | undefined {
+  return resultOf("range", result).entries[0];
+}

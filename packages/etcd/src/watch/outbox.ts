@@ -1,0 +1,22 @@
+import type { Sink } from "../api/call.ts";
+
+/**
+ * Sends what the watches of a stream have to say, in the order in which they hand it in. A message is made
+ * only when there is room for it, so a slow reader holds no copies of values, however many watches it has.
+ */
+export class Outbox<Message> {
+  readonly #sink: Sink<Message>;
+  #last = Promise.resolve();
+
+  constructor(sink: Sink<Message>) {
+    this.#sink = sink;
+  }
+
+  /** Sends `messages` with nothing between them. Wait for this before handing in more. */
+  send(messages: Iterable<Message>): Promise<void> {
+    this.#last = this.#last.then(async () => {
+      for (const message of messages) await this.#sink.send(message);
+    });
+    return this.#last;
+  }
+}
