@@ -5,6 +5,7 @@ import { certificatesOf, privateKeyOf } from "@quorate/node/clients";
 import {
   checkWelcome,
   parseLineage,
+  parseLoginToken,
   parsePeerAddress,
   readRefusal,
   urisOf,
@@ -40,7 +41,7 @@ IF1IAssTR7fwlEFsuJvXhfY5RAPuE9lDZiVD2KnNI/IaAiBBar0MFbbb60UU4WNRAezyE4sOBAB+kqLJ
 `;
 const key = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" });
 
-/** All functions that read handshakes, certificates and lineages. */
+/** All functions that read handshakes, certificates, tokens and lineages. */
 export const nodeTargets: readonly Target[] = [
   textTarget(parseAddress, addresses, { codes: ["invalid_options"] }),
   textTarget(parsePeerAddress, addresses, { codes: ["invalid_options"] }),
@@ -59,6 +60,7 @@ export const nodeTargets: readonly Target[] = [
     codes: ["invalid_options"],
     share: 0.2,
   }),
+  textTarget(parseLoginToken, [`cm9vdA.3.1700000000000.300000.${"A".repeat(43)}`], { codes: [] }),
   target(readRefusal, [join(encodeRefusal({ code: "stranger", message: "who is this" }))]),
   target(checkWelcome, [join(encodeWelcome({ protocolVersion: 1 }))]),
 ];

@@ -15,7 +15,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   "store-front": /packages\/store\/src\/(model|front|locks|jobs|facade)\//,
   store: /packages\/store\/src\//,
   "node-clients": /packages\/node\/src\/clients\./,
-  node: /packages\/node\/src\/(?!testing|addresses\/free-ports)/,
+  node: /packages\/node\/src\/(?!testing|addresses\/free-ports|logins\/password-worker)/,
   client: /packages\/server\/src\/((client|api)\/(?!store|loopback)|version|http\/door\/tokens)/,
   "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
   http: /packages\/server\/src\/http\//,

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const sources =
-  /((?<!\.test)\.ts|\/package\.json|^packages\/dashboard\/.*\.(tsx|css|html|txt|svg))$/;
+  /((?<!\.test)\.ts|-worker\.js|\/package\.json|^packages\/dashboard\/.*\.(tsx|css|html|txt|svg))$/;
 
 /** A hash of all that the bundle is made from in the repository at `root`. Times of files do not count. */
 export function fingerprintOf(root: string): string {

@@ -43,6 +43,7 @@ export const subpaths: readonly Subpath[] = [
 export const programs: Readonly<Record<string, string>> = {
   main: "packages/server/src/cli/main.ts",
   "campaign-worker": "packages/server/src/sim/campaign-worker.ts",
+  "password-worker": "packages/node/src/logins/password-worker.js",
   "dashboard-worker": "packages/dashboard/src/worker.ts",
 };
 

@@ -85,6 +85,7 @@ export const floorPlan: FloorPlan = {
     "replica/",
     "recovery/",
     "store/",
+    "logins/",
   ],
   etcd: [
     "proto/",

@@ -74,7 +74,7 @@ export const packageRules: readonly PackageRule[] = [
       "@quorate/runtime",
       "@quorate/store",
     ],
-    mayUse: ["@opentelemetry/api", "croner"],
+    mayUse: ["@opentelemetry/api", "bcryptjs", "croner"],
   },
   {
     folder: "packages/etcd",

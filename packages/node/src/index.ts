@@ -222,6 +222,7 @@ export type {
   Presence,
   Tenure,
 } from "@quorate/store";
+export { Logins } from "./logins/logins.ts";
 export { storeOver } from "./store/over.ts";
 export type {
   Job,

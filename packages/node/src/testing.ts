@@ -27,6 +27,7 @@ export {
 export { freePorts, freeRange } from "./addresses/free-ports.ts";
 export { checkWelcome, readRefusal } from "./network/handshake.ts";
 export { parseLineage } from "./recovery/lineage.ts";
+export { parseLoginToken } from "./logins/tokens.ts";
 export { urisOf } from "./tls/peer-certificate.ts";
 export { parsePeerAddress } from "./network/options.ts";
 export {

@@ -53,6 +53,7 @@ export { readImage } from "./typed/snapshot.ts";
 export { byteArrayOf, type Bytes, type ByteString, byteStringOf } from "./model/bytes.ts";
 export { CompactedError } from "./model/compacted-error.ts";
 export {
+  endOf,
   endOfKeys,
   type KeyRange,
   type KeyValue,
@@ -116,6 +117,7 @@ export { decodeStoreResult, refusalOfPlain, type StepOutcome } from "./format/re
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export { checkCaller, checkRoot } from "./admin/rights.ts";
+export { guardRead } from "./state/guard.ts";
 export type { GuardedStore } from "./member/calls.ts";
 export type { View } from "./state/view.ts";
 export { StoreMember } from "./member/member.ts";

@@ -1,0 +1,82 @@
+import {
+  type AccessRules,
+  anonymous,
+  type ByteString,
+  type Caller,
+  type StoreMember,
+} from "@quorate/store";
+import { Passwords } from "./passwords.ts";
+import { LoginTokens, signLoginToken } from "./tokens.ts";
+
+/** How long a call may wait, in milliseconds. */
+interface Wait {
+  readonly timeoutMs: number;
+}
+
+/**
+ * Finds out which of a store's users is calling, for a server in front of it. Tokens are signed with the
+ * secret of the rules, so all members accept them, and a login writes nothing. Calls that wait reject with a
+ * `RaftError`.
+ */
+export class Logins {
+  readonly #store: Pick<StoreMember, "admin" | "readAdmin">;
+  readonly #passwords = new Passwords();
+  readonly #tokens = new LoginTokens();
+
+  constructor(store: Pick<StoreMember, "admin" | "readAdmin">) {
+    this.#store = store;
+  }
+
+  /** The bcrypt hash of `password`, with a `cost` of 4 to 31. Only its first 72 bytes count. */
+  hashOf(password: string, cost: number, { timeoutMs }: Wait): Promise<ByteString> {
+    return this.#passwords.hashOf(password, cost, timeoutMs);
+  }
+
+  /** The caller, if `user` has `password` in `access`. */
+  async withPassword(
+    access: AccessRules,
+    user: ByteString,
+    password: string,
+    { timeoutMs }: Wait,
+  ): Promise<Caller | undefined> {
+    const { passwordHash = "", revision: since = 0 } = access.users.get(user) ?? {};
+    const isRight = await this.#passwords.matches(password, passwordHash, timeoutMs);
+    return isRight ? { user, since } : undefined;
+  }
+
+  /**
+   * A token for `user`, whose password was checked against `access`. A member accepts it until `ttlMs` after
+   * now, or after its last use there; and never once the user has a new password or is deleted.
+   */
+  tokenFor(access: AccessRules, user: ByteString, ttlMs: number): string {
+    const claims = { user, revision: access.revision, atMs: Date.now(), ttlMs };
+    return signLoginToken(claims, access.secret);
+  }
+
+  /**
+   * The caller who presents `token`; undefined if it is not valid. While access is not controlled, everybody
+   * is anonymous.
+   */
+  withToken(token: string, wait: Wait): Caller | undefined | Promise<Caller | undefined> {
+    const claims = this.#tokens.claimsOf(token);
+    const find = (access: AccessRules): Caller | undefined => {
+      if (!access.isEnabled) return anonymous;
+      if (claims === undefined) return undefined;
+      const since = access.users.get(claims.user)?.revision ?? Infinity;
+      const isValid =
+        since <= claims.revision && this.#tokens.use(token, claims, access.secret, Date.now());
+      // The same for all of a user's tokens: a write that is repeated after another login is the same write.
+      return isValid ? { user: claims.user, since } : undefined;
+    };
+    const rules = this.rulesFor(claims?.revision ?? 0, wait);
+    return rules instanceof Promise ? rules.then(find) : find(rules);
+  }
+
+  /** Rules by which to judge a login at `revision`. If this member may not have them yet, it catches up. */
+  rulesFor(revision: number, wait: Wait): AccessRules | Promise<AccessRules> {
+    const { access } = this.#store.admin;
+    // Turning control on takes no revision; turning it off does.
+    const isKnown = access.isEnabled ? revision <= access.revision : revision < access.revision;
+    return isKnown ? access : this.#store.readAdmin(wait).then((admin) => admin.access);
+  }
+}
