@@ -1,3 +1,8 @@
 export type { EtcdLimits } from "./api/limits.ts";
-export type { EtcdDoorLimits, EtcdServerOptions, EtcdTlsOptions } from "./api/options.ts";
+export type {
+  EtcdAuthOptions,
+  EtcdDoorLimits,
+  EtcdServerOptions,
+  EtcdTlsOptions,
+} from "./api/options.ts";
 export { createEtcdServer, type EtcdServer } from "./server.ts";

@@ -1,9 +1,11 @@
 import { RaftError } from "@quorate/node";
-import { anonymous, StoreMember } from "@quorate/store";
+import { StoreMember } from "@quorate/store";
 import { type Served, served } from "./api/call.ts";
 import type { EtcdNode } from "./api/node.ts";
 import { type EtcdServerOptions, limitsOf } from "./api/options.ts";
 import { Standing } from "./api/standing.ts";
+import { openCallers } from "./auth/callers.ts";
+import { authService } from "./auth/service.ts";
 import { Calls } from "./calls/calls.ts";
 import { methodsOf } from "./calls/methods.ts";
 import { electionService } from "./concurrency/election.ts";
@@ -15,7 +17,7 @@ import { leaseService } from "./lease/service.ts";
 import { Election } from "./proto/election_pb.ts";
 import { Health } from "./proto/health_pb.ts";
 import { Lock } from "./proto/lock_pb.ts";
-import { KV, Lease, Watch } from "./proto/rpc_pb.ts";
+import { Auth, KV, Lease, Watch } from "./proto/rpc_pb.ts";
 import { watchService } from "./watch/service.ts";
 
 /** A server of etcd's API. */
@@ -35,6 +37,7 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     throw new RaftError("invalid_options", "store must be what openStore has returned");
   }
   const limits = limitsOf(options.limits);
+  const callers = await openCallers({ store, options: (call) => node.options(call) }, options.auth);
   const standing = new Standing(replica);
   /** All that has to be stopped with the server. */
   const parts: { close(): void | Promise<void> }[] = [standing];
@@ -50,7 +53,7 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
       revision: BigInt(revision),
       raftTerm: BigInt(standing.term),
     }),
-    callerOf: () => anonymous,
+    callerOf: (call) => callers.of(call),
     enter(call) {
       const caller = node.callerOf(call);
       return caller instanceof Promise ? caller.then((known) => store.as(known)) : store.as(caller);
@@ -66,6 +69,7 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     served(Lease, leaseService(node)),
     served(Lock, lockService(node)),
     served(Election, electionService(node)),
+    served(Auth, authService(node, callers)),
     served(Health, healthService),
   ];
   const { onError = () => {} } = options;

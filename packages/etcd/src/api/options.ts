@@ -13,6 +13,22 @@ export interface EtcdTlsOptions extends TlsSource {
   readonly onChange?: ((change: TlsChange) => void) | undefined;
 }
 
+/** How a server logs users in. Users and roles themselves are in the store. */
+export interface EtcdAuthOptions {
+  /**
+   * The kind of tokens, as etcd's `--auth-token` has it: `simple`, or
+   * `jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m`. With only `pub-key`, the server accepts tokens
+   * that others have signed, and logs nobody in.
+   *
+   * @default "simple"
+   */
+  readonly token?: string | undefined;
+  /** How long a simple token lasts without being used, in milliseconds. @default 300,000 */
+  readonly tokenTtlMs?: number | undefined;
+  /** The cost of hashing a new password, 4 to 31. Each step doubles the time. @default 10 */
+  readonly bcryptCost?: number | undefined;
+}
+
 /** What a server takes on from its clients. */
 export interface EtcdDoorLimits {
   /** The most connections, of all listeners together. @default 10,000 */
@@ -45,6 +61,7 @@ export interface EtcdServerOptions {
   /** Where to serve only `/metrics` and the pages about health. */
   readonly listenMetrics?: readonly string[] | undefined;
   readonly tls?: EtcdTlsOptions | undefined;
+  readonly auth?: EtcdAuthOptions | undefined;
   /** The origins of web pages that may call this server, such as `https://example.com`, or `*`. @default none */
   readonly origins?: readonly string[] | undefined;
   /**

@@ -1,0 +1,70 @@
+import { RaftError } from "@quorate/node";
+import type { EtcdAuthOptions } from "../api/options.ts";
+
+/** How to sign and check JSON Web Tokens. */
+export interface JwtSettings {
+  readonly method: string;
+  readonly privateKeyFile: string | undefined;
+  readonly publicKeyFile: string | undefined;
+  readonly ttlMs: number;
+}
+
+/** The same with defaults. `jwt` is undefined for simple tokens. */
+export interface AuthSettings {
+  readonly jwt: JwtSettings | undefined;
+  readonly tokenTtlMs: number;
+  readonly bcryptCost: number;
+}
+
+/** Throws `invalid_options`. */
+export function authSettingsOf(options: EtcdAuthOptions = {}): AuthSettings {
+  const { token = "simple", tokenTtlMs = 300_000, bcryptCost = 10 } = options;
+  if (!Number.isInteger(tokenTtlMs) || tokenTtlMs < 1 || tokenTtlMs >= 1e15) {
+    throw invalid(`auth.tokenTtlMs must be a whole number above 0: got ${tokenTtlMs}`);
+  }
+  if (!Number.isInteger(bcryptCost) || bcryptCost < 4 || bcryptCost > 31) {
+    throw invalid(`auth.bcryptCost must be a whole number from 4 to 31: got ${bcryptCost}`);
+  }
+  return { jwt: parseTokenKind(token), tokenTtlMs, bcryptCost };
+}
+
+const methodPattern = /^((HS|RS|PS|ES)(256|384|512)|EdDSA)$/;
+const names = ["sign-method", "priv-key", "pub-key", "ttl"];
+
+/** The settings in the option `token`; undefined for simple tokens. Throws `invalid_options`. */
+export function parseTokenKind(text: string): JwtSettings | undefined {
+  const [kind = "", ...pairs] = text.split(",");
+  if (kind === "simple") return undefined;
+  if (kind !== "jwt") throw invalid(`the kind of tokens is "${kind}", must be simple or jwt`);
+  const given = new Map<string, string>();
+  for (const pair of pairs) {
+    const [, name = "", value = ""] = /^([^=]*)=(.*)$/.exec(pair) ?? [];
+    if (!names.includes(name) || given.has(name)) {
+      throw invalid(`jwt takes NAME=VALUE, once for each of ${names.join(", ")}: got "${pair}"`);
+    }
+    given.set(name, value);
+  }
+  const [method = "", privateKeyFile, publicKeyFile, ttl = "5m"] = names.map(
+    (name) => given.get(name) || undefined,
+  );
+  if (!methodPattern.test(method)) {
+    throw invalid("jwt needs a sign-method: EdDSA, or HS, RS, PS or ES with 256, 384 or 512");
+  }
+  return { method, privateKeyFile, publicKeyFile, ttlMs: millisecondsIn(ttl) };
+}
+
+const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+function millisecondsIn(ttl: string): number {
+  let total = 0;
+  const rest = ttl.replaceAll(/(\d{1,9}(?:\.\d{1,9})?)(ms|s|m|h)/gy, (_, count, unit: string) => {
+    total += Number(count) * (unitsMs[unit] ?? 0);
+    return "";
+  });
+  if (rest === "" && total > 0) return total;
+  throw invalid(`the ttl of jwt is "${ttl}", must be a time such as 90s or 1h30m`);
+}
+
+function invalid(message: string): RaftError {
+  return new RaftError("invalid_options", message);
+}
