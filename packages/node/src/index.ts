@@ -16,6 +16,7 @@ export {
   verifyDataDir,
 } from "./recovery/inspect-data-dir.ts";
 export type { LineageStep } from "./recovery/lineage.ts";
+export { seedDataDir, type SeedOptions } from "./recovery/seed-data-dir.ts";
 export {
   restoreSnapshot,
   type Restored,

@@ -1,12 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
-import { confStateOf, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
-import { newIncarnation } from "@quorate/runtime";
-import { openWal, type SnapshotMetadata } from "@quorate/wal";
-import { encodeMembersDelta } from "@quorate/wire";
+import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
 import { checkClusterId } from "./lineage.ts";
-import { isEmptyDirectory, makeInPlace } from "../disk/new-directory.ts";
-import { openNodeDisk } from "../disk/disk.ts";
-import { NodeRandom } from "../system/random.ts";
+import { isEmptyDirectory } from "../disk/new-directory.ts";
+import { writeDataDir } from "./seed-data-dir.ts";
 import { openSnapshotArchive, type SnapshotArchive } from "./snapshot-archive.ts";
 import { validateCluster } from "../replica/start.ts";
 
@@ -67,49 +63,17 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     const { info } = archive;
     if (info.external || info.index === 0) throw noState(archive);
     const clusterId = validateClusterId(options.clusterId, archive, addresses);
-    const metadata: SnapshotMetadata = {
-      snapshot: { index: info.index, term: info.term, confState: confStateOf(addresses.keys()) },
-      members: tableOf(addresses),
-      id: digest(info.id, clusterId).subarray(0, info.id.length),
-      external: false,
-    };
-    await makeInPlace({ dataDir, isThere }, (directory) =>
-      writeDirectory(directory, { clusterId, nodeId: id }, metadata, archive),
-    );
     const { index, term, contentBytes } = info;
+    const snapshotId = digest(info.id, clusterId).subarray(0, info.id.length);
+    await writeDataDir(
+      { dataDir, isThere, id, clusterId, addresses },
+      { index, term, id: snapshotId, content: archive.content() },
+    );
     return { clusterId, index, term, contentBytes };
   } finally {
     await archive.close();
   }
 }
-
-/** Writes a log that begins after the snapshot of `metadata`, whose content is that of `archive`. */
-async function writeDirectory(
-  directory: string,
-  identity: { readonly clusterId: string; readonly nodeId: NodeId },
-  metadata: SnapshotMetadata,
-  archive: SnapshotArchive,
-): Promise<void> {
-  const disk = await openNodeDisk(directory);
-  const incarnation = newIncarnation(new NodeRandom(), metadata.snapshot.confState.voters);
-  const options = { identity, incarnation, segmentBytes };
-  const { wal, snapshots } = await openWal(disk, options);
-  try {
-    const writer = await snapshots.create(metadata);
-    for await (const chunk of archive.content()) await writer.write(chunk);
-    await writer.commit();
-  } finally {
-    await snapshots.close();
-    await wal.close();
-  }
-  // Opening it again makes the log begin after the snapshot.
-  const opened = await openWal(disk, options);
-  await opened.snapshots.close();
-  await opened.wal.close();
-}
-
-/** The initial size of log files; later ones get the size that the node is configured with. */
-const segmentBytes = 64 * 1024;
 
 function validateClusterId(
   given: string | undefined,
@@ -124,13 +88,6 @@ function validateClusterId(
   const clusterId = given ?? `${old}-${mark.toString("hex", 0, 4)}`;
   checkClusterId(clusterId, old, []);
   return clusterId;
-}
-
-function tableOf(addresses: ReadonlyMap<NodeId, string>): Uint8Array {
-  const members = Array.from(addresses, ([id, address]) => {
-    return { id, address, incarnation: undefined, priority: 0 };
-  });
-  return encodeMembersDelta({ set: members.sort((a, b) => a.id - b.id), removed: [] });
 }
 
 function digest(bytes: Uint8Array, text: string): Buffer {

@@ -1,0 +1,109 @@
+import { createHash } from "node:crypto";
+import { confStateOf, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
+import { newIncarnation } from "@quorate/runtime";
+import { openWal } from "@quorate/wal";
+import { clusterIdFlaw, encodeMembersDelta, type Origin, originIdBytes } from "@quorate/wire";
+import { openNodeDisk } from "../disk/disk.ts";
+import { isEmptyDirectory, makeInPlace } from "../disk/new-directory.ts";
+import { validateCluster } from "../replica/start.ts";
+import { NodeRandom } from "../system/random.ts";
+
+/** A node of a new group, and the state that the group begins with. */
+export interface SeedOptions {
+  /** The directory to create. It must be missing or empty. */
+  readonly dataDir: string;
+  /** The node that it is for. */
+  readonly id: NodeId;
+  /** The voters that the group starts with, as in `StartOptions`; the same for each of its nodes. */
+  readonly cluster: Readonly<Record<NodeId, string>> | ReadonlyMap<NodeId, string>;
+  /** The name of the group, as in `StartOptions`. */
+  readonly clusterId: string;
+  /** The log continues after this entry. At least 1, and no lower than any index that the state mentions. */
+  readonly index: LogIndex;
+  /** The state, as the state machine would save it. It is called twice, and must give the same bytes. */
+  content(): AsyncIterable<Uint8Array>;
+}
+
+/** Where a data directory is to be, and whose it is. */
+interface Place extends Pick<SeedOptions, "dataDir" | "id" | "clusterId"> {
+  readonly isThere: boolean;
+  readonly addresses: ReadonlyMap<NodeId, string>;
+}
+
+/** The snapshot that a log begins after. */
+interface Beginning {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly id: Uint8Array;
+  readonly origin?: Origin;
+  readonly content: AsyncIterable<Uint8Array>;
+}
+
+/** The initial size of log files; later ones get the size that the node is configured with. */
+const segmentBytes = 64 * 1024;
+
+/**
+ * Creates a data directory for a new group that starts with a state from elsewhere. Do this for every node of
+ * the group; or for one node alone, and let others join it. In the end, either the whole directory is there,
+ * or nothing.
+ *
+ * The origin of the group is a hash of the state and its voters, so nodes that were given different states
+ * refuse each other. Resolves with that origin, in hexadecimal.
+ *
+ * Rejects with `invalid_options`, `disk_full` or `storage_failed`, or with the error of `content`.
+ */
+export async function seedDataDir(options: SeedOptions): Promise<string> {
+  const { dataDir, id, clusterId, index } = options;
+  const addresses = validateCluster(options.cluster);
+  if (!addresses.has(id)) throw refusal(`cluster does not name this node, ${String(id)}`);
+  const flaw = clusterIdFlaw(clusterId);
+  if (flaw !== undefined) throw refusal(`clusterId ${flaw}: got ${clusterId}`);
+  if (!Number.isSafeInteger(index) || index < 1) {
+    throw refusal(`index must be an integer of at least 1: got ${index}`);
+  }
+  const isThere = await isEmptyDirectory(dataDir);
+  const voters = [...addresses.keys()].sort((a, b) => a - b);
+  const hash = createHash("sha256").update(JSON.stringify([clusterId, voters, index]));
+  for await (const chunk of options.content()) hash.update(chunk);
+  const digest = hash.digest();
+  const origin = { id: digest.subarray(0, originIdBytes), founders: [] };
+  await writeDataDir(
+    { dataDir, isThere, id, clusterId, addresses },
+    { index, term: 1, id: digest.subarray(originIdBytes), origin, content: options.content() },
+  );
+  return origin.id.toString("hex");
+}
+
+/** Makes a directory whose log begins after a snapshot: all of it, or nothing. */
+export function writeDataDir(place: Place, beginning: Beginning): Promise<void> {
+  const { index, term, id, origin, content } = beginning;
+  const confState = confStateOf(place.addresses.keys());
+  const set = Array.from(place.addresses, ([member, address]) => {
+    return { id: member, address, incarnation: undefined, priority: 0 };
+  }).sort((a, b) => a.id - b.id);
+  const members = encodeMembersDelta({ set, removed: [], origin });
+  const metadata = { snapshot: { index, term, confState }, members, id, external: false };
+  const identity = { clusterId: place.clusterId, nodeId: place.id };
+  return makeInPlace(place, async (directory) => {
+    const disk = await openNodeDisk(directory);
+    const incarnation = newIncarnation(new NodeRandom(), confState.voters);
+    const options = { identity, incarnation, segmentBytes };
+    const { wal, snapshots } = await openWal(disk, options);
+    try {
+      const writer = await snapshots.create(metadata);
+      for await (const chunk of content) await writer.write(chunk);
+      await writer.commit();
+    } finally {
+      await snapshots.close();
+      await wal.close();
+    }
+    // Opening it again makes the log begin after the snapshot.
+    const opened = await openWal(disk, options);
+    await opened.snapshots.close();
+    await opened.wal.close();
+  });
+}
+
+function refusal(message: string): RaftError {
+  return new RaftError("invalid_options", message);
+}
