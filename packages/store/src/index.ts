@@ -115,6 +115,13 @@ export {
 export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
 export { decodeStoreResult, refusalOfPlain, type StepOutcome } from "./format/result.ts";
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
+export {
+  contentsOf,
+  encodeContents,
+  type KeyVersion,
+  type StoreContents,
+  type ViewContents,
+} from "./format/contents.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export { checkCaller, checkRoot } from "./admin/rights.ts";
 export { guardRead } from "./state/guard.ts";
