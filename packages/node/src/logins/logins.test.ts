@@ -79,6 +79,14 @@ test("a token ends with a new password, the user or the secret, and cannot be al
   expect(under(rules({ isEnabled: false }))).toBe(anonymous);
 });
 
+test("no token counts before there is a secret, which a member catches up for", async () => {
+  const imported = rules({ secret: "" });
+  const { logins } = member(imported);
+  expect(await logins.withToken(logins.tokenFor(imported, "ann", 60_000), wait)).toBeUndefined();
+  const token = logins.tokenFor(rules(), "ann", 60_000);
+  expect(await member(imported, rules()).logins.withToken(token, wait)).toEqual(ann);
+});
+
 test("a token lasts for its time to live from its last use at the member", () => {
   vi.useFakeTimers({ toFake: ["Date"] });
   const { logins } = member(rules());

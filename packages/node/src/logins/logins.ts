@@ -61,7 +61,7 @@ export class Logins {
     const claims = this.#tokens.claimsOf(token);
     const find = (access: AccessRules): Caller | undefined => {
       if (!access.isEnabled) return anonymous;
-      if (claims === undefined) return undefined;
+      if (claims === undefined || access.secret === "") return undefined;
       const since = access.users.get(claims.user)?.revision ?? Infinity;
       const isValid =
         since <= claims.revision && this.#tokens.use(token, claims, access.secret, Date.now());
@@ -75,8 +75,9 @@ export class Logins {
   /** Rules by which to judge a login at `revision`. If this member may not have them yet, it catches up. */
   rulesFor(revision: number, wait: Wait): AccessRules | Promise<AccessRules> {
     const { access } = this.#store.admin;
-    // Turning control on takes no revision; turning it off does.
-    const isKnown = access.isEnabled ? revision <= access.revision : revision < access.revision;
+    // Turning control on takes no revision, nor does filling in the secret; turning it off does.
+    const isOn = access.isEnabled && access.secret !== "";
+    const isKnown = isOn ? revision <= access.revision : revision < access.revision;
     return isKnown ? access : this.#store.readAdmin(wait).then((admin) => admin.access);
   }
 }

@@ -34,6 +34,9 @@ function withChange(admin: Admin, change: AdminChange): Admin {
     case "note":
       if (change.ifAbsent === true && admin.notes.has(change.name)) return admin;
       return { ...admin, notes: withItem(admin.notes, change.name, change.text || undefined) };
+    case "fill-secret":
+      if (!admin.access.isEnabled || admin.access.secret !== "") return admin;
+      return { ...admin, access: { ...admin.access, secret: change.secret } };
     case "enable":
       return { ...admin, access: enabled(admin.access, change.secret) };
     default: {

@@ -17,6 +17,7 @@ export function checkCallerFields({ user, since }: Caller): void {
 export function checkAdminChange(change: AdminChange): void {
   switch (change?.kind) {
     case "enable":
+    case "fill-secret":
       checkFilled("a secret", change.secret);
       break;
     case "disable":

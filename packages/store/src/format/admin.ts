@@ -30,6 +30,7 @@ export const changeKinds: readonly AdminChange["kind"][] = [
   "raise",
   "clear",
   "note",
+  "fill-secret",
 ];
 
 /** Writes a change that has been checked. */
@@ -37,6 +38,7 @@ export function writeAdminChange(writer: Writer, change: AdminChange): void {
   writer.number(changeKinds.indexOf(change.kind));
   switch (change.kind) {
     case "enable":
+    case "fill-secret":
       writer.bytes(change.secret);
       break;
     case "disable":
@@ -80,6 +82,7 @@ export function adminChangeFrom(reader: Reader): AdminChange {
   const kind = reader.choice(changeKinds);
   switch (kind) {
     case "enable":
+    case "fill-secret":
       return { kind, secret: reader.string() };
     case "disable":
       return { kind };

@@ -30,7 +30,7 @@ export interface AccessRules {
   readonly isEnabled: boolean;
   /** Begins at 1, and counts the changes, except for `enable`. */
   readonly revision: number;
-  /** For signing tokens that all members accept; empty while access is not controlled. */
+  /** Signs tokens that all members accept; empty while access is not controlled, and after an import. */
   readonly secret: ByteString;
   readonly users: ReadonlyMap<ByteString, User>;
   /** The permissions of each role, in the order of their first keys. */
@@ -88,6 +88,8 @@ export type AccessChange =
 export type AdminChange =
   | AccessChange
   | { readonly kind: "raise" | "clear"; readonly alarm: Alarm }
+  /** Does nothing unless access is controlled without a secret. */
+  | { readonly kind: "fill-secret"; readonly secret: ByteString }
   /** An empty text deletes the note. With `ifAbsent`, one that exists stays as it is. */
   | {
       readonly kind: "note";
