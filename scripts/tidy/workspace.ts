@@ -80,7 +80,7 @@ export const packageRules: readonly PackageRule[] = [
     folder: "packages/etcd",
     name: "@quorate/etcd",
     pure: false,
-    mayImport: ["@quorate/store", "@quorate/node"],
+    mayImport: ["@quorate/wire", "@quorate/store", "@quorate/node"],
     testsMayImport: ["packages/node/test/certificates.ts", "packages/server/test/"],
     mayUse: undefined,
   },

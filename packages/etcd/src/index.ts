@@ -1,3 +1,4 @@
+export { type Imported, importEtcd, type ImportOptions } from "./backup/import.ts";
 export type { EtcdLimits } from "./api/limits.ts";
 export type {
   EtcdAuthOptions,
