@@ -21,6 +21,14 @@ const start = encodeStoreCommand([
   { kind: "write", operation: { kind: "put", key: "a", value: "1", lease: id } },
   { kind: "write", operation: { kind: "put", key: "b", value: new Uint8Array(220) } },
   { kind: "write", operation: { kind: "delete", key: "b", previous: true } },
+  { kind: "administer", change: { kind: "add-user", user: "root", passwordHash: "#" } },
+  { kind: "administer", change: { kind: "grant-role", user: "root", role: "root" } },
+  { kind: "administer", change: { kind: "add-role", role: "r" } },
+  {
+    kind: "administer",
+    change: { kind: "permit", role: "r", permission: { ...all, may: "read" } },
+  },
+  { kind: "administer", change: { kind: "note", name: "n", text: "t" } },
 ]);
 const transaction = {
   kind: "transaction",
@@ -45,6 +53,14 @@ const commands = [
     { kind: "limit-history", limits },
     { kind: "expire", id, serial: 1, term: 1 },
     { kind: "revoke", id },
+  ]),
+  encodeStoreCommand([
+    { kind: "administer", change: { kind: "add-user", user: "u" } },
+    { kind: "administer", change: { kind: "grant-role", user: "u", role: "r" } },
+    { kind: "administer", change: { kind: "enable", secret: "s" } },
+    { kind: "write", operation: transaction, caller: { user: "u", since: 9 } },
+    { kind: "administer", change: { kind: "forbid", role: "r", range: all } },
+    { kind: "administer", change: { kind: "raise", alarm: { kind: "no-space", member: "1" } } },
   ]),
 ];
 

@@ -4,6 +4,7 @@ import { type Step, writeStep } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { Writer } from "../src/format/writer.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
+import { type AdminChange, alarmKinds, rights } from "../src/model/admin.ts";
 import { byteArrayOf } from "../src/model/bytes.ts";
 import { endOfKeys } from "../src/model/keys.ts";
 import type { Operation } from "../src/model/operations.ts";
@@ -50,7 +51,32 @@ const operation = fc.oneof(
   },
   simple.map((last) => when([], [...many, last])),
 );
+const user = of("root", "ann");
+const role = of("root", "reader");
+const change: fc.Arbitrary<AdminChange> = fc.oneof(
+  fc.record({ kind: of("add-user", "set-password", "delete-user"), user, passwordHash: value }),
+  fc.record({ kind: of("add-user"), user }),
+  fc.record({ kind: of("grant-role", "revoke-role"), user, role }),
+  fc.record({ kind: of("add-role", "delete-role"), role }),
+  fc.record({ kind: of("permit"), role, permission: fc.record({ key, end, may: of(...rights) }) }),
+  fc.record({ kind: of("forbid"), role, range: fc.record({ key, end }) }),
+  fc.record({ kind: of("enable", "disable"), secret: key }),
+  fc.record({
+    kind: of("raise", "clear"),
+    alarm: fc.record({ kind: of(...alarmKinds), member: id }),
+  }),
+  fc.record({ kind: of("note"), name: key, text: value, ifAbsent: previous }),
+);
+/** Most changes are refused unless these have been made. */
+const founding: AdminChange[] = [
+  { kind: "add-user", user: "root" },
+  { kind: "grant-role", user: "root", role: "root" },
+  { kind: "add-role", role: "reader" },
+];
+const caller = fc.record({ user: of("", "root", "ann"), since: fc.nat(9) });
 const step: fc.Arbitrary<Step> = fc.oneof(
+  { arbitrary: fc.record({ kind: of("administer"), change }), weight: 4 },
+  { arbitrary: fc.record({ kind: of("write"), operation, caller }), weight: 2 },
   { arbitrary: fc.record({ kind: of("write"), operation }), weight: 10 },
   { arbitrary: fc.record({ kind: of("grant", "revoke"), id, ttlMs: of(5) }), weight: 3 },
   fc.record({ kind: of("expire"), id, serial: fc.nat(3), term: of(1) }),
@@ -64,10 +90,17 @@ const steps = fc.array(step, { minLength: 1, maxLength: 3 }).map(unchecked);
 const logs = fc
   .tuple(
     fc.array(plain, { maxLength: 3 }),
-    limits,
+    fc.tuple(limits, of([], founding)),
     fc.array(fc.oneof(plain, { arbitrary: steps, weight: 6 }), { maxLength: 30, size: "max" }),
   )
-  .map(([old, first, rest]) => [...old, unchecked([{ kind: "upgrade", limits: first }]), ...rest]);
+  .map(([old, [first, changes], rest]) => [
+    ...old,
+    unchecked([
+      { kind: "upgrade", limits: first },
+      ...changes.map((one): Step => ({ kind: "administer", change: one })),
+    ]),
+    ...rest,
+  ]);
 
 /** A command that may break the rules. */
 function unchecked(some: Step[]): Uint8Array {
@@ -91,7 +124,7 @@ async function textOf(chunks: Chunks): Promise<string> {
 }
 
 function summaryOf(machine: StoreMachine): unknown {
-  return [machine.digest(), machine.figures(), machine.memoryBytes()];
+  return [machine.digest(), machine.figures(), machine.memoryBytes(), machine.admin];
 }
 
 test("results, digests and snapshots depend neither on restores nor on slices", async () => {
@@ -118,7 +151,7 @@ test("results, digests and snapshots depend neither on restores nor on slices", 
 
 test("a snapshot is restored whose records are as long as they can be", async () => {
   const [one, other] = [new StoreMachine(), new StoreMachine()];
-  const long = put("k".repeat(1024), "v".repeat(1024 * 1024));
+  const long = put("k".repeat(1024), "v".repeat(1536 * 1024));
   const upgrade: Step = { kind: "upgrade", limits: { countMax: 3, bytesMax: 1e9 } };
   const writes = Array.from({ length: 5 }, (): Step => ({ kind: "write", operation: long }));
   one.applyNow([entryOf(1, unchecked([upgrade, ...writes]))]);

@@ -46,7 +46,7 @@ function stateAfter(
       if (command.revision > state.revision) throw new Refusal("future_revision");
       return { ...state, compactedRevision: command.revision };
     case "administer":
-      throw new Refusal("invalid_argument");
+      throw new TypeError("the model has no users, alarms or notes, and no client changes them");
     case "limit-history":
       return { ...state, limits: command.limits };
     case "grant": {

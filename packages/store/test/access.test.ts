@@ -1,0 +1,335 @@
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
+import { encodePlainCommand } from "../src/format/plain.ts";
+import { refusalOfPlain } from "../src/format/result.ts";
+import { summarizeSnapshot } from "../src/format/summary.ts";
+import { StoreMachine } from "../src/machine/machine.ts";
+import { AccessError } from "../src/model/access-error.ts";
+import { type AdminChange, anonymous, type Caller, type Permission } from "../src/model/admin.ts";
+import { endOf, endOfKeys, isInRange } from "../src/model/keys.ts";
+import type { Operation } from "../src/model/operations.ts";
+import { Driven, entryOf, put, when } from "./driven.ts";
+import { Members } from "./members.ts";
+
+const ann: Caller = { user: "ann", since: 0 };
+const lease = "00000000000000aa";
+const plainPut = encodePlainCommand({
+  kind: "put",
+  key: Uint8Array.of(97),
+  value: Uint8Array.of(1),
+});
+const alarm = { kind: "no-space", member: "1" } as const;
+const withRoot: AdminChange[] = [
+  { kind: "add-user", user: "root", passwordHash: "#" },
+  { kind: "grant-role", user: "root", role: "root" },
+];
+
+/** The changes after which access is controlled, and ann has one role for each of `permissions`. */
+function rulesFor(...permissions: Permission[]): AdminChange[] {
+  return [
+    ...withRoot,
+    { kind: "add-user", user: "ann", passwordHash: "#" },
+    ...permissions.flatMap((permission, place): AdminChange[] => [
+      { kind: "add-role", role: `r${place}` },
+      { kind: "permit", role: `r${place}`, permission },
+      { kind: "grant-role", user: "ann", role: `r${place}` },
+    ]),
+    { kind: "enable", secret: "s" },
+  ];
+}
+
+function storeAfter(changes: readonly AdminChange[]): Driven {
+  const store = new Driven();
+  for (const change of changes) store.step({ kind: "administer", change });
+  return store;
+}
+
+function verdictOn(store: Driven, step: Step): string {
+  try {
+    store.step(step);
+    return "done";
+  } catch (error) {
+    return error instanceof AccessError ? error.flaw : String(Object(error).code);
+  }
+}
+
+const write = (operation: Operation, caller = ann): Step => ({ kind: "write", operation, caller });
+const administer = (change: AdminChange): Step => ({ kind: "administer", change });
+
+describe("a change of the rules", () => {
+  test.each<[AdminChange[], AdminChange, string]>([
+    [[], { kind: "enable", secret: "s" }, "no-root-user"],
+    [withRoot.slice(0, 1), { kind: "enable", secret: "s" }, "no-root-role"],
+    [withRoot, { kind: "add-user", user: "root" }, "user-exists"],
+    [withRoot, { kind: "set-password", user: "bob", passwordHash: "" }, "user-not-found"],
+    [withRoot, { kind: "grant-role", user: "root", role: "r" }, "role-not-found"],
+    [withRoot, { kind: "revoke-role", user: "root", role: "r" }, "role-not-granted"],
+    [[{ kind: "add-role", role: "r" }], { kind: "add-role", role: "r" }, "role-exists"],
+    [
+      rulesFor({ key: "a", end: "c", may: "read" }),
+      { kind: "forbid", role: "r0", range: { key: "a" } },
+      "permission-not-granted",
+    ],
+    [rulesFor(), { kind: "delete-user", user: "root" }, "root-needed"],
+    [rulesFor(), { kind: "delete-role", role: "root" }, "root-needed"],
+    [rulesFor(), { kind: "revoke-role", user: "root", role: "root" }, "root-needed"],
+    [[], { kind: "add-user", user: "" }, "invalid_argument"],
+    [
+      [],
+      { kind: "permit", role: "r", permission: { key: "b", end: "a", may: "read" } },
+      "invalid_argument",
+    ],
+  ])("is refused, and leaves no trace: %#", (before, change, verdict) => {
+    const store = storeAfter(before);
+    const digest = store.machine.digest();
+    expect(verdictOn(store, administer(change))).toBe(verdict);
+    expect(store.machine.digest()).toEqual(digest);
+  });
+
+  test("counts in the revision of the rules if it changes them, and never in that of the keys", () => {
+    const store = storeAfter([
+      ...rulesFor(),
+      ...rulesFor().slice(1, 2),
+      { kind: "enable", secret: "t" },
+    ]);
+    expect(store.view.admin.access).toMatchObject({ revision: 4, secret: "s" });
+    store.step(administer({ kind: "disable" }));
+    expect(store.view.admin.access).toMatchObject({ revision: 5, secret: "", isEnabled: false });
+    expect(store.view.revision).toBe(1);
+  });
+
+  test("takes a deleted role from its users, so that a new one of that name is not theirs", () => {
+    const permission: Permission = { key: "a", may: "both" };
+    const store = storeAfter([
+      ...rulesFor(permission),
+      { kind: "delete-role", role: "r0" },
+      { kind: "add-role", role: "r0" },
+      { kind: "permit", role: "r0", permission },
+    ]);
+    expect(verdictOn(store, write(put("a")))).toBe("denied");
+  });
+
+  test("is refused beyond the limit, below which a snapshot is restored", async () => {
+    const store = new Driven();
+    const note = (place: number): Step =>
+      administer({ kind: "note", name: `${place}`, text: "x".repeat(16 * 1024) });
+    const verdicts = Array.from({ length: 64 }, (_, place) => verdictOn(store, note(place)));
+    expect(verdicts.indexOf("too_large")).toBe(63);
+    const chunks = async function* (): AsyncGenerator<Uint8Array> {
+      yield* store.machine.snapshots.save();
+    };
+    const other = new StoreMachine();
+    await other.snapshots.restore(chunks());
+    expect(other.admin).toEqual(store.machine.admin);
+    expect(await summarizeSnapshot(chunks())).toMatchObject({ format: 2, keyCount: 0 });
+  });
+});
+
+test("the digest covers the rules, and is as ever once a note is gone again", () => {
+  const digestOf = (changes: AdminChange[]): string => storeAfter(changes).machine.digest().join();
+  const [read, both] = [rulesFor({ key: "a", may: "read" }), rulesFor({ key: "a", may: "both" })];
+  expect(digestOf(read)).not.toBe(digestOf(both));
+  const notes = ["x", ""].map((text): AdminChange => ({ kind: "note", name: "n", text }));
+  expect(digestOf(notes)).toBe(digestOf([]));
+});
+
+test("a step has at most one caller", () => {
+  const once = encodeStoreCommand([write(put("a"), anonymous)]);
+  const twice = Uint8Array.from([...once.subarray(0, 4), ...once.subarray(1)]);
+  expect(decodeStoreCommand(twice)).toEqual({
+    kind: "malformed",
+    reason: "a step has two callers",
+  });
+});
+
+describe("a caller", () => {
+  const names = ["a", "a\0", "b", "b\0", "c", "d", "\xff"];
+  const key = fc.constantFrom(...names);
+  const range = fc
+    .record({ key, end: fc.constantFrom(undefined, endOfKeys, ...names) })
+    .filter((one) => endOf(one) > one.key);
+  const may = fc.constantFrom("read", "write", "both");
+  const permissions = fc.array(fc.tuple(range, may).map(([one, what]) => ({ ...one, may: what })));
+  /** A key of each stretch between the ends that ranges can have. */
+  const samples = names.flatMap((name) => [name, `${name}\0`]);
+  const permits = (all: Permission[], right: string, keys: string[]): string =>
+    keys.every((one) => all.some((it) => [right, "both"].includes(it.may) && isInRange(it, one)))
+      ? "done"
+      : "denied";
+
+  test("may use a range if the permissions of its roles cover that together", () => {
+    const property = fc.property(permissions, range, (all, asked) => {
+      const store = storeAfter(rulesFor(...all));
+      const keys = samples.filter((one) => isInRange(asked, one));
+      expect(verdictOn(store, write({ kind: "range", ...asked }))).toBe(permits(all, "read", keys));
+      expect(verdictOn(store, write({ kind: "delete", ...asked }))).toBe(
+        permits(all, "write", keys),
+      );
+    });
+    fc.assert(property, { numRuns: 300 });
+  });
+
+  test("may revoke a lease if it may write all its keys", () => {
+    const property = fc.property(permissions, fc.array(key), (all, keys) => {
+      const store = storeAfter(rulesFor(...all));
+      for (const id of [lease, "00000000000000ab"]) store.step({ kind: "grant", id, ttlMs: 1 });
+      store.write(put("\0", "v", "00000000000000ab"));
+      for (const one of keys) store.write(put(one, "v", lease));
+      const verdict = verdictOn(store, { kind: "revoke", id: lease, caller: ann });
+      expect(verdict).toBe(permits(all, "write", keys));
+    });
+    fc.assert(property, { numRuns: 200 });
+  });
+
+  const compares = { key: "w", target: "version", is: "=", operand: 0 } as const;
+  test.each<[string, Step, string]>([
+    ["put", write(put("w")), "done"],
+    [
+      "learn what it overwrites",
+      write({ kind: "put", key: "w", value: "", previous: true }),
+      "denied",
+    ],
+    ["learn what it deletes", write({ kind: "delete", key: "w", previous: true }), "denied"],
+    ["compare what it cannot read", write(when([compares])), "denied"],
+    ["write on a branch that does not run", write(when([], [], [when([], [put("x")])])), "denied"],
+    ["attach to the lease of others", write(when([], [put("w", "v", lease)])), "denied"],
+    ["take a lease", { kind: "grant", id: "00000000000000ab", ttlMs: 1, caller: ann }, "done"],
+    ["compact", { kind: "compact", revision: 2, caller: ann }, "denied"],
+    ["change the rules", { ...administer({ kind: "disable" }), caller: ann }, "denied"],
+    ["be anonymous", write(put("w"), anonymous), "anonymous"],
+    ["be anonymous in an empty transaction", write(when([]), anonymous), "anonymous"],
+    ["be unknown", write(put("w"), { user: "bob", since: 0 }), "denied"],
+    ["be root", write(put("x"), { user: "root", since: 0 }), "done"],
+  ])("that may only write one key, and tries to %s", (_, step, verdict) => {
+    const store = storeAfter(rulesFor({ key: "w", may: "write" }));
+    store.step({ kind: "grant", id: lease, ttlMs: 1 });
+    store.write(put("x", "v", lease));
+    expect(verdictOn(store, step)).toBe(verdict);
+  });
+
+  test.each<[AdminChange[], string]>([
+    [[{ kind: "add-role", role: "other" }], "done"],
+    [[{ kind: "set-password", user: "ann", passwordHash: "##" }], "stale-login"],
+    [[{ kind: "delete-user", user: "ann" }], "stale-login"],
+    [
+      [
+        { kind: "delete-user", user: "ann" },
+        { kind: "add-user", user: "ann" },
+        { kind: "grant-role", user: "ann", role: "root" },
+      ],
+      "stale-login",
+    ],
+  ])("who logged in before %j is told %s", (changes, verdict) => {
+    const store = storeAfter(rulesFor({ key: "a", may: "both" }));
+    const since = store.view.admin.access.revision;
+    for (const change of changes) store.step(administer(change));
+    expect(verdictOn(store, write(put("a"), { user: "ann", since }))).toBe(verdict);
+  });
+});
+
+test.each<[AdminChange[], string | undefined]>([
+  [withRoot, undefined],
+  [rulesFor(), "unauthenticated"],
+  [[{ kind: "raise", alarm }], "quota_exceeded"],
+])("a plain put after %j fails with %s", (changes, code) => {
+  const { machine } = storeAfter(changes);
+  const [result = new Uint8Array()] = machine.applyNow([entryOf(99, plainPut)]);
+  expect(refusalOfPlain(result)?.code).toBe(code);
+  expect(machine.keyCount).toBe(code === undefined ? 1 : 0);
+});
+
+test("during an alarm for space a store only shrinks, until every such alarm is cleared", () => {
+  const store = new Driven([put("a")]);
+  const alarms = [alarm, { ...alarm, member: "2" }];
+  for (const one of [...alarms, alarm]) store.step(administer({ kind: "raise", alarm: one }));
+  expect(store.view.admin.alarms).toEqual(alarms);
+  expect(verdictOn(store, write(when([], [], [put("b")])))).toBe("quota_exceeded");
+  expect(verdictOn(store, { kind: "grant", id: lease, ttlMs: 1 })).toBe("quota_exceeded");
+  expect(verdictOn(store, write({ kind: "delete", key: "a" }))).toBe("done");
+  const verdicts = alarms.map((one) => {
+    store.step(administer({ kind: "clear", alarm: one }));
+    return verdictOn(store, write(put("b")));
+  });
+  expect(verdicts).toEqual(["quota_exceeded", "done"]);
+});
+
+describe("a member", () => {
+  async function groupWith(changes: readonly AdminChange[]): Promise<Members> {
+    const group = await Members.ready();
+    await group.done(Promise.all(changes.map((change) => group.leader.store.administer(change))));
+    return group;
+  }
+
+  test("that has yet to hear of the rules lets nobody past them", async () => {
+    const group = await Members.ready();
+    const [{ id }] = group.followers;
+    await group.done(group.followers[0].store.close());
+    await group.done(
+      Promise.all(rulesFor().map((change) => group.leader.store.administer(change))),
+    );
+    await group.done(group.leader.replica.snapshot());
+    const { store } = await group.start(id);
+    expect(store.admin.access.isEnabled).toBe(false);
+    const guest = store.as(anonymous);
+    const calls = [
+      guest.write(put("a")),
+      guest.range({ key: "a" }),
+      guest.read(when([])),
+      guest.scan({ key: "a" })[Symbol.asyncIterator]().next(),
+      guest.watch({ key: "a" }),
+      guest.grant(lease, 1000),
+      guest.lease(lease),
+      guest.leases("", 1),
+      guest.administer({ kind: "disable" }),
+    ];
+    const outcomes = await group.done(Promise.allSettled(calls));
+    expect(outcomes).toMatchObject(calls.map(() => ({ reason: { flaw: "anonymous" } })));
+  });
+
+  test("checks the keys of a lease that is renewed, shown or listed", async () => {
+    const group = await groupWith(rulesFor({ key: "a", may: "both" }));
+    const [{ store }] = group.followers;
+    const hers = store.as(ann);
+    const outcomes = async (key: string): Promise<string[]> => {
+      await group.done(store.write(put(key, "v", lease)));
+      const calls = [hers.renew(lease), hers.lease(lease, { keys: true }), hers.leases("", 9)];
+      return (await group.done(Promise.allSettled(calls))).map(({ status }) => status);
+    };
+    await group.done(hers.grant(lease, 60_000));
+    expect(await outcomes("a")).toEqual(["fulfilled", "fulfilled", "fulfilled"]);
+    expect(await outcomes("b")).toEqual(["rejected", "rejected", "rejected"]);
+  });
+
+  test("ends a watch whose caller loses the permission, but not at a new password", async () => {
+    const group = await groupWith(rulesFor({ key: "a", may: "read" }));
+    const { store } = group.leader;
+    const since = store.admin.access.revision;
+    const watch = await group.done(store.as({ user: "ann", since }).watch({ key: "a" }));
+    await group.done(store.administer({ kind: "set-password", user: "ann", passwordHash: "##" }));
+    await group.done(store.write(put("a")));
+    expect(await watch.next()).toMatchObject({ revision: 2 });
+    const heard: boolean[] = [];
+    store.onAdmin(({ access }) => heard.push(access.roles.has("r0")));
+    const calls = [store.administer({ kind: "delete-role", role: "r0" }), store.write(put("a"))];
+    await group.done(Promise.all(calls));
+    await expect(watch.next()).rejects.toMatchObject({ code: "permission_denied" });
+    expect([watch.revision, store.status().watchCount, heard]).toEqual([2, 0, [false]]);
+  });
+
+  test("answers a transaction that only reads without an entry", async () => {
+    const group = await Members.ready();
+    const [{ store }] = group.followers;
+    const { index } = await group.done(store.write(put("a")));
+    const exists = { key: "a", target: "version", is: ">", operand: 0 } as const;
+    const read = store.read(when([exists], [when([], [{ kind: "range", key: "a" }])]));
+    expect(await group.done(read)).toMatchObject({
+      revision: 2,
+      result: { succeeded: true, results: [{ results: [{ entries: [{ key: "a" }] }] }] },
+    });
+    expect(group.leader.replica.status().commitIndex).toBe(index);
+    await expect(store.read(when([], [], [put("a")]))).rejects.toMatchObject({
+      code: "invalid_argument",
+    });
+  });
+});
