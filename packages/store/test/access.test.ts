@@ -1,3 +1,4 @@
+import { RaftError } from "@quorate/core";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
@@ -50,7 +51,8 @@ function verdictOn(store: Driven, step: Step): string {
     store.step(step);
     return "done";
   } catch (error) {
-    return error instanceof AccessError ? error.flaw : String(Object(error).code);
+    if (!(error instanceof RaftError)) throw error;
+    return error instanceof AccessError ? error.flaw : error.code;
   }
 }
 

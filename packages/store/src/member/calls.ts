@@ -59,7 +59,7 @@ export interface GuardedStore extends RawStore {
   administer(change: AdminChange, options?: RawWriteOptions): Promise<RawWritten>;
 }
 
-/** The calls to a member. A write is checked when it is applied, and a read against the state that it reads. */
+/** The calls to a member. A write is checked when it is applied, and a read against its view. */
 export class StoreCalls implements GuardedStore {
   readonly #home: Home;
   /** Undefined for the member's own process, which may do anything. */
@@ -84,8 +84,9 @@ export class StoreCalls implements GuardedStore {
 
   async read(operation: Operation, options: StoreReadOptions = {}): Promise<RawRead> {
     checkOperation(operation);
-    if (!onlyReads(operation))
+    if (!onlyReads(operation)) {
       throw new RaftError("invalid_argument", "a read must change nothing");
+    }
     const { pace, running } = this.#home;
     const view = await running.views.fresh(options);
     const caller = this.#caller;
