@@ -7,7 +7,7 @@ export function has(range: KeyRange, key: string): boolean {
 }
 
 /** -1, 0 or 1. */
-export function order(one: string | number, other: string | number): number {
+export function order(one: string | number | bigint, other: string | number | bigint): number {
   return Number(one > other) - Number(one < other);
 }
 

@@ -100,8 +100,14 @@ export class NaiveTransaction {
     if (keys.length === 0 && target === "value") return false;
     const other = typeof operand === "number" ? operand : byteStringOf(operand);
     const values = keys.length === 0 ? [absent[target]] : keys.map((key) => key[target]);
-    return values.every((value) => orders[is].includes(order(value, other)));
+    const rank = target === "lease" ? signed : (value: string | number) => value;
+    return values.every((value) => orders[is].includes(order(rank(value), rank(other))));
   }
+}
+
+/** The id of a lease as the number that it stands for. */
+function signed(id: string | number): bigint {
+  return BigInt.asIntN(64, BigInt(`0x0${id}`));
 }
 
 /** Whether an operation breaks a rule, whatever the store holds. */
