@@ -20,8 +20,9 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       const lease = await queue.leaseFor(request.lease);
       const { own, isFirst, revision } = await queue.join(lease, value);
       await queue.holding(own, async () => {
-        if (byteStringOf(own.value) !== fromWire(value))
-          {leading(await queue.change(own, lease, value));}
+        if (byteStringOf(own.value) !== fromWire(value)) {
+          leading(await queue.change(own, lease, value));
+        }
         if (!isFirst) leading(await queue.reach(own));
       });
       const leader = { name, key: toWire(own.key), rev: BigInt(own.createRevision), lease };

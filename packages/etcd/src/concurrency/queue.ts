@@ -107,16 +107,13 @@ export class Queue {
   /** Deletes the key, unless the place is lost anyway. */
   async leave(place: Place): Promise<Revision> {
     const operation: Operation = { kind: "delete", key: place.key };
-    // With a time of its own, since that of the call may be what has run out.
-    return (await this.#write(place, [operation], [], this.#node.limits.callTimeoutMs)).revision;
+    return (await this.#write(place, [operation], [])).revision;
   }
 
-  /** Runs `wait`. If that fails, or the call ends first, it gives up `place`, which nobody would use. */
+  /** Runs `wait`. If that fails, as when the call is over, it gives up `place`, which nobody would use. */
   async holding<Result>(place: Place, wait: () => Promise<Result>): Promise<Result> {
     try {
-      const result = await wait();
-      this.#call.signal.throwIfAborted();
-      return result;
+      return await wait();
     } catch (error) {
       // If this fails too, the key goes with its lease.
       await this.leave(place).catch(() => {});
@@ -172,7 +169,6 @@ export class Queue {
     { key, createRevision }: Place,
     success: readonly Operation[],
     failure: readonly Operation[],
-    timeoutMs = this.#node.options(this.#call).timeoutMs,
   ): Promise<{ readonly revision: Revision; readonly results: readonly OperationResult[] }> {
     const operation: Operation = {
       kind: "transaction",
@@ -182,6 +178,8 @@ export class Queue {
     };
     const cost = costOf(operation);
     if (cost > 0) await this.#node.admit(cost);
+    // Beyond the deadline of the call, so that a key is taken back that was put too late.
+    const timeoutMs = this.#node.limits.callTimeoutMs;
     const { revision, result } = await this.#store.write(operation, { timeoutMs });
     return { revision, results: resultOf("transaction", result).results };
   }

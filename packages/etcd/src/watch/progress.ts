@@ -45,8 +45,9 @@ export class Progress {
         const isDue = feed.isOpen && feed.wishes.progressNotify && feed.isQuiet;
         feed.isQuiet = true;
         const revision = isDue ? commonRevision([feed], node.store.revision) : undefined;
-        if (typeof revision === "number")
-          {responses.push(responseOf(node.header(revision), feed.id));}
+        if (typeof revision === "number") {
+          responses.push(responseOf(node.header(revision), feed.id));
+        }
       }
       await this.#outbox.send(responses);
     }

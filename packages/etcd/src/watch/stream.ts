@@ -98,8 +98,9 @@ export class WatchStream {
 
   #flawOf({ key, end = endOfKeys }: KeyRange, id: bigint): string | undefined {
     if (end <= key) return "mvcc: watcher range is empty";
-    if (id !== 0n && this.#feeds.has(id))
-      {return "mvcc: duplicate watch ID provided on the WatchStream";}
+    if (id !== 0n && this.#feeds.has(id)) {
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    }
     if (this.#isOver) return etcdError("watchCanceled").message;
     if (this.#feeds.size < watchCountMax) return undefined;
     return `etcdserver: the stream has ${watchCountMax} watches: cancel some`;

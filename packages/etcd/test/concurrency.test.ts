@@ -1,0 +1,146 @@
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { Election } from "../src/proto/election_pb.ts";
+import { Lock } from "../src/proto/lock_pb.ts";
+import { KV, Lease } from "../src/proto/rpc_pb.ts";
+import { bytes, type Client, Connection, text } from "./client.ts";
+import { type Group, startGroup } from "./group.ts";
+import { keys, outcomeOf, pair, patience, revisionOf, shown, within } from "./shorthand.ts";
+
+let group: Group;
+let kv: Client<typeof KV>;
+let leases: Client<typeof Lease>;
+let locks: Client<typeof Lock>;
+let elections: Client<typeof Election>;
+beforeAll(async () => {
+  group = await startGroup();
+  kv = group.client(KV);
+  leases = group.client(Lease);
+  locks = group.client(Lock);
+  elections = group.client(Election);
+});
+afterAll(() => group.close());
+
+const grant = async (ID = 0n): Promise<bigint> => (await leases.leaseGrant({ ID, TTL: 600n })).ID;
+const untilQueued = (name: string, count: bigint): Promise<boolean> =>
+  vi.waitUntil(async () => (await kv.range(within(name))).count === count, patience);
+
+describe("locks", () => {
+  test("the key is the name and the lease in hexadecimal, and asking again changes nothing", async () => {
+    for (const [lease, key] of [
+      [0xabn, "plain/ab"],
+      [-0xabn, "plain/-ab"],
+    ] as const) {
+      const request = { name: bytes("plain"), lease: await grant(lease) };
+      const held = await locks.lock(request);
+      expect(text(held.key)).toBe(key);
+      expect(await locks.lock(request)).toEqual(held);
+      expect((await kv.range(keys(key))).kvs).toMatchObject([
+        { lease, createRevision: revisionOf(held) },
+      ]);
+      expect(revisionOf(await locks.unlock({ key: held.key }))).toBe(revisionOf(held) + 1n);
+    }
+  });
+
+  test("a request without a lease gets one of a minute, and one with an unknown lease fails", async () => {
+    const { key } = await locks.lock({ name: bytes("bare") });
+    const ID = BigInt(`0x${text(key).slice("bare/".length)}`);
+    expect(await leases.leaseTimeToLive({ ID })).toMatchObject({ grantedTTL: 60n });
+    expect(await outcomeOf(locks.lock({ lease: 404n }))).toMatch(/ requested lease not found$/);
+    expect(await outcomeOf(locks.unlock())).toMatch(/ key is not provided$/);
+  });
+
+  test("it passes in the order of asking, also from a client that has put its key by itself", async () => {
+    const name = bytes("order");
+    await kv.put(pair("order/ffff"));
+    const second = locks.lock({ name, lease: await grant(2n) });
+    await untilQueued("order", 2n);
+    const third = locks.lock({ name, lease: await grant(1n) });
+    await untilQueued("order", 3n);
+    const revision = revisionOf(await kv.deleteRange(keys("order/ffff")));
+    expect(await second).toMatchObject({ key: bytes("order/2"), header: { revision } });
+    await leases.leaseRevoke({ ID: 2n });
+    expect(await third).toMatchObject({
+      key: bytes("order/1"),
+      header: { revision: revision + 1n },
+    });
+  });
+
+  test("one who gives up or goes away leaves the queue, and the next still waits for the holder", async () => {
+    const name = bytes("leave");
+    const { key } = await locks.lock({ name, lease: await grant() });
+    const connection = new Connection(group.url);
+    const leaving = outcomeOf(connection.client(Lock).lock({ name, lease: await grant() }));
+    await untilQueued("leave", 2n);
+    const staying = locks.lock({ name, lease: await grant() });
+    await untilQueued("leave", 3n);
+    connection.close();
+    await leaving;
+    const hasty = group
+      .client(Lock, { "grpc-timeout": "200m" })
+      .lock({ name, lease: await grant() });
+    expect(await outcomeOf(hasty)).toMatch(/^4 /);
+    await untilQueued("leave", 2n);
+    const revision = revisionOf(await locks.unlock({ key }));
+    expect(revisionOf(await staying)).toBe(revision);
+  });
+
+  test("one whose lease ends while it waits gets neither the lock nor the office", async () => {
+    const name = bytes("late");
+    const { key } = await locks.lock({ name, lease: await grant() });
+    const [one, other] = [await grant(), await grant()];
+    const outcomes = [
+      locks.lock({ name, lease: one }),
+      elections.campaign({ name, lease: other }),
+    ].map(outcomeOf);
+    await untilQueued("late", 3n);
+    for (const ID of [one, other]) await leases.leaseRevoke({ ID });
+    await locks.unlock({ key });
+    expect(await Promise.all(outcomes)).toEqual([
+      "2 mutex: session is expired",
+      "2 election: not leader",
+    ]);
+  });
+});
+
+describe("elections", () => {
+  test("an observer sees each leader and all that it proclaims", async () => {
+    const name = bytes("office");
+    expect(await outcomeOf(elections.leader({ name }))).toBe("2 election: no leader");
+    const observer = elections.observe({ name });
+    const seen = async (): Promise<string | undefined> => shown((await observer.next()).kv);
+    const won = await elections.campaign({ name, lease: await grant(0xan), value: bytes("one") });
+    const { leader } = won;
+    expect(leader).toMatchObject({
+      name,
+      key: bytes("office/a"),
+      lease: 0xan,
+      rev: revisionOf(won),
+    });
+    expect(await seen()).toBe("office/a=one");
+    const next = elections.campaign({ name, lease: await grant(0xbn), value: bytes("other") });
+    await untilQueued("office", 2n);
+    await elections.proclaim({ leader, value: bytes("two") });
+    await elections.campaign({ name, lease: 0xan, value: bytes("three") });
+    expect(shown((await elections.leader({ name })).kv)).toBe("office/a=three");
+    await elections.resign({ leader });
+    expect([await seen(), await seen(), await seen()]).toEqual([
+      "office/a=two",
+      "office/a=three",
+      "office/b=other",
+    ]);
+    expect((await next).leader?.lease).toBe(0xbn);
+    observer.cancel();
+  });
+
+  test("an earlier leader can neither proclaim nor make its successor under the same key resign", async () => {
+    const request = { name: bytes("again"), lease: await grant() };
+    const { leader } = await elections.campaign(request);
+    await elections.resign({ leader });
+    const revision = revisionOf(await elections.campaign(request));
+    expect(await outcomeOf(elections.proclaim({ leader }))).toBe("2 election: not leader");
+    expect(revisionOf(await elections.resign({ leader }))).toBe(revision);
+    for (const call of [elections.proclaim(), elections.resign()].map(outcomeOf)) {
+      expect(await call).toBe('2 "leader" field must be provided');
+    }
+  });
+});

@@ -1,0 +1,89 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { KV, Lease } from "../src/proto/rpc_pb.ts";
+import { type Group, type Member, startGroup } from "./group.ts";
+import { keys, outcomeOf, pair, revisionOf, shown, step } from "./shorthand.ts";
+import { eventsOf, Watching } from "./watching.ts";
+
+let group: Group;
+beforeAll(async () => {
+  group = await startGroup(3);
+});
+afterAll(() => group.close());
+
+/** The leader, and then the others. */
+async function cast(): Promise<[Member, Member, Member]> {
+  const leader = await group.leader();
+  return [leader, ...group.members.filter((member) => member !== leader)] as [
+    Member,
+    Member,
+    Member,
+  ];
+}
+
+test("every member takes writes, and reads what any other has just written", async () => {
+  for (const writer of group.members) {
+    await writer.client(KV).put(pair("any", String(writer.id)));
+    const answers = await Promise.all(
+      group.members.map((reader) => reader.client(KV).range(keys("any"))),
+    );
+    expect(answers.map(({ kvs }) => shown(kvs[0]))).toEqual(answers.map(() => `any=${writer.id}`));
+  }
+});
+
+test("a transaction that fails does so on every member", async () => {
+  const revision = revisionOf(await group.client(KV).put(pair("whole")));
+  const success = [
+    step.delete(keys("whole")),
+    step.get({ ...keys("whole"), revision: revision + 1n }),
+  ];
+  expect(await outcomeOf(group.client(KV).txn({ success }))).toMatch(/future revision$/);
+  for (const member of group.members) {
+    expect(await member.client(KV).range(keys("whole"))).toMatchObject({
+      count: 1n,
+      header: { revision },
+    });
+  }
+});
+
+test("a lease outlasts its leader, and a watch resumes at a member that has missed events", async () => {
+  const [leader, follower, other] = await cast();
+  const { ID } = await leader.client(Lease).leaseGrant({ TTL: 600n });
+  const startRevision = revisionOf(
+    await leader.client(KV).put({ ...pair("resume", "1"), lease: ID }),
+  );
+  const renewals = follower.client(Lease).leaseKeepAlive();
+  await leader.stop();
+  renewals.send({ ID });
+  expect(await renewals.next()).toMatchObject({ ID, TTL: 600n });
+  expect(await other.client(Lease).leaseTimeToLive({ ID })).toMatchObject({ grantedTTL: 600n });
+  for (const value of ["2", "3"]) await follower.client(KV).put(pair("resume", value));
+  const stream = new Watching(await group.restart(leader.id));
+  await stream.create({ ...keys("resume"), startRevision: startRevision + 2n });
+  expect(eventsOf(await stream.next())).toEqual(["resume=3"]);
+  renewals.cancel();
+});
+
+test("without a majority, serializable reads and watches work, and a write is not called unavailable", async () => {
+  const [leader, alone, other] = await cast();
+  const startRevision = revisionOf(await alone.client(KV).put(pair("alone", "last")));
+  await Promise.all([leader.stop(), other.stop()]);
+  const kv = alone.client(KV);
+  const local = { ...keys("alone"), serializable: true };
+  expect((await kv.range(local)).kvs.map(shown)).toEqual(["alone=last"]);
+  expect(await kv.txn({ success: [step.get(local)] })).toMatchObject({ succeeded: true });
+  const stream = new Watching(alone);
+  expect(revisionOf(await stream.create(keys("alone")))).toBe(startRevision);
+  await stream.create({ ...keys("alone"), startRevision });
+  expect(eventsOf(await stream.next())).toEqual(["alone=last"]);
+
+  const hasty = alone.client(KV, { "grpc-timeout": "100m" });
+  const calls = [
+    hasty.range(keys("alone")),
+    hasty.txn({ success: [step.get(local)], failure: [step.get(keys("alone"))] }),
+    hasty.txn({ compare: [keys("alone")] }),
+    hasty.put(pair("alone", "perhaps")),
+  ];
+  const outcomes = await Promise.all(calls.map(outcomeOf));
+  expect(outcomes).not.toContain("ok");
+  expect(outcomes.at(-1)).not.toMatch(/^14 /);
+});
