@@ -1,3 +1,4 @@
+import { newBackupTargets } from "./backup-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
 import { flightTargets } from "./flight-targets.ts";
 import { newDraw } from "./mutation.ts";
@@ -29,6 +30,7 @@ export async function tryDecoders(
     ...flightTargets,
     ...(await newStoreTargets()),
     ...(await newOrderedStoreTargets()),
+    ...(await newBackupTargets()),
     ...nodeTargets,
     ...serverTargets,
     ...simTargets,

@@ -47,3 +47,9 @@ export {
   encodeReport,
   encodeReportQuestion,
 } from "./overview/report.ts";
+export {
+  planBackup,
+  readDatabase,
+  readMissedIndex,
+  snapshotOfDatabase,
+} from "@quorate/etcd/internal";

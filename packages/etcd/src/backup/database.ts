@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/node";
 import {
   type AccessRules,
   type ByteString,
+  encodeContents,
   keyBytesMax,
   type KeyVersion,
   type Revision,
@@ -63,6 +64,12 @@ export async function readDatabase(source: Source): Promise<Database> {
       }
     },
   };
+}
+
+/** The snapshot of a store with the same contents. It keeps all history, until a leader is told otherwise. */
+export function snapshotOfDatabase(database: Database): AsyncIterable<Uint8Array> {
+  const most = Number.MAX_SAFE_INTEGER;
+  return encodeContents(database, { countMax: most, bytesMax: most });
 }
 
 /** Finds the newest revision, and the place in the bucket of what each key was at the compacted one. */

@@ -14,6 +14,9 @@ import {
 } from "@quorate/store";
 import { afterAll, assert, expect, onTestFinished, test } from "vitest";
 import { gather, madeByEtcd, sourceOf } from "../../test/backups.ts";
+import { bytes, Connection } from "../../test/client.ts";
+import { Auth, KV } from "../proto/rpc_pb.ts";
+import { createEtcdServer } from "../server.ts";
 import { readBuckets } from "../bolt/reader.ts";
 import { type BucketSource, planFile } from "../bolt/writer.ts";
 import { readDatabase } from "./database.ts";
@@ -31,9 +34,9 @@ function optionsFor(from: string): ImportOptions {
   return { from, dataDir: newPath(), id: 1, cluster: { 1: "127.0.0.1:1" }, clusterId: "default" };
 }
 
-async function fileWith(bytes: Uint8Array): Promise<ImportOptions> {
+async function fileWith(content: Uint8Array): Promise<ImportOptions> {
   const from = newPath();
-  await writeFile(from, bytes);
+  await writeFile(from, content);
   return optionsFor(from);
 }
 
@@ -159,6 +162,24 @@ test("importEtcd gives the same origin for the same contents, in whichever form,
     origins.add((await importEtcd(await fileWith(file)))?.origin);
   }
   expect(origins.size).toBe(2);
+});
+
+test("the first login after an import takes etcd's password, and gives the store a secret", async () => {
+  const options = await fileWith(madeByEtcd("snapshot"));
+  await importEtcd(options);
+  const store = await openStore({ dataDir: options.dataDir });
+  onTestFinished(() => store.close());
+  const server = await createEtcdServer({ store, listen: "127.0.0.1:0" });
+  onTestFinished(() => server.close());
+  const connection = new Connection(server.urls[0] ?? "");
+  onTestFinished(() => connection.close());
+  const logIn = () => connection.client(Auth).authenticate({ name: "ada", password: "lovelace" });
+  // Each of the two proposes a secret, and the first one stays.
+  for (const { token } of await Promise.all([logIn(), logIn()])) {
+    const kv = connection.client(KV, { token });
+    expect(await kv.range({ key: bytes("pair/b") })).toMatchObject({ count: 1n });
+    await expect(kv.range({ key: bytes("old") })).rejects.toThrow("permission denied");
+  }
 });
 
 test("importEtcd leaves a data directory with a log alone, and refuses one with other things", async () => {

@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { open, readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { RaftError, seedDataDir, type SeedOptions } from "@quorate/node";
-import { encodeContents, type Revision } from "@quorate/store";
+import type { Revision } from "@quorate/store";
 import { damaged, readBuckets, type Source } from "../bolt/reader.ts";
-import { readDatabase } from "./database.ts";
+import { readDatabase, snapshotOfDatabase } from "./database.ts";
 import { readMissedIndex } from "./etcd-log.ts";
 
 /** What to import, and for which node of which new group. */
@@ -24,8 +24,6 @@ export interface Imported {
   readonly origin: string;
 }
 
-/** The whole history is kept, until a leader is told otherwise. */
-const history = { countMax: Number.MAX_SAFE_INTEGER, bytesMax: Number.MAX_SAFE_INTEGER };
 const hashBytes = 32;
 const saveOne = "start etcd, save a snapshot with etcdctl snapshot save, and import that";
 
@@ -52,7 +50,7 @@ export async function importEtcd(options: ImportOptions): Promise<Imported | und
         const { revision, compactedRevision, appliedIndex } = database;
         if (isDirectory) await checkLogs(logs, appliedIndex);
         async function* content(): AsyncGenerator<Uint8Array, undefined> {
-          yield* encodeContents(database, history);
+          yield* snapshotOfDatabase(database);
           await source.checkUnchanged();
         }
         const origin = await seedDataDir({ ...node, index: revision, content });
