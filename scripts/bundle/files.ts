@@ -7,7 +7,7 @@ import { root } from "../tree.ts";
 import { codeChunks, typeChunks } from "./chunks.ts";
 import { minified, withoutBlanks } from "./compact.ts";
 import { packDashboard } from "./dashboard.ts";
-import { noticesOf } from "./notices.ts";
+import { noticesOf, withNotices } from "./notices.ts";
 import { type BuiltPage, builtPage } from "./page.ts";
 import { aliasOf, loneProgram, programs, stemOf, subpaths } from "./subpaths.ts";
 
@@ -92,7 +92,7 @@ function compact(): Plugin {
   return {
     name: "compact",
     transform: {
-      filter: { id: /node_modules.*\.js$/, code: /\bexports\b/ },
+      filter: { id: /node_modules.*\.js$/, code: { include: /\bexports\b/, exclude: /^export /m } },
       handler: (text) => minified(text),
     },
     generateBundle(_, files) {
@@ -138,7 +138,9 @@ function notices(page: BuiltPage): Plugin {
       const byName = new Map(
         [...bundled, ...page.libraries].map((each) => [`${each.name} ${each.version}`, each]),
       );
-      const libraries = [...byName.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+      const libraries = [...byName.values()]
+        .map(withNotices)
+        .toSorted((a, b) => (a.name < b.name ? -1 : 1));
       context.emitFile({ type: "asset", fileName: "NOTICES.md", source: noticesOf(libraries) });
     },
   });

@@ -1,3 +1,7 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "../tree.ts";
+
 /** A library of which the bundle contains code. */
 export interface Library {
   readonly name: string;
@@ -14,7 +18,12 @@ const permissive = new Set(["MIT", "ISC", "Apache-2.0", "BSD-2-Clause", "BSD-3-C
 export function noticesOf(libraries: readonly Library[]): string {
   const firstWith = new Map<string, string>();
   const sections = libraries.map(({ name, version, license, licenseText }) => {
-    if (!permissive.has(license)) {
+    if (
+      !license
+        .replace(/^\((.*)\)$/, "$1")
+        .split(" AND ")
+        .every((one) => permissive.has(one))
+    ) {
       throw new Error(`cannot bundle ${name}: its licence is "${license}"`);
     }
     if (licenseText.trim() === "") throw new Error(`cannot bundle ${name}: it has no licence file`);
@@ -28,4 +37,18 @@ export function noticesOf(libraries: readonly Library[]): string {
     "# Notices\n\nThis package contains code of the following libraries.\n",
     ...sections,
   ].join("\n");
+}
+
+/** Libraries without a licence file, and the files of theirs that begin with its notices instead. */
+const noticesInSource: Readonly<Record<string, readonly string[]>> = {
+  "@bufbuild/protobuf": ["dist/esm/index.js", "dist/esm/wire/varint.js"],
+};
+
+/** `library`, with the notices from its source if that is where it has them. */
+export function withNotices(library: Library): Library {
+  const heads = noticesInSource[library.name]?.map((path) => {
+    const source = readFileSync(join(root, "node_modules", library.name, path), "utf8");
+    return /^(\/\/.*\n)*/.exec(source)?.[0].replace(/^\/\/ ?/gm, "") ?? "";
+  });
+  return heads === undefined ? library : { ...library, licenseText: heads.join("\n") };
 }
