@@ -29,7 +29,7 @@ export {
   type SnapshotInfo,
 } from "./recovery/snapshot-archive.ts";
 export { writeFlightRecord, type FlightRecordResult } from "./disk/flight-files.ts";
-export { formatAddress, parseAddress, type Address } from "./addresses/address.ts";
+export { formatAddress, isPeerAddress, parseAddress, type Address } from "./addresses/address.ts";
 export {
   findHolder,
   lockDirectory,
@@ -49,6 +49,7 @@ export {
   type RegisteredTracer,
   type TraceHeaders,
 } from "./tracing/registered-tracer.ts";
+export { awaitInvitation, type Invitation, type InvitationOptions } from "./network/invitation.ts";
 export { TcpNetwork } from "./network/tcp.ts";
 export type { TcpLimits, TcpNetworkOptions } from "./network/options.ts";
 export {

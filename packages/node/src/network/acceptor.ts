@@ -283,7 +283,8 @@ function checkFrame(frame: Frame): void {
   }
 }
 
-function listenError(address: Address, cause: Error): RaftError {
+/** The error for an address at which a node cannot listen. */
+export function listenError(address: Address, cause: Error): RaftError {
   const code = systemCode(cause);
   const why =
     code === "EADDRINUSE"

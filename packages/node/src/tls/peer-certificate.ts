@@ -1,4 +1,5 @@
 import type { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import type { NodeId } from "@quorate/core";
 
 /**
@@ -40,3 +41,25 @@ export function urisOf({ subjectAltName = "" }: Pick<X509Certificate, "subjectAl
 }
 
 const element = /(?:^|, )([A-Za-z ]+):("(?:[^"\\]|\\.)*"|[^,"]*)/gy;
+
+/** The names of which a certificate needs one each; undefined for any. */
+export interface AllowedNames {
+  readonly commonNames?: readonly string[] | undefined;
+  readonly hosts?: readonly string[] | undefined;
+}
+
+/** Why `certificate` is not allowed; undefined if it is. */
+export function whyNotAllowed(
+  certificate: X509Certificate,
+  { commonNames, hosts }: AllowedNames,
+): string | undefined {
+  if (commonNames?.includes(String(certificate.toLegacyObject().subject.CN ?? "")) === false) {
+    return `the common name of the certificate must be ${commonNames.join(" or ")}`;
+  }
+  const isFor = (host: string): boolean =>
+    (isIP(host) === 0
+      ? certificate.checkHost(host, { subject: "never" })
+      : certificate.checkIP(host)) !== undefined;
+  if (hosts?.some(isFor) === false) return `the certificate must be for ${hosts.join(" or ")}`;
+  return undefined;
+}

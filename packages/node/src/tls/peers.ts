@@ -3,7 +3,7 @@ import tls from "node:tls";
 import { type NodeId, RaftError } from "@quorate/core";
 import type { UsedCertificate } from "@quorate/runtime";
 import type { Address } from "../addresses/address.ts";
-import { isNamed, peerName, urisOf } from "./peer-certificate.ts";
+import { type AllowedNames, isNamed, peerName, urisOf, whyNotAllowed } from "./peer-certificate.ts";
 import { systemCode } from "../system/storage-error.ts";
 import { type TlsChange, TlsCredentials, type TlsSource } from "./credentials.ts";
 
@@ -18,6 +18,15 @@ export interface PeerTlsOptions extends TlsSource {
    * @default true
    */
   readonly verifyNode?: boolean | undefined;
+
+  /**
+   * Further limits on the certificates of others: each must have one of these common names, and be valid
+   * for one of these hosts.
+   *
+   * @default any
+   */
+  readonly commonNames?: readonly string[] | undefined;
+  readonly hosts?: readonly string[] | undefined;
 
   /** Called when certificate files have changed, with whether the new ones are used. Must not throw. */
   readonly onChange?: ((change: TlsChange) => void) | undefined;
@@ -41,12 +50,14 @@ interface Names {
 export class PeerTls {
   readonly #credentials: TlsCredentials;
   readonly #names: Names;
+  readonly #allowed: AllowedNames;
 
   /** Throws `invalid_options` if the credentials are unusable, or do not name this node. */
   constructor(options: PeerTlsOptions, own: { readonly id: NodeId; readonly clusterId: string }) {
     const { ca, verifyNode = true, onChange, checkMs } = options;
     if (ca === undefined) throw new RaftError("invalid_options", "tls of peers needs a ca");
     this.#names = { ...own, verifyNode };
+    this.#allowed = options;
     const check = (certificate: Certificate): void => {
       const flaw = this.#nameFlaw(certificate, own.id);
       if (flaw !== undefined) throw new RaftError("invalid_options", flaw);
@@ -110,7 +121,9 @@ export class PeerTls {
         `the certificate is not trusted: ${String(socket.authorizationError)}`,
       );
     }
-    const flaw = id === undefined ? undefined : this.#nameFlaw(certificate, id);
+    const flaw =
+      whyNotAllowed(certificate, this.#allowed) ??
+      (id === undefined ? undefined : this.#nameFlaw(certificate, id));
     return flaw === undefined ? undefined : unauthenticated(flaw);
   }
 

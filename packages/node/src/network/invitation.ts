@@ -1,0 +1,88 @@
+import net from "node:net";
+import { type NodeId, none, RaftError } from "@quorate/core";
+import { decodeHello, FrameReader } from "@quorate/wire";
+import { parseAddress } from "../addresses/address.ts";
+import { PeerTls, type PeerTlsOptions, socketOptions } from "../tls/peers.ts";
+import { listenError } from "./acceptor.ts";
+import { handshakeFrameBytesMax, type RefusedConnection, RefusalReporter } from "./handshake.ts";
+import { Lobby, type LobbyGuest } from "./lobby.ts";
+
+/** Whom a group expects at an address. */
+export interface Invitation {
+  readonly id: NodeId;
+  readonly clusterId: string;
+}
+
+/** Where and how long to wait for an invitation. */
+export interface InvitationOptions {
+  /** Where the node is going to listen for its peers. */
+  readonly listen: string;
+  /** As for the node, except that certificates cannot name it yet. */
+  readonly tls?: Omit<PeerTlsOptions, "verifyNode"> | undefined;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Called for connections that are refused, once per distinct reason. Must not throw. */
+  readonly onRefused?: ((refusal: RefusedConnection) => void) | undefined;
+}
+
+const limits = { handshakeTimeoutMs: 5000, handshakeCountMax: 64 };
+
+/**
+ * For a node that somebody has added to a group without telling it its id: members keep calling its address,
+ * and say whom they want. Listens until one does, and releases the port.
+ *
+ * Rejects with `invalid_options` if it cannot listen, with `unavailable` if nobody calls, or with `aborted`.
+ */
+export async function awaitInvitation(options: InvitationOptions): Promise<Invitation> {
+  const { listen, timeoutMs, signal, onRefused = () => {} } = options;
+  const address = parseAddress(listen);
+  const nobody = { id: none, clusterId: "" };
+  const tls = options.tls && new PeerTls({ ...options.tls, verifyNode: false }, nobody);
+  const reporter = new RefusalReporter(onRefused, () => performance.now());
+  const server = net.createServer(socketOptions);
+  let leave = (): void => {};
+  try {
+    return await new Promise<Invitation>((resolve, reject) => {
+      const lobby = new Lobby({
+        limits,
+        tls,
+        onGuest: (guest) => hear(guest, resolve),
+        onRefused: (refusal) => reporter.refused(refusal),
+      });
+      const abort = (): void => reject(new RaftError("aborted", "nobody waits for the start"));
+      const silence = `no member of a group has called ${listen} within ${timeoutMs} ms`;
+      const timer = setTimeout(() => reject(new RaftError("unavailable", silence)), timeoutMs);
+      leave = () => {
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", abort);
+        lobby.clear();
+      };
+      server.on("connection", (socket) => lobby.enter(socket));
+      server.on("error", (error) => reject(listenError(address, error)));
+      server.listen({ ...address, exclusive: true }, () => {
+        if (signal?.aborted === true) abort();
+        else signal?.addEventListener("abort", abort);
+      });
+    });
+  } finally {
+    leave();
+    tls?.close();
+    await new Promise((closed) => server.close(closed));
+  }
+}
+
+/** Reads the hello of `guest`, which gets no answer: it calls again. */
+function hear({ socket }: LobbyGuest, onInvited: (invitation: Invitation) => void): void {
+  const reader = new FrameReader({ frameBytesMax: handshakeFrameBytesMax });
+  socket.on("data", (bytes: Buffer) => {
+    try {
+      const [frame] = reader.push(bytes);
+      if (frame === undefined) return;
+      const hello = frame.type === "hello" ? decodeHello(frame.payload) : undefined;
+      if (hello !== undefined) onInvited({ id: hello.to, clusterId: hello.clusterId });
+    } catch (error) {
+      if (!(error instanceof RaftError)) throw error;
+    }
+    socket.destroy();
+  });
+}
