@@ -3,6 +3,9 @@ export type { EtcdLimits } from "./api/limits.ts";
 export type {
   EtcdAuthOptions,
   EtcdDoorLimits,
+  EtcdFounder,
+  EtcdMemberOptions,
+  EtcdRetention,
   EtcdServerOptions,
   EtcdTlsOptions,
 } from "./api/options.ts";

@@ -3,3 +3,7 @@ export { EtcdError } from "./api/errors.ts";
 export { readDatabase, snapshotOfDatabase } from "./backup/database.ts";
 export { readMissedIndex } from "./backup/etcd-log.ts";
 export { planBackup } from "./backup/export.ts";
+export { etcdVersion } from "./api/version.ts";
+export { groupNameOf, hexOf, memberIdOf, nodeIdOf } from "./cluster/ids.ts";
+export { parseSeat, parseSign } from "./cluster/notes.ts";
+export { addressOfPeerUrl } from "./cluster/peer-url.ts";

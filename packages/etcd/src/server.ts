@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/node";
+import { NodeClock, RaftError } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { type Served, served } from "./api/call.ts";
 import type { EtcdNode } from "./api/node.ts";
@@ -6,18 +6,25 @@ import { type EtcdServerOptions, limitsOf } from "./api/options.ts";
 import { Standing } from "./api/standing.ts";
 import { openCallers } from "./auth/callers.ts";
 import { authService } from "./auth/service.ts";
+import { backupHandlers } from "./backup/service.ts";
 import { Calls } from "./calls/calls.ts";
 import { methodsOf } from "./calls/methods.ts";
+import { Enrolment } from "./cluster/enrolment.ts";
+import { Roster } from "./cluster/roster.ts";
+import { clusterService } from "./cluster/service.ts";
 import { electionService } from "./concurrency/election.ts";
 import { lockService } from "./concurrency/lock.ts";
 import { openDoor } from "./door/door.ts";
 import { healthService } from "./grpc/health.ts";
 import { kvService } from "./kv/service.ts";
 import { leaseService } from "./lease/service.ts";
+import { Compactor } from "./maintenance/compactor.ts";
+import { Quota } from "./maintenance/quota.ts";
+import { maintenanceService } from "./maintenance/service.ts";
 import { Election } from "./proto/election_pb.ts";
 import { Health } from "./proto/health_pb.ts";
 import { Lock } from "./proto/lock_pb.ts";
-import { Auth, KV, Lease, Watch } from "./proto/rpc_pb.ts";
+import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "./proto/rpc_pb.ts";
 import { watchService } from "./watch/service.ts";
 
 /** A server of etcd's API. */
@@ -26,6 +33,8 @@ export interface EtcdServer {
   readonly urls: readonly string[];
   /** The same for `listenMetrics`. */
   readonly metricsUrls: readonly string[];
+  /** Resolves with true once the group knows this member and its URLs; with false if it is closed before. */
+  readonly ready: Promise<boolean>;
   /** Stops listening, lets calls finish, and ends streams. The store stays open. Safe to call again. */
   close(): Promise<void>;
 }
@@ -38,9 +47,14 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
   }
   const limits = limitsOf(options.limits);
   const callers = await openCallers({ store, options: (call) => node.options(call) }, options.auth);
+  const { member = {}, retention, onError = () => {} } = options;
+  const clock = new NodeClock();
+  const roster = new Roster(store, replica, member.founders);
+  const quota = new Quota(store, roster, clock, options.quotaBytes);
   const standing = new Standing(replica);
+  const enrolment = new Enrolment({ store, replica, standing }, roster);
   /** All that has to be stopped with the server. */
-  const parts: { close(): void | Promise<void> }[] = [standing];
+  const parts: { close(): void | Promise<void> }[] = [standing, quota, enrolment];
   const node: EtcdNode = {
     store,
     replica,
@@ -48,8 +62,8 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     limits,
     header: (revision = store.revision) => ({
       $typeName: "etcdserverpb.ResponseHeader",
-      clusterId: 1n,
-      memberId: BigInt(replica.id),
+      clusterId: roster.clusterId,
+      memberId: roster.ownId,
       revision: BigInt(revision),
       raftTerm: BigInt(standing.term),
     }),
@@ -61,7 +75,7 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     options: ({ timeoutMs = Infinity }) => ({
       timeoutMs: Math.min(timeoutMs, limits.callTimeoutMs),
     }),
-    admit: () => {},
+    admit: (bytes) => quota.admit(bytes),
   };
   const services: readonly Served[] = [
     served(KV, kvService(node)),
@@ -70,18 +84,27 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     served(Lock, lockService(node)),
     served(Election, electionService(node)),
     served(Auth, authService(node, callers)),
+    served(Cluster, clusterService(node, roster, member)),
+    served(Maintenance, { ...maintenanceService(node, roster, quota), ...backupHandlers(node) }),
     served(Health, healthService),
   ];
-  const { onError = () => {} } = options;
   const calls = new Calls({ methods: methodsOf(services), standing, limits, onError });
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
     for (const part of parts.toReversed()) await part.close();
   };
   try {
+    const isLeader = (): boolean => standing.leader === replica.id;
+    if (retention !== undefined) parts.push(new Compactor({ store, clock, isLeader }, retention));
     const door = await openDoor(calls, options);
     parts.push(door);
-    return { urls: door.urls, metricsUrls: door.metricsUrls, close: () => (closing ??= close()) };
+    const { urls, metricsUrls } = door;
+    return {
+      urls,
+      metricsUrls,
+      ready: enrolment.enrol(member, urls),
+      close: () => (closing ??= close()),
+    };
   } catch (error) {
     await close();
     throw error;

@@ -47,6 +47,31 @@ export interface EtcdDoorLimits {
   readonly drainMs: number;
 }
 
+/** One of the members that a cluster begins with. */
+export interface EtcdFounder {
+  /** Its lowest 53 bits are its id in the group. */
+  readonly id: bigint;
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+}
+
+/** How a member appears to clients, and which changes of members it accepts from them. */
+export interface EtcdMemberOptions {
+  /** @default "node-" and its id */
+  readonly name?: string | undefined;
+  /** Where clients reach it. @default where it serves */
+  readonly clientUrls?: readonly string[] | undefined;
+  /** @default members have the ids and addresses that they have in their group */
+  readonly founders?: readonly EtcdFounder[] | undefined;
+  /** Whether to refuse changes after which the members that run would be no majority. @default true */
+  readonly isStrict?: boolean | undefined;
+  /** @default 1 */
+  readonly learnerCountMax?: number | undefined;
+}
+
+/** How much history automatic compaction keeps: that of a time, or some revisions. */
+export type EtcdRetention = { readonly ms: number } | { readonly revisionCount: number };
+
 /** The options of `createEtcdServer`. */
 export interface EtcdServerOptions {
   /** What `openStore` has returned. */
@@ -73,6 +98,11 @@ export interface EtcdServerOptions {
   readonly limits?: {
     readonly [Name in keyof (EtcdLimits & EtcdDoorLimits)]?: number | undefined;
   };
+  readonly member?: EtcdMemberOptions | undefined;
+  /** The size of keys, leases and history at which the alarm `NOSPACE` is raised. @default 2 GiB */
+  readonly quotaBytes?: number | undefined;
+  /** @default no automatic compaction, beyond the store's own limits on history */
+  readonly retention?: EtcdRetention | undefined;
   /** More text for `/metrics`, in the format of Prometheus. */
   readonly metrics?: (() => string | Promise<string>) | undefined;
   /** Is told of what a call threw unexpectedly, and of errors of listeners. */

@@ -1,0 +1,107 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { RaftError } from "@quorate/node";
+import type { EtcdNode } from "../api/node.ts";
+import type { EtcdMemberOptions } from "../api/options.ts";
+import { forgetting, type NoteChange, seating, seatOf, signing } from "./notes.ts";
+import { nameOfNode, type Roster } from "./roster.ts";
+
+/** How long to wait before the next attempt, in milliseconds. */
+const retryMs = 200;
+/** How long a new voter may take to catch up in one attempt, in milliseconds. */
+const catchUpMs = 120_000;
+
+/**
+ * Keeps the notes about members: tells the others who this one is, takes the vote that it was promised, and
+ * forgets those that were removed.
+ */
+export class Enrolment {
+  readonly #node: Pick<EtcdNode, "store" | "replica" | "standing">;
+  readonly #roster: Roster;
+  readonly #closing = new AbortController();
+  readonly #unsubscribe: () => void;
+  #isSweeping = false;
+
+  constructor(node: Pick<EtcdNode, "store" | "replica" | "standing">, roster: Roster) {
+    this.#node = node;
+    this.#roster = roster;
+    this.#unsubscribe = node.replica.subscribe(({ kind }) => {
+      if (kind === "members-changed" || kind === "leader-changed") void this.#sweep();
+    });
+  }
+
+  /** Tries until the group knows this member, which serves at `urls`. False if it was closed before that. */
+  enrol(member: EtcdMemberOptions, urls: readonly string[]): Promise<boolean> {
+    return this.#persist(async () => {
+      const { store, replica } = this.#node;
+      const admin = await store.readAdmin({ signal: this.#closing.signal });
+      const { members } = replica.members.list();
+      const changes = members.flatMap(({ id }): NoteChange[] => {
+        const seat = seatOf(admin, id) === undefined ? this.#roster.founders.get(id) : undefined;
+        return seat === undefined ? [] : [{ ...seating(id, seat), ifAbsent: true }];
+      });
+      const address = members.find(({ id }) => id === replica.id)?.address ?? "";
+      const { name = nameOfNode(replica.id), clientUrls = reachable(urls, address) } = member;
+      const sign = signing(replica.id, { name, clientUrls });
+      await this.#takeVote();
+      await this.#note(admin.notes.get(sign.name) === sign.text ? changes : [...changes, sign]);
+    });
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#unsubscribe();
+  }
+
+  async #takeVote(): Promise<void> {
+    const { replica } = this.#node;
+    if (this.#roster.seatOf(replica.id)?.isVoteDue !== true) return;
+    const { signal } = this.#closing;
+    await replica.members.promote(replica.id, { signal, timeoutMs: catchUpMs });
+    // Once only: whoever demotes this member later means it.
+    const seat = this.#roster.seatOf(replica.id);
+    await this.#note([seating(replica.id, seat && { ...seat, isVoteDue: false })]);
+  }
+
+  async #sweep(): Promise<void> {
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    const { store, replica, standing } = this.#node;
+    // Not from within the event of the replica.
+    await Promise.resolve();
+    await this.#persist(async () => {
+      if (standing.leader !== replica.id) return;
+      await this.#note(forgetting(store.admin, replica.members.list().removed));
+    });
+    this.#isSweeping = false;
+  }
+
+  /** Makes the changes, and waits until they are applied here. */
+  async #note(changes: readonly NoteChange[]): Promise<void> {
+    if (changes.length === 0) return;
+    const { store } = this.#node;
+    const { signal } = this.#closing;
+    await Promise.all(changes.map((change) => store.administer(change, { signal })));
+    await store.readAdmin({ signal });
+  }
+
+  async #persist(work: () => Promise<void>): Promise<boolean> {
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      try {
+        await work();
+        return true;
+      } catch (error) {
+        if (!(error instanceof RaftError)) throw error;
+        if (error.code === "closed" || error.code === "removed") return false;
+      }
+      await delay(retryMs, undefined, { signal }).catch(() => undefined);
+    }
+    return false;
+  }
+}
+
+/** Nobody can connect to "all addresses": such a URL gets the host at which peers reach this member. */
+function reachable(urls: readonly string[], peerAddress: string): string[] {
+  const host = peerAddress.replace(/:\d+$/, "") || "localhost";
+  return urls.map((url) => url.replace(/\/\/(0\.0\.0\.0|\[[0:]+\]):/, () => `//${host}:`));
+}

@@ -1,0 +1,70 @@
+import { RaftError } from "@quorate/node";
+import { checkCaller, checkRoot } from "@quorate/store";
+import type { Call, Handlers } from "../api/call.ts";
+import type { EtcdNode } from "../api/node.ts";
+import type { EtcdMemberOptions } from "../api/options.ts";
+import type { Cluster, Member } from "../proto/rpc_pb.ts";
+import { type Left, MemberChanges } from "./changes.ts";
+import type { Listed, Roster } from "./roster.ts";
+
+/** The service that lists members, for any user, and changes them, for those with the role `root`. */
+export function clusterService(
+  node: EtcdNode,
+  roster: Roster,
+  options: EtcdMemberOptions,
+): Handlers<typeof Cluster> {
+  const changes = new MemberChanges(node, roster, options);
+  const answer = (members: readonly Listed[]) => ({
+    header: node.header(0),
+    members: members.map(memberOf),
+  });
+  const begin = async (call: Call): Promise<Left> => {
+    const left = countdown(node.options(call).timeoutMs);
+    await requireRoot(node, call);
+    return left;
+  };
+  return {
+    async memberList({ linearizable }, call) {
+      if (linearizable) await node.store.readAdmin(node.options(call));
+      await requireUser(node, call);
+      return answer(roster.list());
+    },
+    async memberAdd({ peerURLs, isLearner }, call) {
+      const { seat, members } = await changes.add(peerURLs, isLearner, await begin(call));
+      const member = { ID: seat.id, peerURLs: [...seat.peerUrls], isLearner };
+      return { ...answer(members), member };
+    },
+    memberRemove: async ({ ID }, call) => answer(await changes.remove(ID, await begin(call))),
+    memberUpdate: async ({ ID, peerURLs }, call) =>
+      answer(await changes.update(ID, peerURLs, await begin(call))),
+    memberPromote: async ({ ID }, call) => answer(await changes.promote(ID, await begin(call))),
+  };
+}
+
+/** Fails if access is controlled, and the caller lacks the role `root`. Needs no leader. */
+export async function requireRoot(node: EtcdNode, call: Call): Promise<void> {
+  const caller = await node.callerOf(call);
+  checkRoot(node.store.admin.access, caller);
+}
+
+/** The same for a caller who has not logged in. */
+export async function requireUser(node: EtcdNode, call: Call): Promise<void> {
+  const caller = await node.callerOf(call);
+  checkCaller(node.store.admin.access, caller);
+}
+
+function countdown(totalMs: number): Left {
+  const endMs = performance.now() + totalMs;
+  return () => {
+    const timeoutMs = Math.ceil(endMs - performance.now());
+    if (timeoutMs <= 0) {
+      throw new RaftError("unavailable", "the members could not be changed in time");
+    }
+    return { timeoutMs };
+  };
+}
+
+function memberOf({ id, name, peerUrls, clientUrls, isLearner }: Listed): Member {
+  const urls = { peerURLs: [...peerUrls], clientURLs: [...clientUrls] };
+  return { $typeName: "etcdserverpb.Member", ID: id, name, ...urls, isLearner };
+}

@@ -1,0 +1,72 @@
+import { type Clock, RaftError, type Timer } from "@quorate/node";
+import type { StoreMember } from "@quorate/store";
+import { etcdError } from "../api/errors.ts";
+import { hexOf } from "../cluster/ids.ts";
+import type { Roster } from "../cluster/roster.ts";
+
+/** How often to look at what was written through other doors, in milliseconds. */
+const lookMs = 500;
+
+type Store = Pick<StoreMember, "admin" | "administer" | "sizeBytes">;
+
+/** Raises the alarm `no-space` when the store outgrows its quota. The store then refuses to grow. */
+export class Quota {
+  readonly bytesMax: number;
+  readonly #store: Store;
+  readonly #roster: Pick<Roster, "ownId">;
+  readonly #clock: Clock;
+  #timer: Timer;
+  #raising: Promise<void> | undefined;
+
+  /** Throws `invalid_options`. */
+  constructor(
+    store: Store,
+    roster: Pick<Roster, "ownId">,
+    clock: Clock,
+    bytesMax: number = 2 * 1024 ** 3,
+  ) {
+    if (!(bytesMax >= 1)) {
+      throw new RaftError("invalid_options", `quotaBytes must be at least 1: got ${bytesMax}`);
+    }
+    this.bytesMax = Math.floor(Math.min(bytesMax, Number.MAX_SAFE_INTEGER));
+    this.#store = store;
+    this.#roster = roster;
+    this.#clock = clock;
+    this.#timer = this.#lookLater(store.sizeBytes);
+  }
+
+  /** Rejects if there is no room for `bytes` more, once the alarm is raised. */
+  admit(bytes: number): void | Promise<void> {
+    if (this.#store.sizeBytes + bytes < this.bytesMax) return undefined;
+    return this.#raise().then(() => Promise.reject(etcdError("noSpace")));
+  }
+
+  close(): void {
+    this.#timer.cancel();
+  }
+
+  /** Only growth raises the alarm: one that was cleared stays so until somebody writes. */
+  #lookLater(beforeBytes: number): Timer {
+    return this.#clock.setTimer(lookMs, () => {
+      const { sizeBytes } = this.#store;
+      this.#timer = this.#lookLater(sizeBytes);
+      if (sizeBytes >= this.bytesMax && sizeBytes > beforeBytes) void this.#raise();
+    });
+  }
+
+  async #raise(): Promise<void> {
+    if (this.#store.admin.alarms.some(({ kind }) => kind === "no-space")) return;
+    this.#raising ??= this.#ask().finally(() => (this.#raising = undefined));
+    await this.#raising;
+  }
+
+  async #ask(): Promise<void> {
+    const alarm = { kind: "no-space", member: hexOf(this.#roster.ownId) } as const;
+    try {
+      await this.#store.administer({ kind: "raise", alarm });
+    } catch (error) {
+      // The next write tries again.
+      if (!(error instanceof RaftError)) throw error;
+    }
+  }
+}
