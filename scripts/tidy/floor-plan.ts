@@ -126,6 +126,7 @@ export const floorPlan: FloorPlan = {
     "cli/dashboard/",
     "cli/flight/",
     "cli/serve/",
+    "cli/etcd/",
     "cli/local/",
     "sim/",
     "cli/sim/",

@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/node";
 import { expect, test } from "vitest";
 import { createLog } from "../src/cli/logging/log.ts";
-import { runNode, type ServingNode } from "../src/cli/serve/serve.ts";
+import { runNode, type ServingNode } from "../src/cli/serve/run.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { MemoryReplica } from "./memory-replica.ts";
 

@@ -9,6 +9,8 @@ export interface CommandGroup {
   readonly names: readonly string[];
   /** Loads the functions that add them to the program. */
   readonly load: () => Promise<readonly ((program: Command, done: Done) => void)[]>;
+  /** For a command with a syntax of its own: runs it with the words after its name, instead. */
+  readonly run?: (argv: readonly string[]) => Promise<number>;
 }
 
 /**
@@ -23,10 +25,12 @@ export async function runCommandLine(
   // complain.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   let status: number = exitStatus.ok;
-  const program = await createProgram(neededBy(groups, argv), (result) => {
-    status = result;
-  });
   try {
+    const { run } = groups.find(({ names }) => names.includes(argv[0] ?? "")) ?? {};
+    if (run !== undefined) return await run(argv.slice(1));
+    const program = await createProgram(neededBy(groups, argv), (result) => {
+      status = result;
+    });
     await program.parseAsync(argv, { from: "user" });
     return status;
   } catch (error) {

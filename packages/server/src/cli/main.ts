@@ -9,6 +9,11 @@ export const commandGroups: readonly CommandGroup[] = [
   { names: ["local"], load: async () => [(await import("./local/command.ts")).addLocal] },
   { names: ["serve"], load: async () => [(await import("./serve/command.ts")).addServe] },
   {
+    names: ["etcd"],
+    load: async () => [(await import("./etcd/command.ts")).addEtcd],
+    run: async (argv) => (await import("./etcd/command.ts")).runEtcd(argv),
+  },
+  {
     names: ["put", "get", "delete", "list", "watch", "txn", "compact"],
     load: async () => [(await import("./keys/commands.ts")).addStoreCommands],
   },

@@ -1,4 +1,5 @@
 import { closeSync } from "node:fs";
+import { parse } from "node:path";
 import { isatty } from "node:tty";
 import { listenToHangup } from "./shell/hangup.ts";
 import { type CommandGroup, runCommandLine } from "./command-line.ts";
@@ -7,12 +8,14 @@ import { type CommandGroup, runCommandLine } from "./command-line.ts";
 const lastLinesMs = 1_000;
 
 /** Commands that run until they are stopped, and write a log. */
-const services: ReadonlySet<string | undefined> = new Set(["serve", "local"]);
+const services: ReadonlySet<string | undefined> = new Set(["serve", "local", "etcd"]);
 
 /** Runs the command line of this process, and sets its exit status. */
 export async function runProcess(groups: readonly CommandGroup[]): Promise<void> {
   leaveTerminalAtExit();
-  const argv = process.argv.slice(2);
+  const [, program = "", ...words] = process.argv;
+  // Through a link of that name, the program stands in for etcd.
+  const argv = parse(program).name === "etcd" ? ["etcd", ...words] : words;
   const isService = services.has(argv[0]);
   if (isService) stopEarly();
   else listenToHangup({ onClosed: () => end(129), onAsked: () => {} });

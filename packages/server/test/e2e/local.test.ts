@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { CommandProcess, run } from "../cluster.ts";
 import { freeRange } from "@quorate/node/testing";
 import { runHere } from "../run-here.ts";
@@ -13,12 +13,13 @@ const nodeCount = 3;
 let directory: string;
 let httpPort: number;
 let peerPort: number;
+let etcdPort: number;
 let processes: CommandProcess[];
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-local-"));
-  const first = await freeRange(2 * nodeCount);
-  [httpPort, peerPort, processes] = [first, first + nodeCount, []];
+  const first = await freeRange(3 * nodeCount);
+  [httpPort, peerPort, etcdPort, processes] = [first, first + nodeCount, first + 2 * nodeCount, []];
 });
 
 afterEach(async () => {
@@ -37,7 +38,8 @@ function start(commandLine: readonly string[]): CommandProcess {
 }
 
 function startLocal(): CommandProcess {
-  return start(["local", "--http-port", String(httpPort), "--peer-port", String(peerPort)]);
+  const ports = ["--http-port", httpPort, "--peer-port", peerPort, "--etcd-port", etcdPort];
+  return start(["local", ...ports.map(String)]);
 }
 
 async function printed(command: CommandProcess, text: string | RegExp): Promise<void> {
@@ -79,7 +81,8 @@ test("local prints where its nodes are and commands that work, and finds its dat
   expect(first.stdout).toMatch(/^Node \d leads, in term \d+\.$/m);
   for (let at = 0; at < nodeCount; at++) {
     const [http, peers] = [`http://127.0.0.1:${httpPort + at}`, `127.0.0.1:${peerPort + at}`];
-    expect(first.stdout).toContain(`node ${at + 1}  ${http}  peers ${peers}  pid `);
+    const etcd = `etcd 127.0.0.1:${etcdPort + at}`;
+    expect(first.stdout).toContain(`node ${at + 1}  ${http}  ${etcd}  peers ${peers}  pid `);
   }
 
   const [put = [], get = [], status = [], kill = []] = suggestions(first);
@@ -99,9 +102,14 @@ test("local prints where its nodes are and commands that work, and finds its dat
   expect((await runHere(get.slice(2))).stdout).toBe("hello");
 });
 
-test("local goes on without a leader that was killed, and says how to start it again", async () => {
+test("local goes on without a port for etcd, and without a leader that was killed, and says so", async () => {
+  const blocker = createServer().unref();
+  await new Promise<void>((resolve) => blocker.listen(etcdPort, "127.0.0.1", resolve));
+  onTestFinished(() => void blocker.close());
   const local = startLocal();
   await printed(local, "Ctrl-C stops all nodes.");
+  expect(local.stdout).toContain(`Node 1 does not serve etcd's API: port ${etcdPort} is in use.`);
+  expect(local.stdout).toContain(`etcdctl --endpoints=127.0.0.1:${etcdPort + 1},`);
   const [put = [], get = [], , kill = []] = suggestions(local);
   const pid = Number(kill[2]);
   process.kill(pid, "SIGKILL");
@@ -155,7 +163,13 @@ test("local refuses the data of a cluster of another size, or one that is runnin
   const local = startLocal();
   await printed(local, "Ctrl-C stops all nodes.");
   const other = String(await freeRange(2 * nodeCount));
-  const ports = ["--http-port", other, "--peer-port", String(Number(other) + nodeCount)];
+  const ports = [
+    "--http-port",
+    other,
+    "--peer-port",
+    String(Number(other) + nodeCount),
+    "--no-etcd",
+  ];
 
   const size = await run(["local", "--nodes", "1", ...ports], { cwd: directory });
   expect(size.exit.status).toBe(2);

@@ -16,6 +16,9 @@ export interface LocalOptions {
   readonly dataDir: string;
   readonly httpPort: number;
   readonly peerPort: number;
+  /** Whether to serve etcd's API, and from which port. */
+  readonly etcd: boolean;
+  readonly etcdPort: number;
   /** How much the nodes log. */
   readonly logLevel: LogLevel;
 }
@@ -51,11 +54,13 @@ export class LocalCluster {
     this.#endpoints = [...addresses.http.values()].map((http) => `http://${formatAddress(http)}`);
     say(`${options.nodes} nodes with their data in ${options.dataDir}:\n`);
     this.#nodes = [...addresses.http].map(([id, http]) => {
+      const etcd = addresses.etcd?.get(id);
       const node = new LocalNode(
         {
           id,
           cluster: addresses.peers,
           http,
+          etcd,
           dataDir: join(options.dataDir, `node-${id}`),
           logLevel: options.logLevel,
           logFormat: "pretty",
@@ -64,7 +69,8 @@ export class LocalCluster {
       );
       const peers = addresses.peers.get(id);
       const where = peers === undefined ? "" : `  peers ${formatAddress(peers)}`;
-      say(`  node ${id}  http://${formatAddress(http)}${where}  pid ${node.pid}`);
+      const door = etcd === undefined ? "" : `  etcd ${formatAddress(etcd)}`;
+      say(`  node ${id}  http://${formatAddress(http)}${door}${where}  pid ${node.pid}`);
       node.exited.then((exit) => this.#onExit(node, exit)).catch(() => {});
       return node;
     });
@@ -145,6 +151,7 @@ export class LocalCluster {
   #suggestions(leader: NodeId, pid: number): string {
     const isDefault = this.#options.httpPort === defaultHttpPort;
     const endpoints = isDefault ? "" : ` --endpoints ${this.#endpoints.join(",")}`;
+    const etcd = this.#nodes.flatMap(({ options }) => options.etcd ?? []).map(formatAddress);
     return [
       "",
       `See the group in your browser: ${colors.bold(colors.cyan(`${this.#viewpoint(leader)}/`))}`,
@@ -155,6 +162,7 @@ export class LocalCluster {
       `  npx quorate put greeting hello${endpoints}`,
       `  npx quorate get greeting${endpoints}`,
       `  npx quorate status${endpoints}`,
+      ...(etcd.length === 0 ? [] : [`  etcdctl --endpoints=${etcd.join(",")} get greeting`]),
       `  kill -9 ${pid}`,
       "",
       `The last one kills node ${leader}, the leader. ` +

@@ -8,6 +8,8 @@ import { local } from "./local.ts";
 import { logLevelOption } from "../logging/log.ts";
 import { integer } from "../shell/options.ts";
 
+const defaultEtcdPort = 2379;
+
 /** Adds the command that runs a whole cluster. */
 export function addLocal(program: Command, done: Done): void {
   program
@@ -27,6 +29,13 @@ export function addLocal(program: Command, done: Done): void {
       integer(1, 65_535),
       defaultPeerPort,
     )
+    .option(
+      "--etcd-port <port>",
+      "port for etcd's API on node 1; the other nodes use the next ones",
+      integer(1, 65_535),
+      defaultEtcdPort,
+    )
+    .option("--no-etcd", "do not serve etcd's API")
     .addOption(logLevelOption("warn"))
     .addHelpText("after", localHelp)
     .action(async (options: LocalOptions) => done(await local(options)));

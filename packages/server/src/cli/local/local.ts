@@ -1,7 +1,7 @@
 import { listenToHangup } from "../shell/hangup.ts";
 import { LocalCluster, type LocalOptions } from "./cluster.ts";
 import { LogOutput } from "../logging/output.ts";
-import { claimDataDir, localAddresses, refuseBusyPorts } from "./set-up.ts";
+import { claimDataDir, etcdAddresses, localAddresses, refuseBusyPorts } from "./set-up.ts";
 
 /**
  * Runs a cluster of child processes until a signal asks it to stop. Resolves with the exit status once all
@@ -15,7 +15,10 @@ export async function local(options: LocalOptions): Promise<number> {
   const output = new LogOutput(process.stdout, (count) => {
     output.write(`(${count} lines are missing here: nobody read them in time.)\n`);
   });
-  const cluster = new LocalCluster(options, addresses, (text) => output.write(`${text}\n`));
+  const say = (text: string): void => output.write(`${text}\n`);
+  const etcd = options.etcd ? await etcdAddresses(options.etcdPort, addresses) : undefined;
+  const cluster = new LocalCluster(options, { ...addresses, etcd: etcd?.free }, say);
+  if (etcd !== undefined && etcd.remarks.length > 0) say(`${etcd.remarks.join("\n")}\n`);
   const stop = (): void => cluster.requestStop();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, stop);
   listenToHangup({ onClosed: stop, onAsked: () => {} });

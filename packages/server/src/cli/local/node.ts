@@ -11,6 +11,7 @@ export interface LocalNodeOptions {
   readonly id: NodeId;
   readonly cluster: ReadonlyMap<NodeId, Address>;
   readonly http: Address;
+  readonly etcd: Address | undefined;
   readonly dataDir: string;
   readonly logLevel: LogLevel;
   readonly logFormat: LogFormat;
@@ -34,9 +35,11 @@ export class LocalNode {
   constructor(options: LocalNodeOptions, onLine: (line: string) => void) {
     this.options = options;
     const log = ["--log-level", options.logLevel, "--log-format", options.logFormat];
+    // Another group that starts at the same moment may take the port for etcd first.
+    const hidden = ["--exit-with-parent", "--etcd-optional"];
     this.#child = spawn(
       process.execPath,
-      [programPath(), ...serveArguments(options), ...log, "--exit-with-parent"],
+      [programPath(), ...serveArguments(options), ...log, ...hidden],
       {
         // The channel breaks when this process ends, even by SIGKILL; the child then stops by itself.
         stdio: ["ignore", "pipe", "pipe", "ipc"],
@@ -90,6 +93,7 @@ function serveArguments(options: LocalNodeOptions): string[] {
     ...["--id", String(options.id)],
     ...["--cluster", formatCluster(options.cluster)],
     ...["--http", formatAddress(options.http)],
+    ...(options.etcd === undefined ? [] : ["--etcd", formatAddress(options.etcd)]),
     ...["--data-dir", options.dataDir],
     ...["--cluster-id", "local"],
   ];

@@ -11,6 +11,8 @@ export interface LocalAddresses {
   readonly peers: ReadonlyMap<NodeId, Address>;
   /** For clients. */
   readonly http: ReadonlyMap<NodeId, Address>;
+  /** For clients of etcd, on those nodes that serve them. */
+  readonly etcd?: ReadonlyMap<NodeId, Address> | undefined;
 }
 
 /** The maximum number of nodes in a local cluster. */
@@ -58,6 +60,29 @@ export async function refuseBusyPorts({ peers, http }: LocalAddresses): Promise<
     }
   }
   if (busy.length > 0) throw new CommandError([...busy, otherPortsHint()].join("\n"));
+}
+
+/**
+ * The consecutive ports from `first` for etcd's API, except those that cannot be used: a group works without
+ * them. `others` are the ports that it needs.
+ */
+export async function etcdAddresses(
+  first: number,
+  others: LocalAddresses,
+): Promise<{ readonly free: Map<NodeId, Address>; readonly remarks: string[] }> {
+  const taken = [...others.http.values(), ...others.peers.values()].map(({ port }) => port);
+  const free = new Map<NodeId, Address>();
+  const remarks: string[] = [];
+  for (const id of others.http.keys()) {
+    const address = { host, port: first + id - 1 };
+    let reason: string | undefined;
+    if (address.port > 65_535) reason = "does not exist";
+    else reason = taken.includes(address.port) ? "is in use" : await whyBusy(address);
+    if (reason === undefined) free.set(id, address);
+    else remarks.push(`Node ${id} does not serve etcd's API: port ${address.port} ${reason}.`);
+  }
+  if (remarks.length > 0) remarks.push("Choose other ports for it with --etcd-port.");
+  return { free, remarks };
 }
 
 /** How to choose ports, in the way in which this process was started: npm keeps options before `--`. */

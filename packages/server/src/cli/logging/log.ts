@@ -23,7 +23,7 @@ export interface LogSink {
 
 /** A log for `node` that writes lines in `format` to `sink`. */
 export function createLog(
-  node: number,
+  node: number | string,
   options: { readonly format: LogFormat; readonly level: LogLevel; readonly color?: boolean },
   sink: LogSink,
 ): Logger {

@@ -37,6 +37,7 @@ export function addServe(program: Command, done: Done): void {
     .option("--no-dashboard", "do not serve the dashboard at the address in --http")
     .addHelpText("after", serveHelp)
     .action(async (options: ServeOptions) => done(await serve(options)));
+  addEtcd(command);
   addMembership(command);
   addLog(command);
   addTiming(command);
@@ -46,6 +47,17 @@ export function addServe(program: Command, done: Done): void {
   command.addOption(
     new Option("--exit-with-parent", "stop when the parent process ends").default(false).hideHelp(),
   );
+}
+
+function addEtcd(command: Command): void {
+  command
+    .option("--etcd <host:port>", "where clients of etcd reach this node", checked(parseAddress))
+    .option(
+      "--etcd-quota-bytes <bytes>",
+      "with --etcd, raise the alarm NOSPACE when the store is this large (default: 2 GiB)",
+      integer(1, 1e15),
+    )
+    .addOption(new Option("--etcd-optional", "go on if the port in --etcd is taken").hideHelp());
 }
 
 function addMembership(command: Command): void {

@@ -20,6 +20,14 @@ export function connectionRoom(
   return count;
 }
 
+/** The same for etcd's API: half of the files that the `httpCount` connections of the HTTP interface leave. */
+export function etcdConnectionRoom(
+  httpCount = 0,
+  fileCountMax: number = openFileCountMax(),
+): number {
+  return Math.min(10_000, Math.max(1, Math.floor((fileCountMax - httpCount) / 2)));
+}
+
 /** How many files the system lets this process have open; infinite where it does not say. */
 function openFileCountMax(): number {
   const report: { readonly userLimits?: { readonly open_files?: { readonly soft?: unknown } } } =

@@ -86,14 +86,33 @@ export function addSecurity(command: Command): void {
     );
 }
 
+/** Where a node listens. */
+interface ListenAddresses {
+  readonly http: Address;
+  readonly peers: Address;
+  readonly etcd?: Address | undefined;
+}
+
 /**
  * Throws `CommandError` if others could reach an unprotected port, unless the user explicitly allowed that.
  */
 export function refuseExposure(
   settings: SecuritySettings,
-  { http, peers }: { readonly http: Address; readonly peers: Address },
+  { http, peers, etcd }: ListenAddresses,
 ): void {
+  if (etcd !== undefined && settings.tokenFile !== undefined) {
+    throw new CommandError(
+      "--etcd would be a way around --token-file, since clients of etcd send no such tokens: secure both " +
+        "doors with --tls-ca instead",
+    );
+  }
   if (settings.insecure) return;
+  if (etcd !== undefined && !isLoopback(etcd.host) && settings.tlsCa === undefined) {
+    throw new CommandError(
+      `anyone who can reach ${etcd.host} could read and write through --etcd: give --tls-ca with ` +
+        "--tls-cert and --tls-key, or --insecure",
+    );
+  }
   if (!isLoopback(http.host) && settings.tlsCa === undefined && settings.tokenFile === undefined) {
     throw new CommandError(
       `anyone who can reach ${http.host} could read and write: give --token-file, or --tls-ca with ` +
@@ -180,7 +199,11 @@ export function joinCredentialsOf(settings: SecuritySettings): ClientCredentials
   });
 }
 
-function changeLogger(log: Logger, use: string): (change: TlsChange) => void {
+/** Logs what became of new certificates for `use`. */
+export function changeLogger(
+  log: Pick<Logger, "info" | "error">,
+  use: string,
+): (change: TlsChange) => void {
   return (change) => {
     if (change.kind === "reloaded") {
       log.info({ use, validTo: change.validTo }, "certificates reloaded");
