@@ -100,6 +100,7 @@ export const floorPlan: FloorPlan = {
     "backup/",
     "maintenance/",
     "calls/",
+    "http2/",
     "grpc/",
     "gateway/",
     "door/",

@@ -14,7 +14,9 @@ import { Roster } from "./cluster/roster.ts";
 import { clusterService } from "./cluster/service.ts";
 import { electionService } from "./concurrency/election.ts";
 import { lockService } from "./concurrency/lock.ts";
-import { openDoor } from "./door/door.ts";
+import { Door } from "./door/door.ts";
+import { Gateway } from "./gateway/gateway.ts";
+import { metricsOf } from "./gateway/metrics.ts";
 import { healthService } from "./grpc/health.ts";
 import { kvService } from "./kv/service.ts";
 import { leaseService } from "./lease/service.ts";
@@ -96,8 +98,11 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
   try {
     const isLeader = (): boolean => standing.leader === replica.id;
     if (retention !== undefined) parts.push(new Compactor({ store, clock, isLeader }, retention));
-    const door = await openDoor(calls, options);
+    const metrics = async (): Promise<string> =>
+      metricsOf(node, quota.bytesMax) + ((await options.metrics?.()) ?? "");
+    const door = new Door(calls, new Gateway(node, calls, { ...options, metrics }));
     parts.push(door);
+    await door.open(options);
     const { urls, metricsUrls } = door;
     return {
       urls,

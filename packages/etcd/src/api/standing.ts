@@ -7,14 +7,21 @@ export class Standing {
   /** 0 if none is known. */
   leader: NodeId = 0;
   isLearner = false;
+  /** In how many terms it has known a leader. */
+  leaderCount = 0;
   /** Stops following the replica. */
   readonly close: () => void;
 
   constructor(replica: Pick<Replica<never, unknown>, "status" | "subscribe">) {
+    let ledTerm = 0;
     const look = (): void => {
       const { id, term, leader, confState, state } = replica.status();
       this.term = Math.max(term, 1);
       this.leader = state === "running" || state === "full" ? leader : 0;
+      if (leader !== 0 && term > ledTerm) {
+        ledTerm = term;
+        this.leaderCount += 1;
+      }
       this.isLearner = confState.learners.includes(id);
     };
     look();

@@ -7,6 +7,15 @@ import { Account, Budget } from "./budget.ts";
 import { Exchange, type ExchangeHost, type Metadata, type Outlet } from "./exchange.ts";
 import type { Method } from "./methods.ts";
 
+/** The other side of a connection. */
+export interface Client {
+  /** That of its certificate, if it is to count as a user. */
+  readonly commonName: string | undefined;
+  /** Whether it has come to a loopback address, without TLS. */
+  readonly isPlainLoopback: boolean;
+  readonly account: Account;
+}
+
 /** What the calls of a server are made with. */
 export interface CallsOptions {
   readonly methods: ReadonlyMap<string, Method>;

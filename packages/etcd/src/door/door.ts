@@ -1,45 +1,109 @@
-import { once } from "node:events";
-import { createServer, type ServerHttp2Session } from "node:http2";
-import type { EtcdServerOptions } from "../api/options.ts";
+import { createServer, type Server, type Socket } from "node:net";
+import { createServer as createSecureServer, type TLSSocket } from "node:tls";
+import { RaftError, TlsCredentials } from "@quorate/node";
+import type { EtcdServerOptions, EtcdTlsOptions } from "../api/options.ts";
 import type { Calls } from "../calls/calls.ts";
-import { serveGrpc } from "../grpc/stream.ts";
+import type { Gateway } from "../gateway/gateway.ts";
+import { listenAt, parsePlace, type Place } from "./place.ts";
+import { Reception } from "./reception.ts";
 
-/** The listeners of a server. */
-export interface Door {
-  readonly urls: readonly string[];
-  readonly metricsUrls: readonly string[];
-  close(): Promise<void>;
+/** How long clients have to take their last answers and hang up, in milliseconds. */
+const farewellMs = 500;
+
+/** The listeners of a server, and all their connections. */
+export class Door {
+  readonly urls: string[] = [];
+  readonly metricsUrls: string[] = [];
+  readonly #calls: Calls;
+  readonly #reception: Reception;
+  readonly #servers: Server[] = [];
+  /** Including those whose handshake is not over. */
+  readonly #sockets = new Set<Socket>();
+  #credentials: TlsCredentials | undefined;
+
+  constructor(calls: Calls, gateway: Gateway) {
+    this.#calls = calls;
+    this.#reception = new Reception(calls, gateway);
+  }
+
+  /** Starts to listen. Rejects with `invalid_options`, or the error of the system; `close` it even then. */
+  async open(options: Pick<EtcdServerOptions, "listen" | "listenMetrics" | "tls">): Promise<void> {
+    const { listen = "http://127.0.0.1:2379", listenMetrics = [], tls } = options;
+    const places = [listen].flat().map(parsePlace);
+    const metricsPlaces = listenMetrics.map(parsePlace);
+    if (tls?.commonNameIsUser === true && tls.ca === undefined) {
+      throw new RaftError("invalid_options", "tls.commonNameIsUser needs tls.ca");
+    }
+    for (const place of places) this.urls.push(await this.#listen(place, tls, true));
+    for (const place of metricsPlaces) this.metricsUrls.push(await this.#listen(place, tls, false));
+  }
+
+  /** Stops listening, closes the calls, and then the connections. Call it once. */
+  async close(): Promise<void> {
+    const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)));
+    this.#credentials?.close();
+    this.#reception.leave();
+    await this.#calls.close();
+    const timer = setTimeout(() => this.#sockets.forEach((socket) => socket.destroy()), farewellMs);
+    await Promise.all(closed);
+    clearTimeout(timer);
+    this.#reception.close();
+  }
+
+  async #listen(place: Place, tls: EtcdTlsOptions | undefined, mayCall: boolean): Promise<string> {
+    const { limits, onError } = this.#calls;
+    const receive = (socket: Socket, commonName?: string): void => {
+      const isPlainLoopback =
+        !place.isSecure && /^(::1$|(::ffff:)?127\.)/.test(socket.localAddress ?? "");
+      const client = { commonName, isPlainLoopback, account: this.#calls.newAccount() };
+      this.#reception.receive({ socket, client, mayCall });
+    };
+    const secure = place.isSecure ? this.#secureServer(tls, receive) : undefined;
+    const tcp = { noDelay: true, keepAlive: true, keepAliveInitialDelay: limits.idleMs };
+    const server = createServer(tcp, (socket) => {
+      if (this.#sockets.size >= limits.connectionCountMax) return void socket.destroy();
+      this.#sockets.add(
+        socket.on("error", () => {}).on("close", () => this.#sockets.delete(socket)),
+      );
+      if (secure === undefined) receive(socket);
+      else secure.emit("connection", socket);
+    });
+    this.#servers.push(server);
+    const url = await listenAt(server, place);
+    server.on("error", onError);
+    return url;
+  }
+
+  /** A server that does not listen, but makes the handshakes of the connections that it is handed. */
+  #secureServer(
+    tls: EtcdTlsOptions | undefined,
+    receive: (socket: Socket, commonName?: string) => void,
+  ): Server {
+    if (tls === undefined)
+      throw new RaftError("invalid_options", "an https or unixs URL needs tls");
+    const { versionMin = "TLSv1.2", onChange, ca, commonNameIsUser = false } = tls;
+    this.#credentials ??= new TlsCredentials({ ...tls, versionMin }, { onChange });
+    this.#credentials.start();
+    const server = createSecureServer(
+      {
+        ...this.#credentials.options,
+        ALPNProtocols: ["h2", "http/1.1"],
+        requestCert: ca !== undefined,
+        handshakeTimeout: this.#calls.limits.handshakeMs,
+      },
+      (socket) =>
+        receive(
+          socket.on("error", () => {}),
+          commonNameIsUser ? commonNameOf(socket) : undefined,
+        ),
+    );
+    this.#credentials.follow(server);
+    return server.on("tlsClientError", (_, socket) => socket.destroy());
+  }
 }
 
-/** Starts to listen. */
-export async function openDoor(calls: Calls, options: EtcdServerOptions): Promise<Door> {
-  const [given = "http://127.0.0.1:2379"] = [options.listen ?? []].flat();
-  const url = new URL(given.includes("://") ? given : `http://${given}`);
-  const sessions = new Set<ServerHttp2Session>();
-  const server = createServer({ maxSessionMemory: 4096 }).on("session", (session) => {
-    const client = { commonName: undefined, account: calls.newAccount() };
-    sessions.add(session.on("close", () => sessions.delete(session)));
-    session.on("stream", (stream, headers) => {
-      stream.on("error", () => {});
-      serveGrpc(calls, client, stream, headers);
-    });
-  });
-  await once(server.listen(Number(url.port), url.hostname), "listening");
-  const address = server.address();
-  if (typeof address === "object") url.port = String(address?.port);
-  return {
-    urls: [url.origin],
-    metricsUrls: [],
-    async close() {
-      server.close();
-      await calls.close();
-      const timer = setTimeout(() => sessions.forEach((session) => session.destroy()), 500);
-      await Promise.all(
-        [...sessions].map(
-          (session) => new Promise((resolve) => session.once("close", resolve).close()),
-        ),
-      );
-      clearTimeout(timer);
-    },
-  };
+/** Undefined unless the certificate has exactly one. */
+function commonNameOf(socket: TLSSocket): string | undefined {
+  const name: unknown = socket.getPeerCertificate().subject?.CN;
+  return socket.authorized && typeof name === "string" && name !== "" ? name : undefined;
 }

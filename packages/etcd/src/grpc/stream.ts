@@ -1,139 +1,122 @@
-import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { Code, EtcdError } from "../api/errors.ts";
 import { statusOf } from "../api/status.ts";
-import type { Account } from "../calls/budget.ts";
-import type { Calls } from "../calls/calls.ts";
+import type { Calls, Client } from "../calls/calls.ts";
 import type { Exchange, Outlet } from "../calls/exchange.ts";
-import { headerOf, readMetadata } from "../calls/metadata.ts";
+import { readMetadata } from "../calls/metadata.ts";
 import type { Answer, Method } from "../calls/methods.ts";
+import type { ChannelListener } from "../http2/channel.ts";
+import { encodeHeaders, type HeaderValues } from "../http2/hpack.ts";
+import type { Stream } from "../http2/stream.ts";
 import { decodeRequest, encodeAnswer } from "./codec.ts";
 import { MessageReader } from "./messages.ts";
 
-/** What the calls on one connection share. */
-export interface GrpcClient {
-  readonly commonName: string | undefined;
-  readonly account: Account;
+const head = encodeHeaders({ ":status": "200", "content-type": "application/grpc" });
+const success = encodeHeaders({ "grpc-status": "0" });
+
+/** Whether a request is a call of gRPC. */
+export function isGrpc(headers: HeaderValues): boolean {
+  return (
+    headers[":method"] === "POST" &&
+    /^application\/grpc(?:$|[+;])/.test(headers["content-type"] ?? "")
+  );
 }
 
-const head = { ":status": 200, "content-type": "application/grpc" };
-const withTrailers = { waitForTrailers: true, sendDate: false };
-const success = { "grpc-status": "0" };
-
-/** Serves a stream whose content is gRPC. */
+/** Serves such a request. */
 export function serveGrpc(
   calls: Calls,
-  client: GrpcClient,
-  stream: ServerHttp2Stream,
-  headers: IncomingHttpHeaders,
+  client: Client,
+  stream: Stream,
+  headers: HeaderValues,
 ): void {
-  const path = headers[":path"] ?? "";
+  const { ":path": path = "", "grpc-encoding": encoding = "identity" } = headers;
   const method = calls.methods.get(path);
-  const encoding = headerOf(headers, "grpc-encoding") ?? "identity";
-  if (method === undefined) return refuse(stream, unknownMethod(calls, path));
-  if (encoding !== "identity" && encoding !== "gzip") {
-    const text = `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`;
-    return refuse(stream, new EtcdError(Code.unimplemented, text));
+  if (method !== undefined && (encoding === "identity" || encoding === "gzip")) {
+    const call = new GrpcCall(calls, client, stream, method, headers);
+    stream.listener = call;
+    return call.exchange.begin();
   }
-  const outlet = new GrpcOutlet(stream, method, client.account);
-  const metadata = readMetadata(headers, client.commonName);
-  const exchange = calls.open(method, metadata, outlet, client.account);
-  const reader = new MessageReader(calls.messageBytesMax, encoding === "gzip");
-  stream.on("data", (chunk: Buffer) => receive(exchange, reader, chunk));
-  stream.on("end", () => exchange.onLastRequest());
-  stream.on("close", () => exchange.cancel());
-  if (method.givesStream) stream.on("drain", () => exchange.onRoom());
-  exchange.begin();
+  const text =
+    method === undefined
+      ? unknownMethod(calls, path)
+      : `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`;
+  stream.end(Buffer.concat([head, trailersOf(new EtcdError(Code.unimplemented, text))]));
 }
 
-function receive(exchange: Exchange, reader: MessageReader, chunk: Buffer): void {
-  if (!exchange.wantsRequests) return;
-  try {
-    reader.read(chunk, (bytes) => {
-      exchange.receive(decodeRequest(exchange.method.description.input, bytes), bytes.length);
-      return exchange.wantsRequests;
-    });
-    exchange.onPart(reader.partBytes);
-  } catch (error) {
-    exchange.end(statusOf(error));
-  }
-}
+/** Carries messages between a stream and its exchange. */
+class GrpcCall implements ChannelListener, Outlet {
+  readonly exchange: Exchange;
+  readonly #stream: Stream;
+  readonly #reader: MessageReader;
+  #hasBegun = false;
 
-class GrpcOutlet implements Outlet {
-  readonly #stream: ServerHttp2Stream;
-  readonly #method: Method;
-  readonly #account: Account;
-
-  constructor(stream: ServerHttp2Stream, method: Method, account: Account) {
+  constructor(calls: Calls, client: Client, stream: Stream, method: Method, headers: HeaderValues) {
     this.#stream = stream;
-    this.#method = method;
-    this.#account = account;
+    this.#reader = new MessageReader(calls.messageBytesMax, headers["grpc-encoding"] === "gzip");
+    this.exchange = calls.open(
+      method,
+      readMetadata(headers, client.commonName),
+      this,
+      client.account,
+    );
+  }
+
+  onData(chunk: Buffer): void {
+    const { exchange } = this;
+    if (!exchange.wantsRequests) return;
+    try {
+      this.#reader.read(chunk, (bytes) => {
+        exchange.receive(decodeRequest(exchange.method.description.input, bytes), bytes.length);
+        return exchange.wantsRequests;
+      });
+      exchange.onPart(this.#reader.partBytes);
+    } catch (error) {
+      exchange.end(statusOf(error));
+    }
+  }
+
+  onEnd(): void {
+    this.exchange.onLastRequest();
+  }
+
+  onRoom(): void {
+    this.exchange.onRoom();
+  }
+
+  onClose(): void {
+    this.exchange.cancel();
   }
 
   write(answer: Answer): boolean {
-    const bytes = encodeAnswer(this.#method.description.output, answer);
-    if (!this.#open()) return false;
-    return this.#stream.write(bytes, this.#counted(bytes));
+    const bytes = encodeAnswer(this.exchange.method.description.output, answer);
+    if (!this.#hasBegun) this.#stream.begin(head);
+    this.#hasBegun = true;
+    return this.#stream.write(bytes);
   }
 
   finish(outcome: EtcdError | Answer | undefined): void {
-    const stream = this.#stream;
     const hasFailed = outcome instanceof EtcdError;
-    if (hasFailed && !stream.headersSent) return refuse(stream, outcome);
-    const bytes =
-      hasFailed || outcome === undefined
-        ? undefined
-        : encodeAnswer(this.#method.description.output, outcome);
-    if (!this.#open()) return;
-    stream.once("wantTrailers", () => {
-      stream.sendTrailers(hasFailed ? trailersOf(outcome) : success);
-      // Trailers are sent a turn later. Then the client is told that further requests are of no use.
-      if (this.#method.takesStream) setImmediate(() => stream.close());
-    });
-    if (bytes === undefined) stream.end();
-    else stream.end(bytes, this.#counted(bytes));
-    stream.resume();
+    if (!hasFailed && outcome !== undefined) this.write(outcome);
+    const trailers = hasFailed ? trailersOf(outcome) : success;
+    this.#stream.end(this.#hasBegun ? trailers : Buffer.concat([head, trailers]));
   }
 
   hold(isHeld: boolean): void {
-    if (isHeld) this.#stream.pause();
-    else this.#stream.resume();
-  }
-
-  /** Sends the headers, unless they are sent. False if the client is gone. */
-  #open(): boolean {
-    const stream = this.#stream;
-    if (stream.closed || stream.destroyed) return false;
-    if (!stream.headersSent) stream.respond(head, withTrailers);
-    return true;
-  }
-
-  /** Counts `bytes` until the result is called. */
-  #counted({ length }: Buffer): () => void {
-    this.#account.add(length);
-    return () => this.#account.add(-length);
+    this.#stream.hold(isHeld);
   }
 }
 
-/** Ends a call that has no answer. */
-function refuse(stream: ServerHttp2Stream, status: EtcdError): void {
-  if (stream.closed || stream.destroyed) return;
-  stream.respond({ ...head, ...trailersOf(status) }, { endStream: true });
-  stream.resume();
-  if (!stream.readableEnded) stream.close();
-}
-
-function trailersOf({ code, message }: EtcdError): OutgoingHttpHeaders {
+function trailersOf({ code, message }: EtcdError): Buffer {
   const text = Buffer.from(message.slice(0, 1024))
     .toString("latin1")
-    .replace(/[^ -$&-~]|^ | $/g, (byte) => `%${Buffer.from(byte, "latin1").toString("hex")}`);
-  return { "grpc-status": String(code), "grpc-message": text };
+    .replace(
+      /[^ -$&-~]|^ | $/g,
+      (byte) => `%${Buffer.from(byte, "latin1").toString("hex").toUpperCase()}`,
+    );
+  return encodeHeaders({ "grpc-status": String(code), "grpc-message": text });
 }
 
-function unknownMethod(calls: Calls, path: string): EtcdError {
+function unknownMethod(calls: Calls, path: string): string {
   const [, service = "", name = ""] = path.split("/");
   const isKnown = [...calls.methods.keys()].some((known) => known.startsWith(`/${service}/`));
-  const text = isKnown
-    ? `unknown method ${name} for service ${service}`
-    : `unknown service ${service}`;
-  return new EtcdError(Code.unimplemented, text);
+  return isKnown ? `unknown method ${name} for service ${service}` : `unknown service ${service}`;
 }

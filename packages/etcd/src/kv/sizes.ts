@@ -20,8 +20,9 @@ export function checkSize<Schema extends DescMessage>(
   bytesMax: number,
 ): void {
   if (bytes + partCount * partBytesMax <= bytesMax) return;
-  if (toBinary(schema, request).length + envelopeBytes > bytesMax)
-    {throw etcdError("requestTooLarge");}
+  if (toBinary(schema, request).length + envelopeBytes > bytesMax) {
+    throw etcdError("requestTooLarge");
+  }
 }
 
 /** The most that `operation` can add to the store, as the quota counts; 0 if it has no put. */

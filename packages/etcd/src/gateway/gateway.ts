@@ -1,0 +1,119 @@
+import { isIP } from "node:net";
+import { Code, EtcdError } from "../api/errors.ts";
+import type { EtcdServerOptions } from "../api/options.ts";
+import { clusterVersion, etcdVersion } from "../api/version.ts";
+import type { Calls } from "../calls/calls.ts";
+import { headerOf } from "../calls/metadata.ts";
+import type { Method } from "../calls/methods.ts";
+import { pageOf, serveJson } from "./call.ts";
+import { type CheckedNode, healthPages, type PageMaker } from "./health.ts";
+import { routesOf } from "./routes.ts";
+import { type Page, show, type Visit } from "./visit.ts";
+
+/** What a gateway is made with. */
+export interface GatewayOptions extends Pick<EtcdServerOptions, "origins" | "hostNames"> {
+  /** The text of `/metrics`. */
+  readonly metrics: () => Promise<string>;
+}
+
+const versions = { etcdserver: etcdVersion, etcdcluster: clusterVersion, storage: clusterVersion };
+
+/** Answers all that is not gRPC. */
+export class Gateway {
+  readonly #node: CheckedNode;
+  readonly #calls: Calls;
+  readonly #options: GatewayOptions;
+  readonly #routes: ReadonlyMap<string, Method>;
+  readonly #pages: ReadonlyMap<string, PageMaker>;
+
+  constructor(node: CheckedNode, calls: Calls, options: GatewayOptions) {
+    this.#node = node;
+    this.#calls = calls;
+    this.#options = options;
+    this.#routes = routesOf(calls.methods.values());
+    this.#pages = new Map<string, PageMaker>([
+      ...healthPages(node),
+      [
+        "/version",
+        () => ({ status: 200, type: "application/json", text: JSON.stringify(versions) }),
+      ],
+      [
+        "/metrics",
+        async () => ({
+          status: 200,
+          type: "text/plain; version=0.0.4",
+          text: await options.metrics(),
+        }),
+      ],
+    ]);
+  }
+
+  /** Answers `visit`. Unless it `mayCall`, there are only pages. */
+  serve(visit: Visit, mayCall: boolean): void {
+    const { method, target } = visit;
+    const origin = headerOf(visit.headers, "origin");
+    // Without a check of the origin, any web page could post to a port that only this machine can reach.
+    if (origin !== undefined && !isAmong(this.#options.origins, origin)) {
+      const text = "web pages may not call this server, unless it is told their origin\n";
+      return show(visit, { status: 403, text });
+    }
+    const headers = origin === undefined ? {} : corsOf(origin);
+    const answer = (page: Page): void =>
+      show(visit, { ...page, headers: { ...headers, ...page.headers } });
+    if (method === "OPTIONS") return answer({ status: 200, text: "" });
+    const [path = ""] = target.replace(/^\/v3beta\//, "/v3/").split("?", 1);
+    if (mayCall && path.startsWith("/v3/")) {
+      const called = this.#routes.get(path);
+      const refusal = this.#misdirection(visit);
+      if (refusal !== undefined) answer(refusal);
+      else if (called === undefined) answer(pageOf(new EtcdError(Code.notFound, "Not Found")));
+      else if (method === "POST") serveJson(this.#calls, called, visit, headers);
+      else answer(pageOf(new EtcdError(Code.unimplemented, "Method Not Allowed")));
+    } else {
+      void this.#page(method, path, target.slice(path.length)).then(answer);
+    }
+  }
+
+  async #page(method: string, path: string, query: string): Promise<Page> {
+    const make = this.#pages.get(path);
+    if (make === undefined) return { status: 404, text: "404 page not found\n" };
+    if (method !== "GET" && method !== "HEAD") {
+      return { status: 405, text: "Method Not Allowed\n", headers: { allow: "GET" } };
+    }
+    try {
+      return await make(new URLSearchParams(query));
+    } catch (error) {
+      this.#calls.onError(error);
+      return { status: 500, text: "Internal Server Error\n" };
+    }
+  }
+
+  /**
+   * Refuses a call to an unprotected port of this machine by a name that may be a website's, which can make
+   * its own name point here. A name without a dot cannot be one.
+   */
+  #misdirection({ client, host }: Visit): Page | undefined {
+    if (!client.isPlainLoopback || this.#node.store.admin.access.isEnabled) return undefined;
+    const name = host.replace(/:\d*$/, "").toLowerCase();
+    const isSafe =
+      !name.includes(".") ||
+      name.endsWith(".localhost") ||
+      isIP(name.replace(/^\[(.*)\]$/, "$1")) !== 0 ||
+      isAmong(this.#options.hostNames, name);
+    const text = `without TLS or users, address this server by its IP address, or tell it the name ${name}\n`;
+    return isSafe ? undefined : { status: 421, text };
+  }
+}
+
+function isAmong(allowed: readonly string[] | undefined, name: string): boolean {
+  return allowed?.some((each) => each === "*" || each.toLowerCase() === name) === true;
+}
+
+function corsOf(origin: string): Record<string, string> {
+  return {
+    "access-control-allow-origin": origin.slice(0, 1024),
+    "access-control-allow-methods": "POST, GET, OPTIONS",
+    "access-control-allow-headers": "accept, content-type, authorization",
+    vary: "origin",
+  };
+}

@@ -1,0 +1,37 @@
+import type { Client } from "../calls/calls.ts";
+import type { Headers } from "../calls/metadata.ts";
+import type { Channel } from "../http2/channel.ts";
+
+/** A request that is not one of gRPC. */
+export interface Visit {
+  readonly method: string;
+  /** The path, with the query. */
+  readonly target: string;
+  /** As the client has named the server. */
+  readonly host: string;
+  readonly headers: Headers;
+  readonly channel: Channel;
+  readonly client: Client;
+}
+
+/** A whole answer. */
+export interface Page {
+  readonly status: number;
+  /** @default plain text */
+  readonly type?: string;
+  readonly text: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Answers with `page`. */
+export function show({ channel, method }: Visit, page: Page): void {
+  const body = Buffer.from(page.text);
+  channel.respond(page.status, {
+    "content-type": page.type ?? "text/plain; charset=utf-8",
+    "content-length": String(body.length),
+    "x-content-type-options": "nosniff",
+    ...page.headers,
+  });
+  if (method !== "HEAD") channel.write(body);
+  channel.end();
+}

@@ -1,0 +1,29 @@
+/** Is told what becomes of a request. */
+export interface ChannelListener {
+  /** The next part of its body. */
+  onData(chunk: Buffer): void;
+  /** Its body is complete. */
+  onEnd(): void;
+  /** `write` has returned false, and there is room again. */
+  onRoom(): void;
+  /** The answer is sent, or the client is gone. */
+  onClose(): void;
+}
+
+/** A request and its answer, in either version of HTTP. Once it is closed, its methods do nothing. */
+export interface Channel {
+  /** Unless it is set as soon as the request is there, its body is dropped. */
+  listener: ChannelListener | undefined;
+  respond(status: number, headers: Readonly<Record<string, string>>): void;
+  /** Queues a part of the answer's body. False if more should wait for `onRoom`. */
+  write(bytes: Buffer): boolean;
+  /** Ends the answer, after all that is queued. */
+  end(): void;
+  /** Makes the client stop sending, soon, or lets it carry on. */
+  hold(isHeld: boolean): void;
+}
+
+/** Counts the bytes of answers that wait for their client. */
+export interface Meter {
+  add(bytes: number): void;
+}

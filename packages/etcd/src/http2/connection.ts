@@ -1,0 +1,248 @@
+import type { Duplex } from "node:stream";
+import type { Meter } from "./channel.ts";
+import { HeaderDecoder, headerBytesMax, type HeaderValues } from "./hpack.ts";
+import {
+  ConnectionError,
+  firstWindowBytes,
+  Flag,
+  frameBytesMax,
+  FrameType,
+  int31Max,
+  Reason,
+  Setting,
+  words,
+} from "./protocol.ts";
+import { type Frame, FrameReader } from "./reader.ts";
+import { Stream, type StreamHost, streamWindowBytes } from "./stream.ts";
+import { FrameWriter } from "./writer.ts";
+
+/** What a connection is made with. */
+export interface ConnectionOptions {
+  readonly streamCountMax: number;
+  /** After this silence the client is sent a ping. */
+  readonly idleMs: number;
+  /** How long the client has for its settings, for the answer to a ping, and to hang up. */
+  readonly handshakeMs: number;
+  readonly meter: Meter;
+  onRequest(stream: Stream, headers: HeaderValues): void;
+  /** Is told of what a listener has thrown. That ends the connection. */
+  onError(error: unknown): void;
+}
+
+/** Requests are held back stream by stream, so the window of the connection only has to be wide enough. */
+const windowBytes = 16 * 1024 * 1024;
+/** A client that leaves so much unread is not listened to. Only frames without flow control get this far. */
+const backlogBytesMax = 1024 * 1024;
+
+/** The server's side of a connection of HTTP/2. It never pushes, and ignores priorities. */
+export class Connection implements StreamHost {
+  readonly writer: FrameWriter;
+  readonly meter: Meter;
+  readonly waiting: Set<Stream> = new Set();
+  sendWindow: number = firstWindowBytes;
+  readonly #socket: Duplex;
+  readonly #options: ConnectionOptions;
+  readonly #reader = new FrameReader((frame) => this.#onFrame(frame));
+  readonly #decoder = new HeaderDecoder();
+  readonly #streams = new Map<number, Stream>();
+  #phase: "open" | "leaving" | "over" = "open";
+  /** The newest stream that the client has begun, and the newest that was served. */
+  #lastId = 0;
+  #servedId = 0;
+  /** What a new stream may send. */
+  #streamSendWindow = firstWindowBytes;
+  #receivedBytes = 0;
+  #wasHeard = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** Takes over `socket`. What was read from it already goes to `receive`. */
+  constructor(socket: Duplex, options: ConnectionOptions) {
+    this.#socket = socket;
+    this.#options = options;
+    this.meter = options.meter;
+    this.writer = new FrameWriter(socket, () => this.#onWritten());
+    socket.on("data", (chunk: Buffer) => this.receive(chunk));
+    socket.on("close", () => {
+      this.#closeStreams();
+      clearTimeout(this.#timer);
+    });
+    const settings = [
+      setting(Setting.streamCountMax, options.streamCountMax),
+      setting(Setting.windowBytes, streamWindowBytes),
+      setting(Setting.headerBytesMax, headerBytesMax),
+    ];
+    this.writer.add(FrameType.settings, 0, 0, Buffer.concat(settings));
+    this.writer.add(FrameType.windowUpdate, 0, 0, words(windowBytes - firstWindowBytes));
+    this.#awaitFrame();
+  }
+
+  receive(chunk: Buffer): void {
+    if (this.#phase === "over") return;
+    try {
+      this.#reader.read(chunk);
+      this.#giveTurns();
+    } catch (error) {
+      if (error instanceof ConnectionError) return this.#fail(error.reason, error.message);
+      this.#options.onError(error);
+      return this.#fail(Reason.internal, "");
+    }
+    if (this.writer.backlogBytes > backlogBytesMax) this.#socket.pause();
+  }
+
+  /** Tells the client to begin its streams elsewhere, and hangs up once those that are open have ended. */
+  leave(): void {
+    if (this.#phase !== "open") return;
+    this.#phase = "leaving";
+    this.writer.add(FrameType.goAway, 0, 0, words(this.#servedId, Reason.none));
+    if (this.#streams.size === 0) this.#hangUp();
+  }
+
+  onClosed({ id }: Stream): void {
+    this.#streams.delete(id);
+    if (this.#phase === "leaving" && this.#streams.size === 0) this.#hangUp();
+  }
+
+  #onFrame(frame: Frame): void {
+    if (this.#phase === "over") return;
+    const { type, flags, id, content } = frame;
+    this.#wasHeard = true;
+    switch (type) {
+      case FrameType.data:
+        this.#receivedBytes += frame.length;
+        if (this.#receivedBytes >= windowBytes / 4) {
+          this.writer.add(FrameType.windowUpdate, 0, 0, words(this.#receivedBytes));
+          this.#receivedBytes = 0;
+        }
+        return this.#streamOf(id)?.onData(frame);
+      case FrameType.headers:
+        return this.#onHeaders(frame);
+      case FrameType.reset:
+        return this.#streamOf(id)?.close();
+      case FrameType.settings:
+        return (flags & Flag.ack) === 0 ? this.#onSettings(content) : undefined;
+      case FrameType.ping:
+        if ((flags & Flag.ack) === 0) this.writer.add(FrameType.ping, Flag.ack, 0, content);
+        return;
+      case FrameType.windowUpdate:
+        return this.#onWindow(id, content.readUInt32BE() & int31Max);
+      case FrameType.pushPromise:
+        throw new ConnectionError(Reason.protocol, "a client cannot push");
+      default:
+      // Priorities, frames of extensions, and the client's GOAWAY, which concerns only streams of servers.
+    }
+  }
+
+  /** Undefined if it is closed: the client may not have known that. */
+  #streamOf(id: number): Stream | undefined {
+    if (id <= this.#lastId && id % 2 === 1) return this.#streams.get(id);
+    throw new ConnectionError(Reason.protocol, `stream ${id} has not begun`);
+  }
+
+  #onHeaders({ id, flags, content }: Frame): void {
+    const headers = this.#decoder.decode(content);
+    const isEnd = (flags & Flag.endStream) !== 0;
+    if (id <= this.#lastId || id % 2 === 0) {
+      const stream = this.#streamOf(id);
+      if (headers?.[":method"] !== undefined) {
+        throw new ConnectionError(Reason.protocol, `stream ${id} cannot begin again`);
+      }
+      return isEnd && headers !== undefined ? stream?.onEnd() : stream?.reset(Reason.protocol);
+    }
+    this.#lastId = id;
+    if (!headers?.[":method"] || !headers[":scheme"] || !headers[":path"]) {
+      return this.writer.add(FrameType.reset, 0, id, words(Reason.protocol));
+    }
+    if (this.#phase !== "open" || this.#streams.size >= this.#options.streamCountMax) {
+      return this.writer.add(FrameType.reset, 0, id, words(Reason.refused));
+    }
+    const stream = new Stream(this, id, this.#streamSendWindow);
+    this.#servedId = id;
+    this.#streams.set(id, stream);
+    this.#options.onRequest(stream, headers);
+    if (isEnd) stream.onEnd();
+  }
+
+  #onSettings(content: Buffer): void {
+    const before = this.#streamSendWindow;
+    for (let at = 0; at < content.length; at += 6) {
+      const [name, value] = [content.readUInt16BE(at), content.readUInt32BE(at + 2)];
+      if (name === Setting.windowBytes) {
+        if (value > int31Max) throw new ConnectionError(Reason.flowControl, "a window is too wide");
+        this.#streamSendWindow = value;
+      } else if (
+        (name === Setting.enablePush && value > 1) ||
+        (name === Setting.frameBytesMax && (value < frameBytesMax || value >= 2 ** 24))
+      ) {
+        throw new ConnectionError(Reason.protocol, `setting ${name} cannot be ${value}`);
+      }
+    }
+    this.writer.add(FrameType.settings, Flag.ack, 0, content.subarray(0, 0));
+    const change = this.#streamSendWindow - before;
+    if (change !== 0) for (const stream of this.#streams.values()) stream.onWindow(change);
+  }
+
+  #onWindow(id: number, bytes: number): void {
+    if (bytes === 0) throw new ConnectionError(Reason.protocol, "a window grows by nothing");
+    if (id !== 0) return this.#streamOf(id)?.onWindow(bytes);
+    this.sendWindow += bytes;
+    if (this.sendWindow > int31Max)
+      throw new ConnectionError(Reason.flowControl, "a window is too wide");
+  }
+
+  #onWritten(): void {
+    if (this.#socket.isPaused() && this.writer.backlogBytes <= backlogBytesMax)
+      this.#socket.resume();
+    this.#giveTurns();
+  }
+
+  /** A stream that cannot send all that it has goes to the end of the line. */
+  #giveTurns(): void {
+    for (const stream of this.waiting) {
+      if (this.sendWindow <= 0 || this.writer.isCongested) return;
+      this.waiting.delete(stream);
+      stream.takeTurn();
+    }
+  }
+
+  #fail(reason: number, message: string): void {
+    const content = Buffer.concat([words(this.#servedId, reason), Buffer.from(message)]);
+    this.writer.add(FrameType.goAway, 0, 0, content);
+    this.#hangUp();
+  }
+
+  #hangUp(): void {
+    this.#closeStreams();
+    this.writer.flush();
+    // Closed with unread bytes, a socket is reset, and the client may lose the last answers.
+    this.#socket.end().resume();
+    this.#after(this.#options.handshakeMs, () => this.#socket.destroy());
+  }
+
+  #closeStreams(): void {
+    this.#phase = "over";
+    for (const stream of this.#streams.values()) stream.close();
+  }
+
+  /** Closes the connection unless a frame comes in time, and from then on looks for silence. */
+  #awaitFrame(): void {
+    const { handshakeMs, idleMs } = this.#options;
+    const listen = (): void => {
+      this.#wasHeard = false;
+      this.#after(idleMs, () => {
+        if (this.#wasHeard) return listen();
+        this.writer.add(FrameType.ping, 0, 0, words(0, 0));
+        this.#awaitFrame();
+      });
+    };
+    this.#after(handshakeMs, () => (this.#wasHeard ? listen() : this.#socket.destroy()));
+  }
+
+  #after(ms: number, act: () => unknown): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(act, ms).unref();
+  }
+}
+
+function setting(name: number, value: number): Buffer {
+  return words(name, value).subarray(2);
+}

@@ -1,0 +1,189 @@
+import type { Channel, ChannelListener, Meter } from "./channel.ts";
+import { encodeHeaders } from "./hpack.ts";
+import { Flag, frameBytesMax, FrameType, int31Max, Reason, words } from "./protocol.ts";
+import type { Frame } from "./reader.ts";
+import type { FrameWriter } from "./writer.ts";
+
+/** How much of a request a client may send ahead. */
+export const streamWindowBytes: number = 256 * 1024;
+/** With so much of an answer waiting, there is no room for more. */
+const queueBytesMax = 64 * 1024;
+
+/** What the streams of a connection share. */
+export interface StreamHost {
+  readonly writer: FrameWriter;
+  readonly meter: Meter;
+  /** The streams that could send if the connection let them, in the order of their turns. */
+  readonly waiting: Set<Stream>;
+  /** How much all of them together may send. */
+  sendWindow: number;
+  onClosed(stream: Stream): void;
+}
+
+const nothing = Buffer.alloc(0);
+
+/** A request and its answer in HTTP/2, with flow control in both directions. */
+export class Stream implements Channel {
+  readonly id: number;
+  listener: ChannelListener | undefined;
+  readonly #host: StreamHost;
+  #sendWindow: number;
+  #receiveWindow = streamWindowBytes;
+  /** What waits to be sent, oldest first. */
+  #queue: Buffer[] = [];
+  #queueBytes = 0;
+  /** What follows the queue once the answer is complete: trailers, or nothing. */
+  #ending: Buffer | undefined;
+  #owesRoom = false;
+  #isHeld = false;
+  #isRequestComplete = false;
+  #isClosed = false;
+
+  constructor(host: StreamHost, id: number, sendWindow: number) {
+    this.#host = host;
+    this.id = id;
+    this.#sendWindow = sendWindow;
+  }
+
+  respond(status: number, headers: Readonly<Record<string, string>>): void {
+    this.begin(encodeHeaders({ ":status": String(status), ...headers }));
+  }
+
+  /** The same, with headers that are encoded. They must fit one frame. */
+  begin(headers: Buffer): void {
+    if (!this.#isClosed)
+      this.#host.writer.add(FrameType.headers, Flag.endHeaders, this.id, headers);
+  }
+
+  write(bytes: Buffer): boolean {
+    if (this.#isClosed) return false;
+    const sent = this.#queueBytes === 0 ? this.#send(bytes) : 0;
+    if (sent < bytes.length) {
+      this.#queue.push(bytes.subarray(sent));
+      this.#count(bytes.length - sent);
+      this.#queueUp();
+    }
+    this.#owesRoom ||= this.#queueBytes >= queueBytesMax;
+    return !this.#owesRoom;
+  }
+
+  /** With `trailers`, which are all the headers of an answer that has not begun. */
+  end(trailers: Buffer = nothing): void {
+    if (this.#isClosed) return;
+    this.#ending = trailers;
+    if (this.#queueBytes === 0) this.#finish(trailers);
+  }
+
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.#widen();
+  }
+
+  /** Takes a part of the request. */
+  onData({ content, length, flags }: Frame): void {
+    if (this.#isRequestComplete) return this.reset(Reason.streamClosed);
+    this.#receiveWindow -= length;
+    if (this.#receiveWindow < 0) return this.reset(Reason.flowControl);
+    // The listener may answer at once, and need not tell a client to stop that has.
+    this.#isRequestComplete = (flags & Flag.endStream) !== 0;
+    if (content.length > 0) this.listener?.onData(content);
+    if (this.#isRequestComplete) this.listener?.onEnd();
+    else this.#widen();
+  }
+
+  /** Headers have ended the request. */
+  onEnd(): void {
+    if (this.#isRequestComplete) return this.reset(Reason.streamClosed);
+    this.#isRequestComplete = true;
+    this.listener?.onEnd();
+  }
+
+  /** The client allows `bytes` more, or fewer. */
+  onWindow(bytes: number): void {
+    this.#sendWindow += bytes;
+    if (this.#sendWindow > int31Max) this.reset(Reason.flowControl);
+    else this.#queueUp();
+  }
+
+  /** Sends what is queued, as far as it may. */
+  takeTurn(): void {
+    let sentCount = 0;
+    for (const bytes of this.#queue) {
+      const sent = this.#send(bytes);
+      this.#count(-sent);
+      if (sent < bytes.length) {
+        this.#queue[sentCount] = bytes.subarray(sent);
+        break;
+      }
+      sentCount += 1;
+    }
+    this.#queue.splice(0, sentCount);
+    if (this.#queueBytes === 0 && this.#ending !== undefined) return this.#finish(this.#ending);
+    this.#queueUp();
+    if (!this.#owesRoom || this.#queueBytes >= queueBytesMax) return;
+    this.#owesRoom = false;
+    this.listener?.onRoom();
+  }
+
+  /** Closes the stream, and tells the client why. */
+  reset(reason: number): void {
+    if (this.#isClosed) return;
+    this.#host.writer.add(FrameType.reset, 0, this.id, words(reason));
+    this.close();
+  }
+
+  /** Closes the stream without a word. */
+  close(): void {
+    if (this.#isClosed) return;
+    const { listener } = this;
+    this.#isClosed = true;
+    this.listener = undefined;
+    if (this.#queueBytes > 0) {
+      this.#queue = [];
+      this.#count(-this.#queueBytes);
+      this.#host.waiting.delete(this);
+    }
+    this.#host.onClosed(this);
+    listener?.onClose();
+  }
+
+  /** Sends as much of `bytes` as both windows and the socket take, and returns how much that is. */
+  #send(bytes: Buffer): number {
+    const host = this.#host;
+    let at = 0;
+    while (at < bytes.length && !host.writer.isCongested) {
+      const length = Math.min(bytes.length - at, frameBytesMax, this.#sendWindow, host.sendWindow);
+      if (length <= 0) break;
+      const part = length === bytes.length ? bytes : bytes.subarray(at, at + length);
+      host.writer.add(FrameType.data, 0, this.id, part);
+      this.#sendWindow -= length;
+      host.sendWindow -= length;
+      at += length;
+    }
+    return at;
+  }
+
+  #finish(trailers: Buffer): void {
+    const { writer } = this.#host;
+    if (trailers.length === 0) writer.add(FrameType.data, Flag.endStream, this.id, trailers);
+    else writer.add(FrameType.headers, Flag.endHeaders | Flag.endStream, this.id, trailers);
+    if (this.#isRequestComplete) this.close();
+    else this.reset(Reason.none);
+  }
+
+  #queueUp(): void {
+    if (this.#queueBytes > 0 && this.#sendWindow > 0) this.#host.waiting.add(this);
+  }
+
+  #count(bytes: number): void {
+    this.#queueBytes += bytes;
+    this.#host.meter.add(bytes);
+  }
+
+  #widen(): void {
+    const used = streamWindowBytes - this.#receiveWindow;
+    if (used < streamWindowBytes / 8 || this.#isHeld || this.#isClosed) return;
+    this.#receiveWindow = streamWindowBytes;
+    this.#host.writer.add(FrameType.windowUpdate, 0, this.id, words(used));
+  }
+}
