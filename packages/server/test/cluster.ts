@@ -229,13 +229,17 @@ export class Cluster {
 
   /** The same, with nodes that are yet to be started. */
   static async prepare(count: number, options: readonly string[], data?: string): Promise<Cluster> {
+    const cluster = await Cluster.lasting(count, options, data);
+    onTestFinished(() => cluster.close());
+    onTestFailed(() => cluster.printLogs());
+    return cluster;
+  }
+
+  /** The same for several tests: it lasts until `close`. */
+  static async lasting(count: number, options: readonly string[], data?: string): Promise<Cluster> {
     const directory = await mkdtemp(join(tmpdir(), "quorate-e2e-"));
     if (data !== undefined) await cp(data, directory, { recursive: true });
     const cluster = new Cluster(directory, options);
-    onTestFinished(() => cluster.#close());
-    onTestFailed(() => {
-      process.stderr.write(cluster.#logs());
-    });
     const ports = await freePorts(2 * count);
     const addresses = ports.slice(0, count).map((port) => `127.0.0.1:${port}`);
     const members = addresses.map((address, at) => `${at + 1}=${address}`).join(",");
@@ -337,12 +341,15 @@ export class Cluster {
     );
   }
 
-  /** The logs of all nodes. */
-  #logs(): string {
-    return this.nodes.map(({ id, url, log }) => `node ${id} ${url}\n${log}`).join("\n");
+  /** Writes the logs of all nodes to standard error. */
+  printLogs(): void {
+    process.stderr.write(
+      this.nodes.map(({ id, url, log }) => `node ${id} ${url}\n${log}`).join("\n"),
+    );
   }
 
-  async #close(): Promise<void> {
+  /** Kills all nodes, and removes their data. */
+  async close(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
     await rm(this.#directory, { recursive: true, force: true });
   }
