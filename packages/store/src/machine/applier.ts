@@ -67,8 +67,7 @@ export class Applier {
   }
 
   get #isOverQuota(): boolean {
-    const { alarms } = this.state.admin;
-    return alarms.length > 0 && alarms.some(({ kind }) => kind === "no-space");
+    return this.state.admin.alarms.some(({ kind }) => kind === "no-space");
   }
 
   /** Throws an `AccessError` unless `caller` may take `step`. */
