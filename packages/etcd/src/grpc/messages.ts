@@ -1,4 +1,5 @@
 import { gunzipSync } from "node:zlib";
+import { type DescMessage, fromBinary, type Message } from "@bufbuild/protobuf";
 import { Code, EtcdError } from "../api/errors.ts";
 
 /** Before each message come a flag for compression, and its length in four bytes. */
@@ -65,5 +66,15 @@ export class MessageReader {
       const text = `grpc: received message after decompression larger than max ${this.#bytesMax}`;
       throw new EtcdError(Code.resourceExhausted, text);
     }
+  }
+}
+
+/** Decodes a request. Throws an `EtcdError`. */
+export function decodeRequest(schema: DescMessage, bytes: Buffer): Message {
+  try {
+    return fromBinary(schema, bytes, { readUnknownFields: false });
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new EtcdError(Code.internal, `grpc: error unmarshalling request: ${reason}`);
   }
 }

@@ -7,8 +7,8 @@ import type { Answer, Method } from "../calls/methods.ts";
 import type { ChannelListener } from "../http2/channel.ts";
 import { encodeHeaders, type HeaderValues } from "../http2/hpack.ts";
 import type { Stream } from "../http2/stream.ts";
-import { decodeRequest, encodeAnswer } from "./codec.ts";
-import { MessageReader } from "./messages.ts";
+import { encodeAnswer } from "./encoder.ts";
+import { decodeRequest, MessageReader } from "./messages.ts";
 
 const head = encodeHeaders({ ":status": "200", "content-type": "application/grpc" });
 const success = encodeHeaders({ "grpc-status": "0" });

@@ -1,0 +1,128 @@
+// The library makes a copy of an answer before it encodes it, and a buffer that grows with it. That took a
+// fifth of the time of a range.
+import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
+import type { Answer } from "../calls/methods.ts";
+import { prefixBytes } from "./messages.ts";
+
+/** What has to be known about a field. Those of a message are listed from the last to the first. */
+interface Field {
+  readonly name: string;
+  /** The name of the choice that it is a case of. */
+  readonly choice: string | undefined;
+  readonly tag: number;
+  /** Those of its message, if it has one. */
+  readonly fields: readonly Field[];
+}
+
+const fieldsBySchema = new Map<DescMessage, readonly Field[]>();
+const usualRoom = Buffer.allocUnsafeSlow(64 * 1024);
+const halves = new DataView(new ArrayBuffer(8));
+
+// A message is written from its end, so that each length is known when its turn comes.
+let room = usualRoom;
+let at = 0;
+
+/** Encodes an answer, with the prefix of gRPC. */
+export function encodeAnswer(schema: DescMessage, answer: Answer): Buffer {
+  room = usualRoom;
+  at = room.length;
+  putMessage(fieldsOf(schema), answer);
+  const length = written();
+  reserve(prefixBytes);
+  room[at] = 0;
+  room.writeUInt32BE(length, at + 1);
+  const bytes = Buffer.allocUnsafe(written());
+  room.copy(bytes, 0, at);
+  room = usualRoom;
+  return bytes;
+}
+
+function fieldsOf(schema: DescMessage): readonly Field[] {
+  const known = fieldsBySchema.get(schema);
+  if (known !== undefined) return known;
+  const fields: Field[] = [];
+  // Before it is filled, since the answer to a transaction can hold another.
+  fieldsBySchema.set(schema, fields);
+  for (const field of schema.fields.toSorted((a, b) => b.number - a.number)) {
+    fields.push({
+      name: field.localName,
+      choice: field.oneof?.localName,
+      tag: field.number * 8 + (hasLength(field) ? 2 : 0),
+      fields: field.message === undefined ? [] : fieldsOf(field.message),
+    });
+  }
+  return fields;
+}
+
+/** All other fields of etcd's answers are single whole numbers. */
+function hasLength({ message, scalar }: DescField): boolean {
+  return message !== undefined || scalar === ScalarType.BYTES || scalar === ScalarType.STRING;
+}
+
+function putMessage(fields: readonly Field[], message: Answer): void {
+  for (const field of fields) {
+    const value = message[field.choice ?? field.name];
+    if (!value) continue;
+    if (field.choice !== undefined) {
+      if (isMessage(value) && value["case"] === field.name) putField(field, value["value"]);
+    } else if (Array.isArray(value)) {
+      for (let place = value.length - 1; place >= 0; place--) putField(field, value[place]);
+    } else if (!(value instanceof Uint8Array) || value.length > 0) {
+      putField(field, value);
+    }
+  }
+}
+
+function putField({ tag, fields }: Field, value: unknown): void {
+  if (typeof value === "bigint") {
+    halves.setBigUint64(0, value);
+    putNumber(halves.getUint32(4), halves.getUint32(0));
+  } else if (typeof value === "number" || typeof value === "boolean") {
+    putNumber(Number(value), 0);
+  } else {
+    const before = written();
+    if (value instanceof Uint8Array) putBytes(value);
+    else if (typeof value === "string") putBytes(Buffer.from(value));
+    else if (isMessage(value)) putMessage(fields, value);
+    putNumber(written() - before, 0);
+  }
+  putNumber(tag, 0);
+}
+
+function putBytes(bytes: Uint8Array): void {
+  reserve(bytes.length);
+  room.set(bytes, at);
+}
+
+/** Seven bits to a byte, the lowest first. */
+function putNumber(low: number, high: number): void {
+  const bitCount = high === 0 ? 32 - Math.clz32(low | 1) : 64 - Math.clz32(high);
+  const length = Math.ceil(bitCount / 7);
+  reserve(length);
+  for (let place = 0; place < length - 1; place++) {
+    room[at + place] = low | 0x80;
+    low = (low >>> 7) | (high << 25);
+    high >>>= 7;
+  }
+  room[at + length - 1] = low;
+}
+
+/** Moves back by `length` bytes. */
+function reserve(length: number): void {
+  if (at < length) {
+    const larger = Buffer.allocUnsafeSlow(2 * room.length + length);
+    const start = larger.length - written();
+    room.copy(larger, start, at);
+    room = larger;
+    at = start;
+  }
+  at -= length;
+}
+
+function written(): number {
+  return room.length - at;
+}
+
+function isMessage(value: unknown): value is Answer {
+  return typeof value === "object";
+}
