@@ -1,5 +1,6 @@
 import { newBackupTargets } from "./backup-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
+import { etcdDoorTargets } from "./etcd-door-targets.ts";
 import { flightTargets } from "./flight-targets.ts";
 import { newDraw } from "./mutation.ts";
 import { nodeTargets } from "./node-targets.ts";
@@ -31,6 +32,7 @@ export async function tryDecoders(
     ...(await newStoreTargets()),
     ...(await newOrderedStoreTargets()),
     ...(await newBackupTargets()),
+    ...etcdDoorTargets,
     ...nodeTargets,
     ...serverTargets,
     ...simTargets,

@@ -105,6 +105,7 @@ export const floorPlan: FloorPlan = {
     "gateway/",
     "door/",
     "server.ts",
+    "testing/",
   ],
   server: [
     "version.ts",

@@ -7,3 +7,4 @@ export { etcdVersion } from "./api/version.ts";
 export { groupNameOf, hexOf, memberIdOf, nodeIdOf } from "./cluster/ids.ts";
 export { parseSeat, parseSign } from "./cluster/notes.ts";
 export { addressOfPeerUrl } from "./cluster/peer-url.ts";
+export { tryGrpcBody, tryHttp2, tryJsonBody, tryListenUrl } from "./testing/inputs.ts";

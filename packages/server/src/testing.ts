@@ -52,4 +52,8 @@ export {
   readDatabase,
   readMissedIndex,
   snapshotOfDatabase,
+  tryGrpcBody,
+  tryHttp2,
+  tryJsonBody,
+  tryListenUrl,
 } from "@quorate/etcd/internal";
