@@ -112,6 +112,9 @@ const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
   decodeReportQuestion: reportQuestionTarget,
   parseEventId: textTarget(server.parseEventId, ["7", "8.2"], ofRequests),
   decodeText: target(server.decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
+  parseLogin: textTarget(server.parseLogin, ["Basic YW5uOnNlY3JldA==", "Bearer a.1"], {
+    codes: [],
+  }),
   parseTokens: textTarget(
     server.parseTokens,
     ["# ours\nthe-first-token-of-all read-only\nthe-second-token-of-all\n"],

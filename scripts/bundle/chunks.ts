@@ -16,7 +16,8 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   store: /packages\/store\/src\//,
   "node-clients": /packages\/node\/src\/clients\./,
   node: /packages\/node\/src\/(?!testing|addresses\/free-ports|logins\/password-worker)/,
-  client: /packages\/server\/src\/((client|api)\/(?!store|loopback)|version|http\/door\/tokens)/,
+  client:
+    /packages\/server\/src\/((client|api)\/(?!store|loopback|user)|version|http\/door\/tokens)/,
   "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
   http: /packages\/server\/src\/http\//,
   shell:

@@ -12,3 +12,4 @@ export { ApiError, type ApiErrorCode, type ApiErrorOptions } from "./api/error.t
 export type { NodeStatus } from "./api/node-status.ts";
 export { connectStore } from "./client/store/connect.ts";
 export type { ConnectStoreOptions } from "./client/store/options.ts";
+export type { ClientUser } from "./api/user.ts";

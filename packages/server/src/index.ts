@@ -29,3 +29,4 @@ export { NodeMetrics, type MeasuredReplica } from "./metrics/node.ts";
 export { GroupOverview } from "./overview/overview.ts";
 export { connectStore } from "./client/store/connect.ts";
 export type { ConnectStoreOptions } from "./client/store/options.ts";
+export type { ClientUser } from "./api/user.ts";

@@ -27,6 +27,7 @@ export { idempotencyOf } from "./api/idempotency.ts";
 export { decodeKey, encodeKey } from "./api/key-path.ts";
 export { SnapshotDecoder } from "./store/snapshot.ts";
 export { decodeText } from "./api/text.ts";
+export { parseLogin } from "./http/door/login.ts";
 export { parseTokens } from "./http/door/tokens.ts";
 export { pageTarget, rangeRequestIn } from "./api/store/key-range.ts";
 export { decodeOperation, operationJson } from "./api/store/operation-json.ts";

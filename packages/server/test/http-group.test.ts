@@ -5,14 +5,8 @@ import { GroupOverview } from "../src/overview/overview.ts";
 import { GroupViewer } from "./group-viewer.ts";
 import { MemoryReplica } from "./memory-replica.ts";
 import { SecretFiles } from "./secret-files.ts";
-import { group, type Served, served } from "./served-store.ts";
+import { served, shown } from "./served-store.ts";
 import { until } from "./until.ts";
-
-async function shown(options = {}, formats = [2]): Promise<Served> {
-  const overview = new GroupOverview();
-  const [member] = await group(formats, overview);
-  return served({ overview, ...options }, member);
-}
 
 test("a member with only the store's companion is unseen, and keeps working", async () => {
   const node = await shown({}, [2, 2]);

@@ -68,6 +68,7 @@ test("a client that does not read stops the server from asking for changes", asy
   const node = await served();
   const numbers = { createRevision: 2, version: 1, index: 1 };
   let revision = 1;
+  vi.spyOn(node.member, "as").mockReturnValue(node.member);
   vi.spyOn(node.member, "watch").mockResolvedValue({
     revision,
     close: () => {},

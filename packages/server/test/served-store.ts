@@ -9,7 +9,7 @@ import { connectStore } from "../src/client/store/connect.ts";
 import type { ConnectStoreOptions } from "../src/client/store/options.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/http/server.ts";
-import type { GroupOverview } from "../src/overview/overview.ts";
+import { GroupOverview } from "../src/overview/overview.ts";
 
 /** A member of a group, in this process. */
 export interface Member {
@@ -93,6 +93,13 @@ export async function served(options: HttpServerOptions = {}, of?: Member): Prom
     };
   };
   return { member, replica, server, url, port, ask };
+}
+
+/** A server that shows its group, which has one member for each of `formats`. */
+export async function shown(options: HttpServerOptions = {}, formats = [2]): Promise<Served> {
+  const overview = new GroupOverview();
+  const [member] = await group(formats, overview);
+  return served({ overview, ...options }, member);
 }
 
 /** A client for the running test. */

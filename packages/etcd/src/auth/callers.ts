@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { Logins } from "@quorate/node";
 import { type AccessRules, anonymous, type ByteString, type Caller } from "@quorate/store";
 import type { Call } from "../api/call.ts";
@@ -58,15 +57,11 @@ export class Callers {
       throw new EtcdError(Code.unknown, text);
     }
     const caller = await this.#logins.withPassword(access, user, password, options);
-    // An imported store has no secret: all that could be derived from a backup is known to whoever has that.
-    if (caller !== undefined && access.secret === "") {
-      const secret = randomBytes(32).toString("latin1");
-      await store.administer({ kind: "fill-secret", secret }, options);
-    }
+    if (caller === undefined) throw etcdError("authFailed");
     // The check takes a while. A token of rules that have been changed meanwhile might be refused at once.
-    const latest = store.admin.access;
+    const latest = await this.#logins.rulesToSign(options);
     if (!latest.isEnabled) throw etcdError("authNotEnabled");
-    if (caller === undefined || latest.users.get(user)?.revision !== caller.since) {
+    if (latest.users.get(user)?.revision !== caller.since) {
       throw etcdError("authFailed");
     }
     return (

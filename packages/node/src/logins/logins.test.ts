@@ -1,4 +1,10 @@
-import { type AccessRules, type Admin, anonymous, blankAdmin } from "@quorate/store";
+import {
+  type AccessRules,
+  type Admin,
+  anonymous,
+  blankAdmin,
+  type StoreMember,
+} from "@quorate/store";
 import { afterEach, expect, test, vi } from "vitest";
 import { Logins } from "./logins.ts";
 import { passwordQueueCountMax } from "./password-thread.ts";
@@ -17,6 +23,7 @@ function rules(more: Partial<AccessRules> = {}, passwordHash = goHash, revision 
 function member(here: AccessRules, latest = here) {
   const store = {
     admin: { ...blankAdmin, access: here },
+    administer: vi.fn<StoreMember["administer"]>(),
     readAdmin: vi.fn<() => Promise<Admin>>(async () => ({ ...blankAdmin, access: latest })),
   };
   return { store, logins: new Logins(store) };
@@ -83,7 +90,9 @@ test("no token counts before there is a secret, which a member catches up for", 
   const imported = rules({ secret: "" });
   const { logins } = member(imported);
   expect(await logins.withToken(logins.tokenFor(imported, "ann", 60_000), wait)).toBeUndefined();
-  const token = logins.tokenFor(rules(), "ann", 60_000);
+  const filling = member(imported, rules());
+  const token = logins.tokenFor(await filling.logins.rulesToSign(wait), "ann", 60_000);
+  expect(filling.store.administer.mock.lastCall?.[0].kind).toBe("fill-secret");
   expect(await member(imported, rules()).logins.withToken(token, wait)).toEqual(ann);
 });
 

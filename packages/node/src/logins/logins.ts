@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import {
   type AccessRules,
   anonymous,
@@ -19,11 +20,11 @@ interface Wait {
  * `RaftError`.
  */
 export class Logins {
-  readonly #store: Pick<StoreMember, "admin" | "readAdmin">;
+  readonly #store: Pick<StoreMember, "admin" | "readAdmin" | "administer">;
   readonly #passwords = new Passwords();
   readonly #tokens = new LoginTokens();
 
-  constructor(store: Pick<StoreMember, "admin" | "readAdmin">) {
+  constructor(store: Pick<StoreMember, "admin" | "readAdmin" | "administer">) {
     this.#store = store;
   }
 
@@ -42,6 +43,18 @@ export class Logins {
     const { passwordHash = "", revision: since = 0 } = access.users.get(user) ?? {};
     const isRight = await this.#passwords.matches(password, passwordHash, timeoutMs);
     return isRight ? { user, since } : undefined;
+  }
+
+  /**
+   * The rules here, with a secret to sign with if access is controlled. An imported store has none at first:
+   * all that could be derived from a backup is known to whoever has that.
+   */
+  async rulesToSign(wait: Wait): Promise<AccessRules> {
+    const { access } = this.#store.admin;
+    if (!access.isEnabled || access.secret !== "") return access;
+    const secret = randomBytes(32).toString("latin1");
+    await this.#store.administer({ kind: "fill-secret", secret }, wait);
+    return (await this.#store.readAdmin(wait)).access;
   }
 
   /**

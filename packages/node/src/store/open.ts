@@ -4,7 +4,6 @@ import {
   type HistoryLimits,
   type KvAnswer,
   type KvQuery,
-  type RawStore,
   type Store,
   StoreMember,
   type StoreStatus,
@@ -47,7 +46,7 @@ export type OpenStoreOptions = StoreSettings &
 /** The store of a member of the group. */
 export interface MemberStore extends Store {
   /** The same store in terms of bytes, which `createHttpServer` can serve. */
-  readonly raw: RawStore & { status(): StoreStatus };
+  readonly raw: StoreMember;
   /** For members, leadership, snapshots and events. */
   readonly replica: Replica<KvQuery, KvAnswer>;
   /** The revision, the numbers of keys, leases and watches, and the format, as this member knows them. */

@@ -14,6 +14,8 @@ export interface GroupUpdate {
   readonly atMs: number;
   /** Whether the receiver of this stream may change anything. */
   readonly mayWrite: boolean;
+  /** While the store controls access: as whom the receiver is logged in, if at all. */
+  readonly login?: { readonly user: string | undefined; readonly isRoot: boolean } | undefined;
   /** Ordered by id. The reporter is among them, even if it is no member. */
   readonly members: readonly MemberUpdate[];
   /** What `quorate status` would say: most important first. */

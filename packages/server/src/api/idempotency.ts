@@ -6,6 +6,9 @@ import { ApiError } from "./error.ts";
 /** How long a key is remembered after its last use, in milliseconds: a day. */
 const onceTtlMs = 24 * 60 * 60 * 1000;
 
+/** The header in which a user shows that a session is its own, while the store controls access. */
+export const sealHeader = "x-quorate-session-seal";
+
 /** The value of the header `x-quorate-session` for the write with this number. */
 export function sessionHeader(session: LogIndex, sequence: number, floor: number): string {
   return `${session}.${sequence}.${floor}`;

@@ -30,6 +30,8 @@ export type Resource =
   | { readonly kind: "snapshot" }
   /** The recent inputs of this node's core. */
   | { readonly kind: "flight-record" }
+  /** A token for a user of the store. */
+  | { readonly kind: "login" }
   /** All sessions; used to open another one. */
   | { readonly kind: "sessions" }
   /** One session. */
@@ -61,6 +63,7 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
   leader: ["POST", "DELETE"],
   snapshot: ["GET", "HEAD", "POST"],
   "flight-record": ["GET", "HEAD", "POST"],
+  login: ["GET", "HEAD"],
   sessions: ["POST"],
   session: ["DELETE"],
 };
@@ -107,6 +110,8 @@ export function resourceOf(path: string): Resource | undefined {
       return { kind: "snapshot" };
     case "/v1/flight-record":
       return { kind: "flight-record" };
+    case "/v1/login":
+      return { kind: "login" };
     case "/v1/sessions":
       return { kind: "sessions" };
     case "/healthz":

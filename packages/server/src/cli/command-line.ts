@@ -92,6 +92,9 @@ function describe(error: ApiError): string {
   if (error.code === "unauthenticated" && process.env["QUORATE_TOKEN"] === "") {
     return `${text}\nThe variable QUORATE_TOKEN is empty.`;
   }
+  if (error.code === "unauthenticated" && error.message.includes("controls access")) {
+    return `${text}\nGive --user NAME, with its password in QUORATE_PASSWORD.`;
+  }
   if (error.code === "catch_up_failed") return text;
   if (error.outcome === "unknown") return `${text}\nIt may or may not take effect.`;
   return error.code === "unavailable" ? `${text}\nTo see why, run: quorate status` : text;

@@ -147,8 +147,15 @@ export class Client {
   readonly #session: ClientSession;
 
   /** Throws `invalid_argument` for unusable endpoints or credentials. Makes no connection yet. */
-  constructor({ endpoints, timeoutMs = 10_000, onRetry = () => {}, token, tls }: ClientOptions) {
-    const credentials = { token, tls };
+  constructor({
+    endpoints,
+    timeoutMs = 10_000,
+    onRetry = () => {},
+    token,
+    user,
+    tls,
+  }: ClientOptions) {
+    const credentials = { token, user, tls };
     this.#requests = new ClientRequests({ endpoints, timeoutMs, onRetry, credentials });
     this.#session = new ClientSession(this.#requests);
   }

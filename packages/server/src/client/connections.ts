@@ -7,7 +7,7 @@ import {
 } from "node:http";
 import { Agent as SecureAgent, request as startSecureRequest } from "node:https";
 import { newLookup } from "@quorate/node/clients";
-import { checkToken, type ClientCredentials, UsableTls } from "./credentials.ts";
+import { checkToken, type ClientCredentials, loginHeader, UsableTls } from "./credentials.ts";
 
 /**
  * Requests wait for a connection only behind those of their own lane. A `stream` has a connection to itself,
@@ -47,7 +47,7 @@ export class ClientConnections {
    * An idle connection is kept for `idleMs` milliseconds. Throws `invalid_argument` for credentials that
    * no request could use.
    */
-  constructor({ token, tls = {} }: ClientCredentials, idleMs: number) {
+  constructor({ token, user, tls = {} }: ClientCredentials, idleMs: number) {
     checkToken(token);
     const lookup = newLookup();
     const { ca, cert, key } = tls instanceof UsableTls ? tls : new UsableTls(tls);
@@ -61,6 +61,7 @@ export class ClientConnections {
       stream: agents({}),
     };
     this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    if (user !== undefined) this.#headers["x-quorate-login"] = loginHeader(user);
   }
 
   /** Whether the connections are closed, so that no request can succeed any more. */

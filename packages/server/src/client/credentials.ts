@@ -2,12 +2,23 @@ import { validateHeaderValue } from "node:http";
 import { createSecureContext } from "node:tls";
 import { certificatesOf, type Pem, privateKeyOf, RaftError } from "@quorate/node/clients";
 import { ApiError } from "../api/error.ts";
+import type { ClientUser } from "../api/user.ts";
 
 /** The credentials of a client, and whom it trusts. */
 export interface ClientCredentials {
   /** The token to send with every request; undefined for none. */
   readonly token?: string | undefined;
+  /** Who to be, while the store controls access. @default the common name of the certificate, if any */
+  readonly user?: ClientUser | undefined;
   readonly tls?: ClientTls | undefined;
+}
+
+/** The value of `x-quorate-login` for `user`. Throws `invalid_argument`. */
+export function loginHeader({ name, password }: ClientUser): string {
+  if (typeof name !== "string" || !/^[^:]+$/.test(name) || typeof password !== "string") {
+    throw invalid("a user needs a name without a colon, and a password");
+  }
+  return `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}`;
 }
 
 /** Certificates in PEM format, for `https` endpoints: the text, or the bytes of the file. */

@@ -255,7 +255,7 @@ function mayRepeat(error: ApiError, { isRepeatable = false }: ClientRequest): bo
   if (error.outcome === "unknown") {
     return isRepeatable && error.status === 504;
   }
-  return mayPass.has(error.status) && error.code !== "compacted";
+  return mayPass.has(error.status) && error.code !== "compacted" && error.code !== "quota_exceeded";
 }
 
 /** Another node may have room on its disk, or still be a member where this one was removed. */

@@ -4,7 +4,7 @@ import { ApiError } from "../api/error.ts";
 import { decodeSession } from "./decode.ts";
 import type { AttemptOptions, ClientRequest, ClientRequests } from "./requests.ts";
 import type { Reply } from "./exchange.ts";
-import { sessionHeader } from "../api/idempotency.ts";
+import { sealHeader, sessionHeader } from "../api/idempotency.ts";
 import { resultWithin } from "./result-within.ts";
 
 /**
@@ -22,6 +22,8 @@ const firstSequenceMax = 2 ** 32;
 /** How the group identifies a client, and the numbers of its writes. */
 interface Identity {
   readonly session: LogIndex;
+  /** Shows that the session is this user's. */
+  readonly seal: string;
   readonly window: SequenceWindow;
 }
 
@@ -61,11 +63,14 @@ export class ClientSession {
 
   async #make(
     request: ClientRequest,
-    { session, window }: Identity,
+    { session, seal, window }: Identity,
     sequence: number,
     options: AttemptOptions,
   ): Promise<Reply> {
-    const headers = { "x-quorate-session": sessionHeader(session, sequence, window.floor) };
+    const headers = {
+      "x-quorate-session": sessionHeader(session, sequence, window.floor),
+      [sealHeader]: seal,
+    };
     try {
       return await this.#requests.call({ ...request, headers, isRepeatable: true }, options);
     } finally {
@@ -99,8 +104,8 @@ export class ClientSession {
     const replying = this.#requests.call({ ...request, isRepeatable: true }, options);
     this.#opening = replying;
     try {
-      const session = decodeSession(await replying);
-      this.#identity = { session, window: new SequenceWindow(randomInt(1, firstSequenceMax)) };
+      const opened = decodeSession(await replying);
+      this.#identity = { ...opened, window: new SequenceWindow(randomInt(1, firstSequenceMax)) };
       return this.#identity;
     } catch (error) {
       throw error instanceof ApiError ? error.withOutcome("not-applied", error) : error;

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { NodeId, OpenStoreOptions } from "@quorate/node";
 import { isLoopback } from "../api/loopback.ts";
+import { userIn } from "../api/user.ts";
 import type { ConnectStoreOptions } from "../client/store/options.ts";
 import {
   clusterOf,
@@ -45,9 +46,13 @@ export function planOf(here: Surroundings): StorePlan {
   const [ca, cert, key] = ["CA", "CERT", "KEY"].map((name) =>
     contentOf(name, variable(here, name)),
   );
+  const name = variable(here, "USER");
+  const user = name === undefined ? undefined : userIn(name, here.variables["QUORATE_PASSWORD"]);
+  if (name !== undefined && user === undefined)
+    {throw misconfigured("QUORATE_USER needs QUORATE_PASSWORD");}
   return {
     tokenFile,
-    client: { endpoints, token: variable(here, "TOKEN"), tls: { ca, cert, key } },
+    client: { endpoints, token: variable(here, "TOKEN"), user, tls: { ca, cert, key } },
   };
 }
 

@@ -1,9 +1,11 @@
 import { none, type CallOptions, type SnapshotArchive } from "@quorate/node";
+import { checkRoot } from "@quorate/store";
 import { membersAnswer, planAnswer } from "../api/admin-answer.ts";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
 import { ApiError } from "../api/error.ts";
 import { errorAnswer, jsonAnswer, type HttpAnswer } from "./answer.ts";
-import type { KvReplica } from "./kv-calls.ts";
+import { catchUp, type KvReplica } from "./kv-calls.ts";
+import type { Asker } from "./users.ts";
 
 /** The default timeout for taking a snapshot, in milliseconds. */
 const snapshotTimeoutMs = 60_000;
@@ -19,6 +21,7 @@ export async function changeMembers(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
+  { request, users }: Asker,
 ): Promise<HttpAnswer> {
   const { wish, ifIndex, dryRun, timeoutMs = options.timeoutMs } = decodeChange(body);
   if (dryRun) {
@@ -26,7 +29,8 @@ export async function changeMembers(
     const plan = replica.members.plan(wish, { ifIndex });
     return jsonAnswer(200, planAnswer(plan, index), index);
   }
-  const view = await replica.members.change(wish, { ...options, ifIndex, timeoutMs });
+  const { left } = await users.latest(request, { ...options, timeoutMs }, checkRoot);
+  const view = await replica.members.change(wish, { ...left, ifIndex });
   return jsonAnswer(200, membersAnswer(view), view.index);
 }
 
@@ -35,8 +39,12 @@ export async function transferLeadership(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
+  { request, users }: Asker,
 ): Promise<HttpAnswer> {
   const { to, timeoutMs = options.timeoutMs } = decodeTransfer(body);
+  // A leader that cannot answer reads must still be able to hand over.
+  await users.tryToCatchUp(options);
+  await users.checkRoot(request, options);
   const leader = await replica.transferLeadership(to, { ...options, timeoutMs });
   return jsonAnswer(200, { leader });
 }
@@ -67,9 +75,11 @@ export async function takeSnapshot(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
+  { request, users }: Asker,
 ): Promise<HttpAnswer> {
   const { timeoutMs = options.timeoutMs ?? snapshotTimeoutMs } = decodeSnapshotRequest(body);
-  await replica.read({ key: new Uint8Array(0) }, { ...options, timeoutMs });
+  await catchUp(replica, { ...options, timeoutMs });
+  await users.checkRoot(request, options);
   const { index, term, bytes } = await replica.snapshot({ ...options, timeoutMs });
   return jsonAnswer(200, { index, term, bytes }, index);
 }

@@ -26,7 +26,6 @@ import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refu
 import {
   adminTimeoutMsMax,
   consistencyOf,
-  methodOf,
   methods,
   refuseQuery,
   resourceOf,
@@ -40,7 +39,8 @@ import type { NodeStatus } from "../api/node-status.ts";
 import { BodyBudget, readBody, type BodyLimits } from "./request-body.ts";
 import { closeSession, openSession } from "./session-calls.ts";
 import type { ServedStore } from "./served-store.ts";
-import { answerAboutStore, jsonBytesMax } from "./store-answers.ts";
+import { answerAboutStore, jsonBytesMax, type StoreParts } from "./store-answers.ts";
+import type { Asker, HttpUsers, RequestOptions } from "./users.ts";
 import type { HttpWatches } from "./watches.ts";
 import { version } from "../version.ts";
 
@@ -60,6 +60,7 @@ export interface AnswersOptions {
   readonly page: HttpPage | undefined;
   readonly store: ServedStore | undefined;
   readonly watches: HttpWatches;
+  readonly users: HttpUsers;
   readonly groupStreams: GroupStreams;
   /** The status of the replica and of what serves it. */
   status(): ReplicaStatus;
@@ -79,6 +80,7 @@ export class Answers {
   readonly #replica: KvReplica;
   readonly #options: AnswersOptions;
   readonly #budget: BodyBudget;
+  readonly #parts: StoreParts;
   readonly #readiness: Readiness;
   #copyCount = 0;
 
@@ -86,6 +88,8 @@ export class Answers {
     this.#replica = replica;
     this.#options = options;
     this.#budget = new BodyBudget(options.bodyBytesMax);
+    const { store, watches, users } = options;
+    this.#parts = { replica, store, watches, users, budget: this.#budget };
     this.#readiness = new Readiness(replica);
   }
 
@@ -102,13 +106,17 @@ export class Answers {
     const method = request.method ?? "";
     if (!allowed.includes(method)) return methodNotAllowed(method, allowed);
     refuseUnsupported(request, resource.kind);
+    const { users } = this.#options;
 
     switch (resource.kind) {
       case "status":
         return this.#answerWithStatus(statusIndexOf(query));
       case "group":
         refuseQuery(query);
-        return this.#options.groupStreams.answer(response);
+        return this.#options.groupStreams.answer(
+          response,
+          await users.anybody(request, { signal }),
+        );
       case "health":
         refuseQuery(query);
         return this.#answerAboutHealth();
@@ -120,6 +128,9 @@ export class Answers {
       case "metrics":
         refuseQuery(query);
         return this.#answerWithMetrics();
+      case "login":
+        refuseQuery(query);
+        return users.answerWithToken(request, this.#optionsOf(request, signal));
       case "flight-record":
         refuseQuery(query);
         return this.#answerFlight(request, response, signal);
@@ -132,30 +143,34 @@ export class Answers {
       case "renewal":
       case "history": {
         if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
-        const { store, watches, callTimeoutMs } = this.#options;
-        const parts = { replica: this.#replica, store, watches, budget: this.#budget };
-        const options = { signal, timeoutMs: timeoutMsOf(request, timeoutMsMax) ?? callTimeoutMs };
-        return answerAboutStore(parts, resource, { request, response, query, options });
+        const options = this.#optionsOf(request, signal);
+        const user = users.user(request, options);
+        const caller = user instanceof Promise ? await user : user;
+        return answerAboutStore(this.#parts, resource, {
+          request,
+          response,
+          query,
+          options,
+          caller,
+        });
       }
       case "session": {
         refuseQuery(query);
         if (this.#options.isDraining()) throw stopping();
-        const timeoutMs = timeoutMsOf(request, timeoutMsMax) ?? this.#options.callTimeoutMs;
-        return closeSession(this.#replica, resource.session, { signal, timeoutMs });
+        const options = this.#optionsOf(request, signal);
+        return closeSession(this.#replica, resource.session, options, { request, users });
       }
       case "members":
       case "leader":
       case "snapshot":
       case "sessions":
         refuseQuery(query);
-        if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
-        // This deletes what the node knows of its leader: `methods` allows DELETE for nothing else here.
-        if (request.method === "DELETE") return forgetLeader(this.#replica);
-        if (methodOf(request) === "GET") return this.#answerAboutGroup(resource.kind, signal);
-        return resource.kind === "snapshot" && acceptsFile(request)
-          ? this.#saveSnapshot(request, response, signal)
-          : this.#change(request, response, { call: calls[resource.kind], signal });
+        return this.#answerAboutGroup(resource.kind, response, signal);
     }
+  }
+
+  #optionsOf(request: IncomingMessage, signal: AbortSignalLike): RequestOptions {
+    return { signal, timeoutMs: timeoutMsOf(request, timeoutMsMax) ?? this.#options.callTimeoutMs };
   }
 
   /**
@@ -188,6 +203,7 @@ export class Answers {
       const body = await readBody(request, response, this.#limits("body", adminBytesMax));
       body.release();
     }
+    await this.#options.users.permitCopy(request, { signal });
     this.#beginCopy(signal);
     return copyFlightRecord(this.#replica);
   }
@@ -196,8 +212,26 @@ export class Answers {
     return { noun, bytesMax, budget: this.#budget };
   }
 
-  async #answerAboutGroup(kind: keyof typeof calls, signal: AbortSignalLike): Promise<HttpAnswer> {
+  async #answerAboutGroup(
+    kind: keyof typeof calls,
+    response: ServerResponse,
+    signal: AbortSignalLike,
+  ): Promise<HttpAnswer> {
+    const request = response.req;
+    const { users } = this.#options;
+    if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
+    // This deletes what the node knows of its leader: `methods` allows DELETE for nothing else here.
+    if (request.method === "DELETE") {
+      await users.checkRoot(request, { signal });
+      return forgetLeader(this.#replica);
+    }
+    if (request.method === "POST") {
+      return kind === "snapshot" && acceptsFile(request)
+        ? this.#saveSnapshot(request, response, signal)
+        : this.#change(request, response, { call: calls[kind], signal });
+    }
     if (kind !== "snapshot") return getMembers(this.#replica);
+    await users.permitCopy(request, { signal });
     this.#beginCopy(signal);
     return sendSnapshot(this.#options.openSnapshot);
   }
@@ -208,6 +242,7 @@ export class Answers {
     response: ServerResponse,
     signal: AbortSignalLike,
   ): Promise<HttpAnswer> {
+    await this.#options.users.user(request, { signal, timeoutMs: this.#options.callTimeoutMs });
     this.#beginCopy(signal);
     await this.#change(request, response, { call: takeSnapshot, signal });
     request.socket.setTimeout(timeoutMsMax + idleMs);
@@ -216,6 +251,7 @@ export class Answers {
 
   /** Counts the copy of a large file until its request has ended. Throws `busy` if there are too many. */
   #beginCopy(signal: AbortSignalLike): void {
+    if (signal.aborted) throw new ApiError("aborted", "the connection has ended");
     if (this.#copyCount >= this.#options.copyCountMax) {
       throw new ApiError("busy", `${this.#copyCount} copies are being sent`);
     }
@@ -237,7 +273,8 @@ export class Answers {
     try {
       // It waits for other nodes, and sends nothing meanwhile.
       request.socket.setTimeout(adminTimeoutMsMax + idleMs);
-      return await call(this.#replica, body.bytes, { signal, timeoutMs });
+      const asker = { request, users: this.#options.users };
+      return await call(this.#replica, body.bytes, { signal, timeoutMs }, asker);
     } finally {
       body.release();
     }
@@ -273,7 +310,12 @@ export class Answers {
 }
 
 /** Carries out the request in a body. */
-type PostCall = (replica: KvReplica, body: Uint8Array, options: CallOptions) => Promise<HttpAnswer>;
+type PostCall = (
+  replica: KvReplica,
+  body: Uint8Array,
+  options: CallOptions,
+  asker: Asker,
+) => Promise<HttpAnswer>;
 
 const calls: Record<"members" | "leader" | "snapshot" | "sessions", PostCall> = {
   members: changeMembers,

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { ReplicaStatus } from "@quorate/node";
+import type { GroupUpdate, ReplicaStatus } from "@quorate/node";
+import { type AccessRules, type Caller, root } from "@quorate/store";
 import { ApiError, apiErrorOf } from "../api/error.ts";
 import type { Viewer } from "../overview/gathering.ts";
 import type { GroupOverview } from "../overview/overview.ts";
@@ -33,6 +34,7 @@ export interface GroupStreamHost {
   /** Throws unless `request` may still be served. */
   check(request: IncomingMessage): void;
   mayWrite(request: IncomingMessage): boolean;
+  readonly users: { readonly access: AccessRules };
 }
 
 /** The streams of `GET /v1/group`: begins them, counts them, and ends those that may no longer be served. */
@@ -56,7 +58,7 @@ export class GroupStreams {
   }
 
   /** Begins a stream, which lasts as long as `response`. */
-  answer(response: ServerResponse): HttpAnswer {
+  answer(response: ServerResponse, caller: Caller): HttpAnswer {
     const view = this.#view;
     if (view === undefined) {
       const advice = "give createHttpServer a GroupOverview as the option overview";
@@ -66,7 +68,7 @@ export class GroupStreams {
     this.#enter(response);
     const body = async (): Promise<void> => {
       response.write("retry: 1000\n\n");
-      response.once("close", view(this.#viewerOf(response)));
+      response.once("close", view(this.#viewerOf(response, caller)));
       this.#review(response);
     };
     return { ...streamHead, body };
@@ -86,12 +88,13 @@ export class GroupStreams {
   }
 
   /** A client that does not read misses updates; the next one that it gets has their samples and events. */
-  #viewerOf(response: ServerResponse): Viewer {
+  #viewerOf(response: ServerResponse, caller: Caller): Viewer {
     const bookmarks = new Bookmarks();
     return (picture) => {
       if (response.destroyed || response.writableEnded || response.writableNeedDrain) return;
       const update = bookmarks.updateOf(picture, this.#host.mayWrite(response.req));
-      response.write(`event: group\ndata: ${JSON.stringify(update)}\n\n`);
+      const login = loginShown(this.#host.users.access, caller);
+      response.write(`event: group\ndata: ${JSON.stringify({ ...update, login })}\n\n`);
     };
   }
 
@@ -112,4 +115,12 @@ export class GroupStreams {
     this.#open.set(response, client);
     response.once("close", () => this.#open.delete(response));
   }
+}
+
+function loginShown(access: AccessRules, { user, since }: Caller): GroupUpdate["login"] {
+  if (!access.isEnabled) return undefined;
+  const known = access.users.get(user);
+  if (known === undefined || (since > 0 && since < known.revision))
+    {return { user: undefined, isRoot: false };}
+  return { user: Buffer.from(user, "latin1").toString(), isRoot: known.roles.includes(root) };
 }

@@ -10,16 +10,24 @@ export interface GuardedOptions extends RawWriteOptions {
   readonly timeoutMs: number;
   /** What must hold for the key; undefined if nothing must. */
   readonly condition: Condition | undefined;
+  /** If not, a write without a condition does not find out what the key was before. */
+  readonly mayRead: boolean;
 }
 
 /** Writes one key if the condition holds, and finds out what it was before. */
 export async function writeIf(
   store: RawStore,
   operation: PutOperation | DeleteOperation,
-  { condition = { isListed: false, revisions: [] }, ...options }: GuardedOptions,
+  { condition, mayRead, ...options }: GuardedOptions,
 ): Promise<KeyWritten> {
   const { key } = operation;
-  const { isListed, revisions } = condition;
+  const lease = operation.kind === "put" ? operation.lease : undefined;
+  if (condition === undefined && !mayRead) {
+    const { result, ...written } = await store.write(operation, options);
+    const hasDeleted = result.kind === "delete" && result.count > 0;
+    return { ...written, previousIndex: none, lease, hasDeleted };
+  }
+  const { isListed, revisions } = condition ?? { isListed: false, revisions: [] };
   const look = { kind: "range", key, keysOnly: true } as const;
   // Comparisons must all hold, so "one of these" is the failure of "none of these".
   const { result, ...written } = await store.write(
@@ -38,7 +46,7 @@ export async function writeIf(
     ...written,
     previousIndex: previous?.index ?? none,
     unmetAt: done === undefined ? (previous?.modRevision ?? 0) : undefined,
-    lease: operation.kind === "put" ? operation.lease : undefined,
+    lease,
   };
 }
 

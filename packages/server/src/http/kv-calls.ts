@@ -1,4 +1,10 @@
-import { decodeSessionResult, none, type LogIndex, type Replica } from "@quorate/node";
+import {
+  type CallOptions,
+  decodeSessionResult,
+  none,
+  type LogIndex,
+  type Replica,
+} from "@quorate/node";
 import {
   decodePlainResult,
   encodePlainCommand,
@@ -7,6 +13,7 @@ import {
   type LeaseId,
   type PlainCommand,
   type RawWriteOptions,
+  refusalOfPlain,
   type Revision,
 } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
@@ -29,6 +36,13 @@ export interface KeyWritten {
   /** If its condition did not hold: the mod revision of the key, or 0. */
   readonly unmetAt?: Revision | undefined;
   readonly lease?: LeaseId | undefined;
+  /** Whether it has deleted a value of which the caller may not learn the index. */
+  readonly hasDeleted?: boolean;
+}
+
+/** Resolves once this node has applied all that the group had committed. */
+export async function catchUp(replica: KvReplica, options: CallOptions): Promise<void> {
+  await replica.read({ key: new Uint8Array(0) }, options);
 }
 
 /** The answer to a `PUT`. */
@@ -42,7 +56,7 @@ export function putAnswer(write: KeyWritten): WholeAnswer {
 /** The answer to a `DELETE`: `not_found` if the key had no value, whatever the condition. */
 export function deleteAnswer(write: KeyWritten): WholeAnswer {
   const { index, previousIndex, revision, unmetAt } = write;
-  if (previousIndex === none) return marked(write, notFound(index));
+  if (previousIndex === none && write.hasDeleted !== true) return marked(write, notFound(index));
   if (unmetAt !== undefined) return marked(write, unmet(unmetAt, index));
   return marked(write, jsonAnswer(200, { index, previousIndex, revision }, index));
 }
@@ -105,7 +119,9 @@ export async function propose(
 
 function writeOf(index: LogIndex, result: Uint8Array, isReplay: boolean): KeyWritten {
   const decoded = decodePlainResult(result);
-  if (decoded === undefined || decoded.kind === "malformed") throw otherVersion(index);
+  if (decoded === undefined || decoded.kind === "malformed") {
+    throw refusalOfPlain(result) ?? otherVersion(index);
+  }
   const { previousIndex, revision } = decoded;
   return { index, previousIndex, revision, isReplay };
 }

@@ -1,11 +1,12 @@
-import type { RawStore, StoreStatus } from "@quorate/store";
+import type { RawStore, StoreMember } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import type { KvReplica } from "./kv-calls.ts";
 
 /** The store of the replica that a server is for: a `StoreMember`. */
-export interface ServedStore extends RawStore {
-  status(): StoreStatus;
-}
+export interface ServedStore
+  extends
+    RawStore,
+    Pick<StoreMember, "status" | "as" | "admin" | "readAdmin" | "administer" | "onAdmin"> {}
 
 /**
  * `store`, for more than a plain put, get or delete. Throws `not_implemented` if there is none, and

@@ -18,6 +18,7 @@ import type { KvReplica } from "./kv-calls.ts";
 import { hasBody, refuseBody } from "./request-body.ts";
 import { RequestSignal } from "./request-signal.ts";
 import type { ServedStore } from "./served-store.ts";
+import { HttpUsers } from "./users.ts";
 import { HttpWatches, refusalAsStream } from "./watches.ts";
 
 /** Options of the HTTP interface. */
@@ -66,9 +67,9 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly continueTrace?: RegisteredTracer["continueTrace"] | undefined;
   /**
-   * The store that the replica runs, for conditions, lists, transactions, leases and watches.
+   * The store that the replica runs, for conditions, lists, transactions, leases, watches and its users.
    *
-   * @default these are refused as `not_implemented`
+   * @default these are refused as `not_implemented`, and no read is checked against rules of access
    */
   readonly store?: ServedStore | undefined;
   /**
@@ -176,6 +177,7 @@ class KvHttpServer implements HttpServer {
   readonly #listener: HttpListener;
   readonly #access: HttpAccess;
   readonly #door: HttpDoor;
+  readonly #users: HttpUsers;
   readonly #watches: HttpWatches;
   readonly #groupStreams: GroupStreams;
   readonly #answers: Answers;
@@ -184,6 +186,7 @@ class KvHttpServer implements HttpServer {
   /** Requests that were received and not answered yet. */
   readonly #active = new Set<IncomingMessage>();
   readonly #connections: HttpConnections;
+  readonly #unsubscribe: (() => void) | undefined;
   #draining = false;
   /** Called when a request was answered, or a connection ended. */
   readonly #onEnd = new Set<() => void>();
@@ -197,6 +200,8 @@ class KvHttpServer implements HttpServer {
       if (this.#draining) throw stopping();
       this.#access.check(request);
     };
+    this.#users = new HttpUsers(replica, options.store, options.tokenFile !== undefined);
+    this.#unsubscribe = options.store?.onAdmin(() => this.#watches.review());
     this.#watches = new HttpWatches(replica, {
       countMax: options.watchCountMax ?? Math.floor(this.#connections.countMax / 2),
       perClientMax: Math.ceil(this.#connections.perClientMax / 2),
@@ -208,6 +213,7 @@ class KvHttpServer implements HttpServer {
       status: () => this.status(),
       check,
       mayWrite: (request) => this.#access.mayWrite(request),
+      users: this.#users,
     });
     this.#answers = new Answers(replica, {
       callTimeoutMs: options.callTimeoutMs ?? 10_000,
@@ -219,6 +225,7 @@ class KvHttpServer implements HttpServer {
       status: () => this.status(),
       isDraining: () => this.#draining,
       store: options.store,
+      users: this.#users,
       watches: this.#watches,
       groupStreams: this.#groupStreams,
     });
@@ -316,6 +323,7 @@ class KvHttpServer implements HttpServer {
     this.#watches.review();
     this.#groupStreams.review();
     this.#access.close();
+    this.#unsubscribe?.();
     this.#listener.stopListening();
     // Gives an answer that was just written, or that is due for a request that has just arrived, time to
     // leave.
@@ -339,7 +347,8 @@ class KvHttpServer implements HttpServer {
       try {
         answer = await this.#answer(request, response, signal);
       } catch (thrown) {
-        const error = apiErrorOf(thrown, methodOf(request) === "GET" ? "read" : "write");
+        const kind = methodOf(request) === "GET" ? "read" : "write";
+        const error = this.#users.explain(request, apiErrorOf(thrown, kind));
         if (error.code === "internal") this.#onDefect(error);
         answer = refusalAsStream(request, error) ?? errorAnswer(error);
       }

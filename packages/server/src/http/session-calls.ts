@@ -4,22 +4,29 @@ import {
   type CallOptions,
   type LogIndex,
 } from "@quorate/node";
+import { checkCaller } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import { jsonAnswer, type HttpAnswer } from "./answer.ts";
 import { stampNow } from "../api/idempotency.ts";
 import { JsonFields } from "../api/json-fields.ts";
 import type { KvReplica } from "./kv-calls.ts";
+import { checkSeal, sealOf } from "./own-writes.ts";
+import type { Asker } from "./users.ts";
 
 /** The default time for which a session is remembered after its last use, in milliseconds. */
 const ttlMsDefault = 3_600_000;
 /** The longest time that can be requested, in milliseconds: a week. */
 const ttlMsMax = 7 * 24 * 60 * 60 * 1000;
 
-/** Opens a session, and answers with `{session, ttlMs}`. It is harmless to repeat: that opens another one. */
+/**
+ * Opens a session, and answers with `{session, ttlMs}`, and for a user with its `seal`. It is harmless to
+ * repeat: that opens another one.
+ */
 export async function openSession(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
+  { request, users }: Asker,
 ): Promise<HttpAnswer> {
   const fields = JsonFields.parse(body);
   const ttlMs = fields.integer("ttlMs", 1) ?? ttlMsDefault;
@@ -27,9 +34,12 @@ export async function openSession(
   if (ttlMs > ttlMsMax) {
     throw new ApiError("invalid_argument", `ttlMs must be at most ${ttlMsMax}`);
   }
+  const { caller, left } = await users.latest(request, options, checkCaller);
+  const rules = await users.rulesToSeal(caller, left);
   const command = encodeSessionCommand({ kind: "open", stamp: stampNow(), ttlMs });
-  const index = await propose(replica, command, options);
-  return jsonAnswer(200, { session: index, ttlMs }, index);
+  const index = await propose(replica, command, left);
+  const seal = rules && sealOf(rules, caller, index);
+  return jsonAnswer(200, { session: index, ttlMs, seal }, index);
 }
 
 /** Forgets a session, whether or not it existed, and answers with `{session}`. */
@@ -37,9 +47,12 @@ export async function closeSession(
   replica: KvReplica,
   session: LogIndex,
   options: CallOptions,
+  { request, users }: Asker,
 ): Promise<HttpAnswer> {
+  const { caller, left } = await users.latest(request, options, checkCaller);
+  if (caller.user !== "") checkSeal(users.access, caller, session, request.headers);
   const command = encodeSessionCommand({ kind: "close", stamp: stampNow(), session });
-  return jsonAnswer(200, { session }, await propose(replica, command, options));
+  return jsonAnswer(200, { session }, await propose(replica, command, left));
 }
 
 async function propose(

@@ -1,7 +1,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { AbortSignalLike } from "@quorate/node";
-import { byteArrayOf, byteStringOf, type RawWriteOptions } from "@quorate/store";
-import { idempotencyOf } from "../api/idempotency.ts";
+import {
+  AccessError,
+  byteArrayOf,
+  byteStringOf,
+  type Caller,
+  checkCaller,
+  guardRead,
+  type RawWriteOptions,
+} from "@quorate/store";
+import { ApiError } from "../api/error.ts";
 import { decodeKey } from "../api/key-path.ts";
 import { freshnessIn } from "../api/store/key-range.ts";
 import { valueBytesMax } from "../api/limits.ts";
@@ -19,6 +26,7 @@ import {
   valueAnswer,
 } from "./kv-calls.ts";
 import { getLease, grant, listLeases, renew, revoke } from "./lease-calls.ts";
+import { ownIdempotencyOf } from "./own-writes.ts";
 import { partOf } from "./range.ts";
 import { refuseOtherThanJson } from "./refusal.ts";
 import { type BodyBudget, readBody } from "./request-body.ts";
@@ -32,6 +40,7 @@ import {
   type StoreCall,
   transact,
 } from "./store-calls.ts";
+import type { HttpUsers, RequestOptions } from "./users.ts";
 import type { HttpWatches } from "./watches.ts";
 
 /** A request about keys, leases or history. */
@@ -39,7 +48,8 @@ export interface StoreRequest {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly query: string;
-  readonly options: { readonly signal: AbortSignalLike; readonly timeoutMs: number };
+  readonly options: RequestOptions;
+  readonly caller: Caller;
 }
 
 /** What serves such requests. */
@@ -48,6 +58,7 @@ export interface StoreParts {
   readonly store: ServedStore | undefined;
   readonly budget: BodyBudget;
   readonly watches: HttpWatches;
+  readonly users: HttpUsers;
 }
 
 /** The longest transaction in JSON, in bytes. */
@@ -60,11 +71,10 @@ export async function answerAboutStore(
   asked: StoreRequest,
 ): Promise<HttpAnswer> {
   if (resource.kind === "key") return answerAboutKey(parts, decodeKey(resource.key), asked);
-  const { request, response } = asked;
-  const { budget } = parts;
+  const { request, response, caller } = asked;
+  const { budget, users } = parts;
   const method = methodOf(request);
-  const idempotency = method === "GET" ? undefined : idempotencyOf(request.headers);
-  const options = { ...asked.options, idempotency };
+  const options = method === "GET" ? asked.options : writeOptionsOf(users, asked);
   const query = new QueryFields(asked.query);
   if (method === "POST") refuseOtherThanJson(request);
   const limits = { noun: "body", bytesMax: Math.min(jsonBytesMax, budget.bytesMax), budget };
@@ -73,11 +83,32 @@ export async function answerAboutStore(
     : undefined;
   try {
     const store = usableStore(parts.replica, parts.store);
-    const call: StoreCall = { store, query, options, body: body?.bytes ?? new Uint8Array(0) };
-    return await serve(resource, call, parts.watches, response);
+    const call: StoreCall = {
+      store: store.as(caller),
+      status: () => store.status(),
+      checkRead: (range) => guardRead(users.access, caller, range),
+      query,
+      options,
+      body: body?.bytes ?? new Uint8Array(0),
+    };
+    const answer = await serve(resource, call, parts.watches, response);
+    if (caller.user === "" && "x-quorate-replayed" in answer.headers)
+      {await checkReplay(users, asked);}
+    return answer;
   } finally {
     body?.release();
   }
+}
+
+/** No rule is applied to a repeated write, whose result may have values. And this node may be behind. */
+async function checkReplay(users: HttpUsers, { caller, options }: StoreRequest): Promise<void> {
+  try {
+    await users.catchUp(options);
+  } catch (cause) {
+    const reason = "the result of the repeated write could not be checked: repeat it once more";
+    throw new ApiError("unavailable", reason, { outcome: "unknown", cause });
+  }
+  checkCaller(users.access, caller);
 }
 
 async function serve(
@@ -118,20 +149,22 @@ async function answerAboutKey(
 }
 
 async function get(
-  { replica, store }: StoreParts,
+  { replica, store, users }: StoreParts,
   key: Uint8Array,
-  { request, query, options }: StoreRequest,
+  { request, query, options, caller }: StoreRequest,
 ): Promise<WholeAnswer> {
   const conditions = conditionsOf(request.headers);
   if (!/(^|&)(revision|atLeastRevision)=/.test(query)) {
     const { index, answer } = await replica.read({ key }, { ...options, ...readOptionsOf(query) });
+    // Only now: the rules are then at least as new as the value.
+    if (users.access.isEnabled) guardRead(users.access, caller, { key: byteStringOf(key) });
     return valueAnswer(answer, index, conditions);
   }
   const fields = new QueryFields(query);
   const range = { key: byteStringOf(key), revision: fields.integer("revision", 0) };
   const freshness = freshnessIn(fields);
   fields.finish();
-  const usable = usableStore(replica, store);
+  const usable = usableStore(replica, store).as(caller);
   const [entry] = (await usable.range(range, { ...options, ...freshness })).entries;
   const found = entry && {
     value: byteArrayOf(entry.value),
@@ -142,10 +175,11 @@ async function get(
 }
 
 async function put(
-  { replica, store, budget }: StoreParts,
+  { replica, store, budget, users }: StoreParts,
   key: Uint8Array,
-  { request, response, query, options }: StoreRequest,
+  asked: StoreRequest,
 ): Promise<KeyWritten> {
+  const { request, response, query, caller } = asked;
   const fields = new QueryFields(query);
   const lease = fields.text("lease");
   const ttlMs = fields.integer("ttlMs", 1);
@@ -156,7 +190,7 @@ async function put(
     throw fields.invalid("lease", "and ttlMs cannot be used together");
   }
   const condition = allOf(conditionsOf(request.headers));
-  const once = writeOptionsOf(request, options);
+  const once = writeOptionsOf(users, asked);
   const body = await readBody(request, response, {
     noun: "value",
     bytesMax: valueBytesMax,
@@ -164,35 +198,49 @@ async function put(
   });
   try {
     const value = body.bytes;
-    if ((condition ?? lease ?? ttlMs) === undefined) {
+    if ((condition ?? lease ?? ttlMs) === undefined && caller.user === "") {
       return await propose(replica, { kind: "put", key, value }, once);
     }
-    const usable = usableStore(replica, store);
+    const usable = usableStore(replica, store).as(caller);
+    const guarded = { ...once, condition, mayRead: mayRead(users, caller, key) };
     const operation = { kind: "put", key: byteStringOf(key), value, lease } as const;
     return await (ttlMs === undefined
-      ? writeIf(usable, operation, { ...once, condition })
-      : putWithTtl(usable, operation, ttlMs, { ...once, condition }));
+      ? writeIf(usable, operation, guarded)
+      : putWithTtl(usable, operation, ttlMs, guarded));
   } finally {
     body.release();
   }
 }
 
 function writeOptionsOf(
-  { headers }: IncomingMessage,
-  { signal, timeoutMs }: StoreRequest["options"],
-): RawWriteOptions & StoreRequest["options"] {
-  return { signal, timeoutMs, idempotency: idempotencyOf(headers) };
+  { access }: HttpUsers,
+  { request, caller, options: { signal, timeoutMs } }: StoreRequest,
+): RawWriteOptions & RequestOptions {
+  return { signal, timeoutMs, idempotency: ownIdempotencyOf(access, caller, request.headers) };
+}
+
+function mayRead({ access }: HttpUsers, caller: Caller, key: Uint8Array): boolean {
+  try {
+    guardRead(access, caller, { key: byteStringOf(key) });
+    return true;
+  } catch (error) {
+    if (error instanceof AccessError) return false;
+    throw error;
+  }
 }
 
 async function remove(
-  { replica, store }: StoreParts,
+  { replica, store, users }: StoreParts,
   key: Uint8Array,
-  { request, query, options }: StoreRequest,
+  asked: StoreRequest,
 ): Promise<KeyWritten> {
+  const { request, query, caller } = asked;
   new QueryFields(query).finish();
   const condition = allOf(conditionsOf(request.headers));
-  const once = writeOptionsOf(request, options);
-  if (condition === undefined) return propose(replica, { kind: "delete", key }, once);
-  const usable = usableStore(replica, store);
-  return writeIf(usable, { kind: "delete", key: byteStringOf(key) }, { ...once, condition });
+  const once = writeOptionsOf(users, asked);
+  if (condition === undefined && caller.user === "")
+    {return propose(replica, { kind: "delete", key }, once);}
+  const usable = usableStore(replica, store).as(caller);
+  const guarded = { ...once, condition, mayRead: mayRead(users, caller, key) };
+  return writeIf(usable, { kind: "delete", key: byteStringOf(key) }, guarded);
 }

@@ -1,4 +1,11 @@
-import { endOfKeys, type RawWriteOptions, type RawWritten } from "@quorate/store";
+import {
+  endOfKeys,
+  type KeyRange,
+  type RawStore,
+  type RawWriteOptions,
+  type RawWritten,
+  type StoreStatus,
+} from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import { JsonFields } from "../api/json-fields.ts";
 import {
@@ -14,11 +21,14 @@ import { decodeOperation } from "../api/store/operation-json.ts";
 import type { QueryFields } from "../api/store/query-fields.ts";
 import { entryJson, rangeResultJson, resultJson } from "../api/store/result-json.ts";
 import { type HttpAnswer, jsonAnswer, marked, withHeaders } from "./answer.ts";
-import type { ServedStore } from "./served-store.ts";
 
 /** A request to the store. */
 export interface StoreCall {
-  readonly store: ServedStore;
+  /** As the caller may use it. */
+  readonly store: RawStore;
+  readonly status: () => StoreStatus;
+  /** Throws unless the caller may read `range`, by the rules as they are now. */
+  readonly checkRead: (range: KeyRange) => void;
   readonly query: QueryFields;
   readonly body: Uint8Array;
   readonly options: RawWriteOptions;
@@ -79,9 +89,9 @@ export async function transact({ store, query, body, options }: StoreCall): Prom
 }
 
 /** Answers with how much history there is, as far as this node knows, and with its limits. */
-export function getHistory({ store, query }: StoreCall): HttpAnswer {
+export function getHistory({ status, query }: StoreCall): HttpAnswer {
   query.finish();
-  const { revision, compactedRevision, history } = store.status();
+  const { revision, compactedRevision, history } = status();
   return jsonAnswer(200, { revision, compactedRevision, ...history });
 }
 

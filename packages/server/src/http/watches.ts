@@ -1,5 +1,4 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { CallOptions } from "@quorate/node";
 import { CompactedError, type WatchRequest } from "@quorate/store";
 import { ApiError, apiErrorOf } from "../api/error.ts";
 import { allKeys, choiceIn, keyRangeIn } from "../api/store/key-range.ts";
@@ -8,7 +7,7 @@ import { resourceOf, splitTarget } from "../api/request.ts";
 import { endEvent, eventStreamType, parseEventId } from "../api/store/watch-events.ts";
 import type { HttpAnswer } from "./answer.ts";
 import { clientAddressOf } from "./door/client-address.ts";
-import type { KvReplica } from "./kv-calls.ts";
+import { catchUp, type KvReplica } from "./kv-calls.ts";
 import type { StoreCall } from "./store-calls.ts";
 import { endStream, WatchStream } from "./watch-stream.ts";
 
@@ -52,6 +51,8 @@ export class HttpWatches {
   readonly #rules: WatchRules;
   /** Also those that have not begun yet, each with the address of its client. */
   readonly #open = new Map<ServerResponse, string>();
+  /** What throws once the rules of the store no longer allow a watch. */
+  readonly #checks = new WeakMap<ServerResponse, () => void>();
   #timer: NodeJS.Timeout | undefined;
   /** When the node last had all that the group had. */
   #caughtUpAt = 0;
@@ -67,7 +68,7 @@ export class HttpWatches {
 
   /** Begins a watch, which lasts as long as `response`. */
   async answer(
-    { store, query, options }: StoreCall,
+    { store, status, checkRead, query, options }: StoreCall,
     response: ServerResponse,
   ): Promise<HttpAnswer> {
     const { request, count, heartbeatMs } = askedWatchOf(query, lastEventIdOf(response.req) ?? "");
@@ -75,14 +76,16 @@ export class HttpWatches {
     if (request.from !== undefined) {
       // A node that is cut off would call the watch current.
       await catchUp(this.#replica, options);
-      const { compactedRevision } = store.status();
+      checkRead(request);
+      const { compactedRevision } = status();
       if (request.from < compactedRevision) throw new CompactedError(compactedRevision);
     }
     const watch = await store.watch(request, options);
     this.#caughtUpAt = performance.now();
     if (this.#open.has(response)) response.once("close", () => watch.close());
     else watch.close();
-    this.#rules.check(response.req);
+    this.#checks.set(response, () => checkRead(request));
+    this.#check(response);
     const start = {
       revision: request.from === undefined ? watch.revision : request.from - 1,
       count,
@@ -98,11 +101,16 @@ export class HttpWatches {
   review(): void {
     for (const response of this.#begun()) {
       try {
-        this.#rules.check(response.req);
+        this.#check(response);
       } catch (error) {
         endStream(response, apiErrorOf(error, "read"));
       }
     }
+  }
+
+  #check(response: ServerResponse): void {
+    this.#rules.check(response.req);
+    this.#checks.get(response)?.();
   }
 
   #begun(): readonly ServerResponse[] {
@@ -151,11 +159,6 @@ export class HttpWatches {
     };
     return setInterval(() => void look(), timeoutMs / 3);
   }
-}
-
-/** Resolves once this node has applied all that the group had committed. */
-async function catchUp(replica: KvReplica, options: CallOptions): Promise<void> {
-  await replica.read({ key: new Uint8Array(0) }, options);
 }
 
 /** The head of every stream of events. */

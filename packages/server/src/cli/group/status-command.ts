@@ -44,7 +44,8 @@ export function addStatus(program: Command, done: Done): void {
  * Prints the status of every node, once or repeatedly. The exit status is "unavailable" if no node answers.
  */
 async function statusCommand(settings: StatusSettings): Promise<number> {
-  const client = new Client({ ...settings, ...readCredentials(settings) });
+  const { endpoints, timeoutMs } = settings;
+  const client = new Client({ ...readCredentials(settings), endpoints, timeoutMs });
   const interrupted = settings.watch ? onceInterrupted() : undefined;
   try {
     for (;;) {

@@ -34,6 +34,7 @@ const final: ReadonlySet<string> = new Set([
   "unknown_path",
   "unauthenticated",
   "forbidden",
+  "permission_denied",
 ]);
 
 /**

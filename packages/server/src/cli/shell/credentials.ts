@@ -2,12 +2,18 @@ import { readFileSync } from "node:fs";
 import { Option, type Command } from "commander";
 import { RaftError } from "@quorate/node/clients";
 import { ApiError } from "../../api/error.ts";
-import { checkToken, type ClientCredentials, UsableTls } from "../../client/credentials.ts";
+import {
+  checkToken,
+  type ClientCredentials,
+  loginHeader,
+  UsableTls,
+} from "../../client/credentials.ts";
 import { decodeText } from "../../api/text.ts";
+import { type ClientUser, userIn } from "../../api/user.ts";
 import { parseTokens } from "../../http/door/tokens.ts";
 import { CommandError } from "./exit-status.ts";
 
-/** The credentials of a command, and whom it trusts. All of them are files. */
+/** The credentials of a command, and whom it trusts. All but the user are files. */
 export interface CredentialSettings {
   /** The certificate authorities to trust for `https` endpoints. */
   readonly ca?: string;
@@ -15,6 +21,8 @@ export interface CredentialSettings {
   readonly key?: string;
   /** The first token in it that allows everything is used. */
   readonly tokenFile?: string;
+  /** `NAME` or `NAME:PASSWORD`. */
+  readonly user?: string;
 }
 
 /**
@@ -33,6 +41,11 @@ export function addCredentials(command: Command): Command {
         "--token-file <file>",
         "file with the bearer token to send; or set QUORATE_TOKEN",
       ).env("QUORATE_TOKEN_FILE"),
+    )
+    .addOption(
+      new Option("--user <name[:password]>", "log in; the password may be in QUORATE_PASSWORD").env(
+        "QUORATE_USER",
+      ),
     );
 }
 
@@ -49,15 +62,24 @@ export function readCredentials(settings: CredentialSettings): ClientCredentials
     tokenFile === undefined ? process.env["QUORATE_TOKEN"]?.trim() : firstToken(tokenFile);
   try {
     checkToken(token);
+    const user = userOf(settings.user ?? process.env["QUORATE_USER"]);
+    if (user !== undefined) loginHeader(user);
     const tls = new UsableTls(
       { ca: read(ca), cert: read(cert), key: read(key) },
       { ca, cert, key },
     );
-    return { token: token || undefined, tls };
+    return { token: token || undefined, user, tls };
   } catch (error) {
     if (error instanceof ApiError) throw new CommandError(error.message);
     throw error;
   }
+}
+
+function userOf(text = ""): ClientUser | undefined {
+  if (text === "") return undefined;
+  const user = userIn(text, process.env["QUORATE_PASSWORD"]);
+  if (user !== undefined) return user;
+  throw new CommandError(`the user ${text} needs a password: set QUORATE_PASSWORD`);
 }
 
 /** The first token of a file that allows everything, or else the first one. */

@@ -17,6 +17,7 @@ const types = new Map([
   ["silenceMs", "number"],
   ["onRetry", "function"],
   ["token", "string"],
+  ["user", "object"],
   ["tls", "object"],
 ]);
 

@@ -43,13 +43,13 @@ const replyBytesMax = 64 * 1024 * 1024;
 /** The store of the group at some endpoints. Throws `invalid_options`. Makes no connection yet. */
 export function httpStore(options: ConnectStoreOptions): Store {
   checkConnectOptions(options);
-  const { endpoints, timeoutMs = 10_000, onRetry = () => {}, token, tls } = options;
+  const { endpoints, timeoutMs = 10_000, onRetry = () => {}, token, user, tls } = options;
   try {
     const requests = new ClientRequests({
       endpoints,
       timeoutMs,
       onRetry,
-      credentials: { token, tls },
+      credentials: { token, user, tls },
     });
     return storeOver(new HttpRawStore(requests, options.silenceMs ?? 3_000));
   } catch (cause) {

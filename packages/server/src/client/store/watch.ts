@@ -12,7 +12,13 @@ import { closedError, storeErrorOf } from "./errors.ts";
 import { EventReader, type WatchEvent } from "./event-reader.ts";
 
 /** Refusals that another attempt would not change. A watch outlasts all others. */
-const lasting = new Set(["compacted", "unauthenticated", "forbidden", "invalid_argument"]);
+const lasting = new Set([
+  "compacted",
+  "unauthenticated",
+  "forbidden",
+  "permission_denied",
+  "invalid_argument",
+]);
 /** The least time from one connection of a watch to the next, in milliseconds. */
 const pauseMs = 250;
 
