@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
 import { Cluster, type ClusterNode } from "../../server/test/cluster.ts";
 import { SecretFiles } from "../../server/test/secret-files.ts";
+import { shown } from "../../server/test/served-store.ts";
 import { until } from "../../server/test/until.ts";
+import { control } from "../../server/test/users.ts";
 import { expectAccessible, openPage } from "./browser.ts";
 import { press, sees, verdict } from "./live-page.ts";
 
@@ -57,6 +59,37 @@ test("the page asks for a token, keeps it for the tab alone, and offers what it 
   node.process.signal("SIGHUP");
   await sees(page.getByRole("alert"), "does not know this token");
   expect(await page.locator(".members").count()).toBe(0);
+});
+
+test("the page logs in as a user of the store, and offers what the user may do", async () => {
+  const { url, member } = await shown();
+  await member.write({ kind: "put", key: "a/greeting", value: "hello" });
+  await control(member);
+  const page = await openPage(`${url}/#keys`, { expectedErrors: [/status of 40[13]/] });
+  const logIn = async (user: string, password: string): Promise<void> => {
+    await page.getByLabel("User").fill(user);
+    await page.getByLabel("Password").fill(password);
+    await press(page, "Log in");
+  };
+
+  await logIn("ann", "wrong");
+  await sees(page.getByRole("alert"), "password is wrong");
+  await expectAccessible(page);
+  await logIn("ann", "secret");
+  await sees(page.getByRole("alert"), "Enter a prefix that you may read");
+  await page.evaluate(() => (location.hash = "#keys&prefix=a/"));
+  await sees(page, "greeting");
+  await page.evaluate(() => (location.hash = "#live"));
+  await page.locator(".members").waitFor();
+  const operations = page.getByRole("button", { name: /…/ });
+  expect(await operations.count()).toBe(0);
+
+  await press(page, "Log out");
+  await page.getByRole("link", { name: /Log in/ }).click();
+  await logIn("root", "secret");
+  await sees(page, "Logged in as root");
+  await page.evaluate(() => (location.hash = "#live"));
+  await operations.first().waitFor();
 });
 
 test("the page explains that a client certificate is missing", async () => {

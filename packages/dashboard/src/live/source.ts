@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import type { CallError } from "./calls/call.ts";
 import { trusted } from "./calls/decode.ts";
 import { eventsAt, isDenial, keepTrying } from "./calls/stream.ts";
-import { token } from "./calls/token.ts";
+import { login, token } from "./calls/token.ts";
 import { useWhileVisible } from "./calls/visible.ts";
 import { type GroupHistory, withUpdate } from "./history.ts";
 
@@ -37,7 +37,7 @@ export function useSource(): Source {
         (error) => setSource(({ history }) => (isDenial(error) ? { error } : { history, error })),
         signal,
       ),
-    [token.value],
+    [token.value, login.value],
   );
   return source;
 }

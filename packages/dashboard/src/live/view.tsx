@@ -5,6 +5,7 @@ import { sentence, timeOfDay } from "./calls/words.ts";
 import { ForgetToken, Gate } from "./gate.tsx";
 import type { GroupHistory } from "./history.ts";
 import { Keys } from "./keys/view.tsx";
+import { LoginBadge, LoginForm } from "./login.tsx";
 import { Overview } from "./overview.tsx";
 import { useSource } from "./source.ts";
 import { type Verdict, verdictOf } from "./verdict.ts";
@@ -17,17 +18,16 @@ export function LiveView({ tab }: { readonly tab: "live" | "keys" }): VNode {
     return error ? <Gone error={error} /> : <p class="muted">Asking the node…</p>;
   }
   const verdict = verdictOf(history);
-  const { mayWrite } = history.update;
+  const { mayWrite, login } = history.update;
+  const mayOperate = mayWrite && login?.isRoot !== false && !error;
+  const isStranger = login !== undefined && login.user === undefined;
   return (
     <div class="stack live">
       {error && <Gone error={error} history={history} />}
       <div class={error ? "stack old" : "stack"}>
         <Headline history={history} verdict={verdict} isOld={error !== undefined} />
-        {tab === "live" ? (
-          <Overview history={history} verdict={verdict} mayWrite={mayWrite && !error} />
-        ) : (
-          <Keys mayWrite={mayWrite} />
-        )}
+        {tab === "live" && <Overview history={history} verdict={verdict} mayWrite={mayOperate} />}
+        {tab === "keys" && (isStranger ? <LoginForm /> : <Keys mayWrite={mayWrite} />)}
       </div>
     </div>
   );
@@ -90,6 +90,7 @@ function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode
           Group <bdi>{update.clusterId}</bdi>, seen from node {update.reporter}
         </span>
         {!update.mayWrite && <span class="badge">Read-only token: nothing can be changed</span>}
+        <LoginBadge shown={update.login} />
         <ForgetToken />
       </p>
     </section>

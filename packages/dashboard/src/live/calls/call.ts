@@ -1,5 +1,5 @@
 import { trusted } from "./decode.ts";
-import { token } from "./token.ts";
+import { keepToken, login, token } from "./token.ts";
 
 /** An error as the HTTP interface tells it. */
 export interface ErrorJson {
@@ -30,9 +30,34 @@ export function callErrorOf(thrown: unknown): CallError {
   return new CallError({ code: "no_answer", message: "no answer came", outcome: "unknown" });
 }
 
-/** Sends a request with the tab's token: a POST if it has a body. Throws unless it is granted. */
+/** Sends a request with the tab's tokens: a POST if it has a body. Throws unless it is granted. */
 export async function request(path: string, signal: AbortSignal, body?: object): Promise<Response> {
+  const sent = login.peek();
+  try {
+    return await send(path, signal, body, sent && `Bearer ${sent}`);
+  } catch (error) {
+    const isOver = error instanceof CallError && error.status === 401 && sent === login.peek();
+    if (isOver) keepToken(undefined, "login");
+    throw error;
+  }
+}
+
+/** Logs this tab in as a user of the store. Throws unless it is granted. */
+export async function logIn(user: string, password: string): Promise<void> {
+  const pair = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
+  const signal = AbortSignal.timeout(usualTimeoutMs + 2000);
+  const response = await send("v1/login", signal, undefined, `Basic ${pair}`);
+  keepToken(trusted<{ token: string }>(await response.text()).token, "login");
+}
+
+async function send(
+  path: string,
+  signal: AbortSignal,
+  body: object | undefined,
+  who: string | undefined,
+): Promise<Response> {
   const headers = new Headers();
+  if (who !== undefined) headers.set("x-quorate-login", who);
   const bearer = token.peek();
   if (bearer !== undefined) headers.set("authorization", `Bearer ${bearer}`);
   if (body !== undefined) headers.set("content-type", "application/json");

@@ -1,25 +1,27 @@
 import { type ReadonlySignal, signal } from "@preact/signals";
 
-const item = "quorate-token";
-const held = signal(stored());
+const held = { token: signal(stored("token")), login: signal(stored("login")) };
 
 /** The bearer token of this tab; undefined if none was given. */
-export const token: ReadonlySignal<string | undefined> = held;
+export const token: ReadonlySignal<string | undefined> = held.token;
 
-/** Keeps `next` until the tab is closed, or forgets the token. */
-export function keepToken(next: string | undefined): void {
-  held.value = next;
+/** The token of the user who has logged in here, if one has. The password is not kept. */
+export const login: ReadonlySignal<string | undefined> = held.login;
+
+/** Keeps `next` until the tab is closed, or forgets the token of this `kind`. */
+export function keepToken(next: string | undefined, kind: keyof typeof held = "token"): void {
+  held[kind].value = next;
   try {
-    if (next === undefined) sessionStorage.removeItem(item);
-    else sessionStorage.setItem(item, next);
+    if (next === undefined) sessionStorage.removeItem(`quorate-${kind}`);
+    else sessionStorage.setItem(`quorate-${kind}`, next);
   } catch {
     // Where storage is blocked, the token lasts until the page is loaded again.
   }
 }
 
-function stored(): string | undefined {
+function stored(kind: string): string | undefined {
   try {
-    return sessionStorage.getItem(item) ?? undefined;
+    return sessionStorage.getItem(`quorate-${kind}`) ?? undefined;
   } catch {
     return undefined;
   }

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { CallError } from "../calls/call.ts";
-import { token } from "../calls/token.ts";
+import { login, token } from "../calls/token.ts";
 import { useWhileVisible } from "../calls/visible.ts";
 import { sentence } from "../calls/words.ts";
 import { type Bytes, fieldIn, queryOf } from "./bytes.ts";
@@ -36,7 +36,10 @@ export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
       {error && (
         <p role="alert" class="notice warning">
           <strong>The keys cannot be followed now{sight && ", so those below may be old"}.</strong>{" "}
-          {sentence(error.message)} The page keeps trying.
+          {sentence(error.message)}{" "}
+          {error.code === "permission_denied"
+            ? "Enter a prefix that you may read."
+            : "The page keeps trying."}
         </p>
       )}
       <div class="split">
@@ -113,6 +116,6 @@ function useSight(place: Place): Seen {
     sight: (sight: Sight) => setSeen({ sight }),
     failure: (error: CallError) => setSeen(({ sight }) => ({ sight, error })),
   };
-  useWhileVisible((signal) => follow(place, on, signal), [place, token.value]);
+  useWhileVisible((signal) => follow(place, on, signal), [place, token.value, login.value]);
   return seen;
 }
