@@ -41,12 +41,13 @@ class JsonCall implements ChannelListener, Outlet {
   #hasBegun = false;
 
   constructor(calls: Calls, method: Method, visit: Visit, headers: Record<string, string>) {
-    const { commonName, account } = visit.client;
+    const { account } = visit.client;
     this.#visit = visit;
     this.#headers = headers;
     // Base64 takes four bytes for three.
     this.#reader = new ObjectReader(Math.ceil((calls.messageBytesMax * 4) / 3));
-    const metadata = readMetadata(visit.headers, commonName, "grpc-metadata-");
+    // As in etcd, a certificate names no user here.
+    const metadata = readMetadata(visit.headers, undefined, "grpc-metadata-");
     this.exchange = calls.open(method, metadata, this, account);
   }
 
