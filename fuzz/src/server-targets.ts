@@ -115,6 +115,11 @@ const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
   parseLogin: textTarget(server.parseLogin, ["Basic YW5uOnNlY3JldA==", "Bearer a.1"], {
     codes: [],
   }),
+  parseTokenKind: textTarget(
+    server.parseTokenKind,
+    ["jwt,sign-method=RS256,priv-key=a,ttl=1h0.5s"],
+    { codes: ["invalid_options"] },
+  ),
   parseTokens: textTarget(
     server.parseTokens,
     ["# ours\nthe-first-token-of-all read-only\nthe-second-token-of-all\n"],

@@ -49,6 +49,7 @@ export {
   encodeReportQuestion,
 } from "./overview/report.ts";
 export {
+  parseTokenKind,
   planBackup,
   readDatabase,
   readMissedIndex,
