@@ -50,7 +50,7 @@ async function directoryOf(name: string, log = madeByEtcd(`${name}.wal`)): Promi
 
 async function imported(options: ImportOptions): Promise<StoreMember> {
   await importEtcd(options);
-  const store = await openStore({ dataDir: options.dataDir });
+  const store = await openStore({ dataDir: options.dataDir, segmentBytes: 65_536 });
   onTestFinished(() => store.close());
   assert(store.raw instanceof StoreMember);
   return store.raw;
@@ -167,7 +167,7 @@ test("importEtcd gives the same origin for the same contents, in whichever form,
 test("the first login after an import takes etcd's password, and gives the store a secret", async () => {
   const options = await fileWith(madeByEtcd("snapshot"));
   await importEtcd(options);
-  const store = await openStore({ dataDir: options.dataDir });
+  const store = await openStore({ dataDir: options.dataDir, segmentBytes: 65_536 });
   onTestFinished(() => store.close());
   const server = await createEtcdServer({ store, listen: "127.0.0.1:0" });
   onTestFinished(() => server.close());
@@ -196,9 +196,14 @@ test("importEtcd leaves a data directory with a log alone, and refuses one with 
   expect(await readdir(options.dataDir)).toEqual(names);
 });
 
-test("importEtcd refuses a snapshot that is missing, changed or cut short", async () => {
+test("importEtcd refuses a snapshot that is missing, unwanted, cut short or changed", async () => {
   const file = madeByEtcd("snapshot");
   await expectRefusal(optionsFor(newPath()), "storage_failed", "ENOENT");
+  await expectRefusal(
+    { ...(await fileWith(file)), signal: AbortSignal.abort() },
+    "aborted",
+    "given up",
+  );
   await expectRefusal(
     await fileWith(file.subarray(0, -32)),
     "malformed",

@@ -14,6 +14,8 @@ export interface ImportOptions extends Pick<
 > {
   /** A snapshot of etcd, or the data directory of a member that is not running. It is only read. */
   readonly from: string;
+  /** Gives up the import, which then leaves nothing. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** What was imported. */
@@ -34,29 +36,13 @@ const saveOne = "start etcd, save a snapshot with etcdctl snapshot save, and imp
  *
  * Rejects with `invalid_options`, `malformed`, `corrupt`, `unsupported_version`, `too_large` (beyond the
  * limits of the store), `locked` (etcd is running), `log_lost` (its database lacks changes that are in its
- * log), `disk_full` or `storage_failed`.
+ * log), `aborted`, `disk_full` or `storage_failed`.
  */
 export async function importEtcd(options: ImportOptions): Promise<Imported | undefined> {
-  const { from, ...node } = options;
+  const { from, dataDir } = options;
   try {
-    if ((await namesIn(node.dataDir)).some((name) => name.endsWith(".wal"))) return undefined;
-    const isDirectory = (await stat(from)).isDirectory();
-    const logs = isDirectory ? await logsOfStopped(from) : [];
-    return await withFile(
-      isDirectory ? join(from, "member", "snap", "db") : from,
-      async (source) => {
-        if (!isDirectory) await checkHash(source);
-        const database = await readDatabase(source);
-        const { revision, compactedRevision, appliedIndex } = database;
-        if (isDirectory) await checkLogs(logs, appliedIndex);
-        async function* content(): AsyncGenerator<Uint8Array, undefined> {
-          yield* snapshotOfDatabase(database);
-          await source.checkUnchanged();
-        }
-        const origin = await seedDataDir({ ...node, index: revision, content });
-        return { revision, compactedRevision, origin };
-      },
-    );
+    const hasLog = (await namesIn(dataDir)).some((name) => name.endsWith(".wal"));
+    return hasLog ? undefined : await seedFrom(options);
   } catch (error) {
     if (error instanceof RaftError) {
       throw new RaftError(error.code, `cannot import ${from}: ${error.reason}`, { cause: error });
@@ -68,8 +54,26 @@ export async function importEtcd(options: ImportOptions): Promise<Imported | und
   }
 }
 
+async function seedFrom({ from, signal, ...node }: ImportOptions): Promise<Imported> {
+  const logs = (await stat(from)).isDirectory() ? await logsOfStopped(from) : undefined;
+  const path = logs === undefined ? from : join(from, "member", "snap", "db");
+  return withFile(path, signal, async (source) => {
+    if (logs === undefined) await checkHash(source);
+    const database = await readDatabase(source);
+    const { revision, compactedRevision, appliedIndex } = database;
+    if (logs !== undefined) await checkLogs(logs, appliedIndex);
+    async function* content(): AsyncGenerator<Uint8Array, undefined> {
+      yield* snapshotOfDatabase(database);
+      await source.checkUnchanged();
+    }
+    const origin = await seedDataDir({ ...node, index: revision, content });
+    return { revision, compactedRevision, origin };
+  });
+}
+
 async function withFile<Result>(
   path: string,
+  signal: AbortSignal | undefined,
   work: (source: Source & { checkUnchanged(): Promise<void> }) => Promise<Result>,
 ): Promise<Result> {
   const file = await open(path, "r");
@@ -78,6 +82,7 @@ async function withFile<Result>(
     return await work({
       bytes: size,
       async read(offset, length) {
+        if (signal?.aborted === true) throw new RaftError("aborted", "it was given up");
         const bytes = Buffer.allocUnsafe(length);
         return bytes.subarray(0, (await file.read(bytes, 0, length, offset)).bytesRead);
       },

@@ -1,3 +1,4 @@
+import { RaftError } from "@quorate/node";
 import { checkRoot, contentsOf, type View, type ViewContents } from "@quorate/store";
 import type { Call, Handlers } from "../api/call.ts";
 import { etcdError } from "../api/errors.ts";
@@ -51,7 +52,7 @@ function walker(
   let count = 0;
   return async (call, work) => {
     const caller = await node.callerOf(call);
-    const view = await node.store.view({ ...node.options(call), consistency: "local" });
+    const view = await newestView(node, call);
     checkRoot(view.admin.access, caller);
     if (count >= walkCountMax) throw etcdError("tooManyRequests");
     count += 1;
@@ -61,6 +62,22 @@ function walker(
       count -= 1;
     }
   };
+}
+
+/**
+ * A follower answers a write before it has applied it, so it catches up first. Without a majority, what it
+ * has must do: that is when a snapshot is needed most.
+ */
+async function newestView(node: EtcdNode, call: Call): Promise<View> {
+  const { timeoutMs } = node.options(call);
+  if (node.standing.leader !== 0) {
+    try {
+      return await node.store.view({ timeoutMs: Math.ceil(timeoutMs / 2) });
+    } catch (error) {
+      if (!(error instanceof RaftError)) throw error;
+    }
+  }
+  return node.store.view({ timeoutMs, consistency: "local" });
 }
 
 /** The contents of `view`, whose keys are walked only as long as somebody waits. */
