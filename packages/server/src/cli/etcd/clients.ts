@@ -41,8 +41,8 @@ export function doorsOf(
   const http = httpOf(values, listen.some(isSecure) ? tls : undefined, log);
   const quotaBytes = values.whole("quota-backend-bytes", -Infinity) || undefined;
   const etcd = {
-    listen,
-    listenMetrics,
+    listen: boundOf(listen),
+    listenMetrics: boundOf(listenMetrics),
     tls,
     origins: values.list("cors"),
     hostNames: values.list("host-whitelist"),
@@ -74,6 +74,11 @@ function urlsOf(values: Values, name: FlagName): string[] | undefined {
       `--${name}: "${url}" must be http://HOST:PORT, https://HOST:PORT or unix://PATH`,
     );
   });
+}
+
+/** As etcd does, a member takes `localhost` for 127.0.0.1, which is where etcdctl looks. */
+function boundOf(urls: readonly string[]): string[] {
+  return [...new Set(urls.map((url) => url.replace(/^(?<scheme>https?:\/\/)localhost:/, "$<scheme>127.0.0.1:")))];
 }
 
 function tlsOf(values: Values, log: Log): EtcdTlsOptions {

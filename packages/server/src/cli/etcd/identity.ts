@@ -30,6 +30,7 @@ export async function identify(
   peers: PeerSettings,
   { log, signal }: Pick<NodeProcess, "log" | "signal">,
 ): Promise<Identity> {
+  refuseForeign(dataDir);
   const found = existsSync(dataDir) ? await inspectDataDir(dataDir) : undefined;
   if (found?.log.identity !== undefined) {
     const { nodeId: id, clusterId } = found.log.identity;
@@ -38,7 +39,6 @@ export async function identify(
     const address = given === undefined ? known : addressOf(given);
     return identityOf({ id, clusterId }, peers, address);
   }
-  refuseForeign(dataDir);
   const own = ownOf(peers);
   if (peers.isNew) {
     const clusterId = groupNameOf(peers.named.map(({ id }) => id));
@@ -86,7 +86,7 @@ function identityOf(
   return { id, clusterId, founders, cluster: new Map([...others, [id, own]]) };
 }
 
-/** A member that began anew beside the data of etcd would look as if that were lost. */
+/** Whoever has put the data of etcd there expects to get it served, not other data beside it. */
 function refuseForeign(dataDir: string): void {
   if (!["wal", "snap"].some((name) => existsSync(join(dataDir, "member", name)))) return;
   throw unusable(
