@@ -58,4 +58,6 @@ export {
   tryHttp2,
   tryJsonBody,
   tryListenUrl,
+  parseSeat,
+  parseSign,
 } from "@quorate/etcd/internal";

@@ -1,5 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { type MembersView, type MemberWish, type NodeId, RaftError } from "@quorate/node";
+import {
+  type LogIndex,
+  type MembersView,
+  type MemberWish,
+  type NodeId,
+  RaftError,
+} from "@quorate/node";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
@@ -114,9 +120,9 @@ export class MemberChanges {
     });
     try {
       const view = await this.#change(briefly, (members) => {
-        const { node, isLearner } = found(members, id);
+        const { node, isLearner, name } = found(members, id);
         if (!isLearner) throw etcdError("memberNotLearner");
-        if (!this.#reached().includes(node)) throw etcdError("learnerNotReady");
+        if (name === "") throw etcdError("learnerNotReady");
         return { wish: { kind: "promote", id: node } };
       });
       return await this.#after(view, left);
@@ -138,12 +144,22 @@ export class MemberChanges {
       const { wish, note } = decide(this.#roster.list(view));
       await note?.();
       try {
-        return await replica.members.change(wish, { ...left(), ifIndex: view.index });
+        return await this.#ask(wish, left, view.index);
       } catch (error) {
         const code = error instanceof RaftError ? error.code : undefined;
         if (code !== "change_pending" && code !== "configuration_changed") throw error;
       }
       await delay(turnMs);
+    }
+  }
+
+  /** If the leader changes meanwhile, the next one is asked: a wish that has come true does no harm. */
+  async #ask(wish: MemberWish, left: Left, ifIndex?: LogIndex): Promise<MembersView> {
+    try {
+      return await this.#node.replica.members.change(wish, { ...left(), ifIndex });
+    } catch (error) {
+      if (!(error instanceof RaftError) || error.code !== "leadership_lost") throw error;
+      return this.#ask(wish, left);
     }
   }
 

@@ -20,7 +20,8 @@ export function maintenanceService(
     async status(_, call) {
       await requireUser(node, call);
       const { commitIndex, appliedIndex } = replica.status();
-      const sizeBytes = BigInt(Math.ceil(store.sizeBytes));
+      // etcdctl divides by the size.
+      const sizeBytes = BigInt(Math.max(1, Math.ceil(store.sizeBytes)));
       const alarms = store.admin.alarms.map(alarmText);
       return {
         header: node.header(),
@@ -59,9 +60,12 @@ export function maintenanceService(
       });
       return {};
     },
+    /** No older version of etcd can take over, so there is never anything to cancel. */
     async downgrade({ action, version }, call) {
       await requireRoot(node, call);
-      if (action === Action.CANCEL) throw etcdError("noInflightDowngrade");
+      if (action === Action.CANCEL) {
+        return { header: node.header(), version: clusterVersion.slice(0, -2) };
+      }
       const isVersion = /^\d+\.\d+(\.\d+)?$/.test(version);
       throw etcdError(isVersion ? "invalidDowngradeTargetVersion" : "wrongDowngradeVersionFormat");
     },
