@@ -9,6 +9,7 @@ import { changeLogger } from "../serve/security.ts";
 import type { FlagName } from "./flags.ts";
 import { unusable } from "./given.ts";
 import { tlsVersionOf } from "./peers.ts";
+import { newSelfSigned } from "./self-signed.ts";
 import type { Values } from "./values.ts";
 
 const defaultUrl = "http://localhost:2379";
@@ -78,7 +79,11 @@ function urlsOf(values: Values, name: FlagName): string[] | undefined {
 
 /** As etcd does, a member takes `localhost` for 127.0.0.1, which is where etcdctl looks. */
 function boundOf(urls: readonly string[]): string[] {
-  return [...new Set(urls.map((url) => url.replace(/^(?<scheme>https?:\/\/)localhost:/, "$<scheme>127.0.0.1:")))];
+  return [
+    ...new Set(
+      urls.map((url) => url.replace(/^(?<scheme>https?:\/\/)localhost:/, "$<scheme>127.0.0.1:")),
+    ),
+  ];
 }
 
 function tlsOf(values: Values, log: Log): EtcdTlsOptions {
@@ -86,16 +91,21 @@ function tlsOf(values: Values, log: Log): EtcdTlsOptions {
   const key = values.text("key-file");
   const ca = values.text("trusted-ca-file");
   const commonNameIsUser = values.isOn("client-cert-auth") === true;
-  if (cert === undefined || key === undefined) {
-    throw unusable("https for clients needs --cert-file and --key-file");
+  const isMadeUp = (cert ?? key) === undefined && values.isOn("auto-tls") === true;
+  const files =
+    cert === undefined || key === undefined
+      ? undefined
+      : { cert: { file: cert }, key: { file: key } };
+  const own = isMadeUp ? newSelfSigned() : files;
+  if (own === undefined) {
+    throw unusable("https for clients needs --cert-file and --key-file, or --auto-tls");
   }
   if (commonNameIsUser && ca === undefined) {
     throw unusable("--client-cert-auth needs --trusted-ca-file");
   }
   return {
     ca: ca === undefined ? undefined : { file: ca },
-    cert: { file: cert },
-    key: { file: key },
+    ...own,
     versionMin: tlsVersionOf(values),
     commonNameIsUser,
     onChange: changeLogger(log, "clients"),

@@ -4,6 +4,7 @@ import { addressOfPeerUrl, memberIdOf } from "@quorate/etcd/internal";
 import type { PeerTlsOptions } from "@quorate/node";
 import { changeLogger } from "../serve/security.ts";
 import { unusable } from "./given.ts";
+import { everybodysCertificate } from "./self-signed.ts";
 import type { Values } from "./values.ts";
 
 const defaultUrl = "http://localhost:2380";
@@ -91,10 +92,28 @@ function namedIn(pairs: readonly string[], token: string): EtcdFounder[] {
 }
 
 /** The certificates of etcd's peers name hosts, not nodes: each may speak for any member. */
-function tlsOf(values: Values, log: Pick<Logger, "info" | "error">): PeerTlsOptions {
+function tlsOf(values: Values, log: Pick<Logger, "info" | "warn" | "error">): PeerTlsOptions {
   const cert = values.text("peer-cert-file");
   const key = values.text("peer-key-file");
   const ca = values.text("peer-trusted-ca-file");
+  const checks = {
+    versionMin: tlsVersionOf(values),
+    verifyNode: false,
+    commonNames: values.list("peer-cert-allowed-cn"),
+    hosts: values.list("peer-cert-allowed-hostname"),
+  };
+  const isStrict = (cert ?? key ?? ca ?? checks.commonNames ?? checks.hosts) !== undefined;
+  if (
+    values.isOn("peer-auto-tls") === true &&
+    !isStrict &&
+    values.isOn("peer-client-cert-auth") !== true
+  ) {
+    log.warn(
+      "--peer-auto-tls encrypts, but anyone who can reach this member can pretend to be a peer",
+    );
+    const shared = everybodysCertificate();
+    return { ...checks, ...shared, ca: shared.cert };
+  }
   if (cert === undefined || key === undefined || ca === undefined) {
     throw unusable(
       "https for peers needs --peer-cert-file, --peer-key-file and --peer-trusted-ca-file",
@@ -104,10 +123,7 @@ function tlsOf(values: Values, log: Pick<Logger, "info" | "error">): PeerTlsOpti
     ca: { file: ca },
     cert: { file: cert },
     key: { file: key },
-    versionMin: tlsVersionOf(values),
-    verifyNode: false,
-    commonNames: values.list("peer-cert-allowed-cn"),
-    hosts: values.list("peer-cert-allowed-hostname"),
+    ...checks,
     onChange: changeLogger(log, "peers"),
   };
 }
