@@ -24,7 +24,7 @@ Examples:
   $ quorate local --nodes 5 --data-dir /tmp/five --http-port 9001 --peer-port 9101
 
 Node n listens on the given ports plus n - 1. The data is kept for the next start. Each node serves
-the dashboard at its address for clients.`;
+the dashboard at its address for clients, and etcd's API unless the port for that is taken.`;
 
 /** The text after the options of `dashboard`. */
 export const dashboardHelp = `
