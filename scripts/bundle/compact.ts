@@ -21,10 +21,10 @@ export function withoutBlanks(code: string): string {
   return compact;
 }
 
-/** A CommonJS module with shorter statements and names. Classes keep theirs, which errors are known by. */
+/** A module of either kind with shorter statements and names. Classes keep theirs, which errors are known by. */
 export function minified(code: string): string {
   const keepNames = { function: false, class: true };
-  return printed("library.cjs", code, {
+  return printed(/^export /m.test(code) ? "library.mjs" : "library.cjs", code, {
     compress: { target: "node20.19", keepNames },
     mangle: { toplevel: true, keepNames },
   });

@@ -92,7 +92,7 @@ function compact(): Plugin {
   return {
     name: "compact",
     transform: {
-      filter: { id: /node_modules.*\.js$/, code: { include: /\bexports\b/, exclude: /^export /m } },
+      filter: { id: /node_modules.*\.js$/, code: /\bexports\b|^export /m },
       handler: (text) => minified(text),
     },
     generateBundle(_, files) {

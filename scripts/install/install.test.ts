@@ -40,6 +40,18 @@ async function compile(
   return ok ? output : `${how}: ${output}`;
 }
 
+/** The text of a module in `folder`, and of all that it imports at once. */
+function loadedWith(folder: string, name: string): readonly string[] {
+  const names = new Set([name]);
+  const texts: string[] = [];
+  for (const each of names) {
+    const text = readFileSync(join(folder, each), "utf8");
+    texts.push(text);
+    for (const [, other = ""] of text.matchAll(/(?:from|import) ?"\.\/([^"]+)"/g)) names.add(other);
+  }
+  return texts;
+}
+
 describe("a project that installs the tarball of quorate", () => {
   const folder = join(scratch, "new");
   const installed = join(folder, "node_modules/quorate");
@@ -53,13 +65,13 @@ describe("a project that installs the tarball of quorate", () => {
     300_000,
   );
 
-  test("gets one package of less than 3 MB, counted in blocks of a disk", () => {
+  test("gets one package of less than 4 MB, counted in blocks of a disk", () => {
     const names = readdirSync(join(folder, "node_modules"));
     expect(names.filter((name) => !name.startsWith("."))).toEqual(["quorate"]);
     const blocks = readdirSync(installed, { recursive: true, encoding: "utf8" }).map((path) =>
       Math.ceil(statSync(join(installed, path)).size / 4096),
     );
-    expect(4096 * blocks.reduce((sum, count) => sum + count)).toBeLessThan(3_000_000);
+    expect(4096 * blocks.reduce((sum, count) => sum + count)).toBeLessThan(4_000_000);
   });
 
   test("gets a manifest that tools find no fault with", async () => {
@@ -73,6 +85,7 @@ describe("a project that installs the tarball of quorate", () => {
       expect(notices).toContain(`\n## ${name} `);
     }
     expect(notices).toContain("Permission is hereby granted");
+    expect(notices).toContain("Buf Technologies");
   });
 
   test.for(trials)("runs $file", async ({ file, line }) => {
@@ -115,6 +128,25 @@ describe("a project that installs the tarball of quorate", () => {
       export const signal: AbortSignal = lease.signal;`;
     expect(await compile(folder, "nodenext", ["both.mts"], text)).toBe("");
     expect(await node(folder, "both.mjs")).toBe("-2 100 -1 config/new\n");
+  });
+
+  test("serves the clients of etcd as the README shows, and loads that only when asked", async () => {
+    const example = /```ts\n([^`]*createEtcdServer[^`]*)```/.exec(
+      readFileSync(join(installed, "README.md"), "utf8"),
+    );
+    const text = `${example?.[1]?.replace(":2379", ":0").replace('"data"', '"data-etcd"')}
+      const body = JSON.stringify({ key: btoa("greeting") });
+      const answer = await fetch(etcd.urls[0] + "/v3/kv/range", { method: "POST", body });
+      console.log(atob(JSON.parse(await answer.text()).kvs[0].value));
+      await etcd.close();
+      await store.close();`;
+    expect(await compile(folder, "nodenext", ["etcd.mts"], text)).toBe("");
+    expect(await node(folder, "etcd.mjs")).toBe('"hello"\n');
+    for (const name of ["index", "server", "main"]) {
+      expect(loadedWith(join(installed, "dist"), `${name}.js`).join()).not.toContain(
+        "etcdserverpb",
+      );
+    }
   });
 
   test("gets connectStore without loading HTTP until it is called", async () => {

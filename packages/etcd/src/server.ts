@@ -41,7 +41,19 @@ export interface EtcdServer {
   close(): Promise<void>;
 }
 
-/** Serves etcd's API over the store of a member. Rejects with `invalid_options`, or if it cannot listen. */
+/**
+ * Serves etcd's API over the store of a member. Rejects with `invalid_options`, or if it cannot listen.
+ *
+ * @example
+ * ```ts
+ * import { openStore } from "quorate";
+ * import { createEtcdServer } from "quorate/etcd";
+ *
+ * const store = await openStore({ dataDir: "data" });
+ * const etcd = await createEtcdServer({ store, listen: "127.0.0.1:2379" });
+ * await store.put("greeting", "hello"); // etcdctl get greeting
+ * ```
+ */
 export async function createEtcdServer(options: EtcdServerOptions): Promise<EtcdServer> {
   const { raw: store, replica } = options.store;
   if (!(store instanceof StoreMember)) {
