@@ -199,7 +199,7 @@ test("calls beyond the limit are refused, counting those whose clients have give
   const stream = connection.client(Watch).watch();
   await expect.poll(() => calls.count, patiently).toBe(1);
   stream.cancel();
-  await expect(connection.client(KV).range()).rejects.toThrow("etcdserver: too many requests");
+  expect(await post(connection, Buffer.of(0), {}, false)).toBe("8 etcdserver: too many requests");
   busy.open();
   await connection.client(KV).range();
 });
@@ -220,6 +220,23 @@ test("when too much is buffered, only those who have caused it are refused", asy
   await expect.poll(() => calls.bufferedBytes, patiently).toBe(0);
   const part = framed(rangeOf(mebibyte)).subarray(0, 600_000);
   expect(await post(other, part, {}, false)).toBe("8 etcdserver: too many requests");
+});
+
+test("answers do not pile up for a client that has asked for many, and reads none", async () => {
+  const ready = gate();
+  const range = () => ready.opened.then(() => ({ kvs: [{ value: new Uint8Array(100_000) }] }));
+  const { connect, calls, url } = await openStage({ range, limits: { bufferedBytesMax: 500_000 } });
+  const deaf = connect(url, { settings: { initialWindowSize: 0 } });
+  await once(deaf.session, "localSettings");
+  const said = Array.from({ length: 100 }, () => post(deaf, framed(rangeOf(1))));
+  await expect.poll(() => calls.bufferedBytes, patiently).toBe(100 * 131);
+  ready.open();
+  expect(await said.at(-1)).toBe("8 etcdserver: too many requests");
+  expect(calls.bufferedBytes).toBeLessThan(1_200_000);
+  const [page] = await once(deaf.session.request({ ":path": "/metrics" }).resume(), "response");
+  expect(page).toMatchObject({ ":status": 429 });
+  deaf.session.settings({ initialWindowSize: 65_535 });
+  expect((await Promise.all(said))[0]).toBe("0");
 });
 
 test("a request that does not arrive in time is given up", async () => {

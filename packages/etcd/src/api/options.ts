@@ -37,11 +37,16 @@ export interface EtcdDoorLimits {
   readonly streamCountMax: number;
   /** The most calls at a time. Further ones are refused. @default 200,000 */
   readonly callCountMax: number;
-  /** The most bytes in requests that have partly arrived, or wait for their turn. @default 256 MiB */
+  /**
+   * The most bytes in requests, and in answers that have not left. Beyond that, the connections with the most
+   * get no new calls; beyond twice that, their calls are ended.
+   *
+   * @default 256 MiB
+   */
   readonly bufferedBytesMax: number;
   /** How long a connection may take to say what it speaks, and a request to arrive. @default 20,000 */
   readonly handshakeMs: number;
-  /** How long a client may be silent until it is sent a ping, which it has `handshakeMs` to answer. @default 120,000 */
+  /** After this silence a client is sent a ping, and has `handshakeMs` to answer. @default 120,000 */
   readonly idleMs: number;
   /** How long `close` waits for calls that are under way. @default 2000 */
   readonly drainMs: number;
@@ -87,7 +92,7 @@ export interface EtcdServerOptions {
   readonly listenMetrics?: readonly string[] | undefined;
   readonly tls?: EtcdTlsOptions | undefined;
   readonly auth?: EtcdAuthOptions | undefined;
-  /** The origins of web pages that may call this server, such as `https://example.com`, or `*`. @default none */
+  /** The web pages that may call this server, such as `https://example.com`, or `*`. @default none */
   readonly origins?: readonly string[] | undefined;
   /**
    * Further names by which HTTP requests may address a loopback port without TLS or users, or `*`.

@@ -24,8 +24,12 @@ export class Account {
    * reading, or never completes its requests, is refused, and the others are not.
    */
   get isOverdrawn(): boolean {
-    const { bytes, bytesMax, holderCount } = this.#budget;
-    return bytes > bytesMax && this.#bytes * holderCount >= bytesMax;
+    return this.#exceeds(this.#budget.bytesMax);
+  }
+
+  /** The same for twice the budget. Only answers get so far, to calls that were let in before. */
+  get isFarOverdrawn(): boolean {
+    return this.#exceeds(2 * this.#budget.bytesMax);
   }
 
   /** Adds `bytes`, which may be negative. */
@@ -35,5 +39,10 @@ export class Account {
     this.#bytes += bytes;
     budget.bytes += bytes;
     if (this.#bytes === 0) budget.holderCount -= 1;
+  }
+
+  #exceeds(limit: number): boolean {
+    const { bytes, holderCount } = this.#budget;
+    return bytes > limit && this.#bytes * holderCount >= limit;
   }
 }

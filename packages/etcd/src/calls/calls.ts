@@ -58,6 +58,10 @@ export class Calls implements ExchangeHost {
     return this.#open.size;
   }
 
+  get isFull(): boolean {
+    return this.#open.size > this.limits.callCountMax;
+  }
+
   /** The bytes of requests, and of answers that have not left. */
   get bufferedBytes(): number {
     return this.#budget.bytes;
@@ -76,11 +80,8 @@ export class Calls implements ExchangeHost {
   }
 
   refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined {
-    const { method, needsLeader, account } = exchange;
+    const { method, needsLeader } = exchange;
     if (this.#isClosed) return etcdError("stopped");
-    if (this.#open.size > this.limits.callCountMax || account.isOverdrawn) {
-      return etcdError("tooManyRequests");
-    }
     if (this.#standing.isLearner && !isForLearners(method, request)) {
       return etcdError("notSupportedForLearner");
     }

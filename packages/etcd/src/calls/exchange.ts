@@ -24,6 +24,8 @@ export interface Outlet {
 
 /** What an exchange needs of its server. */
 export interface ExchangeHost {
+  /** Whether there are too many calls. */
+  readonly isFull: boolean;
   /** Why the call is refused, if it is. A stream of requests begins without one. */
   refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined;
   /** The call is over, and its handler has settled. */
@@ -56,7 +58,7 @@ export class Exchange implements Call, Sink<Answer> {
   #controller: AbortController | undefined;
   #timer: NodeJS.Timeout | undefined;
   #room: { promise: Promise<void>; resolve(): void; reject(error: Error): void } | undefined;
-  /** Of requests that have arrived in part, and of whole ones. */
+  /** Of requests that have arrived in part, and of whole ones with the token. */
   #partBytes = 0;
   #requestBytes = 0;
   /** When the request began that has not arrived whole, by `performance.now()`. */
@@ -106,7 +108,10 @@ export class Exchange implements Call, Sink<Answer> {
 
   /** Starts the handler, if it does not have to wait for a request. */
   begin(): void {
-    if (this.#inbox !== undefined) this.#run(this.#inbox, undefined);
+    this.#requestBytes = this.token?.length ?? 0;
+    this.account.add(this.#requestBytes);
+    if (this.#host.isFull || this.account.isOverdrawn) this.end(etcdError("tooManyRequests"));
+    else if (this.#inbox !== undefined) this.#run(this.#inbox, undefined);
   }
 
   /** Takes a request, which had so many bytes. */
@@ -115,10 +120,10 @@ export class Exchange implements Call, Sink<Answer> {
     this.waitsSince = undefined;
     this.#requestBytes += bytes + requestOverheadBytes;
     this.account.add(bytes + requestOverheadBytes);
+    if (this.account.isOverdrawn) return this.end(etcdError("tooManyRequests"));
     if (this.#inbox === undefined) return this.#run(request, request);
     this.#inbox.add(request, bytes + requestOverheadBytes);
     if (this.#inbox.count >= waitingCountMax) this.#outlet.hold(true);
-    if (this.account.isOverdrawn) this.end(etcdError("tooManyRequests"));
   }
 
   /** Says how many bytes of an incomplete request the transport now holds. */
@@ -137,6 +142,7 @@ export class Exchange implements Call, Sink<Answer> {
   }
 
   send(answer: Answer): Promise<void> {
+    if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
     if (this.#end !== undefined) return quietly(Promise.reject(this.#end));
     if (this.#outlet.write(answer)) return this.#room?.promise ?? settled;
     if (this.#room === undefined) {
@@ -185,6 +191,7 @@ export class Exchange implements Call, Sink<Answer> {
   }
 
   #onAnswer(answer: Answer | undefined): void {
+    if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
     if (this.#end === undefined) this.#finish(this.method.givesStream ? undefined : answer);
     this.#onSettled();
   }

@@ -6,7 +6,7 @@ import type { Calls } from "../calls/calls.ts";
 import { headerOf } from "../calls/metadata.ts";
 import type { Method } from "../calls/methods.ts";
 import { pageOf, serveJson } from "./call.ts";
-import { type CheckedNode, healthPages, type PageMaker } from "./health.ts";
+import { type CheckedNode, healthPages, type PageMaker, shared } from "./health.ts";
 import { routesOf } from "./routes.ts";
 import { type Page, show, type Visit } from "./visit.ts";
 
@@ -17,6 +17,9 @@ export interface GatewayOptions extends Pick<EtcdServerOptions, "origins" | "hos
 }
 
 const versions = { etcdserver: etcdVersion, etcdcluster: clusterVersion, storage: clusterVersion };
+
+/** It has no body, which would have to wait for its client too. */
+const overdrawn: Page = { status: 429, text: "" };
 
 /** Answers all that is not gRPC. */
 export class Gateway {
@@ -31,6 +34,7 @@ export class Gateway {
     this.#calls = calls;
     this.#options = options;
     this.#routes = routesOf(calls.methods.values());
+    const metrics = shared(options.metrics);
     this.#pages = new Map<string, PageMaker>([
       ...healthPages(node),
       [
@@ -42,7 +46,7 @@ export class Gateway {
         async () => ({
           status: 200,
           type: "text/plain; version=0.0.4",
-          text: await options.metrics(),
+          text: await metrics(),
         }),
       ],
     ]);
@@ -51,6 +55,7 @@ export class Gateway {
   /** Answers `visit`. Unless it `mayCall`, there are only pages. */
   serve(visit: Visit, mayCall: boolean): void {
     const { method, target } = visit;
+    if (visit.client.account.isOverdrawn) return show(visit, overdrawn);
     const origin = headerOf(visit.headers, "origin");
     // Without a check of the origin, any web page could post to a port that only this machine can reach.
     if (origin !== undefined && !isAmong(this.#options.origins, origin)) {
@@ -70,7 +75,9 @@ export class Gateway {
       else if (method === "POST") serveJson(this.#calls, called, visit, headers);
       else answer(pageOf(new EtcdError(Code.unimplemented, "Method Not Allowed")));
     } else {
-      void this.#page(method, path, target.slice(path.length)).then(answer);
+      void this.#page(method, path, target.slice(path.length)).then((page) =>
+        answer(visit.client.account.isOverdrawn ? overdrawn : page),
+      );
     }
   }
 

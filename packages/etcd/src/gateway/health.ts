@@ -40,17 +40,19 @@ export function healthPages(node: CheckedNode): ReadonlyMap<string, PageMaker> {
   ]);
 }
 
-/** Anybody may ask, so all who do so at one time share a read. */
+/** Anybody may ask for a page, so all who do so at one time share the work. */
+export function shared<Result>(work: () => Promise<Result>): () => Promise<Result> {
+  let pending: Promise<Result> | undefined;
+  return () => (pending ??= work().finally(() => (pending = undefined)));
+}
+
 function readCheck({ store, limits }: CheckedNode, consistency: "local" | "linearizable"): Check {
-  let pending: Promise<string | undefined> | undefined;
-  return () =>
-    (pending ??= store
-      .range({ key: "\0" }, { consistency, timeoutMs: limits.callTimeoutMs })
-      .then(
-        () => undefined,
-        (error: unknown) => statusOf(error).message,
-      )
-      .finally(() => (pending = undefined)));
+  return shared(() =>
+    store.range({ key: "\0" }, { consistency, timeoutMs: limits.callTimeoutMs }).then(
+      () => undefined,
+      (error: unknown) => statusOf(error).message,
+    ),
+  );
 }
 
 function healthPage(reason: string): Page {

@@ -8,6 +8,8 @@ import type { FrameWriter } from "./writer.ts";
 export const streamWindowBytes: number = 256 * 1024;
 /** With so much of an answer waiting, there is no room for more. */
 const queueBytesMax = 64 * 1024;
+/** What a part that waits counts besides its bytes. It may be all that keeps its stream in memory. */
+const partOverheadBytes = 512;
 
 /** What the streams of a connection share. */
 export interface StreamHost {
@@ -31,7 +33,10 @@ export class Stream implements Channel {
   #receiveWindow = streamWindowBytes;
   /** What waits to be sent, oldest first. */
   #queue: Buffer[] = [];
+  /** The memory that it takes. */
   #queueBytes = 0;
+  /** How much of the oldest part is sent. */
+  #sentBytes = 0;
   /** What follows the queue once the answer is complete: trailers, or nothing. */
   #ending: Buffer | undefined;
   #owesRoom = false;
@@ -57,10 +62,11 @@ export class Stream implements Channel {
 
   write(bytes: Buffer): boolean {
     if (this.#isClosed) return false;
-    const sent = this.#queueBytes === 0 ? this.#send(bytes) : 0;
+    const sent = this.#queueBytes === 0 ? this.#send(bytes, 0) : 0;
     if (sent < bytes.length) {
-      this.#queue.push(bytes.subarray(sent));
-      this.#count(bytes.length - sent);
+      this.#queue.push(bytes);
+      this.#sentBytes += sent;
+      this.#count(bytes.length + partOverheadBytes);
       this.#queueUp();
     }
     this.#owesRoom ||= this.#queueBytes >= queueBytesMax;
@@ -109,12 +115,10 @@ export class Stream implements Channel {
   takeTurn(): void {
     let sentCount = 0;
     for (const bytes of this.#queue) {
-      const sent = this.#send(bytes);
-      this.#count(-sent);
-      if (sent < bytes.length) {
-        this.#queue[sentCount] = bytes.subarray(sent);
-        break;
-      }
+      this.#sentBytes = this.#send(bytes, this.#sentBytes);
+      if (this.#sentBytes < bytes.length) break;
+      this.#sentBytes = 0;
+      this.#count(-bytes.length - partOverheadBytes);
       sentCount += 1;
     }
     this.#queue.splice(0, sentCount);
@@ -147,10 +151,9 @@ export class Stream implements Channel {
     listener?.onClose();
   }
 
-  /** Sends as much of `bytes` as both windows and the socket take, and returns how much that is. */
-  #send(bytes: Buffer): number {
+  /** Sends `bytes` from `at` on, as far as both windows and the socket let it. Returns how far it got. */
+  #send(bytes: Buffer, at: number): number {
     const host = this.#host;
-    let at = 0;
     while (at < bytes.length && !host.writer.isCongested) {
       const length = Math.min(bytes.length - at, frameBytesMax, this.#sendWindow, host.sendWindow);
       if (length <= 0) break;
