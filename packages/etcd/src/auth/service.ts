@@ -156,8 +156,8 @@ class Rules {
   ): Promise<AccessRules> {
     const caller = await this.#callers.of(call, true);
     const { access } = await this.#node.store.readAdmin(this.#node.options(call));
-    if (isOwn(access, caller)) checkCaller(access, caller);
-    else checkRoot(access, caller);
+    if (!isOwn(access, caller)) checkRoot(access, caller);
+    else if (caller.user !== "") checkCaller(access, caller);
     return access;
   }
 
