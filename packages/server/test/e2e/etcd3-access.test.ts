@@ -23,9 +23,9 @@ test("roles hold at three nodes and both doors, for passwords and for certificat
   const cluster = await Cluster.lasting(3, secured);
   onTestFinished(() => cluster.close());
   onTestFailed(() => cluster.printLogs());
-  const hosts = (await freePorts(3)).map((port) => `localhost:${port}`);
-  for (const node of cluster.nodes)
-    node.start(["--etcd", hosts[node.id - 1]?.replace("localhost", "127.0.0.1") ?? ""]);
+  const ports = await freePorts(3);
+  const hosts = ports.map((port) => `localhost:${port}`);
+  for (const node of cluster.nodes) node.start(["--etcd", `127.0.0.1:${ports[node.id - 1]}`]);
   const isReady = () => cluster.nodes.every((node) => node.hasLogged("ready to serve"));
   await until("all are ready", isReady, 60_000);
   const clientOf = async (name: string, more: Partial<IOptions> = {}): Promise<Etcd3> => {
