@@ -67,9 +67,10 @@ async function load(
   let left = command.writes;
   const isOver = (): boolean => command.until !== undefined && command.until in events;
   const client = async (): Promise<void> => {
-    while (left > 0 && performance.now() < end && !isOver()) {
+    // The clock is read twice for a write, as by the clients of the other systems.
+    for (let began = performance.now(); left > 0 && began < end; began = performance.now()) {
+      if (isOver()) return;
       left -= 1;
-      const began = performance.now();
       await replica.propose(data, { timeoutMs: 60_000 });
       times.push(performance.now() - began);
     }

@@ -40,10 +40,17 @@ export interface Systems {
   readonly peers: readonly System[];
 }
 
+/** A load that is not measured. It ends after `writes`, if given, or after `seconds`. */
+export interface WarmUp {
+  readonly setting: Setting;
+  readonly seconds: number;
+  readonly writes?: number;
+}
+
 /** What every system does in a round. */
 export interface Plan {
-  /** The loads that are not measured: long enough for the code to be compiled. */
-  readonly warmUp: readonly { readonly setting: Setting; readonly seconds: number }[];
+  /** Enough for the code to be compiled. */
+  readonly warmUp: readonly WarmUp[];
   readonly settings: readonly Setting[];
   readonly effort: Effort;
 }
@@ -120,7 +127,9 @@ async function measureRound(
         const group = await system.start(own);
         groups.set(system, group);
         system.firstWrites.push(await firstWrites(group));
-        for (const { setting, seconds } of warmUp) await loadFor(seconds, group, setting);
+        for (const { setting, seconds, writes } of warmUp) {
+          await loadFor(seconds, group, setting, writes);
+        }
       });
     }
     for (const setting of settings) {
@@ -142,9 +151,9 @@ async function loadFor(
   seconds: number,
   group: ProcessGroup,
   { clients, bytes }: Setting,
+  writes: number = Number.MAX_SAFE_INTEGER,
 ): Promise<LoadResult> {
   const leader = await group.leader();
-  const writes = Number.MAX_SAFE_INTEGER;
   const command = { kind: "load", clients, bytes, writes, seconds } as const;
   const { result } = await group.ask(leader, command, "load");
   // With one process missing, this would be a different setting, and nothing else might notice.

@@ -38,10 +38,14 @@ const settings: readonly Setting[] = [1, 64, 256, 1024].flatMap((clients) =>
   [16, 256, 4096].map((bytes) => ({ clients, bytes })),
 );
 
-/** The path of a single client takes longest to be compiled. */
+/**
+ * V8 compiles what has run often, so writes count, not seconds: the path of a single client needs some
+ * thousands. It comes again at the end, since the first batches and snapshots discard compiled code.
+ */
 const warmUp: Plan["warmUp"] = [
-  { setting: { clients: 1, bytes: 16 }, seconds: 2 },
-  { setting: { clients: 256, bytes: 256 }, seconds: 1 },
+  { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
+  { setting: { clients: 256, bytes: 256 }, writes: 300_000, seconds: 6 },
+  { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
 ];
 
 /**
