@@ -1,3 +1,4 @@
+import { at } from "./assert.ts";
 import { decodeConfChange } from "./conf-codec.ts";
 import type { Entry, EntryId } from "./entry.ts";
 import { RaftError } from "./errors.ts";
@@ -109,16 +110,25 @@ function validateAppend(message: AppendEntries): void {
   if (message.prev.term > message.term) throw invalid("prev is newer than the message");
   checkArray("entries", message.entries);
   let last = message.prev;
-  for (const entry of message.entries) {
+  for (let offset = 0; offset < message.entries.length; offset++) {
+    const entry = at(message.entries, offset);
     checkEntry(entry);
-    if (entry.index !== last.index + 1) {
-      throw invalid(`entry ${entry.index} follows ${last.index}: the entries have a hole`);
-    }
-    if (entry.term < last.term || entry.term > message.term) {
-      throw invalid(`the term of entry ${entry.index} is out of order: ${entry.term}`);
-    }
+    if (entry.index !== last.index + 1) throw hole(last, entry);
+    if (entry.term < last.term || entry.term > message.term) throw disorder(entry);
     last = entry;
   }
+}
+
+/**
+ * The texts about an entry are made apart from its checks. V8 writes a number that several of them mention
+ * only once, ahead of the checks, and so for every entry.
+ */
+function hole(last: EntryId, entry: Entry): RaftError {
+  return invalid(`entry ${entry.index} follows ${last.index}: the entries have a hole`);
+}
+
+function disorder({ index, term }: Entry): RaftError {
+  return invalid(`the term of entry ${index} is out of order: ${term}`);
 }
 
 function validateInstall({ term, snapshot, data }: InstallSnapshot): void {
