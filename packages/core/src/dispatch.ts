@@ -16,7 +16,12 @@ import { sendHeartbeats } from "./heartbeat.ts";
 import { type NodeId, none } from "./ids.ts";
 import { beginTransfer, requestCampaign } from "./leadership-transfer.ts";
 import { proposeConfChange, retireIfTold } from "./membership.ts";
-import type { Message } from "./message.ts";
+import type {
+  AppendEntriesRejection,
+  AppendEntriesResponse,
+  HeartbeatResponse,
+  Message,
+} from "./message.ts";
 import { onReadIndex, onReadIndexResponse, onRoundConfirmed, releaseReads } from "./reads.ts";
 import {
   appendCommands,
@@ -28,7 +33,7 @@ import {
 } from "./replication.ts";
 import { becomeFollower, resetElectionTimer } from "./roles.ts";
 import { onInstallSnapshot } from "./snapshot-transfer.ts";
-import type { Leader, Peer, RaftState } from "./state.ts";
+import type { Leader, RaftState } from "./state.ts";
 
 /** Handles one valid message. The term comes first, whatever the message says (§5.1). */
 export function dispatch(state: RaftState, message: Message): void {
@@ -167,21 +172,9 @@ function dispatchInTerm(state: RaftState, message: InTerm): void {
       if (state.role.kind === "leader") beginTransfer(state, message.from);
       break;
     case "append-entries-response":
-      withPeer(state, message, (leader, peer) => {
-        onAppendEntriesResponse(state, leader, peer, message);
-        releaseReads(state, leader);
-        if (leader.transfer?.to === message.from) requestCampaign(state, leader);
-      });
-      break;
     case "append-entries-rejection":
-      withPeer(state, message, (_, peer) => onAppendEntriesRejection(state, peer, message));
-      break;
     case "heartbeat-response":
-      withPeer(state, message, (leader, peer) => {
-        onAlive(state, peer);
-        onRoundConfirmed(state, leader, peer, message);
-        retireIfTold(state, leader);
-      });
+      if (state.role.kind === "leader") onAnswer(state, state.role, message);
       break;
     case "read-index-response":
       onReadIndexResponse(state, message);
@@ -199,15 +192,29 @@ function hearLeader(state: RaftState, leader: NodeId): void {
   resetElectionTimer(state);
 }
 
-/** Handles an answer if this node leads and the sender is one of its peers; otherwise ignores it. */
-function withPeer(
-  state: RaftState,
-  message: Message,
-  handle: (leader: Leader, peer: Peer) => void,
-): void {
-  if (state.role.kind !== "leader") return;
-  const peer = state.role.peers.get(message.from);
+/** What a follower says to its leader about an append or a heartbeat. */
+type Answer = AppendEntriesResponse | AppendEntriesRejection | HeartbeatResponse;
+
+/** Handles an answer if the sender is one of the leader's peers; otherwise ignores it. */
+function onAnswer(state: RaftState, leader: Leader, message: Answer): void {
+  const peer = leader.peers.get(message.from);
   if (peer === undefined) return;
   peer.recentlyActive = true;
-  handle(state.role, peer);
+  switch (message.kind) {
+    case "append-entries-response":
+      onAppendEntriesResponse(state, leader, peer, message);
+      releaseReads(state, leader);
+      if (leader.transfer?.to === message.from) requestCampaign(state, leader);
+      break;
+    case "append-entries-rejection":
+      onAppendEntriesRejection(state, peer, message);
+      break;
+    case "heartbeat-response":
+      onAlive(state, peer);
+      onRoundConfirmed(state, leader, peer, message);
+      retireIfTold(state, leader);
+      break;
+    default:
+      unreachable(message);
+  }
 }

@@ -59,6 +59,7 @@ test("EntryList is like an array, whatever is added, removed, packed and copied"
       expect(got.map(textOf).join("\n")).toBe(part.map(textOf).join("\n"));
       expect(part.every((one) => list.termAt(one.index) === one.term)).toBe(true);
       expect(part.every((one) => list.bytesAt(one.index) === entryBytes(one))).toBe(true);
+      expect(part.every((one) => list.kindAt(one.index) === one.kind)).toBe(true);
       const renewed = part.filter((one, offset) => got[offset] !== one);
       expect(renewed.filter(({ index }) => index > applied)).toEqual([]);
       packedCount += renewed.length;

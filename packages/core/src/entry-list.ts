@@ -1,5 +1,12 @@
 import { assert, at } from "./assert.ts";
-import { type Entry, entryBytes, entryOverheadBytes, newEntry, origin } from "./entry.ts";
+import {
+  type Entry,
+  entryBytes,
+  type EntryKind,
+  entryOverheadBytes,
+  newEntry,
+  origin,
+} from "./entry.ts";
 import type { LogIndex, Term } from "./ids.ts";
 
 /** How many entries a chunk holds. */
@@ -116,11 +123,18 @@ export class EntryList {
     return (this.#packOf(index) ?? this.at(index)).term;
   }
 
+  /** The kind of the entry at `index`, which must exist. */
+  kindAt(index: LogIndex): EntryKind {
+    return this.#packOf(index) === undefined ? this.at(index).kind : "command";
+  }
+
   /** The `entryBytes` of the entry at `index`, which must exist. */
   bytesAt(index: LogIndex): number {
-    const pack = this.#packOf(index);
-    if (pack === undefined) return entryBytes(this.at(index));
-    return pack.lengthAt(this.#placeOf(index)) + entryOverheadBytes;
+    if (index >= this.#oldEnd) return entryBytes(at(this.#recent, index - this.#recentStart));
+    const chunk = this.#chunkOf(index);
+    const place = this.#placeOf(index);
+    if (chunk instanceof Pack) return chunk.lengthAt(place) + entryOverheadBytes;
+    return entryBytes(at(chunk, place));
   }
 
   /** The entries from `from` up to and including `to`, which must exist. */

@@ -155,7 +155,8 @@ export class Handover {
     if (last === undefined) return;
     state.applyingIndex = last.index;
     const baseIndex = state.log.base.index;
-    for (const entry of committed) {
+    for (let offset = 0; offset < committed.length; offset++) {
+      const entry = at(committed, offset);
       // Entries that a snapshot has replaced since they were offered are still applied, but no
       // longer count.
       if (entry.index <= baseIndex) continue;
@@ -188,10 +189,10 @@ export class Handover {
     this.changed();
     const state = this.#state;
     let done = 0;
-    for (const { number: first, hardState } of this.#pending) {
+    for (; done < this.#pending.length; done++) {
+      const { number: first, hardState } = at(this.#pending, done);
       if (first > number) break;
       if (hardState !== undefined) state.persistedHardState = hardState;
-      done += 1;
     }
     const rest = this.#pending[done - 1]?.lastNumber ?? number;
     dropFirst(this.#pending, done);
@@ -207,7 +208,8 @@ export class Handover {
   }
 
   #isPending(number: number): boolean {
-    for (const pending of this.#pending) {
+    for (let offset = 0; offset < this.#pending.length; offset++) {
+      const pending = at(this.#pending, offset);
       if (pending.number <= number && number <= pending.lastNumber) return true;
     }
     return false;

@@ -166,7 +166,7 @@ export class Log {
   /** Whether an entry of `kind` is among those after `after` up to and including `to`. */
   hasKind(kind: EntryKind, after: LogIndex, to: LogIndex): boolean {
     for (let index = Math.max(after, this.base.index) + 1; index <= to; index++) {
-      if (this.entryAt(index).kind === kind) return true;
+      if (this.#entries.kindAt(index) === kind) return true;
     }
     return false;
   }
@@ -272,10 +272,10 @@ export class Log {
   /** All writes up to `number` are durable. */
   persisted(number: number): void {
     let done = 0;
-    for (const write of this.#writes) {
+    for (; done < this.#writes.length; done++) {
+      const write = at(this.#writes, done);
       if (write.number > number) break;
       this.#persistedIndex = Math.max(this.#persistedIndex, write.lastIndex);
-      done += 1;
     }
     dropFirst(this.#writes, done);
   }

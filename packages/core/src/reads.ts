@@ -114,7 +114,11 @@ export function onRoundConfirmed(
 
 /** Answers the reads of all rounds that a majority has confirmed, and whose index is committed. */
 export function releaseReads(state: RaftState, leader: Leader): void {
-  if (leader.readRounds.length === 0) return;
+  if (leader.readRounds.length > 0) releaseConfirmed(state, leader);
+}
+
+/** Apart from its caller, which would otherwise allocate the scope of the closure for every answer. */
+function releaseConfirmed(state: RaftState, leader: Leader): void {
   const confirmed = committedIndex(state.voters, (id) =>
     id === state.id ? leader.readRound : (leader.peers.get(id)?.confirmedRound ?? none),
   );

@@ -1,4 +1,4 @@
-import { assert } from "./assert.ts";
+import { assert, at } from "./assert.ts";
 import {
   type Entry,
   entryBytes,
@@ -132,6 +132,7 @@ function addDueAppends(due: Replication[], state: RaftState, to: NodeId, peer: P
     const append = newAppend(state, to, next, options.messageBytesMax);
     due.push(append);
     next += append.entries.length;
+    if (next > log.lastIndex) break;
     count += 1;
     bytes += bytesOf(append.entries);
   }
@@ -162,7 +163,7 @@ function newInstall(state: RaftState, to: NodeId): InstallSnapshot {
 
 function bytesOf(entries: readonly Entry[]): number {
   let bytes = 0;
-  for (const entry of entries) bytes += entryBytes(entry);
+  for (let offset = 0; offset < entries.length; offset++) bytes += entryBytes(at(entries, offset));
   return bytes;
 }
 
