@@ -1,6 +1,7 @@
 import { type AppendEntries, at, type Message, type NodeId } from "@quorate/core";
 import { writeBatch } from "./batch.ts";
 import { frameHeaderBytes, resealFrame, sealFrame } from "./frame.ts";
+import { FrameMemory } from "./frame-memory.ts";
 import { receiverOffset } from "./message.ts";
 import { varintBytes, viewOf, writeVarint } from "./protobuf.ts";
 
@@ -20,16 +21,17 @@ interface Made {
  * others share its bytes. So the framer keeps appends and their frames, until `forget` is called.
  */
 export class BatchFramer {
+  readonly #memory = new FrameMemory();
   #latest: Made | undefined;
 
   /** The frame that carries `messages` in order. Never modify a chunk. Throws like `encodeFrame`. */
   frame(messages: readonly Message[]): readonly Uint8Array[] {
     const append = messages.length === 1 ? messages[0] : undefined;
-    if (append?.kind !== "append-entries") return newFrame(messages);
+    if (append?.kind !== "append-entries") return newFrame(messages, this.#memory);
     for (let made = this.#latest; made !== undefined; made = made.earlier) {
-      if (isAlike(made.append, append)) return readdressed(made.frame, append.to);
+      if (isAlike(made.append, append)) return readdressed(made.frame, append.to, this.#memory);
     }
-    const frame = newFrame(messages);
+    const frame = newFrame(messages, this.#memory);
     this.#latest = { append, frame, earlier: this.#latest };
     return frame;
   }
@@ -40,8 +42,8 @@ export class BatchFramer {
   }
 }
 
-function newFrame(messages: readonly Message[]): Uint8Array[] {
-  return sealFrame("raft", writeBatch(messages, frameHeaderBytes, pieceBytesMin));
+function newFrame(messages: readonly Message[], memory: FrameMemory): Uint8Array[] {
+  return sealFrame("raft", writeBatch(messages, frameHeaderBytes, pieceBytesMin, memory));
 }
 
 /** Whether two appends differ only in their receivers, whose ids take equally many bytes. */
@@ -61,7 +63,7 @@ function isAlike(one: AppendEntries, other: AppendEntries): boolean {
 }
 
 /** `frame`, which carries one message, with `to` as the receiver of that. */
-function readdressed(frame: readonly Uint8Array[], to: NodeId): Uint8Array[] {
+function readdressed(frame: readonly Uint8Array[], to: NodeId, memory: FrameMemory): Uint8Array[] {
   const first = at(frame, 0);
   // The message follows its tag and its length.
   let lengthEnd = frameHeaderBytes + 1;
@@ -69,7 +71,8 @@ function readdressed(frame: readonly Uint8Array[], to: NodeId): Uint8Array[] {
   const start = lengthEnd + 1 + receiverOffset;
   const end = start + varintBytes(to);
   const isCopied = first.length < pieceBytesMin;
-  const head = first.slice(0, isCopied ? first.length : end);
+  const head = memory.take(isCopied ? first.length : end);
+  head.set(isCopied ? first : viewOf(first, 0, end));
   writeVarint(head, start, to);
   resealFrame(head, first, end);
   return isCopied

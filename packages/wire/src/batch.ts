@@ -1,5 +1,6 @@
 import { at, type Message } from "@quorate/core";
 import { ChunkWriter, referenceBytesMin } from "./chunk-writer.ts";
+import type { FrameMemory } from "./frame-memory.ts";
 import { type MessagePlan, planMessage, readMessage, writeMessage } from "./message.ts";
 import { prefixedBytes, ProtoReader, withItem } from "./protobuf.ts";
 
@@ -19,12 +20,13 @@ export function encodeBatch(messages: readonly Message[]): Uint8Array[] {
 
 /**
  * Like `encodeBatch`, but the first chunk begins with `freeBytes` zeros, and pieces are copied unless they
- * have `pieceBytesMin` bytes.
+ * have `pieceBytesMin` bytes. They are copied to `memory`, if there is any.
  */
 export function writeBatch(
   messages: readonly Message[],
   freeBytes: number,
   pieceBytesMin: number,
+  memory?: FrameMemory,
 ): Uint8Array[] {
   let plans: MessagePlan[] | undefined;
   let copiedBytes = freeBytes;
@@ -33,7 +35,7 @@ export function writeBatch(
     copiedBytes += 1 + prefixedBytes(plan.bytes) - plan.referencedBytes;
     plans = withItem(plans, plan);
   }
-  const writer = new ChunkWriter(copiedBytes, pieceBytesMin);
+  const writer = new ChunkWriter(copiedBytes, pieceBytesMin, memory);
   writer.leaveFree(freeBytes);
   for (let i = 0; plans !== undefined && i < plans.length; i++) {
     const plan = at(plans, i);

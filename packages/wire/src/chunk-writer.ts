@@ -1,4 +1,5 @@
 import { assert } from "@quorate/core";
+import type { FrameMemory } from "./frame-memory.ts";
 import { viewOf, withItem, writeField, writeRaw, writeVarint } from "./protobuf.ts";
 
 /**
@@ -19,9 +20,12 @@ export class ChunkWriter {
   #start = 0;
   #offset = 0;
 
-  /** Exactly `copiedBytes` must be copied; pieces of `pieceBytesMin` bytes and more are not. */
-  constructor(copiedBytes: number, pieceBytesMin: number) {
-    this.#buffer = new Uint8Array(copiedBytes);
+  /**
+   * Exactly `copiedBytes` must be copied; pieces of `pieceBytesMin` bytes and more are not. Without `memory`,
+   * the buffer is a new one.
+   */
+  constructor(copiedBytes: number, pieceBytesMin: number, memory?: FrameMemory) {
+    this.#buffer = memory?.take(copiedBytes) ?? new Uint8Array(copiedBytes);
     this.#pieceBytesMin = pieceBytesMin;
   }
 

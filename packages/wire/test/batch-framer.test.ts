@@ -38,6 +38,18 @@ test("an append reaches each of its receivers, and no frame changes another", ()
   );
 });
 
+test("small frames share buffers, and none is written over by a later one", () => {
+  const framer = new BatchFramer();
+  const made = Array.from({ length: 600 }, (_, size) => {
+    const batch = [{ ...appendOf([size % 97]), to: 1 + (size % 3) }];
+    return { batch, frame: framer.frame(batch) };
+  });
+  expect(made.every(({ batch, frame }) => isFrameOf(frame, batch))).toBe(true);
+  const buffers = new Set(made.map(({ frame }) => frame[0]?.buffer));
+  expect(buffers.size).toBeGreaterThan(1);
+  expect(buffers.size).toBeLessThan(made.length / 50);
+});
+
 test("appends that differ in anything else do not get each other's bytes", () => {
   const append = appendOf([3, 4]);
   const changes: Partial<AppendEntries>[] = [
