@@ -29,6 +29,24 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, offset) => byte === b[offset]);
 }
 
+/**
+ * Whether `bytes` are the 16 bytes of `pattern` over and over, the last time perhaps only in part. Word by
+ * word: at every start, most of a segment is compared.
+ */
+export function repeats(bytes: Uint8Array, pattern: Uint8Array): boolean {
+  const [view, words] = [viewOf(bytes), viewOf(pattern)];
+  const [a, b] = [words.getInt32(0, true), words.getInt32(4, true)];
+  const [c, d] = [words.getInt32(8, true), words.getInt32(12, true)];
+  const end = bytes.length - (bytes.length % 16);
+  for (let offset = 0; offset < end; offset += 16) {
+    if (view.getInt32(offset, true) !== a || view.getInt32(offset + 4, true) !== b) return false;
+    if (view.getInt32(offset + 8, true) !== c || view.getInt32(offset + 12, true) !== d) {
+      return false;
+    }
+  }
+  return sameBytes(bytes.subarray(end), pattern.subarray(0, bytes.length - end));
+}
+
 /** The smallest multiple of `unit` that is at least `length`. */
 export function roundUp(length: number, unit: number): number {
   return Math.ceil(length / unit) * unit;

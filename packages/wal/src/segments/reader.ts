@@ -11,6 +11,7 @@ import {
   numberAt,
   trailerBytes,
 } from "./batch.ts";
+import { repeats } from "../files/bytes.ts";
 import type { DiskFile, ReadableDisk } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import type { Segment } from "./file.ts";
@@ -185,12 +186,7 @@ export class SegmentReader {
 
   /** Whether `bytes` hold fill, or have ended, in all of `[start, end)`. `start` is aligned. */
   #isUnwritten(bytes: Uint8Array, start: number, end: number): boolean {
-    const { fill } = this.#header;
-    const stop = Math.min(end, bytes.length);
-    for (let offset = start; offset < stop; offset++) {
-      if (bytes[offset] !== fill[offset % alignmentBytes]) return false;
-    }
-    return true;
+    return repeats(bytes.subarray(start, end), this.#header.fill);
   }
 
   /** The bytes at `offset`; fewer than `length` only where the file ends. */
