@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { at, RaftError } from "@quorate/core";
 import { logRemedy } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { divergenceMarkName } from "../files/divergence-mark.ts";
@@ -88,11 +88,13 @@ export async function findSnapshot(
 
 /** The one of `files` that counts: the one with the highest index, and the latest if there are several. */
 export function newestOf(files: readonly SnapshotFile[]): SnapshotFile | undefined {
-  return files.reduce<SnapshotFile | undefined>((best, file) => {
-    if (best === undefined) return file;
+  let best = files[0];
+  for (let place = 1; best !== undefined && place < files.length; place++) {
+    const file = at(files, place);
     const ahead = file.stored.snapshot.index - best.stored.snapshot.index;
-    return ahead > 0 || (ahead === 0 && file.sequence > best.sequence) ? file : best;
-  }, undefined);
+    if (ahead > 0 || (ahead === 0 && file.sequence > best.sequence)) best = file;
+  }
+  return best;
 }
 
 /** The snapshots of one node, as files on the disk of its log. Created by `openWal`. */
