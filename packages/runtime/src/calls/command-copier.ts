@@ -11,7 +11,7 @@ const commandBytesMax = sharedBytes / 8;
  * the same time.
  */
 export class CommandCopier {
-  #buffer = new ArrayBuffer(0);
+  #buffer: ArrayBuffer | undefined;
   #usedBytes = 0;
 
   /** A copy of `command`, or the reason why it cannot be copied. */
@@ -26,7 +26,7 @@ export class CommandCopier {
 
   #share(command: Uint8Array): Uint8Array {
     const { length } = command;
-    if (this.#usedBytes + length > this.#buffer.byteLength) {
+    if (this.#buffer === undefined || this.#usedBytes + length > sharedBytes) {
       this.#buffer = new ArrayBuffer(sharedBytes);
       this.#usedBytes = 0;
     }

@@ -381,5 +381,5 @@ export class Proposals {
  * caller would change the log, and other nodes could be sent something else than what was applied here.
  */
 function apartFrom({ data }: Entry, result: Uint8Array): Uint8Array {
-  return result.buffer === data.buffer ? new Uint8Array(result) : result;
+  return result.length > 0 && result.buffer === data.buffer ? new Uint8Array(result) : result;
 }

@@ -128,8 +128,12 @@ export class RecordedNode extends RaftNode {
       const first = message.prev.index + 1;
       const { from } = this.#recorder;
       if (first >= from) continue;
+      // Those of the message are not asked for again: old entries are made anew each time.
+      const next = first + message.entries.length;
       this.#recorder.lengths(
-        this.entries(first, Math.min(first + message.entries.length, from - 1)),
+        next < from
+          ? message.entries.concat(this.entries(next, next))
+          : message.entries.slice(0, from - first),
       );
     }
   }
