@@ -29,20 +29,30 @@ export function limitsOfProcess(): CompleteMemoryOptions {
   const bytes = processBytesMax();
   return {
     memoryBytesMax: Math.floor(Math.max((bytes - baseBytes) * share, bytes * shareMin)),
-    isMemoryFull: () => {
-      let usedBytes = 0;
-      for (const { space_name: name, space_used_size: used } of getHeapSpaceStatistics()) {
-        if (!name.startsWith("new_")) usedBytes += used;
-      }
-      return usedBytes > heapBytesMax() * heapShare;
-    },
+    isMemoryFull,
   };
+}
+
+/** Whether old objects take nearly all of the room that V8 has for them. */
+function isMemoryFull(): boolean {
+  const { heap_size_limit: limit, used_heap_size: allBytes } = getHeapStatistics();
+  const usedBytesMax = oldBytesWithin(limit) * heapShare;
+  // This is asked at every tick, and to list the spaces allocates more than all else in one.
+  if (allBytes <= usedBytesMax) return false;
+  let usedBytes = 0;
+  for (const { space_name: name, space_used_size: used } of getHeapSpaceStatistics()) {
+    if (!name.startsWith("new_")) usedBytes += used;
+  }
+  return usedBytes > usedBytesMax;
 }
 
 /** How many bytes of objects V8 can keep in this process. The content of buffers is elsewhere. */
 export function heapBytesMax(): number {
-  const { heap_size_limit: bytes } = getHeapStatistics();
-  return Math.max(bytes - newObjectsBytes, bytes / 4);
+  return oldBytesWithin(getHeapStatistics().heap_size_limit);
+}
+
+function oldBytesWithin(heapBytes: number): number {
+  return Math.max(heapBytes - newObjectsBytes, heapBytes / 4);
 }
 
 /**
