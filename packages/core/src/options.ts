@@ -107,7 +107,8 @@ export interface RaftOptions {
 
   /**
    * The most bytes of entries that a leader has in flight to one follower; a message that crosses
-   * the limit is still sent. At least 1.
+   * the limit is still sent. At least 1. However small the entries are, no message follows once
+   * 65,536 of them are in flight.
    *
    * @default 16 MiB
    */

@@ -50,6 +50,13 @@ export interface SnapshotProgress extends Tracked {
   readonly pendingIndex: LogIndex;
 }
 
+/**
+ * How many entries may be in flight to one follower; a message that crosses this limit is still sent. The
+ * limit in bytes admits half a million small ones, and making messages of so many at once keeps a leader from
+ * its heartbeats.
+ */
+export const inflightEntryCountMax = 65_536;
+
 /** A follower about which nothing is known, except that its log may end where the leader's does. */
 export function newProgress(nextIndex: LogIndex): Progress {
   return { kind: "probe", matchIndex: 0, nextIndex, awaiting: false };
@@ -183,12 +190,16 @@ export function isAppendDue(progress: Progress, lastIndex: LogIndex): boolean {
     case "probe":
       return !progress.awaiting;
     case "replicate":
-      return progress.nudge || (progress.nextIndex <= lastIndex && !progress.inflights.full);
+      return progress.nudge || (progress.nextIndex <= lastIndex && !isFull(progress));
     case "snapshot":
       return false;
     default:
       return unreachable(progress);
   }
+}
+
+function isFull({ inflights, matchIndex, nextIndex }: Replicate): boolean {
+  return inflights.full || nextIndex > matchIndex + inflightEntryCountMax;
 }
 
 /** Whether nothing more is sent until the follower answers. */
@@ -197,7 +208,7 @@ export function isPaused(progress: Progress): boolean {
     case "probe":
       return progress.awaiting;
     case "replicate":
-      return progress.inflights.full;
+      return isFull(progress);
     case "snapshot":
       return true;
     default:

@@ -20,6 +20,7 @@ import {
   acked,
   alive,
   disconnected,
+  inflightEntryCountMax,
   isAppendDue,
   rejected,
   sent,
@@ -124,15 +125,12 @@ function addDueAppends(due: Replication[], state: RaftState, to: NodeId, peer: P
   let next = progress.nextIndex;
   let count = inflights.count;
   let bytes = inflights.bytes;
-  while (
-    next <= log.lastIndex &&
-    count < inflights.limits.countMax &&
-    bytes < inflights.limits.bytesMax
-  ) {
+  const last = Math.min(log.lastIndex, progress.matchIndex + inflightEntryCountMax);
+  while (next <= last && count < inflights.limits.countMax && bytes < inflights.limits.bytesMax) {
     const append = newAppend(state, to, next, options.messageBytesMax);
     due.push(append);
     next += append.entries.length;
-    if (next > log.lastIndex) break;
+    if (next > last) break;
     count += 1;
     bytes += bytesOf(append.entries);
   }
