@@ -194,3 +194,17 @@ test("a replica forgets its leader until it hears from one, but not with leases"
     await cluster.close();
   }
 });
+
+test("a follower that is connected again catches up without waiting for the next heartbeat", async () => {
+  const cluster = await Cluster.ready(3);
+  const { leader, followers } = cluster;
+  const { id, replica } = followers[0] ?? expect.unreachable();
+  cluster.hub.isolate(id);
+  await cluster.write(leader, "missed");
+  await cluster.run(200);
+  expect(replica.status().appliedIndex).toBeLessThan(leader.replica.status().appliedIndex);
+  cluster.hub.rejoin(id);
+  await cluster.settle();
+  expect(replica.status().appliedIndex).toBe(leader.replica.status().appliedIndex);
+  await cluster.close();
+});

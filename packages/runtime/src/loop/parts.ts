@@ -140,8 +140,9 @@ export class ReplicaParts<Query, Answer> {
     return { proposals: proposals.count, reads: reads.count, calls: calls.count };
   }
 
-  /** Tells the parts that watch for a lack of room how many ticks have passed. */
+  /** Tells the outbox, and the parts that watch for a lack of room, that ticks have passed. */
   onTicks(count: number): void {
+    this.outbox.onTicks();
     this.diskRoom.onTicks(count);
     this.memory.onTicks();
   }
@@ -151,6 +152,7 @@ export class ReplicaParts<Query, Answer> {
     this.observer.contacts.onConnected(peer);
     this.members.onConnected(peer, incarnation);
     this.events.emit({ kind: "peer-connected", peer });
+    if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#door.wake();
     this.sender.onConnected(peer);
     this.digests.onConnected(peer);
     this.proposals.retry();

@@ -65,3 +65,22 @@ test("Outbox tells of a peer that a frame could not be sent to, and sends it no 
   expect(unreachable).toEqual([2]);
   expect(frames.map(({ to }) => to)).toEqual([3]);
 });
+
+test("Outbox makes up for the latest heartbeat that a peer missed, once, and until the next tick", () => {
+  let isConnected = false;
+  const { outbox, frames } = newBench(() => isConnected);
+  outbox.add([
+    heartbeat(2, 1),
+    heartbeat(2, 2),
+    append(2, 5, 10),
+    heartbeat(3, 3),
+    append(4, 5, 10),
+  ]);
+  outbox.flush();
+  isConnected = true;
+  expect([2, 2, 4].map((peer) => outbox.makeUp(peer))).toEqual([true, false, false]);
+  outbox.onTicks();
+  expect(outbox.makeUp(3)).toBe(false);
+  outbox.flush();
+  expect(frames).toEqual([{ to: 2, messages: [heartbeat(2, 2)] }]);
+});

@@ -22,6 +22,8 @@ export class Outbox {
   readonly #onSent: (messages: readonly Message[]) => void;
   readonly #isVain: (message: Message) => boolean;
   readonly #framer = new BatchFramer();
+  /** For each peer, the latest heartbeat since the last tick that could not be sent to it. */
+  readonly #missed = new Map<NodeId, Message>();
   #first: Waiting | undefined;
   #messageCount = 0;
 
@@ -60,9 +62,30 @@ export class Outbox {
     if (first === undefined) return;
     this.#first = undefined;
     for (let waiting: Waiting | undefined = first; waiting !== undefined; waiting = waiting.next) {
-      if (!this.#send(waiting.to, waiting.messages)) this.#onUnreachable(waiting.to);
+      if (!this.#send(waiting.to, waiting.messages)) this.#onMissed(waiting);
     }
     this.#framer.forget();
+  }
+
+  /**
+   * Adds the heartbeat that `peer` has just missed, if any, so that it need not wait for the next. To the
+   * protocol, this is a message that was delayed. Returns whether there was one.
+   */
+  makeUp(peer: NodeId): boolean {
+    const heartbeat = this.#missed.get(peer);
+    if (heartbeat !== undefined) this.#queue(heartbeat);
+    return this.#missed.delete(peer);
+  }
+
+  /** Forgets missed heartbeats: a leader that has fallen silent must not be heard of much later. */
+  onTicks(): void {
+    if (this.#missed.size > 0) this.#missed.clear();
+  }
+
+  #onMissed({ to, messages }: Waiting): void {
+    const heartbeat = messages.findLast(({ kind }) => kind === "heartbeat");
+    if (heartbeat !== undefined) this.#missed.set(to, heartbeat);
+    this.#onUnreachable(to);
   }
 
   #withoutVain(messages: readonly Message[]): readonly Message[] {
