@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
-import { open, readdir, readFile, stat } from "node:fs/promises";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { RaftError, seedDataDir, type SeedOptions } from "@quorate/node";
 import type { Revision } from "@quorate/store";
+import { withFile } from "../bolt/file.ts";
 import { damaged, readBuckets, type Source } from "../bolt/reader.ts";
 import { readDatabase, snapshotOfDatabase } from "./database.ts";
 import { readMissedIndex } from "./etcd-log.ts";
@@ -69,34 +70,6 @@ async function seedFrom({ from, signal, ...node }: ImportOptions): Promise<Impor
     const origin = await seedDataDir({ ...node, index: revision, content });
     return { revision, compactedRevision, origin };
   });
-}
-
-async function withFile<Result>(
-  path: string,
-  signal: AbortSignal | undefined,
-  work: (source: Source & { checkUnchanged(): Promise<void> }) => Promise<Result>,
-): Promise<Result> {
-  const file = await open(path, "r");
-  try {
-    const { size, mtimeMs } = await file.stat();
-    return await work({
-      bytes: size,
-      async read(offset, length) {
-        if (signal?.aborted === true) throw new RaftError("aborted", "it was given up");
-        const bytes = Buffer.allocUnsafe(length);
-        return bytes.subarray(0, (await file.read(bytes, 0, length, offset)).bytesRead);
-      },
-      async checkUnchanged() {
-        if ((await file.stat()).mtimeMs === mtimeMs) return;
-        throw new RaftError(
-          "locked",
-          "it has changed meanwhile: stop what writes to it, and try again",
-        );
-      },
-    });
-  } finally {
-    await file.close();
-  }
 }
 
 /** A snapshot is whole sectors, and their SHA-256. */

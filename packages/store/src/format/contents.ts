@@ -115,11 +115,11 @@ export async function* encodeContents(
   }
   const keys = new Set<string>();
   for await (const some of contents.versions()) {
-    for (const version of some) {
-      writer.number(version.modRevision < compactedRevision ? tags.key : tags.change);
-      writer.entry({ ...version, index: version.modRevision });
-      if (version.version > 0) keys.add(version.key);
-      else keys.delete(version.key);
+    for (const { key, value, createRevision, modRevision, version, lease } of some) {
+      writer.number(modRevision < compactedRevision ? tags.key : tags.change);
+      writer.entry({ key, value, createRevision, modRevision, version, lease, index: modRevision });
+      if (version > 0) keys.add(key);
+      else keys.delete(key);
     }
     if (writer.length >= chunkBytes) yield writer.take();
   }

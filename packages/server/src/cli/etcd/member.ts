@@ -64,6 +64,7 @@ async function planOf(values: Values, dataDir: string, self: NodeProcess): Promi
   const { founders, ...identity } = await identify(dataDir, peers, self);
   const from = values.text("import");
   if (from !== undefined && founders.length > 0) {
+    self.log.info({ from }, "importing, unless the data directory has a log");
     const imported = await importEtcd({ ...identity, dataDir, from, signal: self.signal });
     self.log.info(
       { from, ...imported },
