@@ -12,6 +12,7 @@ import { type Target, target } from "./target.ts";
 type Contents = Parameters<typeof planBackup>[0];
 
 const pageBytes = 4096;
+const applied = { index: 5, isForKeysOnly: false };
 const lease = "ff000000000000aa";
 const put = { value: "value", createRevision: 2, version: 1, lease: "" };
 const contents: Contents = {
@@ -54,11 +55,11 @@ export async function newBackupTargets(): Promise<Target[]> {
       codes: ["malformed", "corrupt", "unsupported_version", "too_large", "invalid_argument"],
       share: 0.3,
     }),
-    target((bytes) => readMissedIndex(Buffer.from(bytes), 5, Infinity), [logOf(entry)], {
+    target((bytes) => readMissedIndex(Buffer.from(bytes), applied, Infinity), [logOf(entry)], {
       name: "readMissedIndex",
       codes: ["corrupt"],
     }),
-    target((bytes) => readMissedIndex(logOf(bytes), 5, Infinity), [entry], {
+    target((bytes) => readMissedIndex(logOf(bytes), applied, Infinity), [entry], {
       name: "readMissedIndex, behind a right checksum",
       codes: ["corrupt"],
     }),

@@ -10,13 +10,13 @@ import {
   storedValueBytesMax,
 } from "@quorate/store";
 import { type Buckets, damaged, type FoundItem, readBuckets, type Source } from "../bolt/reader.ts";
+import type { Applied } from "./etcd-log.ts";
 import { decodeCount, decodeFields, decodeLease, decodeVersion, revisionOf } from "./records.ts";
 import { decodeRole, decodeUser } from "./rules.ts";
 
 /** The database of a member of etcd. Its keys and leases are read from the file whenever they are walked. */
 export interface Database extends StoreContents {
-  /** The entry of etcd's log up to which it is complete. */
-  readonly appliedIndex: number;
+  readonly applied: Applied;
 }
 
 /** The number of the alarm that etcd raises when members differ. */
@@ -50,7 +50,10 @@ export async function readDatabase(source: Source): Promise<Database> {
   return {
     revision,
     compactedRevision,
-    appliedIndex: decodeCount(meta.get("consistent_index")?.value),
+    applied: {
+      index: decodeCount(meta.get("consistent_index")?.value),
+      isForKeysOnly: !meta.has("term"),
+    },
     access: await accessOf(buckets),
     async *leases() {
       for await (const some of walk(buckets, "lease")) yield some.map(decodeLease);

@@ -15,21 +15,42 @@ import { decodeFields, type Fields } from "./records.ts";
 
 const recordTypes = { entry: 2, checksum: 4, snapshot: 5 } as const;
 
-/**
- * The fields of a request that change keys, leases, users or roles. The others read, log in, raise alarms or
- * are about members.
- */
+/** How far a database has followed its log. */
+export interface Applied {
+  /** It has all changes up to this entry. */
+  readonly index: number;
+  /** Whether only changes of keys have moved `index`, as in etcd 3.4. The log then says nothing of others. */
+  readonly isForKeysOnly: boolean;
+}
+
+/** The fields of a request that change keys. */
+const keyChanges = [4, 5, 6];
+/** Also those for history, leases, users and roles. Others read, log in, or are about alarms or members. */
 const changes = [
-  4, 5, 6, 7, 8, 9, 1000, 1011, 1100, 1101, 1103, 1104, 1105, 1200, 1201, 1203, 1204,
+  ...keyChanges,
+  7,
+  8,
+  9,
+  1000,
+  1011,
+  1100,
+  1101,
+  1103,
+  1104,
+  1105,
+  1200,
+  1201,
+  1203,
+  1204,
 ];
 
 /**
- * Reads a file of the log of a database that is complete up to `appliedIndex`. Returns the index of the first
- * change that it may lack, given that of the files before; `Infinity` stands for none. Throws `corrupt`.
+ * Reads a file of the log of a database. Returns the index of the first change that the database may lack,
+ * given that of the files `before`; `Infinity` stands for none. Throws `corrupt`.
  *
  * Entries count whether or not the log calls them committed: etcd answers clients before it records that.
  */
-export function readMissedIndex(file: Buffer, appliedIndex: number, before: number): number {
+export function readMissedIndex(file: Buffer, applied: Applied, before: number): number {
   let missed = before;
   let checksum = 0;
   for (let offset = 0; offset + 8 <= file.length;) {
@@ -45,21 +66,22 @@ export function readMissedIndex(file: Buffer, appliedIndex: number, before: numb
       throw damaged("a record of its log does not match its checksum");
     }
     if (type === recordTypes.snapshot) {
-      if (decodeFields(data).count(1) > appliedIndex) missed = appliedIndex;
+      if (decodeFields(data).count(1) > applied.index) missed = applied.index;
     } else if (type === recordTypes.entry) {
       const entry = decodeFields(data);
       const index = entry.count(3);
       // An entry replaces all from its index on.
-      if (index <= missed) missed = index > appliedIndex && isChange(entry) ? index : Infinity;
+      if (index > missed) continue;
+      missed = index > applied.index && isChange(entry, applied) ? index : Infinity;
     }
   }
   return missed;
 }
 
-function isChange(entry: Fields): boolean {
+function isChange(entry: Fields, { isForKeysOnly }: Applied): boolean {
   if (entry.count(1) !== 0) return false;
   const request = decodeFields(entry.bytes(4));
   // Members announce themselves in the form of etcd 2, whose field 2 is a method and whose 4 is a text.
   if (/^[A-Z]+$/.test(Buffer.from(request.bytes(2)).toString("latin1"))) return false;
-  return changes.some((field) => request.has(field));
+  return (isForKeysOnly ? keyChanges : changes).some((field) => request.has(field));
 }

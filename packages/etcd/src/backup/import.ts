@@ -6,7 +6,7 @@ import type { Revision } from "@quorate/store";
 import { withFile } from "../bolt/file.ts";
 import { damaged, readBuckets, type Source } from "../bolt/reader.ts";
 import { readDatabase, snapshotOfDatabase } from "./database.ts";
-import { readMissedIndex } from "./etcd-log.ts";
+import { type Applied, readMissedIndex } from "./etcd-log.ts";
 
 /** What to import, and for which node of which new group. */
 export interface ImportOptions extends Pick<
@@ -61,8 +61,8 @@ async function seedFrom({ from, signal, ...node }: ImportOptions): Promise<Impor
   return withFile(path, signal, async (source) => {
     if (logs === undefined) await checkHash(source);
     const database = await readDatabase(source);
-    const { revision, compactedRevision, appliedIndex } = database;
-    if (logs !== undefined) await checkLogs(logs, appliedIndex);
+    const { revision, compactedRevision, applied } = database;
+    if (logs !== undefined) await checkLogs(logs, applied);
     async function* content(): AsyncGenerator<Uint8Array, undefined> {
       yield* snapshotOfDatabase(database);
       await source.checkUnchanged();
@@ -105,8 +105,8 @@ async function logsOfStopped(directory: string): Promise<string[]> {
   if (spare !== undefined) {
     throw new RaftError(
       "locked",
-      "etcd is running there, or was killed: stop it with SIGTERM, or import a snapshot of it; if you are " +
-        `sure that it is not running, delete ${join(folder, spare)} and try again`,
+      `etcd is running there, or was killed, since it has left member/wal/${spare}: let it run and stop it ` +
+        "with SIGTERM, or save a snapshot with etcdctl snapshot save, and import that",
     );
   }
   const logs = names.filter((name) => /^[\da-f]{16}-[\da-f]{16}\.wal$/.test(name)).toSorted();
@@ -117,15 +117,15 @@ async function logsOfStopped(directory: string): Promise<string[]> {
   );
 }
 
-async function checkLogs(paths: readonly string[], appliedIndex: number): Promise<void> {
+async function checkLogs(paths: readonly string[], applied: Applied): Promise<void> {
   // The name of a file ends with the index that was next when it was begun.
   const first = paths.findLastIndex(
-    (path) => Number(`0x${path.slice(-20, -4)}`) <= appliedIndex + 1,
+    (path) => Number(`0x${path.slice(-20, -4)}`) <= applied.index + 1,
   );
-  let missed = first < 0 ? appliedIndex : Infinity;
+  let missed = first < 0 ? applied.index : Infinity;
   for (const path of paths.slice(Math.max(0, first - 1))) {
     try {
-      missed = readMissedIndex(await readFile(path), appliedIndex, missed);
+      missed = readMissedIndex(await readFile(path), applied, missed);
     } catch (error) {
       throw error instanceof RaftError
         ? new RaftError(error.code, `${error.reason}; ${saveOne}`)
@@ -133,7 +133,7 @@ async function checkLogs(paths: readonly string[], appliedIndex: number): Promis
     }
   }
   if (missed === Infinity) return;
-  const reason = `its database ends at entry ${appliedIndex}, and its log has later changes`;
+  const reason = `its database ends at entry ${applied.index}, and its log has later changes`;
   throw new RaftError("log_lost", `${reason}: ${saveOne}`);
 }
 
