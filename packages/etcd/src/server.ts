@@ -14,6 +14,7 @@ import { Roster } from "./cluster/roster.ts";
 import { clusterService } from "./cluster/service.ts";
 import { electionService } from "./concurrency/election.ts";
 import { lockService } from "./concurrency/lock.ts";
+import { withUnknownRefusals } from "./concurrency/refusals.ts";
 import { Door } from "./door/door.ts";
 import { Gateway } from "./gateway/gateway.ts";
 import { metricsOf } from "./gateway/metrics.ts";
@@ -95,8 +96,8 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     served(KV, kvService(node)),
     served(Watch, watchService(node)),
     served(Lease, leaseService(node)),
-    served(Lock, lockService(node)),
-    served(Election, electionService(node)),
+    withUnknownRefusals(served(Lock, lockService(node))),
+    withUnknownRefusals(served(Election, electionService(node))),
     served(Auth, authService(node, callers)),
     served(Cluster, clusterService(node, roster, member)),
     served(Maintenance, { ...maintenanceService(node, roster, quota), ...backupHandlers(node) }),
