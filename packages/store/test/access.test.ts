@@ -256,6 +256,17 @@ test("during an alarm for space a store only shrinks, until every such alarm is 
   expect(verdicts).toEqual(["quota_exceeded", "done"]);
 });
 
+test("during an alarm for corruption callers change nothing but the alarms, and the process may", () => {
+  const store = new Driven([put("a")]);
+  const corrupt = { ...alarm, kind: "corrupt" } as const;
+  store.step(administer({ kind: "raise", alarm: corrupt }));
+  expect(verdictOn(store, write({ kind: "delete", key: "a" }))).toBe("corrupt");
+  expect(verdictOn(store, { kind: "grant", id: lease, ttlMs: 1, caller: ann })).toBe("corrupt");
+  expect(verdictOn(store, { kind: "write", operation: put("b") })).toBe("done");
+  store.step({ ...administer({ kind: "clear", alarm: corrupt }), caller: ann });
+  expect(verdictOn(store, write(put("b")))).toBe("done");
+});
+
 describe("a member", () => {
   async function groupWith(changes: readonly AdminChange[]): Promise<Members> {
     const group = await Members.ready();

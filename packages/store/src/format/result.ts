@@ -18,6 +18,7 @@ const errorCodes = [
   "too_large",
   "unsupported_version",
   "quota_exceeded",
+  "corrupt",
 ] as const;
 
 const failures = [...errorCodes, ...accessFlaws];
@@ -83,6 +84,8 @@ export function errorOf({ code, revision }: StepFailure): RaftError {
       `the write would return more than ${resultBytesMax} bytes: ask for less, or list the keys ` +
       `(users, roles and notes may have ${adminBytesMax} bytes)`,
     quota_exceeded: "the store is over its quota: delete keys, compact, and clear the alarm",
+    corrupt:
+      "an alarm says that the store is corrupt: replace the member that it names, and clear it",
     unsupported_version: "the group still uses format 1: upgrade all its members",
   };
   return new RaftError(code, reasons[code]);

@@ -70,13 +70,24 @@ export class Applier {
     return this.state.admin.alarms.some(({ kind }) => kind === "no-space");
   }
 
-  /** Throws an `AccessError` unless `caller` may take `step`. */
+  /** Throws if an alarm forbids `step`. */
+  #heedAlarms(step: Step): void {
+    const { alarms } = this.state.admin;
+    if (alarms.length === 0) return;
+    const isBarred = step.caller !== undefined && step.kind !== "administer";
+    if (isBarred && alarms.some(({ kind }) => kind === "corrupt"))
+      throw new RaftError("corrupt", "");
+    if (this.#isOverQuota && mayGrow(step)) throw new RaftError("quota_exceeded", "");
+  }
+
+  /** Throws unless `caller` may take `step`. As in etcd, alarms come before the rights to keys. */
   *#guard(step: Step, caller: Caller): Work {
     const { state } = this;
+    if (step.kind === "grant" || step.kind === "revoke") checkCaller(state.admin.access, caller);
+    else if (step.kind !== "write") checkRoot(state.admin.access, caller);
+    this.#heedAlarms(step);
     if (step.kind === "write") yield* guardOperation(state, caller, step.operation, this.#pace);
     else if (step.kind === "revoke") yield* guardLease(state, caller, "write", step.id, this.#pace);
-    else if (step.kind === "grant") checkCaller(state.admin.access, caller);
-    else checkRoot(state.admin.access, caller);
   }
 
   *#plain(command: PlainCommand, index: LogIndex): Work<PlainResult> {
@@ -101,7 +112,7 @@ export class Applier {
       }
       const { caller } = step;
       if (caller !== undefined && state.admin.access.isEnabled) yield* this.#guard(step, caller);
-      if (this.#isOverQuota && mayGrow(step)) throw new RaftError("quota_exceeded", "");
+      else this.#heedAlarms(step);
       if (step.kind === "write") {
         const result = yield* this.#write(step.operation, entry.index);
         return { kind: "written", revision: state.revision, result };

@@ -37,7 +37,10 @@ export interface AccessRules {
   readonly roles: ReadonlyMap<ByteString, readonly Permission[]>;
 }
 
-/** Trouble that lasts until somebody clears it. With `no-space`, the store refuses all that may grow it. */
+/**
+ * Trouble that lasts until somebody clears it. With `no-space`, the store refuses all that may grow it; with
+ * `corrupt`, all that a caller wants to change about keys, leases and the history.
+ */
 export interface Alarm {
   readonly kind: (typeof alarmKinds)[number];
   /** Whom it is about. */
