@@ -1,0 +1,48 @@
+import { readFile } from "node:fs/promises";
+import { expect, test } from "vitest";
+import { knownAs, knownDifferences } from "./known.ts";
+import { bytes, type Message, type Outcome, type Step } from "./step.ts";
+
+function call(method: string, request: Message): Step {
+  return { kind: "call", method, request, member: 0, isJson: false };
+}
+
+/** The answer to a range of `count` keys, of which these are returned. */
+function ranged(count: number, ...entries: readonly (readonly [string, string])[]): Outcome {
+  return {
+    answer: { count: String(count), kvs: entries.map(([key, version]) => ({ key, version })) },
+  };
+}
+
+test("the guide marks exactly the known differences as met by the comparison", async () => {
+  const guide = await readFile(new URL("../../../docs/guides/etcd.md", import.meta.url), "utf8");
+  const marked = [...guide.matchAll(/^\| ([^|]+) † \|[^|]+\|[^|]+\|[^|]+\|$/gm)].map(
+    ([, name]) => name,
+  );
+  expect(new Set(marked)).toEqual(new Set(knownDifferences.map(({ name }) => name)));
+});
+
+test("ties excuse another order only among equals, and only in long ranges", () => {
+  const step = call("Range", { sort_target: 1 });
+  const nameOf = (etcd: Outcome, quorate: Outcome): string | undefined =>
+    knownAs({ step, etcd, quorate })?.name;
+  expect(nameOf(ranged(13, ["a", "1"]), ranged(13, ["b", "1"]))).toBe("keys that sort alike");
+  expect(nameOf(ranged(13, ["a", "1"]), ranged(13, ["b", "2"]))).toBeUndefined();
+  expect(nameOf(ranged(12, ["a", "1"]), ranged(12, ["b", "1"]))).toBeUndefined();
+});
+
+test("a refusal for a duplicate key is known only where etcd overlooks one", () => {
+  const quorate = { error: { message: "etcdserver: duplicate key given in txn request" } };
+  const isKnown = (...success: readonly Message[]): boolean =>
+    knownAs({ step: call("Txn", { success }), etcd: { answer: {} }, quorate }) !== undefined;
+  const put = { request_put: { key: bytes("b") } };
+  const remove = (key: string, end: string): Message => ({
+    request_delete_range: { key: bytes(key), range_end: bytes(end) },
+  });
+  const nested = (inner: Message): Message => ({ request_txn: { failure: [inner] } });
+  expect(isKnown(remove("a", "\0"), put)).toBe(true);
+  expect(isKnown(nested(put), nested(remove("b", "")))).toBe(true);
+  expect(isKnown(remove("c", "\0"), put)).toBe(false);
+  expect(isKnown(remove("a", "c"), put)).toBe(false);
+  expect(isKnown(nested(remove("b", "")), nested(put))).toBe(false);
+});

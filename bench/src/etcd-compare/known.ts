@@ -1,0 +1,223 @@
+import { isDeepStrictEqual } from "node:util";
+import {
+  hasBackwardRange,
+  hasNegativeRevision,
+  hasOverlookedOverlap,
+  onlyReads,
+} from "./operations.ts";
+import {
+  type Json,
+  listOf,
+  type Message,
+  messageOf,
+  type Outcome,
+  type Step,
+  textOf,
+} from "./step.ts";
+
+/** A step on which the two servers disagree. */
+export interface Difference {
+  readonly step: Step;
+  readonly etcd: Outcome;
+  readonly quorate: Outcome;
+}
+
+/** A way in which Quorate is meant to differ. */
+export interface KnownDifference {
+  /** As in the table of differences in `docs/guides/etcd.md`. */
+  readonly name: string;
+  readonly explains: (difference: Difference) => boolean;
+  /** Whether the stores differ afterwards, which ends the episode. */
+  readonly diverges: boolean;
+}
+
+/** All differences that the comparison lets pass. */
+export const knownDifferences: readonly KnownDifference[] = [
+  {
+    name: "keys that sort alike",
+    explains: (difference) => isSameWhenBlurred(difference, blurTies),
+    diverges: false,
+  },
+  {
+    name: "`limit` with a sort target but no order",
+    explains: (difference) =>
+      isSameWhenBlurred(difference, (request, answer) =>
+        blurTies(request, blurCut(request, answer)),
+      ),
+    diverges: false,
+  },
+  {
+    name: "a `range_end` that is sent, but empty",
+    explains: ({ step, etcd, quorate }) =>
+      (isCall(step, "Range") || (isCall(step, "Txn") && onlyReads(step.request))) &&
+      JSON.stringify(step.request).includes('"range_end":""') &&
+      etcd.crash === undefined &&
+      quorate.crash === undefined,
+    diverges: false,
+  },
+  {
+    name: "a put and a delete of one key in a transaction",
+    explains: ({ step, quorate }) =>
+      isCall(step, "Txn") && hasOverlookedOverlap(step.request) && says(quorate, "duplicate key"),
+    diverges: true,
+  },
+  {
+    name: "a negative revision in a transaction's read",
+    explains: ({ step, etcd, quorate }) =>
+      isCall(step, "Txn") &&
+      hasNegativeRevision(step.request) &&
+      says(etcd, "has been compacted") &&
+      quorate.crash === undefined,
+    diverges: true,
+  },
+  {
+    name: "previous values at the compacted revision",
+    explains: ({ etcd, quorate }) => {
+      const watches = Object.entries(messageOf(quorate["watches"])).map(([id, items]) => {
+        const theirs = messageOf(etcd["watches"])[id];
+        return [
+          id,
+          isDeepStrictEqual(items, theirs) ? items : withoutFirstPrevious(items),
+        ] as const;
+      });
+      return isDeepStrictEqual(etcd, { ...quorate, watches: Object.fromEntries(watches) });
+    },
+    diverges: false,
+  },
+  {
+    name: "compacting to revision 0 again",
+    explains: ({ step, etcd, quorate }) =>
+      isCall(step, "Compact") &&
+      step.request["revision"] === "0" &&
+      says(etcd, "has been compacted") &&
+      quorate.answer !== undefined,
+    diverges: false,
+  },
+  {
+    name: "`HashKV` after a compaction",
+    explains: ({ step, etcd, quorate }) => {
+      const compacted = etcd.answer?.["compact_revision"];
+      if (!isCall(step, "HashKV") || etcd.answer === undefined || compacted === "-1") return false;
+      // Only etcd tells a compaction to revision 0 from none.
+      const rest = compacted === undefined ? { compact_revision: "-1" } : {};
+      const answer = { ...etcd.answer, ...rest, hash: quorate.answer?.["hash"] };
+      return isDeepStrictEqual({ ...etcd, answer }, quorate);
+    },
+    diverges: false,
+  },
+  {
+    name: "`HashKV` at a revision of a recent compaction",
+    explains: ({ step, etcd, quorate }) => {
+      if (!isCall(step, "HashKV") || etcd.answer === undefined) return false;
+      const compacted = Math.max(0, Number(textOf(quorate.answer?.["compact_revision"])));
+      const isAtCompaction = Number(textOf(etcd.answer["hash_revision"])) <= compacted;
+      return quorate.answer === undefined ? says(quorate, "has been compacted") : isAtCompaction;
+    },
+    diverges: false,
+  },
+  {
+    name: "a watch whose user loses the permission",
+    explains: ({ quorate }) =>
+      Object.values(messageOf(quorate["watches"]))
+        .flatMap(listOf)
+        .some((item) =>
+          /permission denied|user name is empty/.test(textOf(messageOf(item)["cancel_reason"])),
+        ),
+    diverges: true,
+  },
+  {
+    name: "the permission for a range that ends before it begins",
+    explains: ({ step, etcd }) => hasBackwardRange(step.request) && says(etcd, "permission denied"),
+    diverges: true,
+  },
+  {
+    name: "nested reads during the alarm `CORRUPT`",
+    explains: ({ step, etcd, quorate }) =>
+      isCall(step, "Txn") &&
+      onlyReads(step.request) &&
+      says(etcd, "corrupt cluster") &&
+      quorate.crash === undefined,
+    diverges: false,
+  },
+  {
+    name: "a permission of an unknown type",
+    explains: ({ step, quorate }) =>
+      isCall(step, "RoleGrantPermission") &&
+      ![0, 1, 2].includes(Number(textOf(messageOf(step.request["perm"])["permType"]))) &&
+      says(quorate, "invalid auth management"),
+    diverges: true,
+  },
+  {
+    name: "an unknown action for alarms",
+    explains: ({ step, etcd, quorate }) =>
+      isCall(step, "Alarm") &&
+      ![0, 1, 2].includes(Number(textOf(step.request["action"]))) &&
+      etcd.crash !== undefined &&
+      quorate.answer !== undefined,
+    diverges: true,
+  },
+];
+
+/** The known difference that explains this one, if any. */
+export function knownAs(difference: Difference): KnownDifference | undefined {
+  return knownDifferences.find(({ explains }) => explains(difference));
+}
+
+function isCall(step: Step, method: string): boolean {
+  return step.kind === "call" && step.method === method;
+}
+
+function says({ answer, error }: Outcome, words: string): boolean {
+  return textOf(error?.["message"] ?? answer?.["cancel_reason"]).includes(words);
+}
+
+/** The events of a watch, without previous values in those of its first revision. */
+function withoutFirstPrevious(events: Json): Json {
+  const revisionOf = (event: Json): Json => messageOf(messageOf(event)["kv"])["mod_revision"];
+  const first = revisionOf(listOf(events)[0]);
+  return listOf(events).map((event) => {
+    const { prev_kv: _previous, ...rest } = messageOf(event);
+    return first !== undefined && revisionOf(event) === first ? rest : event;
+  });
+}
+
+/** Takes something out of the answer to a range. */
+type Blur = (request: Message, answer: Message) => Message;
+
+function isSameWhenBlurred({ step, etcd, quorate }: Difference, blur: Blur): boolean {
+  const blurred = ({ answer, ...rest }: Outcome): Json => [
+    rest,
+    answer &&
+      (isCall(step, "Txn") ? blurTxn(step.request, answer, blur) : blur(step.request, answer)),
+  ];
+  return isDeepStrictEqual(blurred(etcd), blurred(quorate));
+}
+
+function blurTxn(request: Message, answer: Message, blur: Blur): Message {
+  const operations = listOf(request[answer["succeeded"] === true ? "success" : "failure"]);
+  const responses = listOf(answer["responses"]).map((response, index) => {
+    const { request_range: range, request_txn: txn } = messageOf(operations[index]);
+    const { response_range: ranged, response_txn: nested } = messageOf(response);
+    if (ranged !== undefined) return blur(messageOf(range), messageOf(ranged));
+    return nested === undefined ? response : blurTxn(messageOf(txn), messageOf(nested), blur);
+  });
+  return { ...answer, responses };
+}
+
+/** Go's sort keeps the order of equal elements only in lists up to this length. */
+const stableLengthMax = 12;
+const sortFields = [undefined, "version", "create_revision", "mod_revision", "value"];
+
+/** Of the keys of a long sorted range, leaves only what they are sorted by. */
+function blurTies(request: Message, answer: Message): Message {
+  const field = sortFields[Number(textOf(request["sort_target"]))];
+  if (field === undefined || Number(textOf(answer["count"])) <= stableLengthMax) return answer;
+  return { ...answer, kvs: listOf(answer["kvs"]).map((entry) => messageOf(entry)[field]) };
+}
+
+/** Of the keys of a range that etcd cuts before it sorts, leaves only how many there are. */
+function blurCut(request: Message, answer: Message): Message {
+  const isSet = (field: string): boolean => Number(textOf(request[field])) !== 0;
+  const isCutFirst = isSet("sort_target") && !isSet("sort_order") && answer["more"] === true;
+  return isCutFirst ? { ...answer, kvs: listOf(answer["kvs"]).map(() => ({})) } : answer;
+}
