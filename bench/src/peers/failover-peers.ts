@@ -2,8 +2,9 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { electionMs, failOver, failoverOf } from "../failover.ts";
 import { ProcessGroup } from "../process-group.ts";
+import { Field } from "./field.ts";
 import { buildPeers, chosenOf, goProgram, type Peer, type PeerChoice } from "./peer-builds.ts";
-import { figureBeside, type MissingPeer, type PeerFigures, reasonOf } from "./peer-figures.ts";
+import { figureBeside, type PeerFigures } from "./peer-figures.ts";
 import { peerLauncher } from "./spawn-peer.ts";
 
 /** The systems whose leader is killed, too. */
@@ -32,8 +33,7 @@ export async function measureFailoverPeers(
 ): Promise<PeerFigures> {
   const chosen = chosenOf(failoverPeers, only);
   if (chosen.length === 0) return { figures: [], missing: [] };
-  const { built, missing: notBuilt } = await buildPeers(chosen, log);
-  const missing: MissingPeer[] = [...notBuilt];
+  const { built, missing } = await buildPeers(chosen, log);
   const product: System = {
     name: "Quorate",
     start: (at) => ProcessGroup.start(voters, at, electionMs / 10),
@@ -44,34 +44,27 @@ export async function measureFailoverPeers(
     const start = (at: string): Promise<ProcessGroup> => ProcessGroup.launch(launch, voters, at);
     return { name: peer.name, start, samples: [] };
   });
-  const groups = new Map<System, ProcessGroup>();
-  const attempt = async (system: System, work: () => Promise<void>): Promise<void> => {
-    try {
-      await work();
-    } catch (error) {
-      if (system === product) throw error;
-      missing.push({ name: system.name, reason: reasonOf(error) });
-      await groups.get(system)?.close();
-      groups.delete(system);
-    }
-  };
+  const field = new Field(product);
   try {
     for (const [offset, system] of [product, ...peers].entries()) {
       const own = join(dir, String(offset));
       mkdirSync(own);
-      await attempt(system, async () => void groups.set(system, await system.start(own)));
+      await field.attempt(
+        system,
+        async () => void field.groups.set(system, await system.start(own)),
+      );
     }
     for (let round = 1; round <= count; round++) {
       log(`election ${round} of ${count}`);
-      for (const [system, group] of groups) {
-        await attempt(system, async () => {
+      for (const [system, group] of field.groups) {
+        await field.attempt(system, async () => {
           system.samples.push(await failOver(group, "killed"));
         });
       }
     }
   } finally {
-    await Promise.all([...groups.values()].map((group) => group.close()));
+    await field.close();
   }
   const figure = figureBeside(failoverOf("killed", voters), (ms: number) => ms, product, peers);
-  return { figures: [figure], missing };
+  return { figures: [figure], missing: [...missing, ...field.failed] };
 }

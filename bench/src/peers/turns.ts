@@ -7,8 +7,9 @@ import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
 import { ProcessGroup } from "../process-group.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import type { Effort } from "../whole-figures.ts";
+import { Field } from "./field.ts";
 import type { PeerProgram } from "./peer-builds.ts";
-import { figureBeside, type MissingPeer, reasonOf, type Sampled } from "./peer-figures.ts";
+import { figureBeside, type MissingPeer, type Sampled } from "./peer-figures.ts";
 import { peerLauncher } from "./spawn-peer.ts";
 
 /** The size of every group. */
@@ -107,25 +108,14 @@ async function measureRound(
   { settings, warmUp, effort }: Plan,
   dir: string,
 ): Promise<readonly MissingPeer[]> {
-  const groups = new Map<System, ProcessGroup>();
-  const failed: MissingPeer[] = [];
-  const attempt = async (system: System, work: () => Promise<void>): Promise<void> => {
-    try {
-      await work();
-    } catch (error) {
-      if (system === product) throw error;
-      failed.push({ name: system.name, reason: reasonOf(error) });
-      await groups.get(system)?.close();
-      groups.delete(system);
-    }
-  };
+  const field = new Field(product);
   try {
     for (const [offset, system] of [product, ...peers].entries()) {
       const own = join(dir, String(offset));
       mkdirSync(own);
-      await attempt(system, async () => {
+      await field.attempt(system, async () => {
         const group = await system.start(own);
-        groups.set(system, group);
+        field.groups.set(system, group);
         system.firstWrites.push(await firstWrites(group));
         for (const { setting, seconds, writes } of warmUp) {
           await loadFor(seconds, group, setting, writes);
@@ -133,8 +123,8 @@ async function measureRound(
       });
     }
     for (const setting of settings) {
-      for (const [system, group] of groups) {
-        await attempt(system, async () => {
+      for (const [system, group] of field.groups) {
+        await field.attempt(system, async () => {
           const load = await loadFor(effort.secondsPerLoad, group, setting);
           system.loads.set(setting, [...(system.loads.get(setting) ?? []), load]);
         });
@@ -142,9 +132,9 @@ async function measureRound(
       }
     }
   } finally {
-    await Promise.all([...groups.values()].map((group) => group.close()));
+    await field.close();
   }
-  return failed;
+  return field.failed;
 }
 
 async function loadFor(
