@@ -1,65 +1,68 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join, relative } from "node:path";
 import { defaultExclude, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { bindImports } from "./scripts/suite/bound-imports.ts";
-import { needsOwnProcess, pureFolders, realFolders } from "./scripts/suite/projects.ts";
+import { foldersOf, needsOwnProcess, type Project, turnOf } from "./scripts/suite/projects.ts";
+
+const root = import.meta.dirname;
 
 // Tests run from source: no build stands between an edit and its test.
 const conditions = ["@quorate/source"];
 
-/** How many test files run at a time. By itself Vitest would leave one of two processors idle. */
-const workerCount = 2;
-/** The same where tests use processes: these tests often wait, for elections, retries and exits. */
-const realWorkerCount = 3;
-
 /** Time limits are there to end what hangs, not to judge what is slow. */
 const timeoutMs = process.env["THOROUGH"] === "1" ? 0 : 600_000;
 
-const include = ["src/**/*.test.ts", "test/**/*.test.ts"];
+/** Those of the real tests that cannot share a process. */
+const loners = foldersOf("real")
+  .flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: "utf8" }).map((path) =>
+      `${folder}/${path}`.replaceAll("\\", "/"),
+    ),
+  )
+  .filter((path) => path.endsWith(".test.ts"))
+  .filter((path) => needsOwnProcess(readFileSync(join(root, path), "utf8")));
 
-const dashboardSetup = new URL("./packages/dashboard/test/setup.ts", import.meta.url);
-
-function pureProject(root: string): TestProjectInlineConfiguration {
-  return {
-    extends: true,
-    test: {
-      name: basename(root),
-      root,
-      include: root === "scripts" ? ["**/*.test.ts"] : include,
-      isolate: false,
-      pool: "threads",
-      maxWorkers: workerCount,
-    },
-  };
+function filesOf(project: Project): string[] {
+  return foldersOf(project).map((folder) => `${folder}/**/*.test.ts`);
 }
 
-function realProjects(root: string): TestProjectInlineConfiguration[] {
-  const name = basename(root);
-  const test = {
-    name,
-    root,
-    include,
-    pool: "forks",
-    setupFiles: name === "dashboard" ? [fileURLToPath(dashboardSetup)] : [],
-    // Tests bring their own authorities. To read the machine's doubles the time in which Node.js starts.
-    env: { NODE_EXTRA_CA_CERTS: "" },
-    maxWorkers: realWorkerCount,
-    sequence: { groupOrder: 1 },
-  };
-  // Benchmarks and fuzzers measure the process that they run in.
-  if (!root.startsWith("packages/")) return [{ extends: true, test }];
-  // Other files share processes if they can: to load the packages takes longer than most of them run.
-  const folder = join(import.meta.dirname, root);
-  const alone = readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .map((path) => path.replaceAll("\\", "/"))
-    .filter((path) => /^(src|test)\/.*\.test\.ts$/.test(path))
-    .filter((path) => needsOwnProcess(readFileSync(join(folder, path), "utf8")));
-  const shared = { isolate: false, restoreMocks: true, exclude: [...defaultExclude, ...alone] };
-  return [
-    { extends: true, test: { ...test, ...shared } },
-    { extends: true, test: { ...test, name: `${name}-alone`, include: alone } },
-  ];
+type Options = NonNullable<TestProjectInlineConfiguration["test"]>;
+
+const withProcesses: Options = {
+  pool: "forks",
+  // Tests bring their own authorities. To read the machine's doubles the time in which Node.js starts.
+  env: { NODE_EXTRA_CA_CERTS: "" },
+  // These tests often wait, for elections, retries and exits.
+  maxWorkers: 3,
+  sequence: { groupOrder: 1 },
+};
+
+/** They are few, since each transpiles and loads the packages anew, which takes longer than most files run. */
+const projects: readonly Options[] = [
+  // By itself Vitest would leave one of two processors idle.
+  { name: "pure", include: filesOf("pure"), pool: "threads", isolate: false, maxWorkers: 2 },
+  {
+    ...withProcesses,
+    name: "real",
+    include: filesOf("real"),
+    exclude: [...defaultExclude, ...loners],
+    isolate: false,
+    restoreMocks: true,
+    setupFiles: [join(root, "packages/dashboard/test/setup.ts")],
+  },
+  { ...withProcesses, name: "alone", include: [...filesOf("alone"), ...loners] },
+];
+
+/** Runs the files of a project folder by folder. */
+class Sequencer extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const turn = ({ moduleId }: TestSpecification): number =>
+      turnOf(relative(root, moduleId).replaceAll("\\", "/"));
+    return (await super.sort(files)).toSorted(
+      (a, b) => a.project.name.localeCompare(b.project.name) || turn(a) - turn(b),
+    );
+  }
 }
 
 export default defineConfig({
@@ -74,10 +77,13 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
-    setupFiles: [fileURLToPath(new URL("./scripts/suite/setup.ts", import.meta.url))],
+    setupFiles: [join(root, "scripts/suite/setup.ts")],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     teardownTimeout: 30_000,
-    projects: [...pureFolders.map(pureProject), ...realFolders.flatMap(realProjects)],
+    sequence: { sequencer: Sequencer },
+    // The bundle needs no transpiling.
+    server: { deps: { external: [/\/dist\/[^/]+\.js$/] } },
+    projects: projects.map((test) => ({ extends: true, test })),
   },
 });

@@ -4,21 +4,11 @@ import { join, relative } from "node:path";
 import { type Ended, runTool } from "./child.ts";
 import { at, listOf, parseJson, textAt } from "./json.ts";
 import type { Tally } from "./stage.ts";
-import { isWithin, pureFolders } from "./suite/projects.ts";
 import { root } from "./tree.ts";
 
-/**
- * Runs the tests in `paths`, and reports the results as they arrive. Those that only compute run beside the
- * others, and so use the processors while those wait.
- */
-export async function runVitest(paths: readonly string[]): Promise<readonly Tally[]> {
-  const pure = paths.filter((path) => pureFolders.some((folder) => isWithin(path, folder)));
-  const real = paths.filter((path) => !pure.includes(path));
-  const lanes = [real, pure].filter((lane) => lane.length > 0);
-  return await Promise.all(lanes.map(runLane));
-}
-
-async function runLane(paths: readonly string[]): Promise<Tally> {
+/** Runs the tests in `paths`, and reports the results as they arrive. */
+export async function runVitest(paths: readonly string[]): Promise<Tally> {
+  if (paths.length === 0) return { passed: 0, failures: [] };
   const folder = mkdtempSync(join(tmpdir(), "quorate-test-"));
   try {
     const report = join(folder, "report.json");

@@ -27,6 +27,8 @@ test("choiceOf takes packages and paths in them, without the checks of the whole
 test.each(["wall", "wal/nowhere", "--wal"])(
   "choiceOf refuses %s, and names the packages",
   (word) => {
-    expect(() => choiceOf(checks, ["core", word])).toThrow(/is no package.*one of: core, wire/s);
+    expect(() => choiceOf(checks, ["core", word])).toThrow(
+      /is no package.*one of: bench, fuzz, core/s,
+    );
   },
 );

@@ -3,7 +3,7 @@ import { basename, join } from "node:path";
 import { runTool } from "../child.ts";
 import { chosenStages, type Stage, verdictOf } from "../stage.ts";
 import { root } from "../tree.ts";
-import { isWithin, pathNamed, pureFolders, realFolders } from "./projects.ts";
+import { isWithin, pathNamed, testFolders } from "./projects.ts";
 
 /** What a run of `npm test` consists of. */
 export interface Choice {
@@ -12,18 +12,16 @@ export interface Choice {
   readonly paths: readonly string[];
 }
 
-const folders = [...pureFolders, ...realFolders];
-
 /** The stages that are about the repository as a whole, and are left out for a part of it. */
 const wholeStages = new Set(["dead-code", "boundaries", "examples"]);
 
 /** What the command line of `npm test` selects. Throws `RangeError`, with the usage, for an unknown name. */
 export function choiceOf(checks: readonly Stage[], args: readonly string[]): Choice {
-  if (args.length === 0) return { stages: checks, paths: folders };
-  if (args.join(" ") === "--only tests") return { stages: [], paths: folders };
+  if (args.length === 0) return { stages: checks, paths: testFolders };
+  if (args.join(" ") === "--only tests") return { stages: [], paths: testFolders };
   if (args[0] === "--only") return { stages: chosenStages(checks, args), paths: [] };
   const paths = args.map(existingPath);
-  const linted = folders.filter((folder) => paths.some((path) => isWithin(path, folder)));
+  const linted = testFolders.filter((folder) => paths.some((path) => isWithin(path, folder)));
   const lint: Stage = {
     name: "lint",
     run: async () => verdictOf([await runTool("oxlint", ["--deny-warnings", ...linted])]),
@@ -38,6 +36,6 @@ function existingPath(word: string): string {
   throw new RangeError(
     `${JSON.stringify(word)} is no package, nor a path in one\n` +
       "usage: npm test [-- PACKAGE[/PATH]… | --only STAGE… | --only tests]\n" +
-      `where PACKAGE is one of: ${folders.map((folder) => basename(folder)).join(", ")}`,
+      `where PACKAGE is one of: ${testFolders.map((folder) => basename(folder)).join(", ")}`,
   );
 }

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { needsOwnProcess, pathNamed } from "./projects.ts";
+import { readTree } from "../tree.ts";
+import { isWithin, needsOwnProcess, partOf, pathNamed, testFolders, turnOf } from "./projects.ts";
 
 test.each([
   ["wal", "packages/wal"],
@@ -21,4 +22,24 @@ test.each([
   ['vi.spyOn(dns, "lookup")', false],
 ])("needsOwnProcess of %s is %s", (text, isNeeded) => {
   expect(needsOwnProcess(text)).toBe(isNeeded);
+});
+
+test("partOf cuts a package that has tests of two kinds, and keeps smaller paths", () => {
+  const paths = ["packages/dashboard", "packages/wal/src", "fuzz/test/live.test.ts"];
+  expect(partOf(paths, ["pure"])).toEqual(["packages/dashboard/src", "packages/wal/src"]);
+  expect(partOf(paths, ["real", "alone"])).toEqual([
+    "packages/dashboard/test",
+    "fuzz/test/live.test.ts",
+  ]);
+});
+
+test("every test file is in one folder of one project, and has a turn", () => {
+  const folders = partOf(testFolders, ["pure", "real", "alone"]);
+  for (const { path } of readTree().filter((file) => file.path.endsWith(".test.ts"))) {
+    expect(
+      folders.filter((folder) => isWithin(path, folder)),
+      path,
+    ).toHaveLength(1);
+    expect(turnOf(path), path).toBeGreaterThanOrEqual(0);
+  }
 });

@@ -1,25 +1,52 @@
 import { basename } from "node:path";
 
-/** The folders whose tests compute: they touch no sockets, and no real clock decides about them. */
-export const pureFolders: readonly string[] = [
-  "packages/core",
-  "packages/wire",
-  "packages/wal",
-  "packages/runtime",
-  "packages/store",
-  "packages/sim",
-  "scripts",
+/**
+ * How tests run. `pure` ones compute: they touch no sockets, no real clock decides about them, and they share
+ * threads. `real` ones use real files, sockets and processes, often wait for them, and share processes.
+ * Those that run `alone` have a process for each file, which they may measure or change.
+ */
+export type Project = "pure" | "real" | "alone";
+
+/** In the order in which they run. Short tests come last, so that all workers end at about the same time. */
+const places: readonly (readonly [folder: string, project: Project])[] = [
+  ["scripts", "pure"],
+  ["packages/sim", "pure"],
+  ["packages/dashboard/src", "pure"],
+  ["packages/runtime", "pure"],
+  ["packages/wal", "pure"],
+  ["packages/wire", "pure"],
+  ["packages/store", "pure"],
+  ["packages/core", "pure"],
+  ["packages/node", "real"],
+  ["packages/etcd", "real"],
+  ["packages/server", "real"],
+  ["packages/dashboard/test", "real"],
+  ["fuzz", "alone"],
+  ["bench", "alone"],
 ];
 
-/** The folders whose tests use real files, sockets and processes, and often wait for them. */
-export const realFolders: readonly string[] = [
-  "packages/node",
-  "packages/etcd",
-  "packages/server",
-  "packages/dashboard",
-  "bench",
-  "fuzz",
-];
+/** The packages and other folders that have tests. */
+export const testFolders: readonly string[] = [
+  ...new Set(places.map(([folder]) => folder.replace(/\/(src|test)$/, ""))),
+].toSorted();
+
+/** The folders whose tests belong to `project`, unless they need a process of their own. */
+export function foldersOf(project: Project): readonly string[] {
+  return places.flatMap(([folder, its]) => (its === project ? [folder] : []));
+}
+
+/** When the test file at `path` has its turn in its project: lower numbers come first. */
+export function turnOf(path: string): number {
+  return places.findIndex(([folder]) => isWithin(path, folder));
+}
+
+/** What the tests in `paths` have in common with those of `projects`, as paths. */
+export function partOf(paths: readonly string[], projects: readonly Project[]): readonly string[] {
+  return projects.flatMap(foldersOf).flatMap((folder) => {
+    const isWhole = paths.some((path) => isWithin(folder, path));
+    return isWhole ? [folder] : paths.filter((path) => isWithin(path, folder));
+  });
+}
 
 /**
  * The path from the root that a word of the command line stands for: `wal` → `packages/wal`, and
@@ -27,7 +54,7 @@ export const realFolders: readonly string[] = [
  */
 export function pathNamed(word: string): string | undefined {
   const [name, ...below] = word.replace(/^(\.\/)?(packages\/)?/, "").split("/");
-  const folder = [...pureFolders, ...realFolders].find((each) => basename(each) === name);
+  const folder = testFolders.find((each) => basename(each) === name);
   if (folder === undefined || below.includes("..")) return undefined;
   return [folder, ...below.filter((part) => part !== "")].join("/");
 }

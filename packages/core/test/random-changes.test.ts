@@ -11,7 +11,7 @@ const variants: readonly RaftOptions[] = [
   { leaseReads: true },
 ];
 
-/** More runs than are needed every day: `SEEDS=1000 npx vitest run --project core random-changes`. */
+/** More runs than are needed every day: `SEEDS=1000 npx vitest run random-changes`. */
 const seedCount = Number(process.env["SEEDS"] ?? 60);
 
 /** Whatever happened, after a while without trouble there is a leader, whom all members follow. */
