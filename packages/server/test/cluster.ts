@@ -28,6 +28,8 @@ export interface CommandSetting {
   readonly env?: Readonly<Record<string, string>>;
   /** The words of a command that runs the rest of its command line: on another file system, say. */
   readonly within?: readonly string[];
+  /** Options of Node.js. */
+  readonly flags?: readonly string[];
 }
 
 /** One run of the command in a process of its own, with everything that it wrote. */
@@ -46,8 +48,8 @@ export class CommandProcess {
     options: CommandSetting & { readonly tied?: boolean } = {},
   ) {
     this.commandLine = commandLine;
-    const { within = [], program: path = program } = options;
-    const words = [...within, process.execPath, path, ...commandLine];
+    const { within = [], flags = [], program: path = program } = options;
+    const words = [...within, process.execPath, ...flags, path, ...commandLine];
     this.#child = spawn(words[0] ?? process.execPath, words.slice(1), {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },
@@ -119,6 +121,19 @@ export async function run(
   return { exit, stdout, stdoutBytes, stderr };
 }
 
+/** A node of a test ends before optimizing its code has paid off. */
+const nodeFlags = process.env["THOROUGH"] === "1" ? [] : ["--no-opt"];
+
+const loading = new Set<CommandProcess>();
+
+/** Whether the process of some node is still loading its code: it has neither logged anything nor ended. */
+export function isNodeLoading(): boolean {
+  for (const life of loading) {
+    if (life.stdout !== "" || life.exit !== undefined) loading.delete(life);
+  }
+  return loading.size > 0;
+}
+
 /** One node of a cluster under test, through all its lives. */
 export class ClusterNode {
   readonly id: number;
@@ -162,7 +177,9 @@ export class ClusterNode {
   start(options: readonly string[] = [], other?: string): void {
     if (this.isRunning) throw new Error(`node ${this.id} is running`);
     const commandLine = [...this.#commandLine, ...options, "--exit-with-parent"];
-    this.#lives.push(new CommandProcess(commandLine, { tied: true, program: other }));
+    const life = new CommandProcess(commandLine, { tied: true, program: other, flags: nodeFlags });
+    this.#lives.push(life);
+    loading.add(life);
   }
 
   /** Asks the process to stop, and resolves with how it ended. */

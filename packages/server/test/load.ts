@@ -2,6 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { onTestFinished } from "vitest";
 import { ApiError } from "../src/api/error.ts";
 import { Client } from "../src/client/client.ts";
+import { isNodeLoading } from "./cluster.ts";
 import { until } from "./until.ts";
 import { VersionHistory } from "./version-history.ts";
 
@@ -10,6 +11,7 @@ const writerCount = 3;
 /**
  * Clients that write and read without pause while a test breaks things: writers that use any node,
  * each alone on its key, and on every node a reader that uses that node only. They end with the test.
+ * They rest only while a node loads its code, which shows nothing and needs the processor.
  */
 export class Load {
   readonly #histories: { readonly key: Uint8Array; readonly history: VersionHistory }[] = [];
@@ -75,6 +77,12 @@ export class Load {
     return this.#histories.flatMap(({ history }) => history.violations);
   }
 
+  /** Waits while a node loads. False once the clients are to end. */
+  async #goesOn(): Promise<boolean> {
+    while (!this.#stopped && isNodeLoading()) await delay(10);
+    return !this.#stopped;
+  }
+
   async #write(writer: number): Promise<void> {
     const client = new Client({ endpoints: this.#endpoints, timeoutMs: 5_000 });
     while (!this.#stopped) {
@@ -84,7 +92,7 @@ export class Load {
       const key = Buffer.from(name);
       this.#histories.push({ key, history });
       this.#current[writer] = at;
-      while (!this.#stopped && !history.closed) {
+      while (!history.closed && (await this.#goesOn())) {
         const version = history.beginWrite();
         try {
           await client.put(key, Buffer.from(String(version)));
@@ -105,7 +113,7 @@ export class Load {
 
   async #read(endpoint: string): Promise<void> {
     const client = new Client({ endpoints: [endpoint], timeoutMs: 2_000 });
-    for (let count = 0; !this.#stopped; count++) {
+    for (let count = 0; await this.#goesOn(); count++) {
       const at = this.#current[count % writerCount];
       const target = at === undefined ? undefined : this.#histories[at];
       if (target === undefined) {

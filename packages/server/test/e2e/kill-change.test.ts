@@ -27,8 +27,8 @@ test.each<[string, (cluster: Cluster, joiner: ClusterNode) => Promise<ClusterNod
   // Nothing of the change can be finished before the node runs.
   const asking = new CommandProcess(add);
   await isAdded(cluster);
-  joiner.start(["--join"]);
   const victim = await victimOf(cluster, joiner);
+  joiner.start(["--join"]);
   await victim.kill();
   const { status } = await asking.exited;
   expect([0, 1, 3, 4]).toContain(status);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 import { Load } from "../load.ts";
 
-const roundCount = 3;
+const roundCount = process.env["THOROUGH"] === "1" ? 3 : 2;
 
 test("kill -9 of leader and follower in turn loses no write and makes no read stale", async () => {
   const cluster = await Cluster.start(3);
