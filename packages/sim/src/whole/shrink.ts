@@ -123,6 +123,7 @@ class Shrinker<Query, Answer> {
     const calm = new Map<string, number>(Object.entries(calmWholePlan));
     for (const [name, value] of calm) {
       if (["seed", "nodes", "lengthMs", "store"].includes(name)) continue;
+      if (new Map(Object.entries(result.plan)).get(name) === value) continue;
       await keepIfFails({
         ...result,
         plan: { ...result.plan, ...Object.fromEntries([[name, value]]) },
