@@ -17,8 +17,9 @@ test("everything that reads bytes stands hostile ones: it reads them, or says wh
 test("the same seed tries the same inputs", async () => {
   const outcomes = async (seed: number): Promise<string> =>
     JSON.stringify((await tryDecoders({ inputCount: 5_000 }, seed)).map((it) => [...it.outcomes]));
-  expect(await outcomes(11)).toBe(await outcomes(11));
-  expect(await outcomes(11)).not.toBe(await outcomes(10));
+  const first = await outcomes(11);
+  expect(await outcomes(11)).toBe(first);
+  expect(await outcomes(10)).not.toBe(first);
 });
 
 const fragile = {

@@ -143,7 +143,8 @@ function play(node: RecordedNode): number | undefined {
 test("a replay of random calls ends as the node, whatever room there was, and however long its log", () => {
   let longest = 0;
   const lookCounts = new Map<number | undefined, number>();
-  for (let seed = 1; seed <= 30; seed++) {
+  const seedCount = process.env["THOROUGH"] === "1" ? 30 : 12;
+  for (let seed = 1; seed <= seedCount; seed++) {
     const random = new SeededRandom(seed);
     const bytes = [2048, 4096, 16_384][seed % 3] ?? 0;
     const group = [1, 2, 3].map((id): Driven => {

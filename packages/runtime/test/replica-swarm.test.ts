@@ -313,6 +313,8 @@ function isLed({ replica }: Member, present: readonly Member[]): boolean {
 // SEEDS=500 FIRST=1000 looks further.
 const { SEEDS = "10", FIRST = "0" } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, offset) => Number(FIRST) + offset);
+/** The events and outcomes of all seeds. */
+const seen = new Set<string>();
 
 test.each(seeds)("every outcome is true while a group changes, seed %i", async (seed) => {
   const swarm = new Swarm(seed);
@@ -320,6 +322,10 @@ test.each(seeds)("every outcome is true while a group changes, seed %i", async (
   for (const id of cluster.voters) await swarm.start(id);
   for (let step = 0; step < 150; step++) await swarm.step();
   await swarm.heal();
+  for (const event of swarm.events.flat()) {
+    seen.add((event.kind === "role-changed" ? event.reason : undefined) ?? event.kind);
+  }
+  for (const { code } of swarm.changes) seen.add(code);
 
   for (const { replica } of cluster.members) expect(replica.status().failure).toBe(undefined);
   const present = swarm.present;
@@ -357,21 +363,7 @@ test.each(seeds)("every outcome is true while a group changes, seed %i", async (
   await cluster.close();
 });
 
-test("the swarm sees what it is for", async () => {
-  const seen = new Set<string>();
-  for (const seed of [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]) {
-    const swarm = new Swarm(seed);
-    for (const id of swarm.cluster.voters) await swarm.start(id);
-    for (let step = 0; step < 150; step++) await swarm.step();
-    await swarm.heal();
-    for (const event of swarm.events.flat()) {
-      const reason = event.kind === "role-changed" ? event.reason : undefined;
-      seen.add(reason ?? event.kind);
-    }
-    for (const { code } of swarm.changes) seen.add(code);
-    await swarm.cluster.run(20_000);
-    await swarm.cluster.close();
-  }
+test("the swarm sees what it is for", () => {
   const wanted = [
     "snapshot-taken",
     "snapshot-sent",

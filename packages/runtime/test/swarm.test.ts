@@ -108,6 +108,8 @@ class Swarm {
 }
 
 const seeds = Array.from({ length: 15 }, (_, seed) => seed);
+/** The outcomes of all seeds. */
+const codes = new Set<string>();
 
 test.each(seeds)("every outcome is true, whatever befalls the cluster, seed %i", async (seed) => {
   const swarm = new Swarm(seed);
@@ -115,6 +117,7 @@ test.each(seeds)("every outcome is true, whatever befalls the cluster, seed %i",
   for (const id of cluster.voters) await cluster.start(id);
   for (let step = 0; step < 100; step++) await swarm.step();
   await swarm.heal();
+  for (const { call } of [...writes, ...reads]) codes.add(call.code);
 
   const final = await cluster.read(cluster.leader);
   for (const member of cluster.members) expect(await cluster.read(member)).toEqual(final);
@@ -132,16 +135,7 @@ test.each(seeds)("every outcome is true, whatever befalls the cluster, seed %i",
   await cluster.close();
 });
 
-test("the swarm sees every kind of outcome", async () => {
-  const codes = new Set<string>();
-  for (const seed of [0, 1, 2, 3, 4, 5, 6, 7]) {
-    const swarm = new Swarm(seed);
-    for (const id of swarm.cluster.voters) await swarm.cluster.start(id);
-    for (let step = 0; step < 100; step++) await swarm.step();
-    await swarm.heal();
-    for (const { call } of [...swarm.writes, ...swarm.reads]) codes.add(call.code);
-    await swarm.cluster.close();
-  }
+test("the swarm sees every kind of outcome", () => {
   expect([...codes].sort()).toEqual(
     expect.arrayContaining(["deadline_exceeded", "leadership_lost", "resolved", "unavailable"]),
   );

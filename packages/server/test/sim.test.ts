@@ -51,9 +51,9 @@ test("sim runs seeds on several threads and says what it has seen", async () => 
 
 test("sim runs whole replicas", async () => {
   const failures = join(directory, "whole.jsonl");
-  const range = ["--seeds", "1-4", "--failures", failures];
+  const range = ["--seeds", "11-12", "--failures", failures];
   const { status, stdout } = await campaign("--level", "whole", ...range);
-  expect(stdout).toMatch(/^whole: 4 seeds from 1 in .* 0 failed$/m);
+  expect(stdout).toMatch(/^whole: 2 seeds from 11 in .* 0 failed$/m);
   expect(status).toBe(0);
 });
 

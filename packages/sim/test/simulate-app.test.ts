@@ -2,6 +2,7 @@ import { type AppDefect, AppFailure, simulateApp, type SimulateAppOptions } from
 import type { StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { BoxOffice, HastyBoxOffice } from "./box-office.ts";
+import { sampleSize } from "./seeds.ts";
 
 const boxOffice: SimulateAppOptions<number, number> = {
   stateMachine: () => new BoxOffice(),
@@ -15,6 +16,9 @@ const boxOffice: SimulateAppOptions<number, number> = {
 };
 
 const hasty = { ...boxOffice, stateMachine: () => new HastyBoxOffice() };
+
+/** For tests that ask what is found, and not how far it shrinks. */
+const shrinkRunsMax = sampleSize(5, 50);
 
 /** The failure of a simulation that must have one. */
 async function failureOf(options: SimulateAppOptions<number, number>): Promise<AppFailure> {
@@ -73,7 +77,7 @@ test("what differs from the model is found", async () => {
     office.apply([{ term: 1, index: 1, kind: "command", data: Uint8Array.of(0) }]);
     return office;
   };
-  const failure = await failureOf({ ...boxOffice, model, shrinkRunsMax: 50 });
+  const failure = await failureOf({ ...boxOffice, model, shrinkRunsMax });
   expect(failure.message).toContain("should have been");
 });
 
@@ -81,7 +85,7 @@ test("what a check throws is a failure", async () => {
   const check = (): never => {
     throw new TypeError("too many seats");
   };
-  const failure = await failureOf({ ...boxOffice, check, shrinkRunsMax: 50 });
+  const failure = await failureOf({ ...boxOffice, check, shrinkRunsMax });
   expect(failure.message).toContain("too many seats");
   expect(failure.seed).toBe(1);
 });
@@ -89,7 +93,7 @@ test("what a check throws is a failure", async () => {
 test("a state machine that throws, and a query that does, are found", async () => {
   const throwing = (what: "apply" | "query"): SimulateAppOptions<number, number> => ({
     ...boxOffice,
-    shrinkRunsMax: 50,
+    shrinkRunsMax,
     stateMachine: () => {
       const office = new BoxOffice();
       const oops = (): never => {
@@ -118,7 +122,7 @@ test("a digest that depends on more than the state is found, and blamed", async 
       digest: () => Uint8Array.of(callCount),
     };
   };
-  const failure = await failureOf({ ...boxOffice, stateMachine, seeds: 100, shrinkRunsMax: 50 });
+  const failure = await failureOf({ ...boxOffice, stateMachine, seeds: 100, shrinkRunsMax });
   expect(failure.message).toContain("its digest depends on more than the state");
   expect(failure.cause).toSatisfy((cause: AppDefect) => cause.name === "AppDefect");
 });
@@ -145,7 +149,8 @@ test("a state machine that waits for the world outside is told so", async () => 
   const waiting = {
     ...boxOffice,
     shrinkRunsMax: 1,
-    seeds: [1],
+    // A small world: each run lasts until the group has had all the time that it may take.
+    seeds: [36],
     stateMachine: () => ({
       apply: () => new Promise<readonly Uint8Array[]>(() => {}),
       query: () => 0,

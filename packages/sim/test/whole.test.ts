@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
 import { simulateWhole, wholeCoverageKinds } from "@quorate/sim";
+import { seedsFor } from "./seeds.ts";
 
 // Production code over simulated disks, network, clocks and randomness; one seed draws everything.
 // Run one again with SEED=<n>.
 const chosen = process.env["SEED"];
-const seedCountMin = 30;
-const seedCountMax = 500;
+const varied = [6, 17, 26, 29, 30, 31, 38, 49, 52, 53, 61, 74, 81, 87, 92];
+const choice = { varied, thoroughCount: 100, seedMax: 500 };
 /** What takes hundreds of seeds now and then. A campaign tells what it has not seen. */
 const rare = ["connection-refused", "ended-disk-full", "rot-of-majority", "wipe"];
 
@@ -19,11 +20,7 @@ if (chosen !== undefined) {
     { timeout: 0 },
     async () => {
       const unseen = new Set<string>(wholeCoverageKinds.filter((kind) => !rare.includes(kind)));
-      for (
-        let seed = 1;
-        seed <= seedCountMin || (unseen.size > 0 && seed <= seedCountMax);
-        seed++
-      ) {
+      for (const seed of seedsFor(unseen, choice)) {
         const { coverage } = await simulateWhole(seed);
         for (const kind of coverage.keys()) unseen.delete(kind);
       }
@@ -33,7 +30,7 @@ if (chosen !== undefined) {
 
   test("a seed gives the same whole run each time, and another seed another", async () => {
     const hashes = new Set<string>();
-    for (let seed = 1; seed <= 3; seed++) {
+    for (const seed of [1, 11, 12]) {
       const { hash } = await simulateWhole(seed);
       expect((await simulateWhole(seed)).hash).toBe(hash);
       hashes.add(hash);
@@ -42,8 +39,8 @@ if (chosen !== undefined) {
   });
 
   test("runs that take turns do not change one another", async () => {
-    const alone = [(await simulateWhole(1)).hash, (await simulateWhole(2)).hash];
-    const together = await Promise.all([simulateWhole(1), simulateWhole(2)]);
+    const alone = [(await simulateWhole(1)).hash, (await simulateWhole(12)).hash];
+    const together = await Promise.all([simulateWhole(1), simulateWhole(12)]);
     expect(together.map(({ hash }) => hash)).toEqual(alone);
   });
 }

@@ -135,7 +135,7 @@ describe("the edits of a run, made anew", () => {
   };
 
   test.each(Object.entries(origins))("give the same run, which holds: a %s", (_, open) => {
-    for (let seed = 1; seed <= 2; seed++) {
+    for (let seed = 1; seed <= (process.env["THOROUGH"] === "1" ? 2 : 1); seed++) {
       const [run, random] = [open(seed), new SeededRandom(seed)];
       let edits: Edit[] = [];
       let at = random.below(Math.min(1500, run.outline().length));

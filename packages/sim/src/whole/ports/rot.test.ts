@@ -27,13 +27,13 @@ const segment = "0000000000000001.wal";
 /** The bytes of the log that damage to `part` can change, over all possible positions. */
 async function damagedBy(part: RotPart, bytes: number): Promise<ReadonlySet<number>> {
   const places = new Set<number>();
+  const sound = await diskOfLog();
+  const before = sound.readFile(segment);
   for (let perMillion = 0; perMillion < 1_000_000; perMillion += 1000) {
-    const disk = await diskOfLog();
-    const before = disk.readFile(segment);
+    const disk = sound.afterKill();
     if (!(await turnBits(disk, { part, perMillion, bit: 2, bytes }))) return places;
-    for (const [at, byte] of disk.readFile(segment).entries()) {
-      if (byte !== before[at]) places.add(at);
-    }
+    const after = disk.readFile(segment);
+    for (let at = 0; at < after.length; at++) if (after[at] !== before[at]) places.add(at);
   }
   return places;
 }

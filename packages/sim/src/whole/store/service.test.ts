@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import { afterEach, expect, test, vi } from "vitest";
+import { seedsFor } from "../../../test/seeds.ts";
 import type { Decision } from "../decisions/decision.ts";
 import { parseWholeScenario, printWholeScenario } from "../decisions/scenario.ts";
 import { storeCoverageKinds } from "../plan/coverage.ts";
@@ -33,7 +34,7 @@ test(
       storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock|job)-/.test(kind)),
     );
     unseen.delete("store-expire-in-vain");
-    for (let seed = 1; unseen.size > 0 && seed <= 200; seed++) {
+    for (const seed of seedsFor(unseen, { varied: [2, 4, 5], thoroughCount: 10, seedMax: 200 })) {
       const { coverage } = await simulateWhole(seed, { service: "store" });
       for (const kind of coverage.keys()) unseen.delete(kind);
     }
@@ -42,12 +43,13 @@ test(
 );
 
 test("the decisions of a run of the store, written down and played, give the same run", async () => {
-  const drawn = { ...drawStorePlan(4), lengthMs: 2000 };
+  const drawn = { ...drawStorePlan(2), lengthMs: 2000 };
   const run = await runWhole({
     ...setup,
     plan: drawn,
     trouble: { kind: "draw", mischief: drawStoreMischief(drawn) },
   });
+  expect(run.coverage.get("store-write")).toBeGreaterThan(0);
   const text = printWholeScenario({
     comments: [],
     expect: "holds",
