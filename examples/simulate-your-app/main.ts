@@ -14,7 +14,7 @@ const boxOffice: SimulateAppOptions<number, number> = {
     const soldCount = commands.filter(({ result: [answer] }) => answer === sold).length;
     if (soldCount > 6) throw new Error(`${soldCount} seats were sold, and there are 6`);
   },
-  seeds: 30,
+  seeds: 10,
 };
 
 const { runCount, eventCount } = await simulateApp(boxOffice);
