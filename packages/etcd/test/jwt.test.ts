@@ -3,7 +3,7 @@ import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SecretFiles } from "../../server/test/secret-files.ts";
 import { openJwts } from "../src/auth/jwt.ts";
-import { type JwtSettings, parseTokenKind } from "../src/auth/options.ts";
+import { parseTokenKind } from "../src/auth/options.ts";
 import { Auth, KV } from "../src/proto/rpc_pb.ts";
 import type { Metadata } from "./client.ts";
 import { startGroup } from "./group.ts";
@@ -23,7 +23,8 @@ async function saved({ privateKey, publicKey }: KeyPairKeyObjectResult) {
   };
 }
 
-const open = async (text: string) => openJwts(parseTokenKind(`jwt,${text}`) as JwtSettings);
+const open = async (text: string) =>
+  openJwts(parseTokenKind(`jwt,${text}`) ?? expect.unreachable());
 
 test("a token carries the revision of the rules, and a change has its client log in again", async () => {
   const token = `jwt,sign-method=ES256,${(await saved(keys)).secret},ttl=1h30m`;

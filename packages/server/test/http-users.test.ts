@@ -193,7 +193,7 @@ test("with an alarm of no space, a put is refused for good, and a delete is not"
   await member.administer({ kind: "raise", alarm: { kind: "no-space", member: "1" } });
   const refusal = { code: "quota_exceeded", status: 507, outcome: "not-applied" };
   await expect(client.put("a", "two")).rejects.toMatchObject(refusal);
-  expect((await client.delete("a")).previousIndex).toBeGreaterThan(0);
+  expect((await client.delete("a"))?.previousIndex).toBeGreaterThan(0);
 });
 
 test("a token of the server and a login are both needed, and a command presents both", async () => {

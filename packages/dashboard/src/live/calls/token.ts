@@ -9,7 +9,7 @@ export const token: ReadonlySignal<string | undefined> = held.token;
 export const login: ReadonlySignal<string | undefined> = held.login;
 
 /** Keeps `next` until the tab is closed, or forgets the token of this `kind`. */
-export function keepToken(next: string | undefined, kind: keyof typeof held = "token"): void {
+export function keepToken(next: string | undefined, kind: "token" | "login" = "token"): void {
   held[kind].value = next;
   try {
     if (next === undefined) sessionStorage.removeItem(`quorate-${kind}`);
