@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
 import { defaultExclude, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { bindImports } from "./scripts/suite/bound-imports.ts";
@@ -38,7 +39,7 @@ const withProcesses: Options = {
   sequence: { groupOrder: 1 },
 };
 
-/** They are few, since each transpiles and loads the packages anew, which takes longer than most files run. */
+/** They are few: each transpiles and loads the packages anew, which takes longer than most files run. */
 const projects: readonly Options[] = [
   // By itself Vitest would leave one of two processors idle.
   { name: "pure", include: filesOf("pure"), pool: "threads", isolate: false, maxWorkers: 2 },
@@ -49,7 +50,7 @@ const projects: readonly Options[] = [
     exclude: [...defaultExclude, ...loners],
     isolate: false,
     restoreMocks: true,
-    setupFiles: [join(root, "packages/dashboard/test/setup.ts")],
+    setupFiles: [fileURLToPath(new URL("./packages/dashboard/test/setup.ts", import.meta.url))],
   },
   { ...withProcesses, name: "alone", include: [...filesOf("alone"), ...loners] },
 ];
@@ -77,7 +78,7 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
-    setupFiles: [join(root, "scripts/suite/setup.ts")],
+    setupFiles: [fileURLToPath(new URL("./scripts/suite/setup.ts", import.meta.url))],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     teardownTimeout: 30_000,

@@ -12,7 +12,7 @@ export class Field<System extends { readonly name: string }> {
     this.#product = product;
   }
 
-  /** Does `work` for `system`. If that fails, the group of a peer is closed, and the product's error thrown. */
+  /** Does `work` for `system`. If that fails, a peer's group is closed; the product's error is thrown. */
   async attempt(system: System, work: () => Promise<void>): Promise<void> {
     try {
       await work();
