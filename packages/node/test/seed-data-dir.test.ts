@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { mkdir, readdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { openSnapshotArchive, seedDataDir, type SeedOptions, startReplica } from "@quorate/node";
 import { freePorts } from "@quorate/node/testing";
 import { expect, onTestFinished, test } from "vitest";
@@ -68,7 +69,13 @@ test("seedDataDir leaves nothing if its options are wrong, or the state fails ha
   }
   await expect(seedDataDir({ ...seed, content })).rejects.toThrow("the source is gone");
   expect(existsSync(seed.dataDir)).toBe(false);
+  // What killed attempts have left: for this directory, and for another.
+  for (const name of ["", "2"]) await mkdir(`${seed.dataDir}${name}.making-0123abcd`);
   const origin = await seedDataDir(seed);
+  expect((await readdir(dirname(seed.dataDir))).toSorted()).toEqual([
+    "data",
+    "data2.making-0123abcd",
+  ]);
   const archive = await openSnapshotArchive(seed.dataDir);
   await archive?.close();
   expect(archive?.info).toMatchObject({ index: 7, origin: { id: origin } });

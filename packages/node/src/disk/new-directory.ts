@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { readdir, rename, rm, rmdir } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { RaftError } from "@quorate/core";
 import { openNodeDisk } from "./disk.ts";
 import { storageError, systemCode } from "../system/storage-error.ts";
@@ -44,7 +44,9 @@ export async function makeInPlace(
   const path = resolve(dataDir);
   const aside = isThere ? join(path, suffix) : `${path}${suffix}`;
   try {
-    if (isThere) await removeUnfinished(path);
+    if (isThere) await removeUnfinished(path, "");
+    // The parent need not exist, nor be readable.
+    else await removeUnfinished(dirname(path), basename(path)).catch(() => {});
     await make(aside);
     if (isThere) await moveFiles(aside, path);
     else await rename(aside, path);
@@ -57,8 +59,10 @@ export async function makeInPlace(
   await directory.syncDirectory();
 }
 
-async function removeUnfinished(directory: string): Promise<void> {
-  const left = (await readdir(directory)).filter((name) => unfinished.test(name));
+async function removeUnfinished(directory: string, prefix: string): Promise<void> {
+  const left = (await readdir(directory)).filter(
+    (name) => name.startsWith(prefix) && unfinished.test(name.slice(prefix.length)),
+  );
   for (const name of left) await rm(join(directory, name), { recursive: true, force: true });
 }
 
