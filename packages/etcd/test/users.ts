@@ -7,8 +7,8 @@ import { keys, within } from "./shorthand.ts";
 export const quickAuth = { bcryptCost: 4 } as const;
 
 /**
- * Turns access control on, with the users root and ann, whose password is `secret`. The role of ann is `team`.
- * It may read and write below `a/`, read from `r` to `t` in two parts, and write below `w/`.
+ * Turns access control on, with the users root and ann, whose password is `secret`. Her role, `team`,
+ * may read and write below `a/`, read from `r` to `t` in two parts, and write below `w/`.
  */
 export async function control(group: Group): Promise<void> {
   const auth = group.client(Auth);

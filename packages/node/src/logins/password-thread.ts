@@ -69,7 +69,7 @@ export class PasswordThread {
   }
 
   #start(): Worker {
-    const worker = new Worker(new URL("password-worker.js", import.meta.url), { execArgv: [] });
+    const worker = new Worker(new URL("./password-worker.js", import.meta.url), { execArgv: [] });
     worker.on("message", (answer: unknown) => {
       if (worker !== this.#worker) return;
       this.#running?.resolve(answer);

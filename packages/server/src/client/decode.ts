@@ -139,8 +139,9 @@ export function decodeLeader(reply: Reply): NodeId {
 /** The session that was opened. Throws `bad_answer`. */
 export function decodeSession(reply: Reply): { readonly session: LogIndex; readonly seal: string } {
   const { session, seal = "none" } = decodeObject(reply);
-  if (isIndex(session) && typeof seal === "string" && /^[\w-]{1,256}$/.test(seal))
-    {return { session, seal };}
+  if (isIndex(session) && typeof seal === "string" && /^[\w-]{1,256}$/.test(seal)) {
+    return { session, seal };
+  }
   throw badAnswer(reply);
 }
 

@@ -48,8 +48,9 @@ export function planOf(here: Surroundings): StorePlan {
   );
   const name = variable(here, "USER");
   const user = name === undefined ? undefined : userIn(name, here.variables["QUORATE_PASSWORD"]);
-  if (name !== undefined && user === undefined)
-    {throw misconfigured("QUORATE_USER needs QUORATE_PASSWORD");}
+  if (name !== undefined && user === undefined) {
+    throw misconfigured("QUORATE_USER needs QUORATE_PASSWORD");
+  }
   return {
     tokenFile,
     client: { endpoints, token: variable(here, "TOKEN"), user, tls: { ca, cert, key } },

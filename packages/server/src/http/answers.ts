@@ -146,13 +146,8 @@ export class Answers {
         const options = this.#optionsOf(request, signal);
         const user = users.user(request, options);
         const caller = user instanceof Promise ? await user : user;
-        return answerAboutStore(this.#parts, resource, {
-          request,
-          response,
-          query,
-          options,
-          caller,
-        });
+        const asked = { request, response, query, options, caller };
+        return answerAboutStore(this.#parts, resource, asked);
       }
       case "session": {
         refuseQuery(query);

@@ -120,7 +120,8 @@ export class GroupStreams {
 function loginShown(access: AccessRules, { user, since }: Caller): GroupUpdate["login"] {
   if (!access.isEnabled) return undefined;
   const known = access.users.get(user);
-  if (known === undefined || (since > 0 && since < known.revision))
-    {return { user: undefined, isRoot: false };}
+  if (known === undefined || (since > 0 && since < known.revision)) {
+    return { user: undefined, isRoot: false };
+  }
   return { user: Buffer.from(user, "latin1").toString(), isRoot: known.roles.includes(root) };
 }

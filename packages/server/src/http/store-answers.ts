@@ -92,8 +92,9 @@ export async function answerAboutStore(
       body: body?.bytes ?? new Uint8Array(0),
     };
     const answer = await serve(resource, call, parts.watches, response);
-    if (caller.user === "" && "x-quorate-replayed" in answer.headers)
-      {await checkReplay(users, asked);}
+    if (caller.user === "" && "x-quorate-replayed" in answer.headers) {
+      await checkReplay(users, asked);
+    }
     return answer;
   } finally {
     body?.release();
@@ -238,8 +239,9 @@ async function remove(
   new QueryFields(query).finish();
   const condition = allOf(conditionsOf(request.headers));
   const once = writeOptionsOf(users, asked);
-  if (condition === undefined && caller.user === "")
-    {return propose(replica, { kind: "delete", key }, once);}
+  if (condition === undefined && caller.user === "") {
+    return propose(replica, { kind: "delete", key }, once);
+  }
   const usable = usableStore(replica, store).as(caller);
   const guarded = { ...once, condition, mayRead: mayRead(users, caller, key) };
   return writeIf(usable, { kind: "delete", key: byteStringOf(key) }, guarded);
