@@ -11,7 +11,7 @@ test("the recording has the episodes that would be recorded today, and groups of
 
 test.for(transcripts)(
   "`quorate etcd` answers as etcd 3.6 did in the episode of seed $seed",
-  { timeout: 120_000 },
+  { timeout: 300_000 },
   async (transcript) => {
     expect(transcript.steps.length).toBeGreaterThan(300);
     expect(await replay(transcript, quorateProgram)).toBeUndefined();

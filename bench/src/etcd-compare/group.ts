@@ -13,7 +13,7 @@ export const quorateProgram: PeerProgram = {
   args: [fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url)), "etcd"],
 };
 
-const startMsMax = 60_000;
+const startMsMax = 120_000;
 const outputLengthMax = 20_000;
 
 /** A running member. */

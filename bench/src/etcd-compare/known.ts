@@ -56,6 +56,14 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    name: "what a write returns",
+    explains: ({ etcd, quorate }) =>
+      says(quorate, "request is too large") &&
+      // Base64 has four characters for three bytes.
+      JSON.stringify(etcd).length > (4 * 1024 * 1024 * 4) / 3,
+    diverges: true,
+  },
+  {
     name: "a put and a delete of one key in a transaction",
     explains: ({ step, quorate }) =>
       isCall(step, "Txn") && hasOverlookedOverlap(step.request) && says(quorate, "duplicate key"),

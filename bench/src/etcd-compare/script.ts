@@ -128,6 +128,7 @@ export class Script {
       [45, () => call(this.#concurrency())],
       [8, () => asRoot(this.#maintenance())],
       [this.#weights.large, () => call(["Put", kv.largePut()])],
+      [Math.ceil(this.#weights.large / 20), () => this.#flood()],
       [this.#weights.access, () => administer(this.#access.any())],
       [this.#weights.alarm * (1 + 6 * this.#alarms.length), () => asRoot(this.#alarm())],
     );
@@ -180,6 +181,19 @@ export class Script {
     else this.#openStreams.add(stream);
     const [member, user] = [this.#dice.below(3), this.#user()];
     return { kind: "watch", stream, action, request, member, user };
+  }
+
+  /** One revision whose events are too large for one answer, with a watch that sees them. */
+  #flood(): Step[] {
+    const all = { key: bytes("\0"), range_end: bytes("\0") };
+    const put = (key: string): Step =>
+      this.#call(["Put", { ...this.#kv.largePut(), key: bytes(key) }], "root");
+    return [
+      this.#watchStep(0, "create", { ...all, prev_kv: true, fragment: this.#dice.flag(80) }),
+      ...["a", "a/", "a0", "aa", "b", "c"].slice(0, this.#weights.large > 10 ? 6 : 2).map(put),
+      this.#call(["DeleteRange", all], "root"),
+      this.#watchStep(0, "close", {}),
+    ];
   }
 
   #onAllStreams(action: "settle" | "close"): WatchStep[] {
