@@ -13,6 +13,7 @@ export function hashOfAll(contents: StoreContents): Promise<number> {
  * it takes only keys that are still the same at `revision`; but all of them if no key exists by then.
  */
 export async function hashOfHistory(contents: ViewContents, revision: Revision): Promise<number> {
+  if (revision < 0) return hashOf([{ name: "key", items: () => changesOf(contents, () => false) }]);
   const { compactedRevision } = contents;
   let keyCount = 0;
   for await (const some of contents.versions()) {
