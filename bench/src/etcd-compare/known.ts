@@ -3,10 +3,12 @@ import {
   hasBackwardRange,
   hasNegativeRevision,
   hasOverlookedOverlap,
+  namesNoKey,
   onlyReads,
 } from "./operations.ts";
 import {
   type Json,
+  latin1Of,
   listOf,
   type Message,
   messageOf,
@@ -153,6 +155,20 @@ export const knownDifferences: readonly KnownDifference[] = [
       isCall(step, "RoleGrantPermission") &&
       ![0, 1, 2].includes(Number(textOf(messageOf(step.request["perm"])["permType"]))) &&
       says(quorate, "invalid auth management"),
+    diverges: true,
+  },
+  {
+    name: "a transaction without keys, from nobody",
+    explains: ({ step, quorate }) =>
+      isCall(step, "Txn") && namesNoKey(step.request) && says(quorate, "user name is empty"),
+    diverges: false,
+  },
+  {
+    name: "users and roles",
+    explains: ({ step, quorate }) =>
+      (isCall(step, "RoleGrantPermission") || isCall(step, "RoleRevokePermission")) &&
+      latin1Of(messageOf(step.request["perm"] ?? step.request)["range_end"]).length > 1025 &&
+      says(quorate, "request is too large"),
     diverges: true,
   },
   {

@@ -54,8 +54,9 @@ async function main(): Promise<number> {
   if (etcd === undefined) return 1;
   // An episode that ends stops its servers, and removes their files.
   const interrupt = new AbortController();
-  if (!values.record)
+  if (!values.record) {
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => interrupt.abort());
+  }
   const plan: Plan = {
     signal: interrupt.signal,
     etcd,

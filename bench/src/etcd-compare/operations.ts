@@ -50,6 +50,11 @@ export function onlyReads(txn: Message): boolean {
   return kinds.every((kind) => requestsIn({ request_txn: txn }, kind).length === 0);
 }
 
+/** Whether a transaction has no comparison and no operation, except for transactions like itself. */
+export function namesNoKey(txn: Message): boolean {
+  return !JSON.stringify(txn).includes('"key"');
+}
+
 function branchesOf(operation: Message): Message[][] {
   const { success, failure } = messageOf(operation["request_txn"]);
   return [success, failure].map((branch) => listOf(branch).map(messageOf));

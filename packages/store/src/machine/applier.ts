@@ -75,8 +75,9 @@ export class Applier {
     const { alarms } = this.state.admin;
     if (alarms.length === 0) return;
     const isBarred = step.caller !== undefined && step.kind !== "administer";
-    if (isBarred && alarms.some(({ kind }) => kind === "corrupt"))
+    if (isBarred && alarms.some(({ kind }) => kind === "corrupt")) {
       throw new RaftError("corrupt", "");
+    }
     if (this.#isOverQuota && mayGrow(step)) throw new RaftError("quota_exceeded", "");
   }
 
