@@ -7,6 +7,7 @@ import { eventsOf, Watching } from "./watching.ts";
 let group: Group;
 beforeAll(async () => {
   group = await startGroup(3);
+  await Promise.all(group.members.map(({ server }) => server.ready));
 });
 afterAll(() => group.close());
 
@@ -43,6 +44,21 @@ test("a transaction that fails does so on every member", async () => {
       header: { revision },
     });
   }
+});
+
+test("a follower has the leader renew a lease and tell its time, without an entry", async () => {
+  const [leader, follower] = await cast();
+  const leases = follower.client(Lease);
+  const { ID } = await leader.client(Lease).leaseGrant({ TTL: 600n });
+  const before = leader.store.replica.status();
+  const renewals = leases.leaseKeepAlive();
+  renewals.send({ ID });
+  expect(await renewals.next()).toMatchObject({ ID, TTL: 600n });
+  expect(await leases.leaseTimeToLive({ ID })).toMatchObject({ grantedTTL: 600n });
+  const after = leader.store.replica.status();
+  // An election may come between, with an entry of its own.
+  expect(after.commitIndex - before.commitIndex).toBeLessThanOrEqual(after.term - before.term);
+  renewals.cancel();
 });
 
 test("a lease outlasts its leader, and a watch resumes at a member that has missed events", async () => {

@@ -30,6 +30,7 @@ let group: Group;
 let kv: Client<typeof KV>;
 beforeAll(async () => {
   group = await startGroup();
+  await group.members[0]?.server.ready;
   kv = group.client(KV);
 });
 afterAll(() => group.close());
