@@ -81,20 +81,6 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
-    name: "previous values at the compacted revision",
-    explains: ({ etcd, quorate }) => {
-      const watches = Object.entries(messageOf(quorate["watches"])).map(([id, items]) => {
-        const theirs = messageOf(etcd["watches"])[id];
-        return [
-          id,
-          isDeepStrictEqual(items, theirs) ? items : withoutFirstPrevious(items),
-        ] as const;
-      });
-      return isDeepStrictEqual(etcd, { ...quorate, watches: Object.fromEntries(watches) });
-    },
-    diverges: false,
-  },
-  {
     name: "compacting to revision 0 again",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "Compact") &&
@@ -193,16 +179,6 @@ function isCall(step: Step, method: string): boolean {
 
 function says({ answer, error }: Outcome, words: string): boolean {
   return textOf(error?.["message"] ?? answer?.["cancel_reason"]).includes(words);
-}
-
-/** The events of a watch, without previous values in those of its first revision. */
-function withoutFirstPrevious(events: Json): Json {
-  const revisionOf = (event: Json): Json => messageOf(messageOf(event)["kv"])["mod_revision"];
-  const first = revisionOf(listOf(events)[0]);
-  return listOf(events).map((event) => {
-    const { prev_kv: _previous, ...rest } = messageOf(event);
-    return first !== undefined && revisionOf(event) === first ? rest : event;
-  });
 }
 
 /** Takes something out of the answer to a range. */

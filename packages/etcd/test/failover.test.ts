@@ -79,10 +79,17 @@ test("a lease outlasts its leader, and a watch resumes at a member that has miss
   renewals.cancel();
 });
 
-test("without a majority, serializable reads and watches work, and a write is not called unavailable", async () => {
-  const [leader, alone, other] = await cast();
+test("without a majority, serializable reads and watches work, and no logged write is unavailable", async () => {
+  const [alone, ...others] = await cast();
   const startRevision = revisionOf(await alone.client(KV).put(pair("alone", "last")));
-  await Promise.all([leader.stop(), other.stop()]);
+  await Promise.all(others.map((member) => member.stop()));
+  const hasty = alone.client(KV, { "grpc-timeout": "100m" });
+  const { lastIndex } = alone.store.replica.status();
+  const written = await outcomeOf(hasty.put(pair("alone", "perhaps")));
+  // If it has stepped down by now, the write is in no log, and may be repeated.
+  const isLogged = alone.store.replica.status().lastIndex > lastIndex;
+  expect(written).toMatch(isLogged ? /^(4|9) / : /^(4|9|14) /);
+
   const kv = alone.client(KV);
   const local = { ...keys("alone"), serializable: true };
   expect((await kv.range(local)).kvs.map(shown)).toEqual(["alone=last"]);
@@ -92,14 +99,10 @@ test("without a majority, serializable reads and watches work, and a write is no
   await stream.create({ ...keys("alone"), startRevision });
   expect(eventsOf(await stream.next())).toEqual(["alone=last"]);
 
-  const hasty = alone.client(KV, { "grpc-timeout": "100m" });
   const calls = [
     hasty.range(keys("alone")),
     hasty.txn({ success: [step.get(local)], failure: [step.get(keys("alone"))] }),
     hasty.txn({ compare: [keys("alone")] }),
-    hasty.put(pair("alone", "perhaps")),
   ];
-  const outcomes = await Promise.all(calls.map(outcomeOf));
-  expect(outcomes).not.toContain("ok");
-  expect(outcomes.at(-1)).not.toMatch(/^14 /);
+  expect(await Promise.all(calls.map(outcomeOf))).not.toContain("ok");
 });

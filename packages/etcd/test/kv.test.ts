@@ -250,7 +250,8 @@ describe("compaction", () => {
     for (const revision of [tiny, 0n, now - 1n, now]) {
       expect(await outcomeOf(kv.compact({ revision }))).toBe(compacted);
     }
-    for (const revision of [now + 1n, huge])
+    for (const revision of [now + 1n, huge]) {
       expect(await outcomeOf(kv.compact({ revision }))).toBe(future);
+    }
   });
 });

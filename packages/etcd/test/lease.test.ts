@@ -39,11 +39,13 @@ describe("granting", () => {
   });
 
   test("a lease lasts from one and a half election timeouts to nine billion seconds", async () => {
-    for (const TTL of [tiny, 0n, 1n])
+    for (const TTL of [tiny, 0n, 1n]) {
       expect(await leases.leaseGrant({ TTL })).toMatchObject({ TTL: 1n });
+    }
     expect(await leases.leaseGrant({ TTL: 9_000_000_000n })).toMatchObject({ TTL: 9_000_000_000n });
-    for (const TTL of [9_000_000_001n, huge])
+    for (const TTL of [9_000_000_001n, huge]) {
       expect(await outcomeOf(grant(TTL))).toBe("11 too large lease TTL");
+    }
   });
 });
 

@@ -128,10 +128,12 @@ describe("comparisons", () => {
     for (const [name, operand] of Object.entries(operands)) {
       const value = actual[name as keyof typeof actual];
       expect(await relations({ ...keys("c"), ...operand(value) })).toBe("=?");
-      for (const less of [value - 1n, tiny])
+      for (const less of [value - 1n, tiny]) {
         expect(await relations({ ...keys("c"), ...operand(less) })).toBe("≠>?");
-      for (const more of [value + 1n, huge])
+      }
+      for (const more of [value + 1n, huge]) {
         expect(await relations({ ...keys("c"), ...operand(more) })).toBe("≠<?");
+      }
     }
     expect(await relations({ ...keys("c"), ...valued("m") })).toBe("=?");
     expect(await relations({ ...keys("c"), ...valued("ma") })).toBe("≠<?");
@@ -169,8 +171,9 @@ describe("what a transaction does", () => {
     responses.flatMap(({ response }): [bigint, unknown][] => {
       expect(response.value?.header).toMatchObject({ clusterId: 0n, memberId: 0n, raftTerm: 0n });
       const revision = revisionOf(response.value ?? {});
-      if (response.case === "responseTxn")
+      if (response.case === "responseTxn") {
         return [[revision, response.value.succeeded], ...flat(response.value)];
+      }
       return [
         [
           revision,

@@ -45,8 +45,9 @@ describe("beginning and ending", () => {
   test("ids count from 0 and pass over those that the client has chosen, which are refused twice", async () => {
     const stream = new Watching(group);
     const ids: bigint[] = [];
-    for (const watchId of [1n, 0n, 0n, huge, -5n])
+    for (const watchId of [1n, 0n, 0n, huge, -5n]) {
       ids.push((await stream.create({ watchId })).watchId);
+    }
     expect(ids).toEqual([1n, 0n, 2n, huge, -5n]);
     expect(await stream.create({ watchId: 2n })).toMatchObject(
       refusal("mvcc: duplicate watch ID provided on the WatchStream"),
@@ -162,6 +163,17 @@ describe("events", () => {
     expect(await stream.next()).toMatchObject({ watchId: 0n, canceled: true, compactRevision: 0n });
   });
 
+  test("events have previous values only after the compacted revision", async () => {
+    await put("edge", "1");
+    const revision = await put("edge", "2");
+    await put("edge", "3");
+    await kv.compact({ revision });
+    const stream = new Watching(group);
+    await stream.create({ ...keys("edge"), startRevision: revision, prevKv: true });
+    const { events } = await stream.next();
+    expect(events.map(({ prevKv }) => shown(prevKv))).toEqual([undefined, "edge=2"]);
+  });
+
   test("a revision is in one response, or in fragments, and each header is one to resume after", async () => {
     const value = "v".repeat(30_000);
     const startRevision = await put("big/0", value);
@@ -188,8 +200,9 @@ describe("a slow reader", () => {
   test("holds up nobody, and then has all events before it is told of progress", async () => {
     const [slow, quick] = [new Watching(group), new Watching(group)];
     const ids = [1n, 2n, 3n, 4n];
-    for (const watchId of ids)
+    for (const watchId of ids) {
       await slow.create({ ...keys("slow"), watchId, progressNotify: true });
+    }
     await quick.create(keys("slow"));
     const revisions: bigint[] = [];
     for (let count = 0; count < 10; count++) {

@@ -9,10 +9,12 @@ import { eventOf, reasonOf, responseOf } from "./responses.ts";
 /** Events are gathered into responses up to this size, well below what clients accept by default. */
 const responseBytesMax = 1024 * 1024;
 
-/** What a client wants of a watch, besides the changes that the store selects. */
-export interface Wishes {
+/** How a watch is served, besides which changes the store selects for it. */
+export interface Terms {
   /** 0 for whatever comes next. */
   readonly startRevision: Revision;
+  /** That of the store when the watch began. */
+  readonly compactedRevision: Revision;
   readonly progressNotify: boolean;
   readonly fragment: boolean;
   /** Whether its filters leave out every kind of event. */
@@ -22,7 +24,7 @@ export interface Wishes {
 /** One watch of a stream: passes its changes on, one batch at a time. */
 export class Feed {
   readonly id: bigint;
-  readonly wishes: Wishes;
+  readonly terms: Terms;
   /** The revision in the header of its latest events. */
   newest: Revision = 0;
   /** Whether it has had no events since this was last set. */
@@ -31,11 +33,11 @@ export class Feed {
   readonly #node: EtcdNode;
   readonly #watch: RawWatch;
 
-  constructor(node: EtcdNode, id: bigint, watch: RawWatch, wishes: Wishes) {
+  constructor(node: EtcdNode, id: bigint, watch: RawWatch, terms: Terms) {
     this.#node = node;
     this.id = id;
     this.#watch = watch;
-    this.wishes = wishes;
+    this.terms = terms;
   }
 
   /**
@@ -51,7 +53,7 @@ export class Feed {
     try {
       for (let batch = await this.#watch.next(); batch; batch = await this.#watch.next()) {
         if (!this.isOpen) return;
-        if (batch.changes.length === 0 || this.wishes.isMute) continue;
+        if (batch.changes.length === 0 || this.terms.isMute) continue;
         this.newest = batch.revision;
         this.isQuiet = false;
         await outbox.send(this.#responsesOf(batch));
@@ -76,12 +78,10 @@ export class Feed {
   *#responsesOf(batch: WatchBatch): Generator<WatchResponse, undefined> {
     const node = this.#node;
     const bytesMax = Math.min(responseBytesMax, node.limits.requestBytesMax);
-    for (const { changes, revision, isFragment } of piecesOf(
-      batch,
-      bytesMax,
-      this.wishes.fragment,
-    )) {
-      const fields = { events: changes.map(eventOf), fragment: isFragment };
+    const { fragment, compactedRevision } = this.terms;
+    for (const { changes, revision, isFragment } of piecesOf(batch, bytesMax, fragment)) {
+      const events = changes.map((change) => eventOf(change, compactedRevision));
+      const fields = { events, fragment: isFragment };
       yield responseOf(node.header(revision), this.id, fields);
     }
   }

@@ -42,7 +42,7 @@ export class Progress {
       await sleep(intervalMs, undefined, { signal: this.#signal });
       const responses: WatchResponse[] = [];
       for (const feed of this.#feeds.values()) {
-        const isDue = feed.isOpen && feed.wishes.progressNotify && feed.isQuiet;
+        const isDue = feed.isOpen && feed.terms.progressNotify && feed.isQuiet;
         feed.isQuiet = true;
         const revision = isDue ? commonRevision([feed], node.store.revision) : undefined;
         if (typeof revision === "number") {
@@ -93,7 +93,7 @@ function commonRevision(feeds: Iterable<Feed>, asked: Revision): Revision | "beh
   let most = Infinity;
   for (const feed of feeds) {
     if (!feed.isOpen) continue;
-    if (feed.wishes.startRevision > asked) return "none";
+    if (feed.terms.startRevision > asked) return "none";
     least = Math.max(least, feed.newest);
     most = Math.min(most, feed.revision);
     if (most < least) return "behind";

@@ -1,4 +1,4 @@
-import type { RawChange } from "@quorate/store";
+import type { RawChange, Revision } from "@quorate/store";
 import { entryToWire } from "../api/bytes.ts";
 import { Code, type EtcdError } from "../api/errors.ts";
 import { type Event, Event_EventType as EventType } from "../proto/kv_pb.ts";
@@ -26,13 +26,17 @@ export function responseOf(
   };
 }
 
-/** A change as a message has it. */
-export function eventOf({ kind, entry, previous }: RawChange): Event {
+/**
+ * A change as a message has it. At `compactedRevision`, the store still has the previous key and etcd does
+ * not, which is how Kubernetes notices a watch from just before a compaction.
+ */
+export function eventOf({ kind, entry, previous }: RawChange, compactedRevision: Revision): Event {
+  const hasPrevious = previous !== undefined && entry.modRevision > compactedRevision;
   return {
     $typeName: "mvccpb.Event",
     type: kind === "put" ? EventType.PUT : EventType.DELETE,
     kv: entryToWire(entry),
-    prevKv: previous && entryToWire(previous),
+    prevKv: hasPrevious ? entryToWire(previous) : undefined,
   };
 }
 

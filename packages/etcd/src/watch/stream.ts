@@ -1,4 +1,4 @@
-import { endOfKeys, type KeyRange, type RawWatch, type Revision } from "@quorate/store";
+import { endOfKeys, type KeyRange, type RawWatch, type Revision, type View } from "@quorate/store";
 import { rangeFromWire } from "../api/bytes.ts";
 import type { Call, Sink } from "../api/call.ts";
 import { etcdError } from "../api/errors.ts";
@@ -71,14 +71,14 @@ export class WatchStream {
     const noPuts = request.filters.includes(Filter.NOPUT);
     const noDeletes = request.filters.includes(Filter.NODELETE);
     const only = noPuts ? "delete" : noDeletes ? "put" : undefined;
-    let revision: Revision;
+    let view: View;
     let watch: RawWatch;
     try {
       const store = await this.#node.enter(this.#call);
       const options = this.#node.options(this.#call);
       // What this member has, as in etcd: a watch needs no leader, and begins without a round trip.
-      ({ revision } = await this.#node.store.view({ ...options, consistency: "local" }));
-      const from = startRevision === 0 ? revision + 1 : startRevision;
+      view = await this.#node.store.view({ ...options, consistency: "local" });
+      const from = startRevision === 0 ? view.revision + 1 : startRevision;
       watch = await store.watch(
         { ...clipped(range), from, only, previous: request.prevKv },
         options,
@@ -92,8 +92,10 @@ export class WatchStream {
       return this.#refuse(flaw);
     }
     const { progressNotify, fragment } = request;
-    const wishes = { startRevision, progressNotify, fragment, isMute: noPuts && noDeletes };
-    return this.#begin(new Feed(this.#node, this.#idFor(request), watch, wishes), revision);
+    const { revision, compactedRevision } = view;
+    const isMute = noPuts && noDeletes;
+    const terms = { startRevision, compactedRevision, progressNotify, fragment, isMute };
+    return this.#begin(new Feed(this.#node, this.#idFor(request), watch, terms), revision);
   }
 
   #flawOf({ key, end = endOfKeys }: KeyRange, id: bigint): string | undefined {
@@ -116,7 +118,7 @@ export class WatchStream {
     this.#feeds.set(feed.id, feed);
     const created = this.#tell(feed.id, { created: true }, revision);
     feed.run(this.#outbox).catch(this.#fail);
-    if (feed.wishes.progressNotify && !this.#isNotifying) {
+    if (feed.terms.progressNotify && !this.#isNotifying) {
       this.#isNotifying = true;
       this.#progress.notify().catch(this.#fail);
     }
