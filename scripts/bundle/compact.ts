@@ -21,7 +21,7 @@ export function withoutBlanks(code: string): string {
   return compact;
 }
 
-/** A module of either kind with shorter statements and names. Classes keep theirs, which errors are known by. */
+/** Any module with shorter statements and names. Classes keep theirs, which errors are known by. */
 export function minified(code: string): string {
   const keepNames = { function: false, class: true };
   return printed(/^export /m.test(code) ? "library.mjs" : "library.cjs", code, {

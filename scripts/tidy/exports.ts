@@ -75,7 +75,7 @@ function refusedForm(node: ts.Node, path: string): string | undefined {
       return "export names, not *: the list of exports is the reader's table of contents";
     }
     if (node.moduleSpecifier !== undefined && !node.isTypeOnly && isBarrel(path)) {
-      return "only index.ts, clients.ts and testing.ts re-export";
+      return "only index.ts, internal.ts, clients.ts and testing.ts re-export";
     }
   }
   if (ts.isExportAssignment(node) && !path.endsWith(".config.ts")) {
@@ -98,5 +98,7 @@ function refusedForm(node: ts.Node, path: string): string | undefined {
 
 /** Whether `path` is a shipped file that should not re-export anything. */
 function isBarrel(path: string): boolean {
-  return /^packages\/[^/]+\/src\//.test(path) && !/\/(index|clients|testing)\.ts$/.test(path);
+  return (
+    /^packages\/[^/]+\/src\//.test(path) && !/\/(index|internal|clients|testing)\.ts$/.test(path)
+  );
 }

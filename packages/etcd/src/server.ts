@@ -2,9 +2,9 @@ import { NodeClock, RaftError } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { type Served, served } from "./api/call.ts";
 import type { EtcdNode } from "./api/node.ts";
-import { type EtcdServerOptions, limitsOf } from "./api/options.ts";
+import { type EtcdMemberOptions, type EtcdServerOptions, limitsOf } from "./api/options.ts";
 import { Standing } from "./api/standing.ts";
-import { openCallers } from "./auth/callers.ts";
+import { type Callers, openCallers } from "./auth/callers.ts";
 import { authService } from "./auth/service.ts";
 import { backupHandlers } from "./backup/service.ts";
 import { Calls } from "./calls/calls.ts";
@@ -92,18 +92,8 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     }),
     admit: (bytes) => quota.admit(bytes),
   };
-  const services: readonly Served[] = [
-    served(KV, kvService(node)),
-    served(Watch, watchService(node)),
-    served(Lease, leaseService(node)),
-    withUnknownRefusals(served(Lock, lockService(node))),
-    withUnknownRefusals(served(Election, electionService(node))),
-    served(Auth, authService(node, callers)),
-    served(Cluster, clusterService(node, roster, member)),
-    served(Maintenance, { ...maintenanceService(node, roster, quota), ...backupHandlers(node) }),
-    served(Health, healthService),
-  ];
-  const calls = new Calls({ methods: methodsOf(services), standing, limits, onError });
+  const methods = methodsOf(servicesOf(node, { callers, roster, quota, member }));
+  const calls = new Calls({ methods, standing, limits, onError });
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
     for (const part of parts.toReversed()) await part.close();
@@ -127,4 +117,26 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     await close();
     throw error;
   }
+}
+
+/** What some services need besides the node. */
+interface ServiceParts {
+  readonly callers: Callers;
+  readonly roster: Roster;
+  readonly quota: Quota;
+  readonly member: EtcdMemberOptions;
+}
+
+function servicesOf(node: EtcdNode, { callers, roster, quota, member }: ServiceParts): Served[] {
+  return [
+    served(KV, kvService(node)),
+    served(Watch, watchService(node)),
+    served(Lease, leaseService(node)),
+    withUnknownRefusals(served(Lock, lockService(node))),
+    withUnknownRefusals(served(Election, electionService(node))),
+    served(Auth, authService(node, callers)),
+    served(Cluster, clusterService(node, roster, member)),
+    served(Maintenance, { ...maintenanceService(node, roster, quota), ...backupHandlers(node) }),
+    served(Health, healthService),
+  ];
 }

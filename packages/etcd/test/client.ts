@@ -107,7 +107,7 @@ export class Connection {
       async next() {
         const next = await answers.next();
         if (next.done === true) throw new EtcdError(0, "the stream has ended");
-        return next.value as unknown;
+        return next.value;
       },
       [Symbol.asyncIterator]: () => answers,
     };

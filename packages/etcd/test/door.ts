@@ -1,5 +1,4 @@
 import { openStore } from "@quorate/node";
-import type { StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
 import { type Handlers, served } from "../src/api/call.ts";
 import { type EtcdServerOptions, limitsOf } from "../src/api/options.ts";
@@ -24,8 +23,9 @@ export async function openStage(stage: Stage = {}) {
     compact: async () => ({}),
     async watch(requests, _, sink) {
       for await (const { requestUnion } of requests) {
-        if (requestUnion.case === "cancelRequest")
+        if (requestUnion.case === "cancelRequest") {
           await sink.send({ watchId: requestUnion.value.watchId });
+        }
       }
     },
     ...stage,
@@ -36,7 +36,7 @@ export async function openStage(stage: Stage = {}) {
   const errors: unknown[] = [];
   const methods = methodsOf([served(KV, handlers), served(Watch, handlers)]);
   const calls = new Calls({ methods, standing, limits, onError: (error) => errors.push(error) });
-  const node = { store: store.raw as StoreMember, standing, limits };
+  const node = { store: store.raw, standing, limits };
   const door = new Door(
     calls,
     new Gateway(node, calls, { ...stage, metrics: async () => "up 1\n" }),

@@ -2,7 +2,6 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { createInterface } from "node:readline";
 import { text as textOf } from "node:stream/consumers";
-import type { StoreMember } from "@quorate/store";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Health } from "../src/proto/health_pb.ts";
 import { openStage, patiently } from "./door.ts";
@@ -106,7 +105,7 @@ test("a watch gives a line for each answer, until its client leaves", async () =
 });
 
 test("alarms fail the checks that do not exclude them", async () => {
-  const store = group.store.raw as StoreMember;
+  const store = group.store.raw;
   const alarm = { kind: "corrupt", member: "1" } as const;
   await store.administer({ kind: "raise", alarm });
   const paths = [
@@ -149,12 +148,14 @@ test("web pages cannot write, unless their origin and their name are allowed", a
     hostNames: ["good.test"],
   });
   const put = (headers: Record<string, string>) => ask(`${url}/v3/kv/put`, "{}", headers);
-  for (const origin of ["https://bad.test", "null", url])
+  for (const origin of ["https://bad.test", "null", url]) {
     expect(await put({ origin })).toMatch(/^403/);
+  }
   expect(await put({ host: "bad.test:2379" })).toMatch(/^421/);
   expect(tokens).toEqual([]);
-  for (const host of ["good.test:1", "localhost", "[::1]:1"])
+  for (const host of ["good.test:1", "localhost", "[::1]:1"]) {
     await put({ host, authorization: host });
+  }
   expect(tokens).toEqual(["good.test:1", "localhost", "[::1]:1"]);
   const headers = { ":method": "POST", ":path": "/v3/kv/put", origin: "https://good.test" };
   const stream = connect().session.request(headers).end();

@@ -63,7 +63,7 @@ export async function startGroup(count = 1, options: GroupOptions = {}): Promise
     );
   };
   const members = await Promise.all([...cluster.keys()].map(start));
-  const first = (): Member => members[0] as Member;
+  const first = (): Member => firstOf(members);
   await Promise.all(members.map(({ store }) => store.raw.range({ key: "\0" })));
   return {
     members,
@@ -77,7 +77,7 @@ export async function startGroup(count = 1, options: GroupOptions = {}): Promise
     async leader() {
       for (;;) {
         const running = members.filter(({ store }) => store.replica.status().state === "running");
-        await (running[0] as Member).store.raw.range({ key: "\0" });
+        await firstOf(running).store.raw.range({ key: "\0" });
         const found = running.find(({ store }) => store.replica.status().role === "leader");
         if (found !== undefined) return found;
       }
@@ -93,6 +93,11 @@ export async function startGroup(count = 1, options: GroupOptions = {}): Promise
       await rm(folder, { recursive: true, force: true });
     },
   };
+}
+
+function firstOf([first]: readonly Member[]): Member {
+  if (first === undefined) throw new Error("no member runs");
+  return first;
 }
 
 function memberOf(id: number, store: MemberStore, server: EtcdServer): Member {

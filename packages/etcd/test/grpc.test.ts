@@ -233,8 +233,8 @@ test("answers do not pile up for a client that has asked for many, and reads non
   ready.open();
   expect(await said.at(-1)).toBe("8 etcdserver: too many requests");
   expect(calls.bufferedBytes).toBeLessThan(1_200_000);
-  const [page] = await once(deaf.session.request({ ":path": "/metrics" }).resume(), "response");
-  expect(page).toMatchObject({ ":status": 429 });
+  const page = await once(deaf.session.request({ ":path": "/metrics" }).resume(), "response");
+  expect(page[0]).toMatchObject({ ":status": 429 });
   deaf.session.settings({ initialWindowSize: 65_535 });
   expect((await Promise.all(said))[0]).toBe("0");
 });

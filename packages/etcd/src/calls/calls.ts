@@ -26,7 +26,7 @@ export interface CallsOptions {
 
 /** After this many election timeouts without a leader, streams that need one are ended. */
 const leaderlessCountMax = 3;
-/** How much larger than `requestBytesMax` a message may be that is still read, and refused in etcd's words. */
+/** A message may exceed `requestBytesMax` by so much, and is still read, to be refused in etcd's words. */
 const messageMarginBytes = 512 * 1024;
 
 /** All calls that are under way, whichever way they came. */

@@ -16,7 +16,7 @@ export interface Metadata extends Omit<Call, "signal"> {
 export interface Outlet {
   /** Sends a message of a stream. After false, it calls `onRoom` of the exchange once there is room again. */
   write(answer: Answer): boolean;
-  /** Ends the call: with a status if it has failed, with its only answer, or with nothing more. Comes once. */
+  /** Ends the call: with the status of a failure, with its only answer, or with nothing more. */
   finish(outcome: EtcdError | Answer | undefined): void;
   /** Stops reading requests, or carries on. */
   hold(isHeld: boolean): void;

@@ -79,8 +79,9 @@ export class Door {
     tls: EtcdTlsOptions | undefined,
     receive: (socket: Socket, commonName?: string) => void,
   ): Server {
-    if (tls === undefined)
+    if (tls === undefined) {
       throw new RaftError("invalid_options", "an https or unixs URL needs tls");
+    }
     const { versionMin = "TLSv1.2", onChange, ca, commonNameIsUser = false } = tls;
     this.#credentials ??= new TlsCredentials({ ...tls, versionMin }, { onChange });
     this.#credentials.start();

@@ -15,8 +15,9 @@ export interface Place {
 export function parsePlace(url: string): Place {
   const [, scheme = "http", rest = ""] = /^(?:(\w+):\/\/)?(.*)$/s.exec(url) ?? [];
   const isSecure = scheme.endsWith("s");
-  if (/^https?$/.test(scheme))
+  if (/^https?$/.test(scheme)) {
     return { scheme, isSecure, at: parseAddress(rest.replace(/\/$/, "")) };
+  }
   if (/^unixs?$/.test(scheme) && rest !== "") return { scheme, isSecure, at: rest };
   const message = `cannot listen at "${url}": give http://HOST:PORT, https://HOST:PORT or unix://PATH`;
   throw new RaftError("invalid_options", message);

@@ -64,9 +64,9 @@ export class Reception {
       start = Buffer.concat([start, chunk]);
       if (start.length < http2Start.length) return;
       forget();
-      if (start.toString("latin1", 0, http2Start.length) === http2Start)
+      if (start.toString("latin1", 0, http2Start.length) === http2Start) {
         this.#speakHttp2(arrival, start);
-      else this.#speakHttp1(arrival, start);
+      } else this.#speakHttp1(arrival, start);
     };
     this.#silent.add(socket.on("data", onData).on("close", forget));
   }
@@ -76,8 +76,9 @@ export class Reception {
     this.#isLeaving = true;
     for (const socket of this.#silent) socket.destroy();
     for (const connection of this.#ofHttp2) connection.leave();
-    for (const [socket, { channels }] of this.#ofHttp1)
+    for (const [socket, { channels }] of this.#ofHttp1) {
       if (channels.size === 0) socket.destroySoon();
+    }
   }
 
   /** Call it once all connections are closed. */
@@ -117,8 +118,9 @@ export class Reception {
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
     const { socket, method = "", url: target = "", headers } = request;
     const arrival = this.#ofHttp1.get(socket);
-    if (arrival === undefined || arrival.channels.size >= pipelineCountMax)
+    if (arrival === undefined || arrival.channels.size >= pipelineCountMax) {
       return void socket.destroy();
+    }
     const { client, mayCall, channels } = arrival;
     const channel = new Http1Channel(
       request,

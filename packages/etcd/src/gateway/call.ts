@@ -65,9 +65,9 @@ class JsonCall implements ChannelListener, Outlet {
   onEnd(): void {
     const { exchange } = this;
     if (!exchange.wantsRequests) return;
-    if (this.#reader.partBytes > 0)
+    if (this.#reader.partBytes > 0) {
       exchange.end(new EtcdError(Code.invalidArgument, "unexpected EOF"));
-    else if (exchange.method.takesStream) exchange.onLastRequest();
+    } else if (exchange.method.takesStream) exchange.onLastRequest();
     else this.#take("{}");
   }
 

@@ -35,8 +35,9 @@ export class ObjectReader {
     for (let at = 0; at < chunk.length; at++) {
       const byte = chunk[at] ?? 0;
       if (this.#depth === 0 && byte !== open) {
-        if (byte > 0x20)
+        if (byte > 0x20) {
           throw new EtcdError(Code.invalidArgument, "a request is an object of JSON");
+        }
         start = at + 1;
       } else if (this.#ends(byte)) {
         this.#keep(chunk, start, at + 1);
@@ -67,7 +68,7 @@ export class ObjectReader {
   }
 }
 
-/** Parses a request. Fields may have either of their names; unknown ones are ignored. Throws an `EtcdError`. */
+/** Parses a request. Fields have either of their names; unknown ones are ignored. Throws an `EtcdError`. */
 export function parseRequest(schema: DescMessage, json: string): Message {
   try {
     // Ids come as numbers too, and have more digits than a double holds.

@@ -23,7 +23,8 @@ const scalars: Partial<Record<ScalarType, fc.Arbitrary<unknown>>> = {
 };
 
 function valuesOf(field: DescField, depth: number): fc.Arbitrary<unknown> {
-  let one = field.enum === undefined ? scalars[field.scalar as ScalarType] : fc.nat(3);
+  let one = field.scalar === undefined ? undefined : scalars[field.scalar];
+  if (field.enum !== undefined) one = fc.nat(3);
   if (field.message !== undefined) one = answersOf(field.message, depth + 1);
   if (one === undefined) throw new Error(`the encoder was not made for ${field.toString()}`);
   return field.fieldKind === "list" ? fc.array(one, { maxLength: 3 }) : one;

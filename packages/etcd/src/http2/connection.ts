@@ -185,13 +185,15 @@ export class Connection implements StreamHost {
     if (bytes === 0) throw new ConnectionError(Reason.protocol, "a window grows by nothing");
     if (id !== 0) return this.#streamOf(id)?.onWindow(bytes);
     this.sendWindow += bytes;
-    if (this.sendWindow > int31Max)
+    if (this.sendWindow > int31Max) {
       throw new ConnectionError(Reason.flowControl, "a window is too wide");
+    }
   }
 
   #onWritten(): void {
-    if (this.#socket.isPaused() && this.writer.backlogBytes <= backlogBytesMax)
+    if (this.#socket.isPaused() && this.writer.backlogBytes <= backlogBytesMax) {
       this.#socket.resume();
+    }
     this.#giveTurns();
   }
 

@@ -58,8 +58,9 @@ export class HeaderDecoder {
       const field = this.#field();
       const { name } = field;
       bytes += sizeOf(field);
-      if (bytes > headerBytesMax)
+      if (bytes > headerBytesMax) {
         throw new ConnectionError(Reason.calm, "the headers are too large");
+      }
       const isNew = headers[name] === undefined;
       if (!name.startsWith(":")) hasPlain = true;
       else if (hasPlain || !isNew) isSound = false;

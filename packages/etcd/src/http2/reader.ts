@@ -52,8 +52,9 @@ export class FrameReader {
     }
     while (this.#phase !== "preface" && bytes.length - at >= headBytes) {
       const length = bytes.readUIntBE(at, 3);
-      if (length > frameBytesMax)
+      if (length > frameBytesMax) {
         throw new ConnectionError(Reason.frameSize, "a frame is too large");
+      }
       if (at + headBytes + length > bytes.length) break;
       this.#join(frameAt(bytes, at, length));
       at += headBytes + length;
@@ -63,8 +64,9 @@ export class FrameReader {
 
   #join(frame: Frame): void {
     const { type, flags, id, content } = frame;
-    if (this.#phase === "settings" && type !== FrameType.settings)
+    if (this.#phase === "settings" && type !== FrameType.settings) {
       throw wrong("settings come first");
+    }
     this.#phase = "open";
     const begun = this.#begun;
     const isLast = (flags & Flag.endHeaders) !== 0;
@@ -74,12 +76,14 @@ export class FrameReader {
       else this.#begun = { first: frame, parts: [content], bytes: content.length };
       return;
     }
-    if (type !== FrameType.continuation || id !== begun.first.id)
+    if (type !== FrameType.continuation || id !== begun.first.id) {
       throw wrong("headers are cut off");
+    }
     // With the head, so that empty frames come to an end too.
     begun.bytes += headBytes + content.length;
-    if (begun.bytes > headerBytesMax)
+    if (begun.bytes > headerBytesMax) {
       throw new ConnectionError(Reason.calm, "the headers are too large");
+    }
     begun.parts.push(Buffer.from(content));
     if (!isLast) return;
     this.#begun = undefined;
@@ -109,8 +113,9 @@ function frameAt(bytes: Buffer, at: number, length: number): Frame {
 }
 
 function hasRightLength(type: number, flags: number, length: number): boolean {
-  if (type === FrameType.settings)
+  if (type === FrameType.settings) {
     return (flags & Flag.ack) === 0 ? length % 6 === 0 : length === 0;
+  }
   return type === FrameType.goAway ? length >= 8 : length === (fixedLengths[type] ?? length);
 }
 

@@ -56,8 +56,9 @@ export class Stream implements Channel {
 
   /** The same, with headers that are encoded. They must fit one frame. */
   begin(headers: Buffer): void {
-    if (!this.#isClosed)
+    if (!this.#isClosed) {
       this.#host.writer.add(FrameType.headers, Flag.endHeaders, this.id, headers);
+    }
   }
 
   write(bytes: Buffer): boolean {

@@ -43,8 +43,9 @@ export async function tryHttp2(chunks: readonly Uint8Array[]): Promise<void> {
   const { count, bufferedBytes } = calls;
   await calls.close();
   if (errors.length > 0) throw errors[0];
-  if (count !== 0 || bufferedBytes !== 0)
+  if (count !== 0 || bufferedBytes !== 0) {
     throw new Error(`${count} calls hold ${bufferedBytes} bytes`);
+  }
 }
 
 /** The transactions in the body of a call of gRPC. Throws `malformed` where a client would be refused. */
