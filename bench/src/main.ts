@@ -7,6 +7,7 @@ import { measureCoreCatchUp } from "./core-catch-up.ts";
 import { measureCoreThroughput } from "./core-throughput.ts";
 import { measureCounts } from "./counts/count-figures.ts";
 import { measureElections } from "./elections.ts";
+import { measureEtcd } from "./etcd/measure-etcd.ts";
 import { measureFailover } from "./failover.ts";
 import { type Figure, formatFigures, formatPeers } from "./figure.ts";
 import { measureCoreRecorder, measureWholeOverheads } from "./overheads.ts";
@@ -30,6 +31,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                             [--growth] [--store] [--locks] [--typed]
                             [--peers [--door] [--only NAME,...]]
                             [--minutes N] [--record] [--json FILE] [--dir DIR]
+       npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --history
        npm run bench -- --charts [--json FILE]...
 
@@ -49,6 +51,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                first, and takes turns with them
   --door       with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
+  --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
   --record     adds a line with the ratios and counts to bench/history/landings.jsonl
   --history    only shows the counts of the last lines there side by side, and marks what got worse
   --charts     only draws the charts of docs/charts from the JSON file, or from several
@@ -110,6 +113,7 @@ async function main(): Promise<void> {
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
       door: { type: "boolean", default: false },
+      etcd: { type: "boolean", default: false },
       only: { type: "string" },
       record: { type: "boolean", default: false },
       charts: { type: "boolean", default: false },
@@ -131,12 +135,9 @@ async function main(): Promise<void> {
     drawCharts(values.json.map(readReport), chartsPath, console.log);
     return;
   }
-  const choice = choiceOf(values);
-  const parts = values.peers
-    ? await measureBeside(choice)
-    : [{ figures: await measureAlone(choice), missing: [] }];
+  const parts = await measureChosen(values);
   const figures = parts.flatMap((part) => part.figures);
-  console.log(values.peers ? formatBeside(parts) : formatFigures(figures));
+  console.log(values.peers || values.etcd ? formatBeside(parts) : formatFigures(figures));
   const missing = parts.flatMap((part) => part.missing);
   for (const { name, reason } of missing) console.log(`missing: ${name}: ${reason}`);
   const path = values.json.at(-1) ?? "";
@@ -170,7 +171,17 @@ function showHistory(): void {
 interface Values extends Omit<Choice, "minutes" | "only"> {
   readonly only?: string;
   readonly peers: boolean;
+  readonly etcd: boolean;
   readonly minutes: string;
+}
+
+async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
+  if (values.etcd) {
+    return [await withRunDir(values.dir, (dir) => measureEtcd(dir, values.quick, console.error))];
+  }
+  const choice = choiceOf(values);
+  if (values.peers) return measureBeside(choice);
+  return [{ figures: await measureAlone(choice), missing: [] }];
 }
 
 /** Decides what to measure: by default, the core, the whole product and the counts. */

@@ -5,7 +5,14 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node/testing";
-import type { PeerProgram } from "../peers/peer-builds.ts";
+import type { PeerBuild, PeerProgram } from "../peers/peer-builds.ts";
+
+/** The real etcd. */
+export const etcdBuild: PeerBuild = {
+  folder: "etcd-3.6",
+  command: ["go", "build", "-p", "1", "-o", "../dist/go/etcd-3.6", "."],
+  program: "dist/go/etcd-3.6",
+};
 
 /** `quorate etcd`, from the bundle. */
 export const quorateProgram: PeerProgram = {
@@ -38,9 +45,14 @@ export class Group {
   }
 
   /** Resolves when all members are ready. Tries again if somebody else took one of the ports. */
-  static async start(program: PeerProgram, size: number, flags: readonly string[]): Promise<Group> {
+  static async start(
+    program: PeerProgram,
+    size: number,
+    flags: readonly string[],
+    dir: string = tmpdir(),
+  ): Promise<Group> {
     for (let attempt = 1; ; attempt++) {
-      const group = await Group.#launch(program, size, flags);
+      const group = await Group.#launch(program, size, flags, dir);
       const failure = await Promise.race([
         Promise.all(group.#members.map(({ ready }) => ready)).then(() => undefined),
         ...group.#members.map(({ ended }) => ended),
@@ -60,8 +72,9 @@ export class Group {
     program: PeerProgram,
     size: number,
     flags: readonly string[],
+    dir: string,
   ): Promise<Group> {
-    const folder = await mkdtemp(join(tmpdir(), "quorate-compare-"));
+    const folder = await mkdtemp(join(dir, "quorate-compare-"));
     const ports = await freePorts(2 * size);
     const urls = ports.map((port) => `http://127.0.0.1:${port}`);
     const cluster = urls.slice(size).map((url, index) => `m${index}=${url}`);
@@ -80,6 +93,11 @@ export class Group {
         ]),
       );
     return new Group(ports.slice(0, size), members, folder);
+  }
+
+  /** The ids of the members' processes. */
+  get pids(): readonly number[] {
+    return this.#members.flatMap(({ child }) => child.pid ?? []);
   }
 
   /** The last words of a member that has ended, or does so within `ms`. */

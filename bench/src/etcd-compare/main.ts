@@ -1,8 +1,8 @@
 import { isDeepStrictEqual, parseArgs } from "node:util";
-import { buildPeers, type PeerBuild, type PeerProgram } from "../peers/peer-builds.ts";
+import { buildPeers, type PeerProgram } from "../peers/peer-builds.ts";
 import { Coverage } from "./coverage.ts";
 import { describe, type Episode, type Plan, runEpisode } from "./episode.ts";
-import { quorateProgram } from "./group.ts";
+import { etcdBuild, quorateProgram } from "./group.ts";
 import { recordedSeeds, saveRecording } from "./recording.ts";
 
 const usage = `Usage: npm run etcd:compare -- [options]
@@ -18,12 +18,6 @@ episode on fresh stores. Needs Go, and the network for the first build, unless -
   --self       compare etcd with a second etcd, to check the comparison
   --verbose    show every request, and etcd's answer
   --record     replace the answers that \`npm test\` compares with`;
-
-const etcdBuild: PeerBuild = {
-  folder: "etcd-3.6",
-  command: ["go", "build", "-p", "1", "-o", "../dist/go/etcd-3.6", "."],
-  program: "dist/go/etcd-3.6",
-};
 
 /** After so many, more would only bury the first. */
 const differenceCountMax = 10;
