@@ -14,9 +14,10 @@ export interface PlainAnswer {
 export async function plainRequest(
   url: string,
   options: RequestOptions = {},
+  body?: string,
 ): Promise<PlainAnswer> {
   const send = url.startsWith("https:") ? secureRequest : request;
-  const sent = send(url, { agent: false, ...options }).end();
+  const sent = send(url, { agent: false, ...options }).end(body);
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   return { status: response.statusCode, headers: response.headers, body: await buffer(response) };
 }

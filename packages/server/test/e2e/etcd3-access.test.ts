@@ -8,6 +8,9 @@ import { SecretFiles } from "../secret-files.ts";
 import { connected } from "../served-store.ts";
 import { until } from "../until.ts";
 
+/** Of `secret`, at the lowest cost: the nodes of tests do not optimize their code. */
+const hashedPassword = btoa("$2a$04$HcN8jvODqs1Bwq6yRfdsl.1WS81TyH9sPo0S6lPUSSJIKmTTqMmRq");
+
 test("roles hold at three nodes and both doors, for passwords and for certificates", async () => {
   const [authority, files] = [await Authority.create(), await SecretFiles.create()];
   const { ca } = authority;
@@ -41,12 +44,20 @@ test("roles hold at three nodes and both doors, for passwords and for certificat
     return client;
   };
 
+  const tls = { ca, ...(await authority.issue("ann")) };
+  const askInJson = async (path: string, request: object): Promise<string> => {
+    const url = `https://${hosts[0]}/v3/${path}`;
+    const { body } = await plainRequest(url, { ...tls, method: "POST" }, JSON.stringify(request));
+    return body.toString();
+  };
+
   const root = await clientOf("root");
   await root.auth.userAdd({ name: "root", options: { no_password: true } });
   await root.user("root").addRole("root");
   const shop = await root.role("shop").create();
   await shop.grant({ permission: "Readwrite", range: root.range({ prefix: "shop/" }) });
-  await (await root.user("ann").create("secret")).addRole(shop);
+  await askInJson("auth/user/add", { name: "ann", hashedPassword });
+  await root.user("ann").addRole(shop);
   await root.auth.authEnable();
   expect((await root.getUsers()).map(({ name }) => name)).toEqual(["ann", "root"]);
 
@@ -56,10 +67,11 @@ test("roles hold at three nodes and both doors, for passwords and for certificat
   const stranger = await clientOf("stranger");
   await expect(stranger.get("shop/a").exec()).rejects.toThrow(EtcdPermissionDeniedError);
   // This ends her token, and her client logs in again.
-  await root.user("ann").setPassword("secret");
+  await root.auth.authDisable();
+  await root.auth.authEnable();
+  for (const host of hosts) await (await clientOf("root", { hosts: host })).getUsers();
   expect(await ann.getAll().prefix("shop/").count()).toBe(3);
 
-  const tls = { ca, ...(await authority.issue("ann")) };
   const store = await connected(
     cluster.endpoints.map((url) => url.replace("http:", "https:")),
     { tls },
@@ -67,9 +79,5 @@ test("roles hold at three nodes and both doors, for passwords and for certificat
   await store.put("shop/pears", 2);
   await expect(store.get("other")).rejects.toMatchObject({ code: "permission_denied" });
   expect(await (await clientOf("ann")).get("shop/pears").number()).toBe(2);
-  const json = await plainRequest(`https://${hosts[0]}/v3/lease/leases`, {
-    ...tls,
-    method: "POST",
-  });
-  expect(json.body.toString()).toContain("user name is empty");
+  expect(await askInJson("lease/leases", {})).toContain("user name is empty");
 });
