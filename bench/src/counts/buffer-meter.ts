@@ -34,4 +34,6 @@ export const collectionFlags: readonly string[] = [
   "--expose-gc",
   "--min-semi-space-size=256",
   "--max-semi-space-size=256",
+  // Otherwise V8 collects by the clock, so a count that takes long on a busy machine would fail.
+  "--no-memory-reducer",
 ];
