@@ -17,8 +17,8 @@ import { LocalGroup } from "./local-group.ts";
 
 describe("the core", () => {
   test.each([
-    { perReady: 1, objectsMax: 108, bytesMax: 5800 },
-    { perReady: 64, objectsMax: 5.6, bytesMax: 510 },
+    { perReady: 1, objectsMax: 102, bytesMax: 5250 },
+    { perReady: 64, objectsMax: 4.2, bytesMax: 470 },
   ])("allocates little for an entry, $perReady per Ready", ({ perReady, objectsMax, bytesMax }) => {
     const { objects, bytes } = coreAllocations({ voters: 3, perReady });
     expect(objects).toBeLessThan(objectsMax);
