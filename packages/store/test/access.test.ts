@@ -330,6 +330,15 @@ describe("a member", () => {
     expect([watch.revision, store.status().watchCount, heard]).toEqual([2, 0, [false]]);
   });
 
+  test("answers a caller's write only once it has applied that itself", async () => {
+    const group = await Members.ready();
+    const [{ store }] = group.followers;
+    const seen = async (written: Promise<{ revision: number }>): Promise<number> =>
+      (await written).revision - store.revision;
+    expect(await group.done(seen(store.write(put("a"))))).toBe(1);
+    expect(await group.done(seen(store.as(anonymous).write(put("a"))))).toBe(0);
+  });
+
   test("answers a transaction that only reads without an entry", async () => {
     const group = await Members.ready();
     const [{ store }] = group.followers;

@@ -39,6 +39,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   #view: View | undefined;
   /** Stands for that of the state while a snapshot is being restored. */
   #lastAdmin: Admin | undefined;
+  #appliedIndex: LogIndex = 0;
   #isChanging = false;
   #isBlank = true;
   readonly snapshots: MemorySnapshots;
@@ -66,6 +67,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
 
   get format(): number {
     return this.#applier.state.format;
+  }
+
+  /** The last entry that it has applied. Snapshots and repeated commands may have taken it further. */
+  get appliedIndex(): LogIndex {
+    return this.#appliedIndex;
   }
 
   get admin(): Admin {
@@ -150,6 +156,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     this.#begin();
     const results: Uint8Array[] = [];
     for (const entry of entries) results.push(yield* this.#applier.apply(entry));
+    this.#appliedIndex = entries.at(-1)?.index ?? this.#appliedIndex;
     this.#settle();
     return results;
   }

@@ -47,6 +47,9 @@ export interface RawRead {
  * `AccessError` unless the caller may make them, and a watch ends with one at the first changes that the
  * caller may no longer read.
  *
+ * A write is answered once this member has applied it too, so that local reads and new watches here begin
+ * after it. Only a member that is far behind, or cut off just then, answers earlier: at half the deadline.
+ *
  * - Reading, comparing and watching keys need `read`, changing them `write`, and both with `previous`.
  * - To attach a key to a lease, to renew it or to revoke it needs `write` for all its keys; to list it or its
  *   keys, `read`.

@@ -1,4 +1,4 @@
-import type { RaftError } from "@quorate/core";
+import type { LogIndex, RaftError } from "@quorate/core";
 import { checkCallOptions } from "@quorate/runtime";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
@@ -57,6 +57,17 @@ export class Views {
     } catch (error) {
       throw expected(error).code === "unavailable" ? (this.#formats.refusal() ?? error) : error;
     }
+  }
+
+  /** Whether the command at `index` is known to have been applied here. */
+  hasApplied(index: LogIndex): boolean {
+    return this.#machine.appliedIndex >= index;
+  }
+
+  /** Waits until it has been, but gives up at half the time that is left, and without an error. */
+  async untilApplied(index: LogIndex, { left }: Patience): Promise<void> {
+    const options = { signal: left.signal, timeoutMs: left.timeoutMs / 2, atLeast: index };
+    await this.#group.catchUp({ ...options, consistency: "local" }).catch(expected);
   }
 
   /** The deadline of a call with `options`. */

@@ -20,6 +20,8 @@ interface Batch {
   readonly patience: Patience;
   /** A leader without memory refuses the entry if this is so. */
   readonly mayGrow: boolean;
+  /** Whether its callers are answered only once this member has applied it too. */
+  isAwaitedHere: boolean;
   readonly callers: { resolve(written: Written): void; reject(error: unknown): void }[];
 }
 
@@ -53,6 +55,7 @@ export class Writes {
       checkStep(step);
       const isAlone = options.idempotency !== undefined || returnsKeys(step);
       const batch = (isAlone ? undefined : this.#join(step, options)) ?? this.#begin(step, options);
+      batch.isAwaitedHere ||= step.caller !== undefined || step.kind === "administer";
       if (batch.callers.push({ resolve, reject }) === batchCountMax || isAlone) this.#flush();
     });
   }
@@ -76,7 +79,14 @@ export class Writes {
     const { timeoutMs = this.#options.callTimeoutMs } = options;
     const patience = this.#views.patience(options);
     writeStep(this.#writer, step);
-    this.#batch = { options, timeoutMs, patience, mayGrow: mayGrow(step), callers: [] };
+    this.#batch = {
+      options,
+      timeoutMs,
+      patience,
+      mayGrow: mayGrow(step),
+      isAwaitedHere: false,
+      callers: [],
+    };
     void Promise.resolve().then(() => this.#flush());
     return this.#batch;
   }
@@ -90,7 +100,8 @@ export class Writes {
     });
   }
 
-  async #send(command: Uint8Array, { options, patience, callers }: Batch): Promise<void> {
+  async #send(command: Uint8Array, batch: Batch): Promise<void> {
+    const { options, patience, callers } = batch;
     const { idempotency } = options;
     if (!this.#hasFormat) await this.#views.reach(0, patience);
     this.#hasFormat = true;
@@ -101,6 +112,8 @@ export class Writes {
     } = await (idempotency === undefined
       ? this.#proposer.inSession(command, patience)
       : this.#proposer.named(command, idempotency, patience));
+    if (batch.isAwaitedHere && !this.#views.hasApplied(index))
+      await this.#views.untilApplied(index, patience);
     const outcomes = decodeStoreResult(bytes);
     callers.forEach((caller, place) => {
       const outcome = at(outcomes, place);
