@@ -24,6 +24,8 @@ export interface Stream<Request, Answer> extends AsyncIterable<Answer> {
   next(): Promise<Answer>;
 }
 
+type Fields = Record<string, unknown>;
+
 type Caller<Method> = Method extends {
   readonly methodKind: infer Kind;
   readonly input: infer Input extends DescMessage;
@@ -52,7 +54,7 @@ export class Connection {
   /** The methods of `service`, which all send `metadata`. */
   client<Service extends DescService>(service: Service, metadata: Metadata = {}): Client<Service> {
     const callers = service.methods.map((method) => {
-      const call = (request: object = {}) => {
+      const call = (request: Fields = {}) => {
         const stream = this.#open(method, metadata);
         if (method.methodKind === "bidi_streaming") return stream;
         stream.send(request);
@@ -68,7 +70,7 @@ export class Connection {
     this.session.destroy();
   }
 
-  #open(method: DescMethod, metadata: Metadata): Stream<object, unknown> {
+  #open(method: DescMethod, metadata: Metadata): Stream<Fields, unknown> {
     const stream = this.session.request({
       ":method": "POST",
       ":path": `/${method.parent.typeName}/${method.name}`,

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DescService } from "@bufbuild/protobuf";
-import { type MemberStore, openStore, type StoreSettings } from "@quorate/node";
+import { type MemberStore, openStore, type OpenStoreOptions } from "@quorate/node";
 import { freePorts } from "@quorate/node/testing";
 import type { EtcdServerOptions } from "../src/api/options.ts";
 import { createEtcdServer, type EtcdServer } from "../src/server.ts";
@@ -10,7 +10,7 @@ import { type Client, Connection, type Metadata } from "./client.ts";
 
 /** How a group differs from the usual one. */
 export interface GroupOptions {
-  readonly store?: Partial<StoreSettings>;
+  readonly store?: Omit<OpenStoreOptions, "id" | "cluster" | "dataDir" | "inMemory">;
   readonly server?: Partial<EtcdServerOptions>;
 }
 
