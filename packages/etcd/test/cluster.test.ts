@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { awaitInvitation, openStore } from "@quorate/node";
 import { freePorts } from "@quorate/node/testing";
-import type { StoreMember } from "@quorate/store";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { nodeIdOf } from "../src/cluster/ids.ts";
 import { Cluster, KV, Maintenance } from "../src/proto/rpc_pb.ts";
@@ -136,7 +135,7 @@ test("a learner is moved, promoted once it is in step, and forgotten when it rem
   expect(promoted.members.at(-1)).toMatchObject({ ID, name: "new", isLearner: false });
 
   expect((await connection.client(Cluster).memberRemove({ ID })).members).toHaveLength(3);
-  const names = (): string[] => [...(group.store.raw as StoreMember).admin.notes.keys()];
+  const names = (): string[] => [...group.store.raw.admin.notes.keys()];
   expect(names()).toContain("etcd/sign/1");
   await vi.waitUntil(() => !names().some((name) => name.endsWith(`/${nodeIdOf(ID)}`)), patience);
 });
@@ -159,7 +158,7 @@ test("a cluster of one that adds a voter goes on alone until that has started an
   expect(store.replica.status().confState.voters).toHaveLength(2);
 });
 
-test("with a member down, changes that would leave no majority are refused, and it can be removed", async () => {
+test("with a member down, risky changes are refused, but not its removal", async () => {
   const cluster = group.client(Cluster);
   await group.members[2]?.stop();
   await vi.waitUntil(() => !group.store.replica.status().connected.includes(3), patience);

@@ -80,7 +80,7 @@ test("alarms are raised, listed by kind and cleared for any id, and answers have
   expect((await alarm()).alarms).toEqual([]);
 });
 
-test("a put beyond the quota raises the alarm, which stops growth everywhere until it is cleared", async () => {
+test("a put beyond the quota raises the alarm, which stops all growth until it is cleared", async () => {
   const [kv, other] = [group.client(KV), group.members[1] ?? group];
   expect(await outcomeOf(kv.put(pair("big", "x".repeat(quotaBytes))))).toBe(full);
   const { alarms } = await other.client(Maintenance).alarm();

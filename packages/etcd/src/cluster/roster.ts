@@ -19,8 +19,8 @@ export interface Listed {
 }
 
 /**
- * The members of a group in etcd's terms, as far as they are applied here. The group says who is a member, and
- * the store's notes add the rest. A node without notes has the id that it has in the group.
+ * The members of a group in etcd's terms, as far as they are applied here. The group says who is a member,
+ * and the store's notes add the rest. A node without notes has the id that it has in the group.
  */
 export class Roster {
   readonly clusterId: bigint;

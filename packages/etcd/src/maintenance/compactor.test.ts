@@ -36,7 +36,7 @@ test("a Compactor keeps the history of its period, and compacts once in each, or
   expect(long.state.compactions).toEqual(["6 at 186", "66 at 246", "126 at 306"]);
 });
 
-test("a Compactor keeps a number of revisions, and compacts every five minutes until it is closed", async () => {
+test("a Compactor keeps a number of revisions, every five minutes until it is closed", async () => {
   const { state, compactor, pass } = world({ revisionCount: 3 });
   await pass(12);
   compactor.close();

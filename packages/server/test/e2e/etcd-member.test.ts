@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, symlink } from "node:fs/promises";
+import { Cluster, KV, Maintenance } from "@quorate/etcd/internal";
 import { freePorts } from "@quorate/node/testing";
 import { expect, onTestFinished, test } from "vitest";
-import { Cluster, KV, Maintenance } from "../../../etcd/src/proto/rpc_pb.ts";
 import { gather } from "../../../etcd/test/backups.ts";
 import { Connection } from "../../../etcd/test/client.ts";
 import { startGroup } from "../../../etcd/test/group.ts";

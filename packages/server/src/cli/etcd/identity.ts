@@ -22,8 +22,8 @@ export interface Identity {
 const invitationMs = 20_000;
 
 /**
- * Finds out who this member is: its log says so or, at its first start, its flags or its cluster. Rejects with
- * a `CommandError` or a `RaftError`.
+ * Finds out who this member is: its log says so or, at its first start, its flags or its cluster. Rejects
+ * with a `CommandError` or a `RaftError`.
  */
 export async function identify(
   dataDir: string,

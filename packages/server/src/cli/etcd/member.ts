@@ -19,8 +19,8 @@ const segmentBytes = 64 * 1024 * 1024;
 const history = { countMax: Number.MAX_SAFE_INTEGER, bytesMax: Number.MAX_SAFE_INTEGER };
 
 /**
- * Runs the member that `given` describes. Resolves with an exit status of etcd: 0 if it was stopped or removed,
- * and 1 if it failed. Rejects with a `CommandError` if it cannot start.
+ * Runs the member that `given` describes. Resolves with an exit status of etcd: 0 if it was stopped or
+ * removed, and 1 if it failed. Rejects with a `CommandError` if it cannot start.
  */
 export async function runMember(given: Given): Promise<number> {
   const values = new Values(given.values);
@@ -81,6 +81,7 @@ async function planOf(values: Values, dataDir: string, self: NodeProcess): Promi
       listen: peers.listen,
       tls: peers.tls,
       tickMs,
+      leadsAlone: true,
       raft: { heartbeatTicks: 1, electionTimeoutTicks: Math.floor(electionMs / tickMs) },
       snapshotEveryCount,
       snapshotTailCount,

@@ -33,7 +33,7 @@ const ecdsaWithSha256 = hex("06082a8648ce3d040302");
 const ed25519 = hex("06032b6570");
 const commonName = hex("0603550403");
 
-/** A certificate without extensions or an end, as in RFC 5280, 4.1. Node.js can read these, but not make them. */
+/** A certificate without extensions or an end, as in RFC 5280, 4.1. Node.js cannot make one. */
 function selfSigned(key: KeyObject, digest: string | undefined, algorithmId: Buffer): SelfSigned {
   const algorithm = der(0x30, algorithmId);
   const name = der(0x30, der(0x31, der(0x30, commonName, der(0x0c, Buffer.from("quorate")))));

@@ -20,7 +20,7 @@ export function connectionRoom(
   return count;
 }
 
-/** The same for etcd's API: half of the files that the `httpCount` connections of the HTTP interface leave. */
+/** The same for etcd's API: half of the files that the `httpCount` connections of HTTP leave. */
 export function etcdConnectionRoom(
   httpCount = 0,
   fileCountMax: number = openFileCountMax(),
