@@ -14,7 +14,9 @@ import { outcomeOf, pair, patience } from "./shorthand.ts";
 let group: Group;
 
 beforeAll(async () => {
-  group = await startGroup(3);
+  // A busy machine must not cause elections: these tests are about who leads and who is connected.
+  const store = { raft: { electionTimeoutTicks: 60 } };
+  group = await startGroup(3, { store });
   await Promise.all(group.members.map(({ server }) => server.ready));
 });
 
