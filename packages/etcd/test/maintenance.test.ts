@@ -1,3 +1,4 @@
+import { blankAdmin, type StoreMember } from "@quorate/store";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import {
   AlarmRequest_AlarmAction as Action,
@@ -149,4 +150,13 @@ test("with access control, any user may look at the cluster, and only root may c
   expect(await outcomes({})).toEqual([nobody, nobody]);
   expect(await outcomes(ann)).toEqual([["ok"], ["7 permission denied"]]);
   expect((await outcomes(root)).flat().join()).not.toMatch(/denied|is empty/);
+});
+
+test("a member that has yet to apply the rules lets no stranger change the members", async () => {
+  const behind = vi
+    .spyOn(group.store.raw as StoreMember, "admin", "get")
+    .mockReturnValue(blankAdmin);
+  onTestFinished(() => behind.mockRestore());
+  const adding = group.client(Cluster).memberAdd({ peerURLs: [group.url], isLearner: true });
+  expect(await outcomeOf(adding)).toBe("3 user name is empty");
 });

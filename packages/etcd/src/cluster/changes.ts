@@ -6,6 +6,7 @@ import {
   type NodeId,
   RaftError,
 } from "@quorate/node";
+import { type Caller, checkRoot } from "@quorate/store";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
@@ -20,6 +21,12 @@ const turnMs = 50;
 
 /** The time that is left of a call, as the options of its next step. */
 export type Left = () => { readonly timeoutMs: number };
+
+/** Who asks for a change, and how long they wait. */
+export interface Asker {
+  readonly caller: Caller;
+  readonly left: Left;
+}
 
 /** A change as it is decided: what to ask of the group, and what to note before. */
 interface Decision {
@@ -45,14 +52,15 @@ export class MemberChanges {
   async add(
     urls: readonly string[],
     isLearner: boolean,
-    left: Left,
+    asker: Asker,
   ): Promise<{ readonly seat: Seat; readonly members: Listed[] }> {
+    const { left } = asker;
     const { peerUrls, address } = placeOf(urls);
     const seat = { id: this.#newId(peerUrls), name: "", peerUrls, isVoteDue: !isLearner };
     const id = nodeIdOf(seat.id);
     // Without a majority, this is said at once.
     if (this.#isStrict && !isLearner) checkGrowth(this.#roster.list(), this.#reached());
-    const view = await this.#change(left, (members) => {
+    const view = await this.#change(asker, (members) => {
       if (members.some(({ node }) => node === id)) throw etcdError("memberExists");
       checkVacant(members, peerUrls, address);
       if (isLearner && members.filter((one) => one.isLearner).length >= this.#learnerCountMax) {
@@ -66,7 +74,7 @@ export class MemberChanges {
     return { seat, members: await this.#after(view, left) };
   }
 
-  async remove(id: bigint, left: Left): Promise<Listed[]> {
+  async remove(id: bigint, asker: Asker): Promise<Listed[]> {
     const { replica } = this.#node;
     const known = this.#roster.list();
     const check = (members: readonly Listed[], leaver: Listed | undefined): void => {
@@ -78,7 +86,7 @@ export class MemberChanges {
     );
     const isSelf = id === this.#roster.ownId;
     try {
-      const view = await this.#change(left, (members) => {
+      const view = await this.#change(asker, (members) => {
         const leaver = found(members, id);
         check(members, leaver);
         if (!members.some((one) => one.votes && one !== leaver)) {
@@ -86,7 +94,7 @@ export class MemberChanges {
         }
         return { wish: { kind: "remove", id: leaver.node } };
       });
-      return isSelf ? this.#roster.list(view) : await this.#after(view, left);
+      return isSelf ? this.#roster.list(view) : await this.#after(view, asker.left);
     } catch (error) {
       // This member may learn of its removal before the leader has answered.
       if (!isSelf || replica.status().state !== "removed") throw error;
@@ -94,9 +102,10 @@ export class MemberChanges {
     }
   }
 
-  async update(id: bigint, urls: readonly string[], left: Left): Promise<Listed[]> {
+  async update(id: bigint, urls: readonly string[], asker: Asker): Promise<Listed[]> {
+    const { left } = asker;
     const { peerUrls, address } = placeOf(urls);
-    const view = await this.#change(left, (members) => {
+    const view = await this.#change(asker, (members) => {
       const member = found(members, id);
       const { node, name } = member;
       checkVacant(
@@ -113,13 +122,13 @@ export class MemberChanges {
     return this.#after(view, left);
   }
 
-  async promote(id: bigint, left: Left): Promise<Listed[]> {
+  async promote(id: bigint, { caller, left }: Asker): Promise<Listed[]> {
     // A learner that is in step needs a round trip or two, and nobody waits for one that is not.
     const briefly: Left = () => ({
       timeoutMs: Math.min(left().timeoutMs, 2 * this.#node.limits.electionMs),
     });
     try {
-      const view = await this.#change(briefly, (members) => {
+      const view = await this.#change({ caller, left: briefly }, (members) => {
         const { node, isLearner, name } = found(members, id);
         if (!isLearner) throw etcdError("memberNotLearner");
         if (name === "") throw etcdError("learnerNotReady");
@@ -134,12 +143,13 @@ export class MemberChanges {
 
   /** Decides on the members as they are now, and again if they change before the decision takes effect. */
   async #change(
-    left: Left,
+    { caller, left }: Asker,
     decide: (members: readonly Listed[]) => Decision,
   ): Promise<MembersView> {
     const { store, replica } = this.#node;
     for (;;) {
-      await store.readAdmin(left());
+      // The group itself knows nothing of users, and this member may have been behind.
+      checkRoot((await store.readAdmin(left())).access, caller);
       const view = replica.members.list();
       const { wish, note } = decide(this.#roster.list(view));
       await note?.();

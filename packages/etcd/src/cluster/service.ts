@@ -1,10 +1,10 @@
 import { RaftError } from "@quorate/node";
-import { checkCaller, checkRoot } from "@quorate/store";
+import { type Caller, checkCaller, checkRoot } from "@quorate/store";
 import type { Call, Handlers } from "../api/call.ts";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
 import type { Cluster, Member } from "../proto/rpc_pb.ts";
-import { type Left, MemberChanges } from "./changes.ts";
+import { type Asker, type Left, MemberChanges } from "./changes.ts";
 import type { Listed, Roster } from "./roster.ts";
 
 /** The service that lists members, for any user, and changes them, for those with the role `root`. */
@@ -18,10 +18,9 @@ export function clusterService(
     header: node.header(0),
     members: members.map(memberOf),
   });
-  const begin = async (call: Call): Promise<Left> => {
+  const begin = async (call: Call): Promise<Asker> => {
     const left = countdown(node.options(call).timeoutMs);
-    await requireRoot(node, call);
-    return left;
+    return { caller: await requireRoot(node, call), left };
   };
   return {
     async memberList({ linearizable }, call) {
@@ -41,13 +40,14 @@ export function clusterService(
   };
 }
 
-/** Fails if access is controlled, and the caller lacks the role `root`. Needs no leader. */
-export async function requireRoot(node: EtcdNode, call: Call): Promise<void> {
+/** The caller, who must have the role `root` by the rules that have been applied here. Needs no leader. */
+export async function requireRoot(node: EtcdNode, call: Call): Promise<Caller> {
   const caller = await node.callerOf(call);
   checkRoot(node.store.admin.access, caller);
+  return caller;
 }
 
-/** The same for a caller who has not logged in. */
+/** Fails if by those rules the caller is no user. */
 export async function requireUser(node: EtcdNode, call: Call): Promise<void> {
   const caller = await node.callerOf(call);
   checkCaller(node.store.admin.access, caller);
