@@ -86,6 +86,12 @@ test("a token ends with a new password, the user or the secret, and cannot be al
   expect(under(rules({ isEnabled: false }))).toBe(anonymous);
 });
 
+test("a token ends with a new password in a group that was restored from before the login", () => {
+  const token = member(rules()).logins.tokenFor(rules({ revision: 9 }), "ann", 60_000);
+  const restored = rules({ revision: 9 }, "another hash", 6);
+  expect(member(restored).logins.withToken(token, wait)).toBeUndefined();
+});
+
 test("no token counts before there is a secret, which a member catches up for", async () => {
   const imported = rules({ secret: "" });
   const { logins } = member(imported);

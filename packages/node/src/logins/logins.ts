@@ -63,7 +63,7 @@ export class Logins {
    */
   tokenFor(access: AccessRules, user: ByteString, ttlMs: number): string {
     const claims = { user, revision: access.revision, atMs: Date.now(), ttlMs };
-    return signLoginToken(claims, access.secret);
+    return signLoginToken(claims, keyOf(access, user));
   }
 
   /**
@@ -77,7 +77,8 @@ export class Logins {
       if (claims === undefined || access.secret === "") return undefined;
       const since = access.users.get(claims.user)?.revision ?? Infinity;
       const isValid =
-        since <= claims.revision && this.#tokens.use(token, claims, access.secret, Date.now());
+        since <= claims.revision &&
+        this.#tokens.use(token, claims, keyOf(access, claims.user), Date.now());
       // The same for all of a user's tokens: a write that is repeated after another login is the same write.
       return isValid ? { user: claims.user, since } : undefined;
     };
@@ -93,4 +94,9 @@ export class Logins {
     const isKnown = isOn ? revision <= access.revision : revision < access.revision;
     return isKnown ? access : this.#store.readAdmin(wait).then((admin) => admin.access);
   }
+}
+
+/** What signs the tokens of `user`. Revisions alone would not end them: a restored group repeats those. */
+function keyOf({ secret, users }: AccessRules, user: ByteString): ByteString {
+  return secret + (users.get(user)?.passwordHash ?? "");
 }
