@@ -145,7 +145,11 @@ export function storeCommandJson(data: Uint8Array): object {
   }
 }
 
+/** Leaves out secrets, and the hashes of passwords. */
 function stepJson(step: Step): object {
+  if (step.kind === "administer") {
+    return { ...step, change: { ...step.change, secret: undefined, passwordHash: undefined } };
+  }
   return step.kind === "write" ? { ...step, operation: operationJson(step.operation) } : step;
 }
 

@@ -1,7 +1,8 @@
 import type { Entry } from "@quorate/node";
+import { type AdminChange, encodeStoreCommand } from "@quorate/store";
 import { expect, test } from "vitest";
 import { encodeCommand } from "../../store/command.ts";
-import { renderEntry } from "./log-text.ts";
+import { entryJson, renderEntry } from "./log-text.ts";
 
 function command(data: Uint8Array): Entry {
   return { term: 2, index: 7, kind: "command", data };
@@ -15,4 +16,17 @@ test("renderEntry shows a command of the store, and the bytes of any other", () 
   expect(renderEntry(command(Buffer.from("alice -5")))).toBe(
     '    2/7 command, 8 bytes: "alice -5", not a command of this key-value store: its version is 97',
   );
+});
+
+test.each<AdminChange>([
+  { kind: "enable", secret: "hush" },
+  { kind: "fill-secret", secret: "hush" },
+  { kind: "add-user", user: "ann", passwordHash: "hush" },
+  { kind: "set-password", user: "ann", passwordHash: "hush" },
+])("neither text nor JSON shows what is secret in $kind", (change) => {
+  const entry = command(encodeStoreCommand([{ kind: "administer", change }]));
+  for (const shown of [renderEntry(entry), JSON.stringify(entryJson(entry))]) {
+    expect(shown).toContain(change.kind);
+    expect(shown).not.toContain("hush");
+  }
 });
