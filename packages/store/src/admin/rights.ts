@@ -64,12 +64,16 @@ function spansOf(rules: AccessRules, user: User, right: keyof Rights): Span[] {
   const permissions = user.roles
     .flatMap((role) => rules.roles.get(role) ?? [])
     .filter(({ may }) => may === right || may === "both")
+    // Older versions of etcd took permissions for no keys at all.
+    .filter((permission) => endOf(permission) > permission.key)
     .toSorted((one, other) => Number(one.key > other.key) - Number(one.key < other.key));
   const spans: Span[] = [];
   for (const permission of permissions) {
     const last = spans.at(-1);
     const to = endOf(permission);
-    if (last === undefined || last.to < permission.key) spans.push({ from: permission.key, to });
+    // No key is below this one, with which clients of etcd begin the range of all keys.
+    const from = permission.key === "\0" ? "" : permission.key;
+    if (last === undefined || last.to < from) spans.push({ from, to });
     else if (last.to < to) last.to = to;
   }
   return spans;
