@@ -234,6 +234,7 @@ test.each<[AdminChange[], string | undefined]>([
   [withRoot, undefined],
   [rulesFor(), "unauthenticated"],
   [[{ kind: "raise", alarm }], "quota_exceeded"],
+  [[{ kind: "raise", alarm: { ...alarm, kind: "corrupt" } }], "corrupt"],
 ])("a plain put after %j fails with %s", (changes, code) => {
   const { machine } = storeAfter(changes);
   const [result = new Uint8Array()] = machine.applyNow([entryOf(99, plainPut)]);

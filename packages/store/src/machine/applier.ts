@@ -4,9 +4,14 @@ import { checkCaller, checkRoot } from "../admin/rights.ts";
 import { decodeStoreCommand, mayGrow, type Step } from "../format/command.ts";
 import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
 import { Reader } from "../format/reader.ts";
-import { failureOf, type StepOutcome, writeStepOutcome } from "../format/result.ts";
+import {
+  failureOf,
+  type StepFailure,
+  type StepOutcome,
+  writeStepOutcome,
+} from "../format/result.ts";
 import { Writer } from "../format/writer.ts";
-import type { Caller } from "../model/admin.ts";
+import type { Alarm, Caller } from "../model/admin.ts";
 import { byteStringOf } from "../model/bytes.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
@@ -60,25 +65,25 @@ export class Applier {
   /** The result of a plain command that may not run. It cannot say who wants it. */
   #refusal({ kind }: PlainCommand): Uint8Array | undefined {
     const { admin, revision } = this.state;
-    if (!admin.access.isEnabled && !(kind === "put" && this.#isOverQuota)) return undefined;
-    const code = admin.access.isEnabled ? "anonymous" : "quota_exceeded";
+    let code: StepFailure["code"];
+    if (admin.access.isEnabled) code = "anonymous";
+    else if (this.#hasAlarm("corrupt")) code = "corrupt";
+    else if (kind === "put" && this.#hasAlarm("no-space")) code = "quota_exceeded";
+    else return undefined;
     writeStepOutcome(this.#results, { kind: "failed", revision, code });
     return this.#results.take();
   }
 
-  get #isOverQuota(): boolean {
-    return this.state.admin.alarms.some(({ kind }) => kind === "no-space");
+  #hasAlarm(kind: Alarm["kind"]): boolean {
+    return this.state.admin.alarms.some((alarm) => alarm.kind === kind);
   }
 
   /** Throws if an alarm forbids `step`. */
   #heedAlarms(step: Step): void {
-    const { alarms } = this.state.admin;
-    if (alarms.length === 0) return;
+    if (this.state.admin.alarms.length === 0) return;
     const isBarred = step.caller !== undefined && step.kind !== "administer";
-    if (isBarred && alarms.some(({ kind }) => kind === "corrupt")) {
-      throw new RaftError("corrupt", "");
-    }
-    if (this.#isOverQuota && mayGrow(step)) throw new RaftError("quota_exceeded", "");
+    if (isBarred && this.#hasAlarm("corrupt")) throw new RaftError("corrupt", "");
+    if (this.#hasAlarm("no-space") && mayGrow(step)) throw new RaftError("quota_exceeded", "");
   }
 
   /** Throws unless `caller` may take `step`. As in etcd, alarms come before the rights to keys. */
