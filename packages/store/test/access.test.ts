@@ -301,6 +301,21 @@ describe("a member", () => {
     expect(outcomes).toMatchObject(calls.map(() => ({ reason: { flaw: "anonymous" } })));
   });
 
+  test("that has applied the rules still has them after a crash, without a majority", async () => {
+    const group = await Members.ready();
+    await group.done(group.leader.store.write(put("a")));
+    await group.done(
+      Promise.all(rulesFor().map((change) => group.leader.store.administer(change))),
+    );
+    await group.run(1000);
+    const [{ id, disk }] = group.followers;
+    const left = disk.afterKill();
+    for (const { store } of group.all) await group.done(store.close());
+    const { store } = await group.start(id, {}, left);
+    const reading = store.as(anonymous).range({ key: "a" }, { consistency: "local" });
+    await expect(group.done(reading)).rejects.toMatchObject({ flaw: "anonymous" });
+  });
+
   test("checks the keys of a lease that is renewed, shown or listed", async () => {
     const group = await groupWith(rulesFor({ key: "a", may: "both" }));
     const [{ store }] = group.followers;

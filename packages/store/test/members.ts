@@ -29,12 +29,12 @@ export class Members {
     return members;
   }
 
-  /** Starts `id`, or stops it and starts it again. */
-  async start(id: NodeId, options: Options = {}): Promise<Running> {
+  /** Starts `id`, or stops it and starts it again: on `left`, if that is given. */
+  async start(id: NodeId, options: Options = {}, left?: MemoryDisk): Promise<Running> {
     const { clock } = this;
     const old = this.#running.get(id);
     if (old !== undefined) await this.done(old.store.close());
-    const disk = old?.disk ?? new MemoryDisk();
+    const disk = left ?? old?.disk ?? new MemoryDisk();
     const store = new StoreMember({ clock, ...options });
     const opening = openReplica({
       id,

@@ -1,5 +1,6 @@
 import { assert, RaftError } from "@quorate/core";
 import type { Companion } from "@quorate/runtime";
+import { expected } from "../group/group.ts";
 import { LeaseTimes } from "../leases/times.ts";
 import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { MachineObserver } from "../machine/observer.ts";
@@ -22,6 +23,7 @@ export class Home {
   parts: MemberParts | undefined;
   /** What the listeners have last heard. */
   #admin = blankAdmin;
+  #isRestoring = false;
 
   constructor(options: CompleteMemberOptions) {
     this.options = options;
@@ -60,6 +62,7 @@ export class Home {
       },
       onEnded: (lease) => times.remove(lease.key),
       onRestoring: () => {
+        this.#isRestoring = true;
         times.clear();
         watches.onRestoring();
       },
@@ -67,6 +70,7 @@ export class Home {
         watches.onSettled();
         this.parts?.views.onSettled();
         this.#tellAdmin();
+        this.#isRestoring = false;
       },
     };
   }
@@ -74,9 +78,19 @@ export class Home {
   #tellAdmin(): void {
     const { admin } = this.machine;
     if (admin === this.#admin) return;
+    const isTurnedOn = admin.access.isEnabled && !this.#admin.access.isEnabled;
     this.#admin = admin;
     // Not from within the state machine, which an exception would stop.
+    if (isTurnedOn && !this.#isRestoring) void Promise.resolve().then(() => this.#keepControl());
     for (const listener of this.adminListeners) void Promise.resolve(admin).then(listener);
+  }
+
+  /**
+   * Without a snapshot, a restart would begin with a state that anybody may read, and stay there until a
+   * leader says what is committed.
+   */
+  async #keepControl(): Promise<void> {
+    await this.parts?.group.replica.snapshot().catch(expected);
   }
 }
 
