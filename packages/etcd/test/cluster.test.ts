@@ -16,7 +16,8 @@ let group: Group;
 beforeAll(async () => {
   // A busy machine must not cause elections: these tests are about who leads and who is connected.
   const store = { raft: { electionTimeoutTicks: 60 } };
-  group = await startGroup(3, { store });
+  // Nor must it end a promotion, which may take two election timeouts.
+  group = await startGroup(3, { store, server: { limits: { electionMs: 15_000 } } });
   await Promise.all(group.members.map(({ server }) => server.ready));
 });
 
