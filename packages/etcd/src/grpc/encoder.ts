@@ -1,5 +1,5 @@
-// The library makes a copy of an answer before it encodes it, and a buffer that grows with it. That took a
-// fifth of the time of a range.
+// The library makes a copy of an answer before it encodes it, and a buffer that grows with it. This takes
+// about half as long.
 import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import type { Answer } from "../calls/methods.ts";
 import { prefixBytes } from "./messages.ts";
