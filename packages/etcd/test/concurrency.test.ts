@@ -65,7 +65,7 @@ describe("locks", () => {
     });
   });
 
-  test("one who gives up or goes away leaves the queue, and the next still waits for the holder", async () => {
+  test("one who gives up or goes away leaves the queue, and the next waits for the holder", async () => {
     const name = bytes("leave");
     const { key } = await locks.lock({ name, lease: await grant() });
     const connection = new Connection(group.url);
@@ -132,7 +132,7 @@ describe("elections", () => {
     observer.cancel();
   });
 
-  test("an earlier leader can neither proclaim nor make its successor under the same key resign", async () => {
+  test("an earlier leader can neither proclaim nor depose its successor under the same key", async () => {
     const request = { name: bytes("again"), lease: await grant() };
     const { leader } = await elections.campaign(request);
     await elections.resign({ leader });

@@ -79,15 +79,15 @@ test("a lease outlasts its leader, and a watch resumes at a member that has miss
   renewals.cancel();
 });
 
-test("without a majority, serializable reads and watches work, and no logged write is unavailable", async () => {
+test("without a majority, local reads and watches work, and no logged write is unavailable", async () => {
   const [alone, ...others] = await cast();
   const startRevision = revisionOf(await alone.client(KV).put(pair("alone", "last")));
   await Promise.all(others.map((member) => member.stop()));
   const hasty = alone.client(KV, { "grpc-timeout": "100m" });
-  const { lastIndex } = alone.store.replica.status();
+  const { last } = alone.store.replica.status();
   const written = await outcomeOf(hasty.put(pair("alone", "perhaps")));
   // If it has stepped down by now, the write is in no log, and may be repeated.
-  const isLogged = alone.store.replica.status().lastIndex > lastIndex;
+  const isLogged = alone.store.replica.status().last.index > last.index;
   expect(written).toMatch(isLogged ? /^(4|9) / : /^(4|9|14) /);
 
   const kv = alone.client(KV);

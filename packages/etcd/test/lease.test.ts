@@ -85,7 +85,7 @@ describe("keys", () => {
 });
 
 describe("renewing", () => {
-  test("a missing lease has 0 seconds when it is renewed, -1 when asked for, and cannot be revoked", async () => {
+  test("a missing lease has 0 seconds when renewed, -1 when asked for, and cannot be revoked", async () => {
     const stream = leases.leaseKeepAlive();
     for (const ID of [0n, 404n]) {
       stream.send({ ID });

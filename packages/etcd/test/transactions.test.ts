@@ -182,7 +182,7 @@ describe("what a transaction does", () => {
       ];
     });
 
-  test("operations see earlier ones, comparisons do not, and inner headers have only a revision", async () => {
+  test("operations see earlier ones, comparisons do not, and inner headers are bare", async () => {
     const old = revisionOf(await kv.put(pair("see", "old")));
     const get = step.get(keys("see"));
     const nested = step.txn({ compare: [{ ...keys("see"), ...valued("old") }], success: [get] });
@@ -199,7 +199,7 @@ describe("what a transaction does", () => {
     ]);
   });
 
-  test("an unknown lease or a bad revision undoes all of it, but only on the branch that is taken", async () => {
+  test("an unknown lease or a bad revision undoes all of it, if its branch is taken", async () => {
     await kv.put(pair("bad"));
     const now = revisionOf(await kv.put(pair("bad")));
     await kv.compact({ revision: now });

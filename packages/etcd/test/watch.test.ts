@@ -42,7 +42,7 @@ describe("beginning and ending", () => {
     expect(eventsOf(await stream.next())).toEqual(["first=before", "first=after"]);
   });
 
-  test("ids count from 0 and pass over those that the client has chosen, which are refused twice", async () => {
+  test("ids count from 0 and pass over those that the client has chosen, each only once", async () => {
     const stream = new Watching(group);
     const ids: bigint[] = [];
     for (const watchId of [1n, 0n, 0n, huge, -5n]) {
@@ -71,7 +71,7 @@ describe("beginning and ending", () => {
     });
   });
 
-  test("a cancelled watch says so and no more, its id is free, and an unknown id gets no answer", async () => {
+  test("a cancelled watch says so and no more, its id is free, and an unknown id is ignored", async () => {
     const stream = new Watching(group);
     await stream.create({ ...keys("cancel"), watchId: 7n });
     stream.cancel(8n);
@@ -145,7 +145,7 @@ describe("events", () => {
     expect(eventsOf(await stream.next())).toEqual(["future=2"]);
   });
 
-  test("a watch from before the compacted revision is cancelled, and one from it has its deletes", async () => {
+  test("a watch from before the compacted revision is cancelled; one from it has its deletes", async () => {
     await put("compact");
     const revision = revisionOf(await kv.deleteRange(keys("compact")));
     await kv.compact({ revision });

@@ -47,8 +47,9 @@ export class Watching {
   async untilProgress(): Promise<WatchResponse[]> {
     this.askProgress();
     const responses: WatchResponse[] = [];
-    for (let next = await this.next(); next.watchId !== -1n; next = await this.next())
+    for (let next = await this.next(); next.watchId !== -1n; next = await this.next()) {
       responses.push(next);
+    }
     return responses;
   }
 }

@@ -6,7 +6,7 @@ import type { EtcdNode } from "../api/node.ts";
 import { type LeaseKeepAliveRequest, LeaseKeepAliveRequestSchema } from "../proto/rpc_pb.ts";
 import { keepAlive, secondsOf } from "./keep-alive.ts";
 
-/** A stream that asks for `count` leases and then stays open, over a store that answers when it is told to. */
+/** A stream that asks for `count` leases and stays open, over a store that answers when it is told to. */
 function renewing(count: number) {
   const asked: { resolve(ttlMs: number): void; reject(error: Error): void }[] = [];
   const answers: bigint[][] = [];
@@ -31,7 +31,7 @@ test("keepAlive has up to 1024 renewals under way, and reads on when they are an
   expect([answers.length, asked.length]).toEqual([1024, 1500]);
 });
 
-test("keepAlive answers in order up to a renewal that fails, and ends without a further request", async () => {
+test("keepAlive answers in order up to a renewal that fails, and then ends at once", async () => {
   const { asked, answers, ended } = renewing(4);
   await nextTurn();
   asked[3]?.resolve(4000);
