@@ -1,4 +1,4 @@
-import { blankAdmin, type StoreMember } from "@quorate/store";
+import { blankAdmin } from "@quorate/store";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import {
   AlarmRequest_AlarmAction as Action,
@@ -153,9 +153,7 @@ test("with access control, any user may look at the cluster, and only root may c
 });
 
 test("a member that has yet to apply the rules lets no stranger change the members", async () => {
-  const behind = vi
-    .spyOn(group.store.raw as StoreMember, "admin", "get")
-    .mockReturnValue(blankAdmin);
+  const behind = vi.spyOn(group.store.raw, "admin", "get").mockReturnValue(blankAdmin);
   onTestFinished(() => behind.mockRestore());
   const adding = group.client(Cluster).memberAdd({ peerURLs: [group.url], isLearner: true });
   expect(await outcomeOf(adding)).toBe("3 user name is empty");
