@@ -106,6 +106,16 @@ test("an answer keeps within the windows, even one that shrinks, and its trailer
   expect(wire.meteredBytes).toBe(0);
 });
 
+test("many settings that come together cost each stream no more than one", async () => {
+  const { say, streams } = await connected();
+  await say(windowOf(0), begin(1));
+  const spies = streams.map((stream) => vi.spyOn(stream, "onWindow"));
+  streams[0]?.write(Buffer.alloc(1000));
+  const settings = Array.from({ length: 100 }, (_, at) => windowOf(at + 1));
+  expect((await say(Buffer.concat(settings))).slice(99)).toEqual(["settings 0 0", "data 1 100"]);
+  expect(spies[0]).toHaveBeenCalledOnce();
+});
+
 test("streams take turns when the window of the connection is narrow", async () => {
   const { say, streams } = await connected();
   await say(windowOf(1_000_000), begin(1), begin(3));

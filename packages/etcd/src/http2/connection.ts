@@ -40,6 +40,7 @@ export class Connection implements StreamHost {
   readonly meter: Meter;
   readonly waiting: Set<Stream> = new Set();
   sendWindow: number = firstWindowBytes;
+  streamSendWindow: number = firstWindowBytes;
   readonly #socket: Duplex;
   readonly #options: ConnectionOptions;
   readonly #reader = new FrameReader((frame) => this.#onFrame(frame));
@@ -49,8 +50,8 @@ export class Connection implements StreamHost {
   /** The newest stream that the client has begun, and the newest that was served. */
   #lastId = 0;
   #servedId = 0;
-  /** What a new stream may send. */
-  #streamSendWindow = firstWindowBytes;
+  /** Whether settings have widened the windows of the streams, which have not been told. */
+  #hasWidened = false;
   #receivedBytes = 0;
   #wasHeard = false;
   #timer: NodeJS.Timeout | undefined;
@@ -80,6 +81,9 @@ export class Connection implements StreamHost {
     if (this.#phase === "over") return;
     try {
       this.#reader.read(chunk);
+      // Only now, since a chunk has room for thousands of settings.
+      if (this.#hasWidened) for (const stream of this.#streams.values()) stream.onWindow(0);
+      this.#hasWidened = false;
       this.#giveTurns();
     } catch (error) {
       if (error instanceof ConnectionError) return this.#fail(error.reason, error.message);
@@ -155,7 +159,7 @@ export class Connection implements StreamHost {
     if (this.#phase !== "open" || this.#streams.size >= this.#options.streamCountMax) {
       return this.writer.add(FrameType.reset, 0, id, words(Reason.refused));
     }
-    const stream = new Stream(this, id, this.#streamSendWindow);
+    const stream = new Stream(this, id);
     this.#servedId = id;
     this.#streams.set(id, stream);
     this.#options.onRequest(stream, headers);
@@ -163,12 +167,12 @@ export class Connection implements StreamHost {
   }
 
   #onSettings(content: Buffer): void {
-    const before = this.#streamSendWindow;
     for (let at = 0; at < content.length; at += 6) {
       const [name, value] = [content.readUInt16BE(at), content.readUInt32BE(at + 2)];
       if (name === Setting.windowBytes) {
         if (value > int31Max) throw new ConnectionError(Reason.flowControl, "a window is too wide");
-        this.#streamSendWindow = value;
+        this.#hasWidened ||= value > this.streamSendWindow;
+        this.streamSendWindow = value;
       } else if (
         (name === Setting.enablePush && value > 1) ||
         (name === Setting.frameBytesMax && (value < frameBytesMax || value >= 2 ** 24))
@@ -177,8 +181,6 @@ export class Connection implements StreamHost {
       }
     }
     this.writer.add(FrameType.settings, Flag.ack, 0, content.subarray(0, 0));
-    const change = this.#streamSendWindow - before;
-    if (change !== 0) for (const stream of this.#streams.values()) stream.onWindow(change);
   }
 
   #onWindow(id: number, bytes: number): void {

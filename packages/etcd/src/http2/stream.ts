@@ -19,6 +19,8 @@ export interface StreamHost {
   readonly waiting: Set<Stream>;
   /** How much all of them together may send. */
   sendWindow: number;
+  /** The window that each of them begins with. A change applies to those that are open too. */
+  readonly streamSendWindow: number;
   onClosed(stream: Stream): void;
 }
 
@@ -29,7 +31,8 @@ export class Stream implements Channel {
   readonly id: number;
   listener: ChannelListener | undefined;
   readonly #host: StreamHost;
-  #sendWindow: number;
+  /** What the client has added to its window, less what it has sent. */
+  #credit = 0;
   #receiveWindow = streamWindowBytes;
   /** What waits to be sent, oldest first. */
   #queue: Buffer[] = [];
@@ -44,10 +47,13 @@ export class Stream implements Channel {
   #isRequestComplete = false;
   #isClosed = false;
 
-  constructor(host: StreamHost, id: number, sendWindow: number) {
+  constructor(host: StreamHost, id: number) {
     this.#host = host;
     this.id = id;
-    this.#sendWindow = sendWindow;
+  }
+
+  get #sendWindow(): number {
+    return this.#host.streamSendWindow + this.#credit;
   }
 
   respond(status: number, headers: Readonly<Record<string, string>>): void {
@@ -105,9 +111,9 @@ export class Stream implements Channel {
     this.listener?.onEnd();
   }
 
-  /** The client allows `bytes` more, or fewer. */
+  /** The client allows `bytes` more. With 0, its settings have. */
   onWindow(bytes: number): void {
-    this.#sendWindow += bytes;
+    this.#credit += bytes;
     if (this.#sendWindow > int31Max) this.reset(Reason.flowControl);
     else this.#queueUp();
   }
@@ -160,7 +166,7 @@ export class Stream implements Channel {
       if (length <= 0) break;
       const part = length === bytes.length ? bytes : bytes.subarray(at, at + length);
       host.writer.add(FrameType.data, 0, this.id, part);
-      this.#sendWindow -= length;
+      this.#credit -= length;
       host.sendWindow -= length;
       at += length;
     }
