@@ -1,9 +1,13 @@
 import type { Message } from "@bufbuild/protobuf";
 
+type Waiting = readonly [request: Message, bytes: number];
+
 /** The requests of a stream that its handler has not taken yet. */
 export class Inbox implements AsyncIterable<Message> {
   readonly #onTaken: (bytes: number) => void;
-  #waiting: (readonly [request: Message, bytes: number])[] = [];
+  /** Two lists, since taking the first of a long one moves all the rest. The oldest is last in `#older`. */
+  #older: Waiting[] = [];
+  #newer: Waiting[] = [];
   #isComplete = false;
   #failure: Error | undefined;
   #wake: (() => void) | undefined;
@@ -13,11 +17,11 @@ export class Inbox implements AsyncIterable<Message> {
   }
 
   get count(): number {
-    return this.#waiting.length;
+    return this.#older.length + this.#newer.length;
   }
 
   add(request: Message, bytes: number): void {
-    this.#waiting.push([request, bytes]);
+    this.#newer.push([request, bytes]);
     this.#wake?.();
   }
 
@@ -30,14 +34,16 @@ export class Inbox implements AsyncIterable<Message> {
   /** Drops what waits, and makes the iteration throw. */
   fail(error: Error): void {
     this.#failure = error;
-    this.#waiting = [];
+    this.#older = [];
+    this.#newer = [];
     this.#wake?.();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Message, undefined> {
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure;
-      const next = this.#waiting.shift();
+      if (this.#older.length === 0) this.#older = this.#newer.splice(0).toReversed();
+      const next = this.#older.pop();
       if (next !== undefined) {
         this.#onTaken(next[1]);
         yield next[0];
