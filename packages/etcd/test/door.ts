@@ -39,7 +39,7 @@ export async function openStage(stage: Stage = {}) {
   const node = { store: store.raw, standing, limits };
   const door = new Door(
     calls,
-    new Gateway(node, calls, { ...stage, metrics: async () => "up 1\n" }),
+    new Gateway(node, calls, { ...stage, metrics: async () => stage.metrics?.() ?? "up 1\n" }),
   );
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => (closing ??= door.close());

@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { text as textOf } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Health } from "../src/proto/health_pb.ts";
-import { openStage, patiently } from "./door.ts";
+import { gate, openStage, patiently } from "./door.ts";
 import { type Group, startGroup } from "./group.ts";
 
 let group: Group;
@@ -130,6 +130,28 @@ test("a member without a leader is healthy only for serializable reads", async (
   expect(await ask(`${url}/v3/kv/put`, "", { "grpc-metadata-hasleader": "true" })).toMatch(
     /^503.*no leader/,
   );
+});
+
+test("a request with too many fields is not parsed", async () => {
+  const { url } = await openStage();
+  const compare = (count: number): string => `{"compare":[${"{},".repeat(count)}{}]}`;
+  expect(await ask(`${url}/v3/kv/txn`, compare(1000))).toBe("200 {}");
+  expect(await ask(`${url}/v3/kv/txn`, compare(40_000))).toMatch(/^400.*too many operations/);
+});
+
+test("pages that are being made count, even if their client has given up", async () => {
+  const made = gate<string>();
+  const limits = { bufferedBytesMax: 50_000 };
+  const { connect, calls } = await openStage({ metrics: () => made.opened, limits });
+  const { session } = connect();
+  const get = (path: string) => session.request({ ":path": path }).resume();
+  const given = Array.from({ length: 100 }, () => get("/metrics").on("error", () => {}));
+  await once(get("/version"), "response");
+  for (const stream of given) stream.close(8);
+  const [headers] = (await once(get("/version"), "response")) as [object];
+  made.open("");
+  expect(headers).toMatchObject({ ":status": 429 });
+  await expect.poll(() => calls.bufferedBytes, patiently).toBe(0);
 });
 
 test("gRPC's own check says that the server serves", async () => {

@@ -92,6 +92,39 @@ test("what cannot be read is refused, and the connection carries on", async () =
   expect([calls.count, calls.bufferedBytes]).toEqual([0, 0]);
 });
 
+test("a request counts by its fields too, and one with too many is not decoded", async () => {
+  const applied = gate<object>();
+  const { connect, calls } = await openStage({ txn: () => applied.opened });
+  const to = connect();
+  const metadata = { ":path": "/etcdserverpb.KV/Txn", "grpc-encoding": "gzip" };
+  const compare = (count: number, tag = 10): Promise<string> =>
+    post(to, framed(gzipSync(Buffer.alloc(2 * count, Buffer.of(tag, 0))), true), metadata);
+  const said = [compare(1000), compare(40_000), compare(1, 8)];
+  await to.client(KV).put();
+  const { bufferedBytes } = calls;
+  applied.open({});
+  expect(await Promise.all(said)).toEqual([
+    "0",
+    "3 etcdserver: too many operations in txn request",
+    "13 grpc: error unmarshalling request: field 1 has the wrong wire type",
+  ]);
+  expect(bufferedBytes).toBeGreaterThan(100_000);
+});
+
+test("a request of a stream does not keep what was read with it", async () => {
+  const { connect } = await openStage({
+    async watch(requests, _, sink) {
+      for await (const { requestUnion: request } of requests) {
+        if (request.case !== "createRequest") continue;
+        await sink.send({ watchId: BigInt(request.value.key.buffer.byteLength) });
+      }
+    },
+  });
+  const stream = connect().client(Watch).watch();
+  stream.send({ requestUnion: { case: "createRequest", value: { key } } });
+  expect(await stream.next()).toMatchObject({ watchId: 5n });
+});
+
 test("the npm client repeats a write that was not applied, and none that may have been", async () => {
   const thrown: Error[] = [];
   const { url } = await openStage({
@@ -229,7 +262,7 @@ test("answers do not pile up for a client that has asked for many, and reads non
   const deaf = connect(url, { settings: { initialWindowSize: 0 } });
   await once(deaf.session, "localSettings");
   const said = Array.from({ length: 100 }, () => post(deaf, framed(rangeOf(1))));
-  await expect.poll(() => calls.bufferedBytes, patiently).toBe(100 * 131);
+  await expect.poll(() => calls.bufferedBytes, patiently).toBe(100 * 259);
   ready.open();
   expect(await said.at(-1)).toBe("8 etcdserver: too many requests");
   expect(calls.bufferedBytes).toBeLessThan(1_200_000);

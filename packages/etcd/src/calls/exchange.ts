@@ -114,7 +114,7 @@ export class Exchange implements Call, Sink<Answer> {
     else if (this.#inbox !== undefined) this.#run(this.#inbox, undefined);
   }
 
-  /** Takes a request, which had so many bytes. */
+  /** Takes a request, which takes so many bytes. */
   receive(request: Message, bytes: number): void {
     if (!this.wantsRequests) return;
     this.waitsSince = undefined;

@@ -1,6 +1,12 @@
 import type { DescMethod, Message } from "@bufbuild/protobuf";
 import type { Call, Served, Sink } from "../api/call.ts";
 
+/**
+ * The most fields in a request, with those of its parts: twice what the largest transaction can have. A field
+ * of two bytes takes a hundred times the memory once it is decoded, so they are counted before that.
+ */
+export const fieldCountMax = 32_768;
+
 /** An answer as a handler gives it: fields that are not set may be missing. */
 export type Answer = Readonly<Record<string, unknown>>;
 

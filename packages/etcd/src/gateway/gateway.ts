@@ -21,6 +21,9 @@ const versions = { etcdserver: etcdVersion, etcdcluster: clusterVersion, storage
 /** It has no body, which would have to wait for its client too. */
 const overdrawn: Page = { status: 429, text: "" };
 
+/** What a visit counts besides its headers while its page is made, which outlasts a client that gives up. */
+const visitOverheadBytes = 4096;
+
 /** Answers all that is not gRPC. */
 export class Gateway {
   readonly #node: CheckedNode;
@@ -75,9 +78,13 @@ export class Gateway {
       else if (method === "POST") serveJson(this.#calls, called, visit, headers);
       else answer(pageOf(new EtcdError(Code.unimplemented, "Method Not Allowed")));
     } else {
-      void this.#page(method, path, target.slice(path.length)).then((page) =>
-        answer(visit.client.account.isOverdrawn ? overdrawn : page),
-      );
+      const { account } = visit.client;
+      const bytes = visitOverheadBytes + JSON.stringify(visit.headers).length + target.length;
+      account.add(bytes);
+      void this.#page(method, path, target.slice(path.length)).then((page) => {
+        account.add(-bytes);
+        return answer(account.isOverdrawn ? overdrawn : page);
+      });
     }
   }
 

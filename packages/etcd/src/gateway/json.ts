@@ -6,10 +6,10 @@ import {
   type Message,
   toJson,
 } from "@bufbuild/protobuf";
-import { Code, EtcdError } from "../api/errors.ts";
-import type { Answer } from "../calls/methods.ts";
+import { Code, EtcdError, etcdError } from "../api/errors.ts";
+import { type Answer, fieldCountMax } from "../calls/methods.ts";
 
-const [quote, backslash, open, close] = [0x22, 0x5c, 0x7b, 0x7d];
+const [quote, backslash, open, close, comma] = [0x22, 0x5c, 0x7b, 0x7d, 0x2c];
 
 /** Cuts a body into the objects that follow one another in it. */
 export class ObjectReader {
@@ -17,6 +17,7 @@ export class ObjectReader {
   /** The beginning of the next object, a character for each byte. */
   #part = "";
   #depth = 0;
+  #fieldCount = 0;
   #isInText = false;
   #isEscaped = false;
 
@@ -43,6 +44,7 @@ export class ObjectReader {
         this.#keep(chunk, start, at + 1);
         const json = Buffer.from(this.#part, "latin1").toString();
         this.#part = "";
+        this.#fieldCount = 0;
         start = at + 1;
         if (!take(json)) return;
       }
@@ -57,6 +59,9 @@ export class ObjectReader {
     else if (this.#isInText) this.#isEscaped = byte === backslash;
     else if (byte === open) this.#depth += 1;
     else if (byte === close) this.#depth -= 1;
+    else if (byte === comma && ++this.#fieldCount >= fieldCountMax) {
+      throw etcdError("tooManyOperations");
+    }
     return this.#depth === 0;
   }
 

@@ -1,8 +1,8 @@
 // The library makes a copy of an answer before it encodes it, and a buffer that grows with it. This takes
 // about half as long.
-import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
+import type { DescMessage } from "@bufbuild/protobuf";
 import type { Answer } from "../calls/methods.ts";
-import { prefixBytes } from "./messages.ts";
+import { hasLength, prefixBytes } from "./messages.ts";
 
 /** What has to be known about a field. Those of a message are listed from the last to the first. */
 interface Field {
@@ -52,11 +52,6 @@ function fieldsOf(schema: DescMessage): readonly Field[] {
     });
   }
   return fields;
-}
-
-/** All other fields of etcd's answers are single whole numbers. */
-function hasLength({ message, scalar }: DescField): boolean {
-  return message !== undefined || scalar === ScalarType.BYTES || scalar === ScalarType.STRING;
 }
 
 function putMessage(fields: readonly Field[], message: Answer): void {

@@ -1,9 +1,19 @@
 import { gunzipSync } from "node:zlib";
-import { type DescMessage, fromBinary, type Message } from "@bufbuild/protobuf";
-import { Code, EtcdError } from "../api/errors.ts";
+import {
+  type DescField,
+  type DescMessage,
+  fromBinary,
+  type Message,
+  ScalarType,
+} from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { Code, EtcdError, etcdError } from "../api/errors.ts";
+import { fieldCountMax } from "../calls/methods.ts";
 
 /** Before each message come a flag for compression, and its length in four bytes. */
 export const prefixBytes = 5;
+/** What a decoded field counts besides its bytes. */
+const fieldOverheadBytes = 128;
 
 /** Cuts the body of a call into messages. */
 export class MessageReader {
@@ -69,12 +79,58 @@ export class MessageReader {
   }
 }
 
-/** Decodes a request. Throws an `EtcdError`. */
-export function decodeRequest(schema: DescMessage, bytes: Buffer): Message {
+/** Decodes a request, and tells about how much memory it takes. Throws an `EtcdError`. */
+export function decodeRequest(
+  schema: DescMessage,
+  bytes: Uint8Array,
+): { readonly request: Message; readonly memoryBytes: number } {
   try {
-    return fromBinary(schema, bytes, { readUnknownFields: false });
+    const fieldCount = countFields(schema, new BinaryReader(bytes), bytes.length, 0);
+    const request = fromBinary(schema, bytes, { readUnknownFields: false });
+    return { request, memoryBytes: bytes.length + fieldCount * fieldOverheadBytes };
   } catch (error) {
+    if (error instanceof EtcdError) throw error;
     const reason = error instanceof Error ? error.message : String(error);
     throw new EtcdError(Code.internal, `grpc: error unmarshalling request: ${reason}`);
   }
+}
+
+/**
+ * Adds the fields before `end` to `count`. The library goes by the schema alone, so it would find others
+ * wherever the wire says something else.
+ */
+function countFields(
+  schema: DescMessage,
+  reader: BinaryReader,
+  end: number,
+  count: number,
+): number {
+  while (reader.pos < end && count <= fieldCountMax) {
+    const [number, type] = reader.tag();
+    const field = schema.fields.find((each) => each.number === number);
+    if (!fits(field, type)) throw new Error(`field ${number} has the wrong wire type`);
+    count += 1;
+    if (field?.message === undefined) {
+      const { length } = reader.skip(type, number);
+      if (field?.fieldKind === "list" && !hasLength(field)) count += length;
+    } else {
+      const length = reader.uint32();
+      count = countFields(field.message, reader, reader.pos + length, count);
+    }
+  }
+  if (count > fieldCountMax) throw etcdError("tooManyOperations");
+  if (reader.pos > end) throw new Error("a field is longer than its message");
+  return count;
+}
+
+/** Whether `field`, which may be unknown, can come as `type`. A list of numbers may be packed. */
+function fits(field: DescField | undefined, type: WireType): boolean {
+  if (field === undefined) return type !== WireType.StartGroup;
+  if (type === WireType.Varint) return !hasLength(field);
+  return type === WireType.LengthDelimited && (hasLength(field) || field.fieldKind === "list");
+}
+
+/** Whether each value of `field` comes with its length. All other fields of etcd are whole numbers. */
+export function hasLength({ message, scalar }: DescField): boolean {
+  return message !== undefined || scalar === ScalarType.BYTES || scalar === ScalarType.STRING;
 }

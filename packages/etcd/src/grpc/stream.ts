@@ -65,7 +65,11 @@ class GrpcCall implements ChannelListener, Outlet {
     if (!exchange.wantsRequests) return;
     try {
       this.#reader.read(chunk, (bytes) => {
-        exchange.receive(decodeRequest(exchange.method.description.input, bytes), bytes.length);
+        const { description, takesStream } = exchange.method;
+        // Any number of these may wait, and each would keep all that was read with it.
+        const own = takesStream ? new Uint8Array(bytes) : bytes;
+        const { request, memoryBytes } = decodeRequest(description.input, own);
+        exchange.receive(request, memoryBytes);
         return exchange.wantsRequests;
       });
       exchange.onPart(this.#reader.partBytes);

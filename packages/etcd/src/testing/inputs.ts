@@ -50,8 +50,10 @@ export async function tryHttp2(chunks: readonly Uint8Array[]): Promise<void> {
 
 /** The transactions in the body of a call of gRPC. Throws `malformed` where a client would be refused. */
 export function tryGrpcBody(chunks: readonly Uint8Array[]): readonly object[] {
-  return requestsOf(new MessageReader(bytesMax, true), chunks, (bytes) =>
-    decodeRequest(TxnRequestSchema, bytes),
+  return requestsOf(
+    new MessageReader(bytesMax, true),
+    chunks,
+    (bytes) => decodeRequest(TxnRequestSchema, bytes).request,
   );
 }
 
