@@ -16,8 +16,8 @@ const alarmNames = { "no-space": "NOSPACE", corrupt: "CORRUPT" } as const;
 /** `/health`, `/livez` and `/readyz`, and a page below the last two for each of their checks. */
 export function healthPages(node: CheckedNode): ReadonlyMap<string, PageMaker> {
   const { store, standing } = node;
-  const local = readCheck(node, "local");
-  const linearizable = readCheck(node, "linearizable");
+  const local = checkOfReads(node, "local");
+  const linearizable = checkOfReads(node, "linearizable");
   const alarms = (): string[] => store.admin.alarms.map(({ kind }) => alarmNames[kind]);
   const health: PageMaker = async (query) => {
     const isLocal = query.get("serializable") === "true";
@@ -46,7 +46,10 @@ export function shared<Result>(work: () => Promise<Result>): () => Promise<Resul
   return () => (pending ??= work().finally(() => (pending = undefined)));
 }
 
-function readCheck({ store, limits }: CheckedNode, consistency: "local" | "linearizable"): Check {
+function checkOfReads(
+  { store, limits }: CheckedNode,
+  consistency: "local" | "linearizable",
+): Check {
   return shared(() =>
     store.range({ key: "\0" }, { consistency, timeoutMs: limits.callTimeoutMs }).then(
       () => undefined,
