@@ -1,5 +1,4 @@
 import { newBackupTargets } from "./backup-targets.ts";
-import { noteTargets } from "./note-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
 import { etcdDoorTargets } from "./etcd-door-targets.ts";
 import { flightTargets } from "./flight-targets.ts";
@@ -34,7 +33,6 @@ export async function tryDecoders(
     ...(await newOrderedStoreTargets()),
     ...(await newBackupTargets()),
     ...etcdDoorTargets,
-    ...noteTargets,
     ...nodeTargets,
     ...serverTargets,
     ...simTargets,

@@ -74,6 +74,7 @@ function replyTarget<Value>(
   });
 }
 
+const seat = { id: "8e9e05c52164694d", name: "a", peerUrls: ["http://a:2380"], isVoteDue: true };
 const ofRequests = { codes: ["invalid_argument"] };
 
 /** All decoders that the package uses internally. If one is missing here, this does not compile. */
@@ -113,6 +114,10 @@ const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
   parseEventId: textTarget(server.parseEventId, ["7", "8.2"], ofRequests),
   decodeText: target(server.decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
   parseLogin: textTarget(server.parseLogin, ["Basic YW5uOnNlY3JldA==", "Bearer a.1"], {
+    codes: [],
+  }),
+  parseSeat: textTarget(server.parseSeat, [JSON.stringify(seat), "null"], { codes: [] }),
+  parseSign: textTarget(server.parseSign, ['{"name":"a","clientUrls":["http://a:2379"]}'], {
     codes: [],
   }),
   parseTokenKind: textTarget(

@@ -72,7 +72,7 @@ test("every member lists all, and its headers name the cluster, itself and a ter
 
 test("changes that make no sense are refused in etcd's words", async () => {
   const cluster = group.client(Cluster);
-  const { peerURLs } = (await cluster.memberList()).members[1] ?? {};
+  const { peerURLs = [] } = (await cluster.memberList()).members[1] ?? {};
   const outcomes = [
     cluster.memberAdd({ peerURLs: [] }),
     cluster.memberAdd({ peerURLs: ["http://127.0.0.1"] }),
@@ -96,10 +96,10 @@ test("an id comes from the URL and the second, and one that was removed is not g
   const request = { peerURLs: [await freeUrl()], isLearner: true };
   const now = vi.spyOn(Date, "now").mockReturnValue(Date.now());
   onTestFinished(() => now.mockRestore());
-  const first = (await cluster.memberAdd(request)).member?.ID;
+  const first = (await cluster.memberAdd(request)).member?.ID ?? 0n;
   expect(await outcomeOf(cluster.memberAdd(request))).toBe("9 member ID already exist");
   await cluster.memberRemove({ ID: first });
-  const second = (await cluster.memberAdd(request)).member?.ID;
+  const second = (await cluster.memberAdd(request)).member?.ID ?? 0n;
   expect(second).not.toBe(first);
   await cluster.memberRemove({ ID: second });
 });
@@ -116,7 +116,9 @@ test("of two learners that are added at once, one is too many", async () => {
     "ok",
   ]);
   const { members } = await group.client(Cluster).memberList({ linearizable: true });
-  await group.client(Cluster).memberRemove({ ID: members.find(({ isLearner }) => isLearner)?.ID });
+  await group
+    .client(Cluster)
+    .memberRemove({ ID: members.find(({ isLearner }) => isLearner)?.ID ?? 0n });
 });
 
 test("a learner is moved, promoted once it is in step, and forgotten when it removes itself", async () => {

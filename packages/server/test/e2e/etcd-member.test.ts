@@ -88,7 +88,7 @@ test("members that are started as etcd found a cluster, grow, are killed, return
   await first.kill();
   const again = start(flags(lasting(0)), setting);
   await ready(again);
-  await cluster.memberRemove({ ID: (await cluster.memberList()).header?.memberId });
+  await cluster.memberRemove({ ID: (await cluster.memberList()).header?.memberId ?? 0n });
   expect(await second.exited).toEqual({ status: 0, signal: null });
 
   const list = await connect(client(0)).client(Cluster).memberList({ linearizable: true });

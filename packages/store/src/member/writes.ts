@@ -112,8 +112,9 @@ export class Writes {
     } = await (idempotency === undefined
       ? this.#proposer.inSession(command, patience)
       : this.#proposer.named(command, idempotency, patience));
-    if (batch.isAwaitedHere && !this.#views.hasApplied(index))
+    if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
       await this.#views.untilApplied(index, patience);
+    }
     const outcomes = decodeStoreResult(bytes);
     callers.forEach((caller, place) => {
       const outcome = at(outcomes, place);
