@@ -1,8 +1,10 @@
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { anonymous, type GuardedStore } from "@quorate/store";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { Election } from "../src/proto/election_pb.ts";
 import { Lock } from "../src/proto/lock_pb.ts";
 import { KV, Lease } from "../src/proto/rpc_pb.ts";
 import { bytes, type Client, Connection, text } from "./client.ts";
+import { gate } from "./door.ts";
 import { type Group, startGroup } from "./group.ts";
 import { keys, outcomeOf, pair, patience, revisionOf, shown, within } from "./shorthand.ts";
 
@@ -100,6 +102,48 @@ describe("locks", () => {
       "2 election: not leader",
     ]);
   });
+});
+
+describe.each(["lock", "campaign"])("the late delete of a cancelled %s", (method) => {
+  test.each(["waits", "has waited and won", "has won at once"])(
+    "spares a retry that %s",
+    async (state) => {
+      const name = `${method} ${state}`;
+      const request = { name: bytes(name), lease: await grant() };
+      const ask = (to: Pick<Group, "client">): Promise<unknown> =>
+        method === "lock" ? to.client(Lock).lock(request) : to.client(Election).campaign(request);
+      await kv.put(pair(`${name}/holder`));
+      const release = () => kv.deleteRange(keys(`${name}/holder`));
+      const connection = new Connection(group.url);
+      const cancelled = ask(connection).catch(() => {});
+      await untilQueued(name, 2n);
+
+      const stores = Object.getPrototypeOf(group.store.raw.as(anonymous)) as GuardedStore;
+      const [held, late] = [gate(), gate()];
+      const write = vi.spyOn(stores, "write").mockImplementationOnce(async (...args) => {
+        held.open();
+        await late.opened;
+        return group.store.raw.write(...args);
+      });
+      onTestFinished(() => write.mockRestore());
+      const arrive = (): unknown => {
+        late.open();
+        return write.mock.results[0]?.value;
+      };
+      connection.close();
+      await Promise.all([cancelled, held.opened]);
+
+      if (state === "has won at once") await release();
+      const { length } = write.mock.calls;
+      const retry = ask(group);
+      await vi.waitUntil(() => write.mock.settledResults[length]?.type === "fulfilled", patience);
+      if (state === "waits") await arrive();
+      await release();
+      await retry;
+      await arrive();
+      expect((await kv.range(within(name))).kvs).toMatchObject([{ lease: request.lease }]);
+    },
+  );
 });
 
 describe("elections", () => {

@@ -19,12 +19,11 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       const queue = await Queue.of(node, call, name);
       const lease = await queue.leaseFor(request.lease);
       const { own, isFirst, revision } = await queue.join(lease, value);
-      await queue.holding(own, async () => {
-        if (byteStringOf(own.value) !== fromWire(value)) {
-          leading(await queue.change(own, lease, value));
-        }
-        if (!isFirst) leading(await queue.reach(own));
-      });
+      if (!isFirst) {
+        leading(await queue.reach(own));
+      } else if (byteStringOf(own.value) !== fromWire(value)) {
+        leading(await queue.change(own, lease, value));
+      }
       const leader = { name, key: toWire(own.key), rev: BigInt(own.createRevision), lease };
       return { header: node.header(revision), leader };
     },

@@ -28,7 +28,7 @@ export type Place = Pick<KeyValue, "key" | "createRevision">;
 
 /** The outcome of joining a queue. */
 export interface Joined {
-  /** The caller's key as it is now. */
+  /** The caller's key. Unless it is the first, it has been given the caller's value. */
   readonly own: KeyValue;
   readonly isFirst: boolean;
   readonly revision: Revision;
@@ -75,25 +75,25 @@ export class Queue {
     );
     const [own, first] = results.slice(-2).map(entryOf);
     if (own === undefined) throw new Error("the store lacks a key that it has just found or put");
-    return { own, isFirst: first?.createRevision === own.createRevision, revision };
+    const isFirst = first?.createRevision === own.createRevision;
+    if (isFirst || results.length > look.length) return { own, isFirst, revision };
+    // An earlier call has left it, and may be about to take it back. A put makes it this call's.
+    const marked = await this.change(own, lease, value);
+    if (marked === undefined) return this.join(lease, value);
+    return { own: { ...own, modRevision: marked }, isFirst, revision };
   }
 
   /**
-   * Waits until no key is before `place`, for as long as the call lasts. Returns a revision at which that was
-   * so; undefined if the place is lost.
+   * Waits until no key is before `own`, for as long as the call lasts. Returns a revision at which that was
+   * so; undefined if the place is lost. If it fails, as when the call is over, it gives up the place.
    */
-  async reach({ key, createRevision }: Place): Promise<Revision | undefined> {
-    const before = { ...this.#first(), descending: true, createRevisionMax: createRevision - 1 };
-    const success: Operation[] = [{ kind: "range", key }, before];
-    for (;;) {
-      const { revision, result } = await this.#store.read(
-        { kind: "transaction", comparisons: [], success, failure: [] },
-        this.#node.options(this.#call),
-      );
-      const [own, ahead] = resultOf("transaction", result).results.map(entryOf);
-      if (own?.createRevision !== createRevision) return undefined;
-      if (ahead === undefined) return revision;
-      await this.next({ key: ahead.key, from: revision + 1, only: "delete" });
+  async reach(own: KeyValue): Promise<Revision | undefined> {
+    try {
+      return await this.#wait(own);
+    } catch (error) {
+      // If this fails too, the key goes with its lease.
+      await this.#withdraw(own).catch(() => {});
+      throw error;
     }
   }
 
@@ -108,17 +108,6 @@ export class Queue {
   async leave(place: Place): Promise<Revision> {
     const operation: Operation = { kind: "delete", key: place.key };
     return (await this.#write(place, [operation], [])).revision;
-  }
-
-  /** Runs `wait`. If that fails, as when the call is over, it gives up `place`, which nobody would use. */
-  async holding<Result>(place: Place, wait: () => Promise<Result>): Promise<Result> {
-    try {
-      return await wait();
-    } catch (error) {
-      // If this fails too, the key goes with its lease.
-      await this.leave(place).catch(() => {});
-      throw error;
-    }
   }
 
   /** The oldest key, and the revision of the store. */
@@ -157,6 +146,43 @@ export class Queue {
       signal.removeEventListener("abort", close);
       close();
     }
+  }
+
+  async #wait({ key, createRevision }: Place): Promise<Revision | undefined> {
+    const before = { ...this.#first(), descending: true, createRevisionMax: createRevision - 1 };
+    const success: Operation[] = [{ kind: "range", key }, before];
+    for (;;) {
+      const { revision, result } = await this.#store.read(
+        { kind: "transaction", comparisons: [], success, failure: [] },
+        this.#node.options(this.#call),
+      );
+      const [own, ahead] = resultOf("transaction", result).results.map(entryOf);
+      if (own?.createRevision !== createRevision) return undefined;
+      if (ahead === undefined) return revision;
+      await this.next({ key: ahead.key, from: revision + 1, only: "delete" });
+    }
+  }
+
+  /**
+   * Deletes `own`, unless a retry with the same lease may rely on it by the time that this is applied: one
+   * that waits has put it again, and one that has found it first in the queue has left no trace.
+   */
+  async #withdraw(own: KeyValue): Promise<void> {
+    const { key, createRevision, modRevision } = own;
+    const ifUntouched: Operation = {
+      kind: "transaction",
+      comparisons: [{ key, target: "modRevision", is: "=", operand: modRevision }],
+      success: [{ kind: "delete", key }],
+      failure: [],
+    };
+    const all = clipped(prefixRange(this.#prefix));
+    const unlessFirst: Operation = {
+      kind: "transaction",
+      comparisons: [{ ...all, target: "createRevision", is: ">", operand: createRevision - 1 }],
+      success: [],
+      failure: [ifUntouched],
+    };
+    await this.#write(own, [unlessFirst], []);
   }
 
   #first(): Operation & { readonly kind: "range" } {
