@@ -19,6 +19,8 @@ export interface Arrival {
 const http2Start = "PRI ";
 /** How many requests of HTTP/1.1 a client may send before it has the answer to the first. */
 const pipelineCountMax = 64;
+/** How long a connection of HTTP/2 is read at a stretch, in milliseconds: far less than a heartbeat. */
+const sliceMs = 5;
 
 /** Finds out which version of HTTP a connection speaks, and takes its requests to gRPC or the gateway. */
 export class Reception {
@@ -90,6 +92,7 @@ export class Reception {
     const calls = this.#calls;
     const connection = new Connection(socket, {
       ...calls.limits,
+      sliceMs,
       meter: client.account,
       onError: calls.onError,
       onRequest: (channel, headers) => {

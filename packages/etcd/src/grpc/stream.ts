@@ -12,6 +12,8 @@ import { decodeRequest, MessageReader } from "./messages.ts";
 
 const head = encodeHeaders({ ":status": "200", "content-type": "application/grpc" });
 const success = encodeHeaders({ "grpc-status": "0" });
+/** Compressed, a request with all the fields that it may have takes about half as much. */
+const gzipPieceBytes = 256;
 
 /** Whether a request is a call of gRPC. */
 export function isGrpc(headers: HeaderValues): boolean {
@@ -45,13 +47,16 @@ export function serveGrpc(
 /** Carries messages between a stream and its exchange. */
 class GrpcCall implements ChannelListener, Outlet {
   readonly exchange: Exchange;
+  readonly pieceBytes: number | undefined;
   readonly #stream: Stream;
   readonly #reader: MessageReader;
   #hasBegun = false;
 
   constructor(calls: Calls, client: Client, stream: Stream, method: Method, headers: HeaderValues) {
     this.#stream = stream;
-    this.#reader = new MessageReader(calls.messageBytesMax, headers["grpc-encoding"] === "gzip");
+    const isGzip = headers["grpc-encoding"] === "gzip";
+    this.pieceBytes = isGzip ? gzipPieceBytes : undefined;
+    this.#reader = new MessageReader(calls.messageBytesMax, isGzip);
     this.exchange = calls.open(
       method,
       readMetadata(headers, client.commonName),

@@ -41,6 +41,7 @@ async function connected() {
     streamCountMax: 2,
     idleMs: 600_000,
     handshakeMs: 300_000,
+    sliceMs: Infinity,
     meter: { add: (bytes) => (wire.meteredBytes += bytes) },
     onError: (error) => expect.unreachable(String(error)),
     onRequest(stream) {

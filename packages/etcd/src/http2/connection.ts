@@ -23,6 +23,8 @@ export interface ConnectionOptions {
   readonly idleMs: number;
   /** How long the client has for its settings, for the answer to a ping, and to hang up. */
   readonly handshakeMs: number;
+  /** Whenever it has read for so long, it lets other events have their turn. */
+  readonly sliceMs: number;
   readonly meter: Meter;
   onRequest(stream: Stream, headers: HeaderValues): void;
   /** Is told of what a listener has thrown. That ends the connection. */
@@ -43,7 +45,7 @@ export class Connection implements StreamHost {
   streamSendWindow: number = firstWindowBytes;
   readonly #socket: Duplex;
   readonly #options: ConnectionOptions;
-  readonly #reader = new FrameReader((frame) => this.#onFrame(frame));
+  readonly #reader = new FrameReader();
   readonly #decoder = new HeaderDecoder();
   readonly #streams = new Map<number, Stream>();
   #phase: "open" | "leaving" | "over" = "open";
@@ -53,6 +55,11 @@ export class Connection implements StreamHost {
   /** Whether settings have widened the windows of the streams, which have not been told. */
   #hasWidened = false;
   #receivedBytes = 0;
+  /** What is left of a frame whose stream takes it in pieces. */
+  #remainder: Frame | undefined;
+  /** How long it has read since its last rest. */
+  #spentMs = 0;
+  #isResting = false;
   #wasHeard = false;
   #timer: NodeJS.Timeout | undefined;
 
@@ -79,18 +86,8 @@ export class Connection implements StreamHost {
 
   receive(chunk: Buffer): void {
     if (this.#phase === "over") return;
-    try {
-      this.#reader.read(chunk);
-      // Only now, since a chunk has room for thousands of settings.
-      if (this.#hasWidened) for (const stream of this.#streams.values()) stream.onWindow(0);
-      this.#hasWidened = false;
-      this.#giveTurns();
-    } catch (error) {
-      if (error instanceof ConnectionError) return this.#fail(error.reason, error.message);
-      this.#options.onError(error);
-      return this.#fail(Reason.internal, "");
-    }
-    if (this.writer.backlogBytes > backlogBytesMax) this.#socket.pause();
+    this.#reader.add(chunk);
+    if (!this.#isResting) this.#read();
   }
 
   /** Tells the client to begin its streams elsewhere, and hangs up once those that are open have ended. */
@@ -106,8 +103,64 @@ export class Connection implements StreamHost {
     if (this.#phase === "leaving" && this.#streams.size === 0) this.#hangUp();
   }
 
+  #read(): void {
+    try {
+      const start = performance.now() - this.#spentMs;
+      while (this.#phase !== "over") {
+        if (this.#spentMs >= this.#options.sliceMs) {
+          this.#rest();
+          break;
+        }
+        const frame = this.#remainder ?? this.#reader.next();
+        if (frame === undefined) break;
+        this.#onFrame(this.#pieceOf(frame));
+        this.#spentMs = performance.now() - start;
+      }
+      // Only now, since a chunk has room for thousands of settings.
+      if (this.#hasWidened) for (const stream of this.#streams.values()) stream.onWindow(0);
+      this.#hasWidened = false;
+      this.#giveTurns();
+    } catch (error) {
+      if (error instanceof ConnectionError) return this.#fail(error.reason, error.message);
+      this.#options.onError(error);
+      return this.#fail(Reason.internal, "");
+    }
+    if (this.writer.backlogBytes > backlogBytesMax) this.#socket.pause();
+  }
+
+  /** Stops reading until the next turn of the event loop. */
+  #rest(): void {
+    this.#isResting = true;
+    this.#socket.pause();
+    setImmediate(() => {
+      this.#isResting = false;
+      this.#spentMs = 0;
+      this.#read();
+      this.#listen();
+    });
+  }
+
+  #listen(): void {
+    const mayRead = !this.#isResting && this.writer.backlogBytes <= backlogBytesMax;
+    if (mayRead && this.#socket.isPaused()) this.#socket.resume();
+  }
+
+  /** As much of `frame` as its stream takes at a time. Keeps the remainder. */
+  #pieceOf(frame: Frame): Frame {
+    const { type, id, content } = frame;
+    const length =
+      type === FrameType.data ? this.#streams.get(id)?.listener?.pieceBytes : undefined;
+    this.#remainder = undefined;
+    if (length === undefined || content.length <= length) return frame;
+    this.#remainder = {
+      ...frame,
+      content: content.subarray(length),
+      length: frame.length - length,
+    };
+    return { type, flags: 0, id, content: content.subarray(0, length), length };
+  }
+
   #onFrame(frame: Frame): void {
-    if (this.#phase === "over") return;
     const { type, flags, id, content } = frame;
     this.#wasHeard = true;
     switch (type) {
@@ -193,9 +246,7 @@ export class Connection implements StreamHost {
   }
 
   #onWritten(): void {
-    if (this.#socket.isPaused() && this.writer.backlogBytes <= backlogBytesMax) {
-      this.#socket.resume();
-    }
+    this.#listen();
     this.#giveTurns();
   }
 

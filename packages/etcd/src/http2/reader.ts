@@ -29,40 +29,48 @@ const fixedLengths: readonly (number | undefined)[] = Object.assign([], {
   [FrameType.windowUpdate]: 4,
 });
 
+const nothing = Buffer.alloc(0);
+
 /** Cuts what a client sends into frames. */
 export class FrameReader {
-  readonly #take: (frame: Frame) => void;
-  #rest: Buffer | undefined;
+  #bytes: Buffer = nothing;
+  /** How many of them are read. */
+  #at = 0;
   #phase: "preface" | "settings" | "open" = "preface";
   /** Headers whose end has not come yet. */
   #begun: { readonly first: Frame; readonly parts: Buffer[]; bytes: number } | undefined;
 
-  constructor(take: (frame: Frame) => void) {
-    this.#take = take;
+  add(chunk: Buffer): void {
+    const isEmpty = this.#at === this.#bytes.length;
+    this.#bytes = isEmpty ? chunk : Buffer.concat([this.#bytes.subarray(this.#at), chunk]);
+    this.#at = 0;
   }
 
-  /** Passes on each frame that `chunk` completes. Throws a `ConnectionError`. */
-  read(chunk: Buffer): void {
-    const bytes = this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk]);
-    let at = 0;
-    if (this.#phase === "preface" && bytes.length >= preface.length) {
+  /** The next frame, if it is complete. Throws a `ConnectionError`. */
+  next(): Frame | undefined {
+    const bytes = this.#bytes;
+    if (this.#phase === "preface") {
+      if (bytes.length < preface.length) return undefined;
       if (!bytes.subarray(0, preface.length).equals(preface)) throw wrong("this is not HTTP/2");
       this.#phase = "settings";
-      at = preface.length;
+      this.#at = preface.length;
     }
-    while (this.#phase !== "preface" && bytes.length - at >= headBytes) {
+    for (let at = this.#at; bytes.length - at >= headBytes; at = this.#at) {
       const length = bytes.readUIntBE(at, 3);
       if (length > frameBytesMax) {
         throw new ConnectionError(Reason.frameSize, "a frame is too large");
       }
       if (at + headBytes + length > bytes.length) break;
-      this.#join(frameAt(bytes, at, length));
-      at += headBytes + length;
+      this.#at += headBytes + length;
+      const frame = this.#join(frameAt(bytes, at, length));
+      if (frame !== undefined) return frame;
     }
-    this.#rest = at === bytes.length ? undefined : bytes.subarray(at);
+    // An idle connection keeps nothing.
+    if (this.#at === bytes.length) this.add(nothing);
+    return undefined;
   }
 
-  #join(frame: Frame): void {
+  #join(frame: Frame): Frame | undefined {
     const { type, flags, id, content } = frame;
     if (this.#phase === "settings" && type !== FrameType.settings) {
       throw wrong("settings come first");
@@ -72,9 +80,9 @@ export class FrameReader {
     const isLast = (flags & Flag.endHeaders) !== 0;
     if (begun === undefined) {
       if (type === FrameType.continuation) throw wrong("there are no headers to continue");
-      if (type !== FrameType.headers || isLast) this.#take(frame);
-      else this.#begun = { first: frame, parts: [content], bytes: content.length };
-      return;
+      if (type !== FrameType.headers || isLast) return frame;
+      this.#begun = { first: frame, parts: [content], bytes: content.length };
+      return undefined;
     }
     if (type !== FrameType.continuation || id !== begun.first.id) {
       throw wrong("headers are cut off");
@@ -85,9 +93,9 @@ export class FrameReader {
       throw new ConnectionError(Reason.calm, "the headers are too large");
     }
     begun.parts.push(Buffer.from(content));
-    if (!isLast) return;
+    if (!isLast) return undefined;
     this.#begun = undefined;
-    this.#take({ ...begun.first, content: Buffer.concat(begun.parts) });
+    return { ...begun.first, content: Buffer.concat(begun.parts) };
   }
 }
 

@@ -30,6 +30,8 @@ export async function tryHttp2(chunks: readonly Uint8Array[]): Promise<void> {
   const socket = new Duplex({ read() {}, write: (_, __, done) => done() });
   const connection = new Connection(socket, {
     ...limits,
+    // The same input must take the same course.
+    sliceMs: Infinity,
     meter: client.account,
     onError,
     onRequest: (stream, headers) => serveGrpc(calls, client, stream, headers),
