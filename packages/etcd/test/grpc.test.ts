@@ -237,6 +237,21 @@ test("calls beyond the limit are refused, counting those whose clients have give
   await connection.client(KV).range();
 });
 
+test("idle streams leave room for those of other connections, and for short calls", async () => {
+  const { connect, calls } = await openStage({ limits: { callCountMax: 16 } });
+  const servedCounts: number[] = [];
+  for (let count = 0; count < 6; count++) {
+    const watches = connect().client(Watch);
+    const streams = Array.from({ length: 16 }, () => watches.watch());
+    for (const stream of streams) stream.send(cancelOf(1));
+    const outcomes = await Promise.allSettled(streams.map((stream) => stream.next()));
+    servedCounts.push(outcomes.filter(({ status }) => status === "fulfilled").length);
+  }
+  expect(servedCounts).toEqual([6, 3, 2, 1, 0, 0]);
+  expect((await connect().client(KV).range({ key })).kvs).toHaveLength(1);
+  expect(calls.count).toBe(12);
+});
+
 test("when too much is buffered, only those who have caused it are refused", async () => {
   const range = async () => ({ kvs: [{ value: new Uint8Array(mebibyte) }] });
   const { connect, calls } = await openStage({ range, limits: { bufferedBytesMax: 500_000 } });

@@ -35,7 +35,12 @@ export interface EtcdDoorLimits {
   readonly connectionCountMax: number;
   /** The most calls at a time on one connection; its client holds back further ones. @default 65,536 */
   readonly streamCountMax: number;
-  /** The most calls at a time. Further ones are refused. @default 200,000 */
+  /**
+   * The most calls at a time. Further ones are refused, and so are those of a connection that has more than
+   * there is room left. The last quarter is not for streams, `Lock` and `Campaign`.
+   *
+   * @default 200,000
+   */
   readonly callCountMax: number;
   /**
    * The most bytes in requests, and in answers that have not left. Beyond that, the connections with the most

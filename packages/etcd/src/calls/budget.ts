@@ -12,6 +12,8 @@ export class Budget {
 
 /** The part of one connection. */
 export class Account {
+  /** How many of its calls are under way. */
+  callCount = 0;
   readonly #budget: Budget;
   #bytes = 0;
 

@@ -28,6 +28,8 @@ export interface CallsOptions {
 const leaderlessCountMax = 3;
 /** A message may exceed `requestBytesMax` by so much, and is still read, to be refused in etcd's words. */
 const messageMarginBytes = 512 * 1024;
+/** Calls that may last get only this share of `callCountMax`. The rest is kept for short ones. */
+const lastingShare = 3 / 4;
 
 /** All calls that are under way, whichever way they came. */
 export class Calls implements ExchangeHost {
@@ -58,10 +60,6 @@ export class Calls implements ExchangeHost {
     return this.#open.size;
   }
 
-  get isFull(): boolean {
-    return this.#open.size > this.limits.callCountMax;
-  }
-
   /** The bytes of requests, and of answers that have not left. */
   get bufferedBytes(): number {
     return this.#budget.bytes;
@@ -76,7 +74,14 @@ export class Calls implements ExchangeHost {
   open(method: Method, metadata: Metadata, outlet: Outlet, account: Account): Exchange {
     const exchange = new Exchange(this, method, metadata, outlet, account);
     this.#open.add(exchange);
+    account.callCount += 1;
     return exchange;
+  }
+
+  /** A connection leaves about as many places free as it takes, so the busiest are refused first. */
+  isFullFor({ method, account }: Exchange): boolean {
+    const countMax = Math.ceil(this.limits.callCountMax * (method.mayLast ? lastingShare : 1));
+    return account.callCount - 1 > countMax - this.#open.size;
   }
 
   refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined {
@@ -89,7 +94,7 @@ export class Calls implements ExchangeHost {
   }
 
   onDone(exchange: Exchange): void {
-    this.#open.delete(exchange);
+    if (this.#open.delete(exchange)) exchange.account.callCount -= 1;
     if (this.#open.size === 0) this.#onEmpty?.();
   }
 

@@ -24,8 +24,8 @@ export interface Outlet {
 
 /** What an exchange needs of its server. */
 export interface ExchangeHost {
-  /** Whether there are too many calls. */
-  readonly isFull: boolean;
+  /** Whether a new call is one too many. */
+  isFullFor(exchange: Exchange): boolean;
   /** Why the call is refused, if it is. A stream of requests begins without one. */
   refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined;
   /** The call is over, and its handler has settled. */
@@ -110,7 +110,8 @@ export class Exchange implements Call, Sink<Answer> {
   begin(): void {
     this.#requestBytes = this.token?.length ?? 0;
     this.account.add(this.#requestBytes);
-    if (this.#host.isFull || this.account.isOverdrawn) this.end(etcdError("tooManyRequests"));
+    const isRefused = this.#host.isFullFor(this) || this.account.isOverdrawn;
+    if (isRefused) this.end(etcdError("tooManyRequests"));
     else if (this.#inbox !== undefined) this.#run(this.#inbox, undefined);
   }
 

@@ -17,6 +17,8 @@ export interface Method {
   readonly path: string;
   readonly takesStream: boolean;
   readonly givesStream: boolean;
+  /** Whether a call may last for as long as its client likes. */
+  readonly mayLast: boolean;
   /** Whether it would take effect a second time if a client repeated it. */
   readonly isWrite: boolean;
   /** Resolves with the answer, unless it gives a stream. */
@@ -41,6 +43,7 @@ export function methodsOf(services: readonly Served[]): ReadonlyMap<string, Meth
         path,
         takesStream: methodKind === "bidi_streaming",
         givesStream: methodKind !== "unary",
+        mayLast: methodKind !== "unary" || name === "Lock" || name === "Campaign",
         isWrite: /^\/etcdserverpb\.KV\/(Put|DeleteRange|Txn)$/.test(path),
         run: run.bind(handlers),
       });
