@@ -43,6 +43,8 @@ export class Calls implements ExchangeHost {
   readonly #open = new Set<Exchange>();
   readonly #timer: NodeJS.Timeout;
   #leaderlessCount = 0;
+  /** Resolves when the long answers that have been asked for are made. */
+  #encoding = Promise.resolve();
   #isClosed = false;
   #onEmpty: (() => void) | undefined;
 
@@ -91,6 +93,12 @@ export class Calls implements ExchangeHost {
       return etcdError("notSupportedForLearner");
     }
     return needsLeader && this.#standing.leader === 0 ? etcdError("noLeader") : undefined;
+  }
+
+  inTurn(encode: () => Promise<void>): Promise<void> {
+    const encoded = this.#encoding.then(encode);
+    this.#encoding = encoded.catch(() => {});
+    return encoded;
   }
 
   onDone(exchange: Exchange): void {

@@ -1,6 +1,8 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Message } from "@bufbuild/protobuf";
 import type { Call, Sink } from "../api/call.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
+import { Parts } from "../api/parts.ts";
 import { statusOf, statusOfWrite } from "../api/status.ts";
 import type { Account } from "./budget.ts";
 import { Inbox } from "./inbox.ts";
@@ -16,6 +18,8 @@ export interface Metadata extends Omit<Call, "signal"> {
 export interface Outlet {
   /** Sends a message of a stream. After false, it calls `onRoom` of the exchange once there is room again. */
   write(answer: Answer): boolean;
+  /** Encodes and keeps the next of the `kvs` that the only answer will lack. */
+  addPart(kvs: readonly Answer[]): void;
   /** Ends the call: with the status of a failure, with its only answer, or with nothing more. */
   finish(outcome: EtcdError | Answer | undefined): void;
   /** Stops reading requests, or carries on. */
@@ -28,6 +32,8 @@ export interface ExchangeHost {
   isFullFor(exchange: Exchange): boolean;
   /** Why the call is refused, if it is. A stream of requests begins without one. */
   refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined;
+  /** Runs `encode` after those of other calls, so that only one long answer at a time is being made. */
+  inTurn(encode: () => Promise<void>): Promise<void>;
   /** The call is over, and its handler has settled. */
   onDone(exchange: Exchange): void;
   onError(error: unknown): void;
@@ -193,8 +199,28 @@ export class Exchange implements Call, Sink<Answer> {
 
   #onAnswer(answer: Answer | undefined): void {
     if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
+    const parts = answer?.["parts"];
+    if (parts instanceof Parts) {
+      return void this.#host
+        .inTurn(() => this.#answerInParts(answer, parts))
+        .then(
+          () => this.#onSettled(),
+          (thrown: unknown) => this.#onThrown(thrown),
+        );
+    }
     if (this.#end === undefined) this.#finish(this.method.givesStream ? undefined : answer);
     this.#onSettled();
+  }
+
+  async #answerInParts(answer: Answer | undefined, parts: Parts): Promise<void> {
+    if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
+    if (this.#end !== undefined) return;
+    for (const kvs of parts) {
+      this.#outlet.addPart(kvs);
+      await nextTurn();
+      if (this.#end !== undefined) return;
+    }
+    this.#finish(answer);
   }
 
   #onThrown(thrown: unknown): void {

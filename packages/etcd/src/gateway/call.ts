@@ -38,6 +38,8 @@ class JsonCall implements ChannelListener, Outlet {
   readonly #visit: Visit;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #reader: ObjectReader;
+  /** The items of the only answer's `kvs`, with the commas between them. */
+  readonly #parts: Buffer[] = [];
   #hasBegun = false;
 
   constructor(calls: Calls, method: Method, visit: Visit, headers: Record<string, string>) {
@@ -83,16 +85,26 @@ class JsonCall implements ChannelListener, Outlet {
     return this.#line(200, { result: jsonOf(this.exchange.method.description.output, answer) });
   }
 
+  addPart(kvs: readonly Answer[]): void {
+    const text = JSON.stringify(jsonOf(this.exchange.method.description.output, { kvs }));
+    const items = text.slice(text.indexOf("[") + 1, text.lastIndexOf("]"));
+    this.#parts.push(Buffer.from(this.#parts.length === 0 ? items : `,${items}`));
+  }
+
   finish(outcome: EtcdError | Answer | undefined): void {
     const { givesStream, description } = this.exchange.method;
     const headers = this.#headers;
+    const parts = this.#parts.splice(0);
     if (outcome instanceof EtcdError) {
       const page = pageOf(outcome);
       if (!givesStream) return show(this.#visit, { ...page, headers });
       this.#line(page.status, { error: { code: outcome.code, message: outcome.message } });
     } else if (outcome !== undefined) {
       const text = JSON.stringify(jsonOf(description.output, outcome));
-      return show(this.#visit, { status: 200, type, text, headers });
+      const page = { status: 200, type, text, headers };
+      if (parts.length === 0) return show(this.#visit, page);
+      const start = Buffer.from(`${text.slice(0, -1)},"kvs":[`);
+      return show(this.#visit, page, [start, ...parts, Buffer.from("]}")]);
     }
     this.#begin(200);
     this.#visit.channel.end();

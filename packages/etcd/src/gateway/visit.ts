@@ -23,15 +23,18 @@ export interface Page {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Answers with `page`. */
-export function show({ channel, method }: Visit, page: Page): void {
-  const body = Buffer.from(page.text);
+/** Answers with `page`, or with `body` in place of its text. */
+export function show(
+  { channel, method }: Visit,
+  page: Page,
+  body: readonly Buffer[] = [Buffer.from(page.text)],
+): void {
   channel.respond(page.status, {
     "content-type": page.type ?? "text/plain; charset=utf-8",
-    "content-length": String(body.length),
+    "content-length": String(body.reduce((sum, { length }) => sum + length, 0)),
     "x-content-type-options": "nosniff",
     ...page.headers,
   });
-  if (method !== "HEAD") channel.write(body);
+  if (method !== "HEAD") for (const part of body) channel.write(part);
   channel.end();
 }

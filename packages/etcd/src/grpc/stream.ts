@@ -8,7 +8,7 @@ import type { ChannelListener } from "../http2/channel.ts";
 import { encodeHeaders, type HeaderValues } from "../http2/hpack.ts";
 import type { Stream } from "../http2/stream.ts";
 import { encodeAnswer } from "./encoder.ts";
-import { decodeRequest, MessageReader } from "./messages.ts";
+import { decodeRequest, MessageReader, prefixBytes } from "./messages.ts";
 
 const head = encodeHeaders({ ":status": "200", "content-type": "application/grpc" });
 const success = encodeHeaders({ "grpc-status": "0" });
@@ -50,6 +50,8 @@ class GrpcCall implements ChannelListener, Outlet {
   readonly pieceBytes: number | undefined;
   readonly #stream: Stream;
   readonly #reader: MessageReader;
+  /** Fields that follow those of the only answer. */
+  #parts: Buffer[] | undefined;
   #hasBegun = false;
 
   constructor(calls: Calls, client: Client, stream: Stream, method: Method, headers: HeaderValues) {
@@ -99,12 +101,24 @@ class GrpcCall implements ChannelListener, Outlet {
     const bytes = encodeAnswer(this.exchange.method.description.output, answer);
     if (!this.#hasBegun) this.#stream.begin(head);
     this.#hasBegun = true;
-    return this.#stream.write(bytes);
+    if (this.#parts === undefined) return this.#stream.write(bytes);
+    const all = [bytes, ...this.#parts];
+    bytes.writeUInt32BE(
+      all.reduce((sum, { length }) => sum + length, -prefixBytes),
+      1,
+    );
+    return all.map((part) => this.#stream.write(part)).every(Boolean);
+  }
+
+  addPart(kvs: readonly Answer[]): void {
+    const bytes = encodeAnswer(this.exchange.method.description.output, { kvs });
+    (this.#parts ??= []).push(bytes.subarray(prefixBytes));
   }
 
   finish(outcome: EtcdError | Answer | undefined): void {
     const hasFailed = outcome instanceof EtcdError;
     if (!hasFailed && outcome !== undefined) this.write(outcome);
+    this.#parts = undefined;
     const trailers = hasFailed ? trailersOf(outcome) : success;
     this.#stream.end(this.#hasBegun ? trailers : Buffer.concat([head, trailers]));
   }

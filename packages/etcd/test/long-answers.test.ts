@@ -1,0 +1,55 @@
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { entryToWire } from "../src/api/bytes.ts";
+import { KV } from "../src/proto/rpc_pb.ts";
+import { bytes, text } from "./client.ts";
+import { type Group, startGroup } from "./group.ts";
+
+vi.mock("../src/api/bytes.ts", { spy: true });
+
+const small = Array.from({ length: 2500 }, (_, at) => `s${10_000 + at}`);
+const large = ["l1", "l2", "l3"];
+
+let group: Group;
+beforeAll(async () => {
+  group = await startGroup();
+  const put = (keys: readonly string[], value: string) => {
+    const success = keys.map((key) => ({ kind: "put", key, value }) as const);
+    return group.store.raw.write({ kind: "transaction", comparisons: [], success, failure: [] });
+  };
+  for (let at = 0; at < small.length; at += 125) await put(small.slice(at, at + 125), "v");
+  for (const key of large) await put([key], "v".repeat(600_000));
+});
+afterAll(() => group.close());
+
+/** What `read` gives, and the most keys that one turn of the event loop has converted meanwhile. */
+async function observed<Result>(read: () => Promise<Result>): Promise<[Result, number]> {
+  const convert = vi.mocked(entryToWire).mockClear();
+  let most = 0;
+  let ticker = setImmediate(function tick() {
+    most = Math.max(most, convert.mock.calls.length);
+    convert.mockClear();
+    ticker = setImmediate(tick);
+  });
+  return [await read().finally(() => clearImmediate(ticker)), most];
+}
+
+test("many keys are answered over several turns, also for several calls at once", async () => {
+  const read = () =>
+    group.client(KV).range({ key: bytes("s"), rangeEnd: bytes("t"), limit: 2400n });
+  const [answers, most] = await observed(() => Promise.all([read(), read()]));
+  for (const { header, kvs, more, count } of answers) {
+    expect(kvs.map(({ key }) => text(key))).toEqual(small.slice(0, 2400));
+    expect([header?.revision, more, count]).toEqual([24n, true, 2500n]);
+  }
+  expect(most).toBe(1000);
+});
+
+test("so are large values, and as JSON", async () => {
+  const body = JSON.stringify({ key: btoa("l"), range_end: btoa("m") });
+  const [answer, most] = await observed(async (): Promise<unknown> => {
+    return (await fetch(`${group.url}/v3/kv/range`, { method: "POST", body })).json();
+  });
+  const kvs = large.map((key) => ({ key: btoa(key), value: btoa("v".repeat(600_000)) }));
+  expect(answer).toMatchObject({ header: { revision: "24" }, kvs, count: "3" });
+  expect(most).toBe(1);
+});
