@@ -5,9 +5,9 @@ import {
   blankAdmin,
   type StoreMember,
 } from "@quorate/store";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { Logins } from "./logins.ts";
-import { passwordQueueCountMax } from "./password-thread.ts";
+import { passwordQueueCountMax, PasswordThread } from "./password-thread.ts";
 
 const wait = { timeoutMs: 60_000 };
 /** Of `secret`, as Go's bcrypt makes it. */
@@ -42,6 +42,22 @@ test("withPassword accepts the password of its own hashes and of Go's, and no ot
   for (const hash of [own, "", "secret"]) {
     expect(await logins.withPassword(rules({}, hash), "ann", "secret", wait)).toBeUndefined();
   }
+});
+
+test("a name without a password costs a check of its own, as a wrong password does", async () => {
+  const access = rules();
+  const cat = { passwordHash: undefined, roles: [], revision: 3 };
+  const users: AccessRules["users"] = new Map([["cat", cat], ...access.users]);
+  const { logins } = member(access);
+  const check = (user: string) => logins.withPassword({ ...access, users }, user, "secret", wait);
+  await check("ann");
+  const run = vi.spyOn(PasswordThread.prototype, "run");
+  onTestFinished(() => run.mockRestore());
+  const names = ["bob", "cat", "dan"];
+  expect(await Promise.all(names.map(check))).toEqual(names.map(() => undefined));
+  const hash: unknown = expect.stringMatching(/^\$2a\$04\$.{53}$/);
+  const task = { password: "secret", hash };
+  expect(run.mock.calls).toEqual(names.map(() => [task, wait.timeoutMs]));
 });
 
 test("a full queue refuses new passwords, but neither a known one nor one that is in it", async () => {

@@ -6,7 +6,7 @@ import {
   type Caller,
   type StoreMember,
 } from "@quorate/store";
-import { Passwords } from "./passwords.ts";
+import { hashToCheck, Passwords } from "./passwords.ts";
 import { LoginTokens, signLoginToken } from "./tokens.ts";
 
 /** How long a call may wait, in milliseconds. */
@@ -40,9 +40,9 @@ export class Logins {
     password: string,
     { timeoutMs }: Wait,
   ): Promise<Caller | undefined> {
-    const { passwordHash = "", revision: since = 0 } = access.users.get(user) ?? {};
-    const isRight = await this.#passwords.matches(password, passwordHash, timeoutMs);
-    return isRight ? { user, since } : undefined;
+    const isRight = await this.#passwords.matches(password, hashToCheck(access, user), timeoutMs);
+    const since = access.users.get(user)?.revision;
+    return isRight && since !== undefined ? { user, since } : undefined;
   }
 
   /**

@@ -1,5 +1,5 @@
-import { createHmac, randomBytes } from "node:crypto";
-import type { ByteString } from "@quorate/store";
+import { createHash, createHmac, randomBytes } from "node:crypto";
+import type { AccessRules, ByteString } from "@quorate/store";
 import { PasswordThread } from "./password-thread.ts";
 
 /** One for the process, however many members and doors it has. */
@@ -8,6 +8,22 @@ let thread: PasswordThread | undefined;
 /** How many right passwords are remembered. */
 const knownCountMax = 1024;
 const hashPattern = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
+
+/**
+ * The hash to check a password of `user` against. A name without one gets a hash that nothing matches, with
+ * the cost of a real one, so that the time of a refusal does not tell which names exist.
+ */
+export function hashToCheck({ users }: AccessRules, user: ByteString): ByteString {
+  const own = users.get(user)?.passwordHash ?? "";
+  if (hashPattern.test(own)) return own;
+  for (const { passwordHash = "" } of users.values()) {
+    if (!hashPattern.test(passwordHash)) continue;
+    // One for each name, or two of them would share a check.
+    const digits = createHash("sha256").update(user).digest("hex");
+    return passwordHash.slice(0, -53) + digits.slice(0, 53);
+  }
+  return "";
+}
 
 /** Hashes and checks passwords with bcrypt. A password that was right is recognized without it. */
 export class Passwords {
