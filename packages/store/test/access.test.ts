@@ -201,6 +201,7 @@ describe("a caller", () => {
     ["change the rules", { ...administer({ kind: "disable" }), caller: ann }, "denied"],
     ["be anonymous", write(put("w"), anonymous), "anonymous"],
     ["be anonymous in an empty transaction", write(when([]), anonymous), "anonymous"],
+    ["use a login that has lapsed", write(put("w"), { user: "", since: 1 }), "stale-login"],
     ["be unknown", write(put("w"), { user: "bob", since: 0 }), "denied"],
     ["be root", write(put("x"), { user: "root", since: 0 }), "done"],
   ])("that may only write one key, and tries to %s", (_, step, verdict) => {

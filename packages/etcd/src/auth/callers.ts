@@ -10,6 +10,9 @@ import { type AuthSettings, authSettingsOf } from "./options.ts";
 
 type Host = Pick<EtcdNode, "store" | "options">;
 
+/** Has a token while control is off here. If the store then finds it on, the token is invalid. */
+const lapsed: Caller = { user: "", since: 1 };
+
 /** bcrypt ignores further bytes. */
 const passwordBytesMax = 72;
 
@@ -35,14 +38,23 @@ export class Callers {
     const { token, commonName } = call;
     if (token === undefined) return certified(commonName);
     const bare = token.startsWith("Bearer ") ? token.slice(7) : token;
-    if (this.#jwts === undefined) {
-      return then(this.#logins.withToken(bare, this.#node.options(call)), valid);
-    }
+    if (this.#jwts === undefined) return this.#bearerOf(bare, call);
     return then(this.#jwts.claimsOf(bare), (claims) =>
       then(this.#logins.rulesFor(claims?.revision ?? 0, this.#node.options(call)), (access) =>
-        access.isEnabled ? claimed(access, claims, mayBeOld) : anonymous,
+        access.isEnabled ? claimed(access, claims, mayBeOld) : lapsed,
       ),
     );
+  }
+
+  /** The user of a simple token. Before it refuses one, this member catches up: control may be off. */
+  #bearerOf(token: string, call: Call): Caller | Promise<Caller> {
+    const options = this.#node.options(call);
+    const find = (): ReturnType<Logins["withToken"]> => this.#logins.withToken(token, options);
+    const known = (found: Caller): Caller => (found === anonymous ? lapsed : found);
+    return then(find(), (found) => {
+      if (found !== undefined) return known(found);
+      return this.#node.store.readAdmin(options).then(find).then(valid).then(known);
+    });
   }
 
   /** A token for the user, if the password is right. */

@@ -53,7 +53,7 @@ export function reachFrom(spans: readonly Span[], key: ByteString): ByteString {
 }
 
 function userOf({ users }: AccessRules, { user: name, since }: Caller): User {
-  if (name === "") throw new AccessError("anonymous");
+  if (name === "") throw new AccessError(since > 0 ? "stale-login" : "anonymous");
   const user = users.get(name);
   if (since > 0 && (user?.revision ?? Infinity) > since) throw new AccessError("stale-login");
   if (user === undefined) throw new AccessError("denied");

@@ -107,7 +107,8 @@ export interface Caller {
   readonly user: ByteString;
   /**
    * The revision of the rules against which the password was checked: once the user has a newer one, or is
-   * deleted, calls fail with `stale-login`. 0 if the proof does not depend on a password.
+   * deleted, calls fail with `stale-login`. 0 if the proof does not depend on a password. Without a user,
+   * more than 0 stands for a login that has lapsed.
    */
   readonly since: number;
 }
