@@ -295,6 +295,7 @@ describe("a member", () => {
       guest.watch({ key: "a" }),
       guest.grant(lease, 1000),
       guest.lease(lease),
+      guest.renew(lease),
       guest.leases("", 1),
       guest.administer({ kind: "disable" }),
     ];

@@ -1,4 +1,4 @@
-import { noLease } from "@quorate/store";
+import { type GuardedStore, noLease } from "@quorate/store";
 import { leaseFromWire } from "../api/bytes.ts";
 import type { Call, Sink } from "../api/call.ts";
 import type { EtcdNode } from "../api/node.ts";
@@ -10,6 +10,17 @@ const flyingCountMax = 1024;
 /** The whole seconds of a lease, which other doors grant in milliseconds. 0 would say that it is over. */
 export function secondsOf(ttlMs: number): bigint {
   return BigInt(ttlMs === 0 ? 0 : Math.max(1, Math.floor(ttlMs / 1000)));
+}
+
+/** For the id 0, which the store does not take: fails as a call about any other missing lease would. */
+export async function admitWithoutLease(
+  store: GuardedStore,
+  { timeoutMs }: { readonly timeoutMs: number },
+): Promise<void> {
+  await store.read(
+    { kind: "transaction", comparisons: [], success: [], failure: [] },
+    { timeoutMs },
+  );
 }
 
 /**
@@ -49,6 +60,7 @@ async function renew(node: EtcdNode, call: Call, ID: bigint): Promise<LeaseKeepA
   const header = node.header();
   const store = await node.enter(call);
   const id = leaseFromWire(ID);
+  if (id === noLease) await admitWithoutLease(store, node.options(call));
   const ttlMs = id === noLease ? 0 : await store.renew(id, node.options(call));
   return { $typeName: "etcdserverpb.LeaseKeepAliveResponse", header, ID, TTL: secondsOf(ttlMs) };
 }

@@ -6,7 +6,7 @@ import type { EtcdNode } from "../api/node.ts";
 import { beyond } from "../kv/bounds.ts";
 import type { Lease } from "../proto/rpc_pb.ts";
 import { grant } from "./grant.ts";
-import { keepAlive, secondsOf } from "./keep-alive.ts";
+import { admitWithoutLease, keepAlive, secondsOf } from "./keep-alive.ts";
 
 /** The service Lease. */
 export function leaseService(node: EtcdNode): Handlers<typeof Lease> {
@@ -18,7 +18,10 @@ export function leaseService(node: EtcdNode): Handlers<typeof Lease> {
     async leaseRevoke({ ID }, call) {
       const store = await node.enter(call);
       const id = leaseFromWire(ID);
-      if (id === noLease) throw etcdError("leaseNotFound");
+      if (id === noLease) {
+        await admitWithoutLease(store, node.options(call));
+        throw etcdError("leaseNotFound");
+      }
       const { revision } = await store.revoke(id, node.options(call));
       return { header: node.header(revision) };
     },
@@ -27,6 +30,7 @@ export function leaseService(node: EtcdNode): Handlers<typeof Lease> {
       const store = await node.enter(call);
       const id = leaseFromWire(ID);
       const options = { ...node.options(call), keys };
+      if (id === noLease) await admitWithoutLease(store, options);
       const lease = id === noLease ? undefined : await store.lease(id, options);
       if (lease === undefined) return { header: node.header(), ID, TTL: -1n };
       return {

@@ -166,7 +166,7 @@ export class StoreCalls implements GuardedStore {
     const { views, renewals } = this.#home.running;
     const patience = views.patience(options);
     if (this.#home.machine.format === 1) await views.reach(0, patience);
-    if (this.#caller !== undefined && this.#home.machine.admin.access.isEnabled) {
+    if (this.#caller !== undefined) {
       await this.#guardLease(await views.fresh(patience.left), "write", id);
     }
     return (await renewals.ask("renew", id, patience)) ?? 0;
