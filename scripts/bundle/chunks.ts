@@ -16,8 +16,9 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   store: /packages\/store\/src\//,
   "node-clients": /packages\/node\/src\/clients\./,
   node: /packages\/node\/src\/(?!testing|addresses\/free-ports|logins\/password-worker)/,
-  client:
-    /packages\/server\/src\/((client|api)\/(?!store|loopback|user)|version|http\/door\/tokens)/,
+  // The main entry point needs these, and must not load HTTP for them.
+  "api-words": /packages\/server\/src\/api\/(loopback|user)\./,
+  client: /packages\/server\/src\/((client|api)\/(?!store)|version|http\/door\/tokens)/,
   "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
   http: /packages\/server\/src\/http\//,
   shell:

@@ -201,7 +201,7 @@ function refusalCases(open: Open): void {
         code: "invalid_argument",
       });
     }
-    await refused(store.put("a", "x".repeat(2 ** 20)), "too_large");
+    await refused(store.put("a", "x".repeat(1.5 * 2 ** 20)), "too_large");
     const signal = AbortSignal.abort();
     await refused(store.put("a", 2, { signal }), "aborted");
     await refused(store.get("a", { signal, consistency: "local" }), "aborted");
