@@ -19,6 +19,8 @@ export class AccessDraws {
   readonly #passwords = new Map<string, string>();
   /** The latest spans that roles were permitted. */
   #permitted: Message[] = [];
+  /** For each role and first key, the ends that it was ever permitted. */
+  readonly #ends = new Map<string, Set<string>>();
 
   constructor(dice: Dice, kv: KvDraws) {
     this.#dice = dice;
@@ -96,6 +98,19 @@ export class AccessDraws {
       ...span,
     };
     const name = this.#name(this.#dice.chance(90) ? roles.slice(0, 2) : roles);
-    return ["RoleGrantPermission", { name, perm: this.#kv.isOdd() ? undefined : perm }];
+    const request = { name, perm: this.#kv.isOdd() ? undefined : perm };
+    return this.#mayBeDoubled(name, span)
+      ? ["RoleGet", { role: name }]
+      : ["RoleGrantPermission", request];
+  }
+
+  /** Whether etcd may keep an old permission for `span` beside a new one, which any answer could show. */
+  #mayBeDoubled(role: string, span: Message): boolean {
+    const start = JSON.stringify([role, textOf(span["key"])]);
+    const ends = this.#ends.get(start) ?? new Set();
+    const end = textOf(span["range_end"]);
+    if (ends.has(end)) return ends.size > 1;
+    this.#ends.set(start, ends.add(end));
+    return false;
   }
 }

@@ -82,13 +82,16 @@ export class Callers {
     );
   }
 
-  /** The hash to store for a new password. */
-  async hashOf(password: string, call: Call): Promise<ByteString> {
-    if (Buffer.byteLength(password) > passwordBytesMax) {
-      throw new EtcdError(Code.unknown, "bcrypt: password length exceeds 72 bytes");
-    }
+  /** The hash to store for a new password that has been checked. */
+  hashOf(password: string, call: Call): Promise<ByteString> {
     return this.#logins.hashOf(password, this.#settings.bcryptCost, this.#node.options(call));
   }
+}
+
+/** Throws if bcrypt would ignore a part of a new password. */
+export function checkPassword(password: string): void {
+  if (Buffer.byteLength(password) <= passwordBytesMax) return;
+  throw new EtcdError(Code.unknown, "bcrypt: password length exceeds 72 bytes");
 }
 
 /** Rejects with `invalid_options`. */

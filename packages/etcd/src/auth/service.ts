@@ -17,7 +17,7 @@ import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
 import type { Permission as WirePermission } from "../proto/auth_pb.ts";
 import type { Auth, ResponseHeader } from "../proto/rpc_pb.ts";
-import type { Callers } from "./callers.ts";
+import { type Callers, checkPassword } from "./callers.ts";
 import { nameFromWire, nameToWire } from "./names.ts";
 
 /** By the numbers that messages have for them. */
@@ -52,6 +52,7 @@ type HandlersOf<Subject extends string> = Pick<
 function userHandlers(node: EtcdNode, callers: Callers, rules: Rules): HandlersOf<"user"> {
   return {
     async userAdd({ name, password, hashedPassword, options }, call) {
+      if (options?.noPassword !== true) checkPassword(password);
       // Before the hash, so that strangers cannot keep bcrypt busy.
       await rules.read(call);
       if (name === "") throw etcdError("userEmpty");
@@ -62,6 +63,7 @@ function userHandlers(node: EtcdNode, callers: Callers, rules: Rules): HandlersO
       return rules.change(call, { ...change, passwordHash });
     },
     async userChangePassword({ name, password, hashedPassword }, call) {
+      checkPassword(password);
       await rules.read(call);
       const passwordHash =
         password === "" ? hashIn(hashedPassword) : await callers.hashOf(password, call);
