@@ -48,7 +48,10 @@ test("metrics tell what nodes do: writes, snapshots, a change of leader", async 
     await until("the peer has everything", async () => {
       return (await metric(first, `quorate_peer_lag_entries{peer="${peer.id}"}`)) === 0;
     });
-    expect(await metric(first, `quorate_peer_active{peer="${peer.id}"}`)).toBe(1);
+    // Each check of the quorum resets this, until the peer next answers.
+    await until("the peer is active", async () => {
+      return (await metric(first, `quorate_peer_active{peer="${peer.id}"}`)) === 1;
+    });
     expect(await metric(first, `quorate_peer_lag_bytes{peer="${peer.id}"}`)).toBe(0);
     expect(await metric(peer, `quorate_peer_connected{peer="${first.id}"}`)).toBe(1);
     expect(await metric(peer, `quorate_peer_queue_bytes{peer="${first.id}"}`)).toBe(0);
