@@ -160,7 +160,10 @@ test("serve --etcd asks for the certificates that its HTTP interface asks for", 
     .client(Maintenance)
     .status();
   expect(status).toMatchObject({ leader: 1n, dbSizeQuota: 12_345n });
-  for (const stranger of [connect(`https://${etcd}`, { ca }), connect(`http://${etcd}`)]) {
-    await expect(stranger.client(KV).range(keys("key"))).rejects.toThrow();
+  for (const stranger of [
+    () => connect(`https://${etcd}`, { ca }),
+    () => connect(`http://${etcd}`),
+  ]) {
+    await expect(stranger().client(KV).range(keys("key"))).rejects.toThrow();
   }
 });
