@@ -2,6 +2,7 @@
 export { certificatesOf, type Pem, privateKeyOf } from "./tls/pem.ts";
 export { formatAddress, isPeerAddress, parseAddress, type Address } from "./addresses/address.ts";
 export { connectionFailure } from "./addresses/connection-failure.ts";
+export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";
 export { newLookup } from "./addresses/name-lookup.ts";
 export {
   isErrorCode,

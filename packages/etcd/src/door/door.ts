@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createSecureServer, type TLSSocket } from "node:tls";
 import { RaftError, TlsCredentials } from "@quorate/node";
+import { isAtLoopback } from "@quorate/node/clients";
 import type { EtcdServerOptions, EtcdTlsOptions } from "../api/options.ts";
 import type { Calls } from "../calls/calls.ts";
 import type { Gateway } from "../gateway/gateway.ts";
@@ -53,8 +54,7 @@ export class Door {
   async #listen(place: Place, tls: EtcdTlsOptions | undefined, mayCall: boolean): Promise<string> {
     const { limits, onError } = this.#calls;
     const receive = (socket: Socket, commonName?: string): void => {
-      const isPlainLoopback =
-        !place.isSecure && /^(::1$|(::ffff:)?127\.)/.test(socket.localAddress ?? "");
+      const isPlainLoopback = !place.isSecure && isAtLoopback(socket);
       const client = { commonName, isPlainLoopback, account: this.#calls.newAccount() };
       this.#reception.receive({ socket, client, mayCall });
     };

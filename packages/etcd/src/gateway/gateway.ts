@@ -1,4 +1,4 @@
-import { isIP } from "node:net";
+import { siteNameIn } from "@quorate/node/clients";
 import { Code, EtcdError } from "../api/errors.ts";
 import type { EtcdServerOptions } from "../api/options.ts";
 import { clusterVersion, etcdVersion } from "../api/version.ts";
@@ -102,20 +102,13 @@ export class Gateway {
     }
   }
 
-  /**
-   * Refuses a call to an unprotected port of this machine by a name that may be a website's, which can make
-   * its own name point here. A name without a dot cannot be one.
-   */
+  /** Refuses a call to an unprotected port of this machine under a name that may be a website's. */
   #misdirection({ client, host }: Visit): Page | undefined {
     if (!client.isPlainLoopback || this.#node.store.admin.access.isEnabled) return undefined;
-    const name = host.replace(/:\d*$/, "").toLowerCase();
-    const isSafe =
-      !name.includes(".") ||
-      name.endsWith(".localhost") ||
-      isIP(name.replace(/^\[(.*)\]$/, "$1")) !== 0 ||
-      isAmong(this.#options.hostNames, name);
+    const name = siteNameIn(host);
+    if (name === undefined || isAmong(this.#options.hostNames, name)) return undefined;
     const text = `without TLS or users, address this server by its IP address, or tell it the name ${name}\n`;
-    return isSafe ? undefined : { status: 421, text };
+    return { status: 421, text };
   }
 }
 
