@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { parseDocument } from "yaml";
+import { decodeText } from "../../api/text.ts";
 import { kindOf, presentName } from "./flags.ts";
 import { type Given, unusable } from "./given.ts";
 
@@ -27,7 +28,8 @@ export function withConfigFile(flags: ReadonlyMap<string, string>, path: string)
 export function parseConfig(bytes: Uint8Array, path: string): Given {
   const values = new Map<string, string>();
   const unknown: string[] = [];
-  for (const [key, value] of flattened(mappingOf(textOf(bytes), path))) {
+  const text = decodeText(bytes).replaceAll(/\r\n?/g, "\n");
+  for (const [key, value] of flattened(mappingOf(text, path))) {
     const name = presentName(key);
     const kind = kindOf(name);
     const list: unknown[] = Array.isArray(value) ? value : [value];
@@ -43,14 +45,6 @@ export function parseConfig(bytes: Uint8Array, path: string): Given {
     throw unusable(`${path} has no setting of etcd: it has ${unknown.slice(0, 3).join(", ")}`);
   }
   return { values, unknown };
-}
-
-/** Editors on Windows save UTF-16, and say so in the first two bytes. */
-function textOf(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const isWide = (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff);
-  const encoding = isWide ? (first === 0xff ? "utf-16le" : "utf-16be") : "utf-8";
-  return new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, "\n");
 }
 
 /** All values stay text, as those of flags are: a name such as 007 is not a number. */
