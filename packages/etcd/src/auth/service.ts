@@ -11,7 +11,7 @@ import {
   type Permission,
   root,
 } from "@quorate/store";
-import { rangeFromWire, rangeToWire } from "../api/bytes.ts";
+import { rangeFromWire } from "../api/bytes.ts";
 import type { Call, Handlers } from "../api/call.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
@@ -19,10 +19,7 @@ import type { Permission as WirePermission } from "../proto/auth_pb.ts";
 import type { Auth, ResponseHeader } from "../proto/rpc_pb.ts";
 import { type Callers, checkPassword } from "./callers.ts";
 import { nameFromWire, nameToWire } from "./names.ts";
-
-/** By the numbers that messages have for them. */
-const rights = ["read", "write", "both"] as const;
-const types = { read: 0, write: 1, both: 2 } as const;
+import { permissionFromWire, permissionToWire } from "./permissions.ts";
 
 /** The calls about users and roles. As in etcd, they accept a JSON Web Token of older rules. */
 export function authService(node: EtcdNode, callers: Callers): Handlers<typeof Auth> {
@@ -128,11 +125,7 @@ function roleHandlers(node: EtcdNode, rules: Rules): HandlersOf<"role"> {
       const own = roles.get(role);
       if (own === undefined) throw etcdError("roleNotFound");
       const permissions = role === root ? [{ key: "", end: endOfKeys, may: "both" } as const] : own;
-      const perm = permissions.map((permission) => ({
-        permType: types[permission.may],
-        ...rangeToWire(permission),
-      }));
-      return { header: node.header(), perm };
+      return { header: node.header(), perm: permissions.map(permissionToWire) };
     },
     async roleList(_, call) {
       const { roles } = await rules.read(call);
@@ -171,11 +164,9 @@ class Rules {
 }
 
 /** Undefined if it has no key, an empty range, or an unknown type. */
-function permissionIn({ permType, key, rangeEnd }: WirePermission): Permission | undefined {
-  const range = rangeFromWire(key, rangeEnd);
-  const may = rights[permType];
-  const isSound = may !== undefined && range.key !== "" && endOf(range) > range.key;
-  return isSound ? { ...range, may } : undefined;
+function permissionIn(wire: WirePermission): Permission | undefined {
+  const one = permissionFromWire(wire);
+  return one !== undefined && one.key !== "" && endOf(one) > one.key ? one : undefined;
 }
 
 /** The hash in `hashedPassword`. No password matches one that is empty. */

@@ -1,11 +1,9 @@
 import { createHash } from "node:crypto";
 import type { KeyVersion, StoreContents } from "@quorate/store";
+import { clusterVersion } from "../api/version.ts";
 import { type BucketSource, type Item, planFile, type PlannedFile } from "../bolt/writer.ts";
 import { encodeCount, encodeLease, encodeVersion, revisionKey } from "./records.ts";
 import { encodeRoles, encodeUsers } from "./rules.ts";
-
-/** The version of etcd's storage that a backup has. */
-export const storageVersion = "3.6.0";
 
 /**
  * A snapshot as etcd makes it: a file of bbolt with `bytes`, and then its SHA-256 as a last chunk. It has no
@@ -36,7 +34,7 @@ export function bucketsOf(contents: StoreContents): BucketSource[] {
   ];
   const meta = [
     ...compacted.map((key) => ({ key, value: [revisionKey(compactedRevision, 0)] })),
-    { key: "storageVersion", value: [storageVersion] },
+    { key: "storageVersion", value: [clusterVersion] },
   ];
   return [
     { name: "alarm", items: () => [] },

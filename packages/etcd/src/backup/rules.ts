@@ -6,18 +6,12 @@ import {
   toBinary,
 } from "@bufbuild/protobuf";
 import type { AccessRules, ByteString, Permission, User } from "@quorate/store";
-import { fromWire, rangeFromWire, rangeToWire, toWire } from "../api/bytes.ts";
+import { fromWire, toWire } from "../api/bytes.ts";
+import { nameFromWire, nameToWire } from "../auth/names.ts";
+import { permissionFromWire, permissionToWire } from "../auth/permissions.ts";
 import { damaged, type FoundItem } from "../bolt/reader.ts";
 import type { Item } from "../bolt/writer.ts";
-import {
-  Permission_Type as Type,
-  PermissionSchema,
-  RoleSchema,
-  UserSchema,
-} from "../proto/auth_pb.ts";
-
-const types = { read: Type.READ, write: Type.WRITE, both: Type.READWRITE } as const;
-const rights = ["read", "write", "both"] as const;
+import { RoleSchema, UserSchema } from "../proto/auth_pb.ts";
 
 /** The items of the bucket `authUsers`. */
 export function encodeUsers({ users }: AccessRules): Item[] {
@@ -25,7 +19,7 @@ export function encodeUsers({ users }: AccessRules): Item[] {
     const user = create(UserSchema, {
       name: toWire(name),
       password: toWire(passwordHash ?? ""),
-      roles: roles.map((role) => Buffer.from(role, "latin1").toString()),
+      roles: roles.map(nameToWire),
       options: { noPassword: passwordHash === undefined },
     });
     return { key: name, value: [toBinary(UserSchema, user)] };
@@ -35,9 +29,7 @@ export function encodeUsers({ users }: AccessRules): Item[] {
 /** The items of the bucket `authRoles`. */
 export function encodeRoles({ roles }: AccessRules): Item[] {
   return byName(roles).map(([name, permissions]) => {
-    const keyPermission = permissions.map((one) =>
-      create(PermissionSchema, { permType: types[one.may], ...rangeToWire(one) }),
-    );
+    const keyPermission = permissions.map(permissionToWire);
     const role = create(RoleSchema, { name: toWire(name), keyPermission });
     return { key: name, value: [toBinary(RoleSchema, role)] };
   });
@@ -48,17 +40,17 @@ export function decodeUser({ value }: FoundItem, revision: number): User {
   const { password, roles, options } = decodeMessage(UserSchema, value);
   return {
     passwordHash: options?.noPassword === true ? undefined : fromWire(password),
-    roles: roles.map((role) => fromWire(Buffer.from(role))).toSorted(),
+    roles: roles.map(nameFromWire).toSorted(),
     revision,
   };
 }
 
 /** The permissions in an item of `authRoles`. Throws `corrupt`. */
 export function decodeRole({ value }: FoundItem): Permission[] {
-  return decodeMessage(RoleSchema, value).keyPermission.map(({ permType, key, rangeEnd }) => {
-    const may = rights.find((one) => types[one] === permType);
-    if (may === undefined) throw damaged("a permission is neither for reading nor for writing");
-    return { may, ...rangeFromWire(key, rangeEnd) };
+  return decodeMessage(RoleSchema, value).keyPermission.map((wire) => {
+    const permission = permissionFromWire(wire);
+    if (permission !== undefined) return permission;
+    throw damaged("a permission is neither for reading nor for writing");
   });
 }
 

@@ -3,8 +3,9 @@ import { checkRoot, contentsOf, type View, type ViewContents } from "@quorate/st
 import type { Call, Handlers } from "../api/call.ts";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
+import { clusterVersion } from "../api/version.ts";
 import type { Maintenance } from "../proto/rpc_pb.ts";
-import { planBackup, storageVersion } from "./export.ts";
+import { planBackup } from "./export.ts";
 import { hashOfAll, hashOfHistory } from "./hashes.ts";
 
 /** How many snapshots are sent at once, and how many hashes are made. Each keeps a state from being freed. */
@@ -22,7 +23,7 @@ export function backupHandlers(
         let left = backup.bytes;
         for await (const blob of backup.chunks()) {
           left = Math.max(0, left - blob.length);
-          await sink.send({ remainingBytes: BigInt(left), blob, version: storageVersion });
+          await sink.send({ remainingBytes: BigInt(left), blob, version: clusterVersion });
         }
       }),
     hash: (_, call) =>
@@ -65,7 +66,7 @@ function walker(
 }
 
 /**
- * A follower answers a write before it has applied it, so it catches up first. Without a majority, what it
+ * This member may lack what others have acknowledged, so it catches up first. Without a majority, what it
  * has must do: that is when a snapshot is needed most.
  */
 async function newestView(node: EtcdNode, call: Call): Promise<View> {
