@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { blankAdmin } from "@quorate/store";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Auth, KV, Lease } from "../src/proto/rpc_pb.ts";
 import { type Metadata, text } from "./client.ts";
 import { type Group, type Member, startGroup } from "./group.ts";
@@ -38,6 +39,29 @@ test("a call needs a valid token, in either field of the metadata", async () => 
     [() => logIn(group, "ann", "wrong"), failed],
     [() => logIn(group, "nobody"), failed],
   ]);
+});
+
+test("a member that has yet to learn of control calls a token invalid, not its caller nameless", async () => {
+  const behind = vi.spyOn(group.store.raw, "admin", "get").mockReturnValue(blankAdmin);
+  onTestFinished(() => behind.mockRestore());
+  const kv = group.client(KV, { token: "junk.5" });
+  expect(await outcomeOf(kv.range(keys("a/1")))).toBe(invalidToken);
+});
+
+test("the caller is checked before lease 0 is missed, but after the length of a password", async () => {
+  const [nobody, hers] = [group.client(Lease), group.client(Lease, ann)];
+  const user = { name: "ann", password: "p".repeat(73) };
+  const tooLong = "2 bcrypt: password length exceeds 72 bytes";
+  const outcomes = [
+    () => nobody.leaseTimeToLive({ ID: 0n }),
+    () => nobody.leaseRevoke({ ID: 0n }),
+    () => hers.leaseRevoke({ ID: 0n }),
+    () => group.client(Auth).userAdd(user),
+    () => group.client(Auth).userChangePassword(user),
+  ].map((call) => outcomeOf(call()));
+  const nameless = "3 user name is empty";
+  const missing = "5 requested lease not found";
+  expect(await Promise.all(outcomes)).toEqual([nameless, nameless, missing, tooLong, tooLong]);
 });
 
 test("a range needs a union of permitted ranges, and the role root may do all", async () => {
