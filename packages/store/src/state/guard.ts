@@ -6,7 +6,7 @@ import type { Operation } from "../model/operations.ts";
 import type { Pace, Work } from "../tree/work.ts";
 import type { View } from "./view.ts";
 
-// All of these throw an `AccessError` unless the rules let the caller do it.
+// All of these throw an `AccessError` unless the rules let the caller do it (I24).
 
 /** Checks a read or a watch of `range`. */
 export function guardRead(rules: AccessRules, caller: Caller, range: KeyRange): void {
