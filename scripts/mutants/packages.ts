@@ -33,9 +33,9 @@ export class Build {
 
   /**
    * Writes packages that Node.js can load to `folder`, with some sources replaced, and next to them the
-   * script that runs their simulator. Returns the path of that script.
+   * `program` of this folder, which runs their simulator. Returns the path of its script.
    */
-  write(folder: string, replaced: ReadonlyMap<string, string>): string {
+  write(folder: string, replaced: ReadonlyMap<string, string>, program = "seeds-process"): string {
     for (const name of names) {
       const below = join(folder, "node_modules/@quorate", name);
       mkdirSync(below, { recursive: true });
@@ -54,8 +54,8 @@ export class Build {
       mkdirSync(dirname(to), { recursive: true });
       writeFileSync(to, text === undefined ? script : transpile(path, text));
     }
-    const path = "scripts/mutants/seeds-process.ts";
-    const to = join(folder, "seeds-process.mjs");
+    const path = `scripts/mutants/${program}.ts`;
+    const to = join(folder, `${program}.mjs`);
     writeFileSync(to, transpile(path, readSource(path)));
     return to;
   }

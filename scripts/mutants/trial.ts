@@ -6,6 +6,7 @@ import { at, listOf, parseJson, textAt } from "../json.ts";
 import type { Mutant, Patch } from "./mutant.ts";
 import { type Build, readSource, writeTests } from "./packages.ts";
 import { patchedFiles } from "./patch.ts";
+import type { ScenarioOutcome } from "./scenario-process.ts";
 import type { FailureReport, StartReport } from "./seeds-process.ts";
 import { isDeliberate, type Verdict } from "./verdict.ts";
 
@@ -59,6 +60,20 @@ export async function runSeeds(
       kind: "broken",
       reason: `the process ${ended.how}: ${ended.output.trim().slice(0, 400)}`,
     };
+  });
+}
+
+/** Plays the scenario at `path` with patches applied. */
+export async function playScenario(
+  build: Build,
+  patches: readonly Patch[],
+  path: string,
+): Promise<ScenarioOutcome> {
+  return await inFolder(async (folder) => {
+    const script = build.write(folder, patchedFiles(patches, readSource), "scenario-process");
+    const ended = await runScript(script, [path], { folder, timeoutMs });
+    const output = ended.output.trim();
+    return ended.ok ? output : `the process ${ended.how}: ${output.slice(0, 400)}`;
   });
 }
 

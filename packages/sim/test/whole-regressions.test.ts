@@ -2,9 +2,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { playWhole, simulateWhole } from "@quorate/sim";
 import { expect, test } from "vitest";
 
-// Each file is the smallest run that showed a defect, as the simulator wrote it down. With the defect
-// gone, the run holds. Runs stay what they are only as long as replicas do the same things in the same
-// order: one that no longer shows its defect has to be found anew.
+// Each file is a small run that shows a defect. With the defect gone, the run holds. Runs stay what they
+// are only as long as replicas do the same things in the same order, so scripts/mutants/scenarios.test.ts
+// puts the defects back: a run that no longer shows its defect has to be found anew.
 const folder = new URL("whole-scenarios/", import.meta.url);
 
 for (const name of readdirSync(folder).filter((file) => file.endsWith(".txt"))) {
