@@ -30,7 +30,8 @@ export function doorsOf(
       "--advertise-client-urls is required when --listen-client-urls is set explicitly",
     );
   }
-  const listen = [...(given ?? [defaultUrl]), ...(urlsOf(values, "listen-client-http-urls") ?? [])];
+  const listenHttp = urlsOf(values, "listen-client-http-urls") ?? [];
+  const listen = [...(given ?? [defaultUrl]), ...listenHttp];
   const listenMetrics = urlsOf(values, "listen-metrics-urls") ?? [];
   const isSecure = (url: string): boolean => /^(https|unixs):/.test(url);
   const tls = [...listen, ...listenMetrics].some(isSecure) ? tlsOf(values, log) : undefined;
@@ -44,6 +45,11 @@ export function doorsOf(
   const etcd = {
     listen: boundOf(listen),
     listenMetrics: boundOf(listenMetrics),
+    urlsByFlag: {
+      "--listen-client-urls": given ?? [defaultUrl],
+      "--listen-client-http-urls": listenHttp,
+      "--listen-metrics-urls": listenMetrics,
+    },
     tls,
     origins: values.list("cors"),
     hostNames: values.list("host-whitelist"),

@@ -81,15 +81,15 @@ export async function etcdAddresses(
     if (reason === undefined) free.set(id, address);
     else remarks.push(`Node ${id} does not serve etcd's API: port ${address.port} ${reason}.`);
   }
-  if (remarks.length > 0) remarks.push("Choose other ports for it with --etcd-port.");
+  if (remarks.length > 0) remarks.push(otherPortsHint("--etcd-port PORT"));
   return { free, remarks };
 }
 
 /** How to choose ports, in the way in which this process was started: npm keeps options before `--`. */
-export function otherPortsHint(): string {
+export function otherPortsHint(options = "--http-port PORT --peer-port PORT"): string {
   const command =
     process.env["npm_lifecycle_event"] === "start" ? "npm start --" : "npx quorate local";
-  return `For other ports: ${command} --http-port PORT --peer-port PORT`;
+  return `For other ports: ${command} ${options}`;
 }
 
 function whyBusy({ host: name, port }: Address): Promise<string | undefined> {

@@ -27,6 +27,7 @@ import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { useNativeCrc32c } from "../shell/native-crc32c.ts";
 import { logFlightRecord } from "./flight-signal.ts";
+import { etcdListenError, type UrlsByFlag } from "./listen-error.ts";
 import type { NodeProcess } from "./process.ts";
 import { runNode } from "./run.ts";
 
@@ -36,10 +37,18 @@ export interface NodePlan {
   readonly store: Omit<StoreMemberOptions, "clock">;
   /** Where to serve the HTTP interface, if at all. */
   readonly http: (HttpServerOptions & { readonly address: Address }) | undefined;
-  /** The same for etcd's API. If it `isOptional`, the node runs without it if it cannot listen. */
-  readonly etcd: (Omit<EtcdServerOptions, "store"> & { readonly isOptional?: boolean }) | undefined;
+  /** The same for etcd's API. */
+  readonly etcd: EtcdPlan | undefined;
   /** Runs once the node serves: see `ServingNode`. */
   readonly membership: (replica: KvReplica, signal: AbortSignal) => Promise<string | undefined>;
+}
+
+/** How a node serves etcd's API. */
+interface EtcdPlan extends Omit<EtcdServerOptions, "store"> {
+  /** Whether the node runs without it if it cannot listen. */
+  readonly isOptional?: boolean;
+  /** Which flag to name otherwise. */
+  readonly urlsByFlag: UrlsByFlag;
 }
 
 /** What a replica is started with, and the doors use as well. */
@@ -165,7 +174,7 @@ async function openHttp(
 /** Listens for clients of etcd. Only a node that does so loads what that takes. */
 async function openEtcd(
   replica: KvReplica,
-  { isOptional, ...options }: NonNullable<NodePlan["etcd"]>,
+  { isOptional, urlsByFlag, ...options }: EtcdPlan,
   { store, metrics, log }: Parts,
 ): Promise<EtcdServer | undefined> {
   const { createEtcdServer } = await import("@quorate/etcd");
@@ -177,7 +186,7 @@ async function openEtcd(
       onError: (error) => logDefect(log, error),
     });
   } catch (error) {
-    if (isOptional !== true || !(error instanceof Error)) throw error;
+    if (isOptional !== true || !(error instanceof Error)) throw etcdListenError(error, urlsByFlag);
     log.warn({ reason: error.message }, "this node goes on without etcd's API");
     return undefined;
   }

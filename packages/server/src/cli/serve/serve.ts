@@ -84,6 +84,7 @@ export async function serve(options: ServeOptions): Promise<number> {
         connectionCountMax: etcdConnectionRoom(http.connectionCountMax),
       },
       quotaBytes: options.etcdQuotaBytes,
+      urlsByFlag: { "--etcd": [formatAddress(etcd)] },
       isOptional: options.etcdOptional === true,
     },
     membership(replica, signal) {
