@@ -132,3 +132,13 @@ test("with TLS, clients need a certificate, which names their user; new files ar
     "nobody",
   );
 });
+
+test("of several common names, the last one is the user, as in etcd", async () => {
+  const authority = await Authority.create();
+  const { ca } = authority;
+  const tls = { ca, ...(await authority.issue("node")), commonNameIsUser: true };
+  const stage = await openStage({ range: whoAmI, listen: "https://127.0.0.1:0", tls });
+  const shown = { ca, servername: "localhost", ...(await authority.issue(["root", "bob", "ann"])) };
+  const { kvs } = await stage.connect(stage.url, shown).client(KV).range();
+  expect(text(kvs[0]?.key)).toBe("ann");
+});

@@ -1,5 +1,6 @@
 /** What programs need that talk to a group without being part of it. They start faster without the rest. */
 export { certificatesOf, type Pem, privateKeyOf } from "./tls/pem.ts";
+export { commonNameOf } from "./tls/common-name.ts";
 export { formatAddress, isPeerAddress, parseAddress, type Address } from "./addresses/address.ts";
 export { connectionFailure } from "./addresses/connection-failure.ts";
 export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";

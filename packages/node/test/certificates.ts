@@ -40,9 +40,13 @@ export class Authority {
     return this.#own.cert;
   }
 
-  /** A certificate for this machine. */
-  async issue(name: string, { uris = [], notBefore, notAfter }: Content = {}): Promise<Certified> {
-    const { cert, private: key } = await generate([{ name: "commonName", value: name }], {
+  /** A certificate for this machine, with one common name or several. */
+  async issue(
+    names: string | readonly string[],
+    { uris = [], notBefore, notAfter }: Content = {},
+  ): Promise<Certified> {
+    const subject = [names].flat().map((value) => ({ name: "commonName", value }));
+    const { cert, private: key } = await generate(subject, {
       keyType: "ec",
       algorithm: "sha256",
       ca: this.#own,

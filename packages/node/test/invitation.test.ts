@@ -68,3 +68,10 @@ test("awaitInvitation believes only a caller with an allowed certificate", async
   }
   expect(whyNotAllowed(certificate, { hosts: ["peer", "::1"] })).toContain("must be for peer or");
 });
+
+test("whyNotAllowed goes by the last of several common names, as etcd does", async () => {
+  const { cert } = await (await Authority.create()).issue(["first", "last"]);
+  const isAllowed = (name: string): boolean =>
+    whyNotAllowed(new X509Certificate(cert), { commonNames: [name] }) === undefined;
+  expect(["first", "last", "first,last"].filter(isAllowed)).toEqual(["last"]);
+});

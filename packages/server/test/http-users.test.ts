@@ -216,17 +216,20 @@ test("a token of the server and a login are both needed, and a command presents 
   expect(await say(`list --token-file ${tokenFile}`)).toMatch(/^2 .*permission_denied/);
 });
 
-test("the common name of a certificate is a user, unless the request logs in", async () => {
-  const authority = await Authority.create();
-  const { ca } = authority;
-  const { port, member } = await served({ tls: { ca, ...(await authority.issue("node")) } });
-  await control(member);
-  const endpoints = [`https://127.0.0.1:${port}`];
-  const tls = { ca, ...(await authority.issue("ann")) };
-  const store = await connected(endpoints, { tls });
-  await store.put("a/1", "one");
-  await expect(store.put("b", "one")).rejects.toMatchObject({ code: "permission_denied" });
-  const user = { name: "root", password: "secret" };
-  await (await connected(endpoints, { tls, user })).put("b", "one");
-  expect(await store.get("a/1")).toMatchObject({ value: "one" });
-});
+test.for([["ann"], ["root", "bob", "ann"]])(
+  "the last common name of %j is a user, unless the request logs in",
+  async (names) => {
+    const authority = await Authority.create();
+    const { ca } = authority;
+    const { port, member } = await served({ tls: { ca, ...(await authority.issue("node")) } });
+    await control(member);
+    const endpoints = [`https://127.0.0.1:${port}`];
+    const tls = { ca, ...(await authority.issue(names)) };
+    const store = await connected(endpoints, { tls });
+    await store.put("a/1", "one");
+    await expect(store.put("b", "one")).rejects.toMatchObject({ code: "permission_denied" });
+    const user = { name: "root", password: "secret" };
+    await (await connected(endpoints, { tls, user })).put("b", "one");
+    expect(await store.get("a/1")).toMatchObject({ value: "one" });
+  },
+);

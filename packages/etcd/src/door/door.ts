@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
-import { createServer as createSecureServer, type TLSSocket } from "node:tls";
+import { createServer as createSecureServer } from "node:tls";
 import { RaftError, TlsCredentials } from "@quorate/node";
-import { isAtLoopback } from "@quorate/node/clients";
+import { commonNameOf, isAtLoopback } from "@quorate/node/clients";
 import type { EtcdServerOptions, EtcdTlsOptions } from "../api/options.ts";
 import type { Calls } from "../calls/calls.ts";
 import type { Gateway } from "../gateway/gateway.ts";
@@ -95,16 +95,12 @@ export class Door {
       (socket) =>
         receive(
           socket.on("error", () => {}),
-          commonNameIsUser ? commonNameOf(socket) : undefined,
+          commonNameIsUser && socket.authorized
+            ? commonNameOf(socket.getPeerCertificate())
+            : undefined,
         ),
     );
     this.#credentials.follow(server);
     return server.on("tlsClientError", (_, socket) => socket.destroy());
   }
-}
-
-/** Undefined unless the certificate has exactly one. */
-function commonNameOf(socket: TLSSocket): string | undefined {
-  const name: unknown = socket.getPeerCertificate().subject?.CN;
-  return socket.authorized && typeof name === "string" && name !== "" ? name : undefined;
 }

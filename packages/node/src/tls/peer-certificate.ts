@@ -1,6 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { NodeId } from "@quorate/core";
+import { commonNameOf } from "./common-name.ts";
 
 /**
  * The name that a certificate must contain to represent node `id` of `clusterId`, as a URI among its subject
@@ -53,7 +54,7 @@ export function whyNotAllowed(
   certificate: X509Certificate,
   { commonNames, hosts }: AllowedNames,
 ): string | undefined {
-  if (commonNames?.includes(String(certificate.toLegacyObject().subject.CN ?? "")) === false) {
+  if (commonNames?.includes(commonNameOf(certificate.toLegacyObject()) ?? "") === false) {
     return `the common name of the certificate must be ${commonNames.join(" or ")}`;
   }
   const isFor = (host: string): boolean =>

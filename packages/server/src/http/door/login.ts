@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
+import { commonNameOf } from "@quorate/node/clients";
 import type { ByteString } from "@quorate/store";
 
 /** How a request says which of the store's users makes it. */
@@ -35,10 +36,7 @@ const certificates = new WeakMap<TLSSocket, Login | undefined>();
 
 function certified(socket: TLSSocket): Login | undefined {
   if (certificates.has(socket)) return certificates.get(socket);
-  // A list if there are several. The last one counts, as in etcd.
-  const names: unknown = socket.getPeerCertificate()?.subject?.CN;
-  const name: unknown = Array.isArray(names) ? names.at(-1) : names;
-  const user = typeof name === "string" ? Buffer.from(name).toString("latin1") : "";
+  const user = Buffer.from(commonNameOf(socket.getPeerCertificate()) ?? "").toString("latin1");
   certificates.set(socket, user === "" ? undefined : { kind: "certificate", user });
   return certificates.get(socket);
 }

@@ -1,0 +1,14 @@
+/** A certificate as Node.js describes it. It has a list where the subject has a field several times. */
+interface Described {
+  readonly subject?: { readonly CN?: string | readonly string[] | undefined } | undefined;
+}
+
+/**
+ * The common name of a certificate; undefined if it has none, or an empty one. Of several, the last one
+ * counts, as in Go's `crypto/x509`, and so in etcd. Says nothing about whether the certificate is trusted.
+ */
+export function commonNameOf(certificate: Described | null): string | undefined {
+  const names = certificate?.subject?.CN;
+  const name = typeof names === "string" ? names : names?.at(-1);
+  return name === "" ? undefined : name;
+}
