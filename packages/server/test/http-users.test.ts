@@ -207,7 +207,8 @@ test("a token of the server and a login are both needed, and a command presents 
     return `${exit.status} ${stdout}${stderr}`;
   };
   expect(await say(`put a/1 one --token-file ${tokenFile}`)).toMatch(/^2 .*log in.*--user/s);
-  expect(await say("put a/1 one --user ann:secret")).toMatch(/^2 .*a bearer token is needed/);
+  expect(await say(`list a/ --token-file ${tokenFile}`)).toMatch(/^2 .*log in.*--user/s);
+  expect(await say("put a/1 one --user ann:secret")).toMatch(/^2 .*a bearer token is needed\n$/);
   expect(await say("put a/1 one --user ann")).toMatch(/^2 .*QUORATE_PASSWORD/);
   expect(await say(`put a/1 one --user ann:secret --token-file ${tokenFile}`)).toMatch(/^0 /);
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -233,3 +234,11 @@ test.for([["ann"], ["root", "bob", "ann"]])(
     expect(await store.get("a/1")).toMatchObject({ value: "one" });
   },
 );
+
+test("a refusal says `needsLogin` if a request has no login, and not if it has a wrong one", async () => {
+  const { url } = await controlled();
+  const refusal = async (headers: Headers): Promise<unknown> =>
+    (await fetch(`${url}/v1/kv/a/1`, { headers })).json();
+  expect(await refusal({})).toMatchObject({ code: "unauthenticated", needsLogin: true });
+  expect(await refusal(basic("ann", "wrong"))).not.toHaveProperty("needsLogin");
+});

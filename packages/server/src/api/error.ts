@@ -43,6 +43,8 @@ export interface ApiErrorOptions {
   readonly cause?: unknown;
   /** With `compacted`: the oldest revision that the store has. */
   readonly compactedRevision?: number | undefined;
+  /** With `unauthenticated`: the store controls access, and the request names no user. */
+  readonly needsLogin?: boolean | undefined;
 }
 
 /**
@@ -59,6 +61,8 @@ export class ApiError extends Error {
   readonly status: number;
   /** With `compacted`: the oldest revision that the store has. */
   declare readonly compactedRevision?: number;
+  /** With `unauthenticated`: the store controls access, and the request names no user. */
+  declare readonly needsLogin?: true;
   readonly #code: ApiErrorCode;
 
   constructor(code: ApiErrorCode, message: string, options: ApiErrorOptions = {}) {
@@ -68,18 +72,26 @@ export class ApiError extends Error {
     this.outcome = options.outcome ?? outcomeOf(code);
     this.status = options.status ?? statusOf(code, this.outcome);
     if (options.compactedRevision !== undefined) this.compactedRevision = options.compactedRevision;
+    if (options.needsLogin === true) this.needsLogin = true;
   }
 
   /** The same error with another outcome, because of `cause`. */
   withOutcome(outcome: Outcome, cause: unknown): ApiError {
-    const { message, status, compactedRevision } = this;
-    return new ApiError(this.#code, message, { outcome, status, cause, compactedRevision });
+    const { message, status, compactedRevision, needsLogin } = this;
+    return new ApiError(this.#code, message, {
+      outcome,
+      status,
+      cause,
+      compactedRevision,
+      needsLogin,
+    });
   }
 }
 
 /** What an answer says about an error. */
-export function errorJson({ code, message, outcome, compactedRevision }: ApiError): object {
-  return { code, message, outcome, compactedRevision };
+export function errorJson(error: ApiError): object {
+  const { code, message, outcome, compactedRevision, needsLogin } = error;
+  return { code, message, outcome, compactedRevision, needsLogin };
 }
 
 /** The purpose of a call to the replica. A read changes nothing, whatever its outcome. */
@@ -98,8 +110,15 @@ export function apiErrorOf(thrown: unknown, call: CallKind): ApiError {
   return new ApiError(thrown.code, thrown.reason, {
     outcome: call === "read" ? "not-applied" : thrown.outcome,
     compactedRevision: "compactedRevision" in thrown ? Number(thrown.compactedRevision) : undefined,
+    needsLogin: isAnonymous(thrown),
     cause: thrown,
   });
+}
+
+/** Whether a store has refused a call for lack of a user: as an `AccessError`, or in an answer. */
+function isAnonymous(error: RaftError): boolean {
+  if ("flaw" in error) return error.flaw === "anonymous";
+  return error.cause instanceof ApiError && error.cause.needsLogin === true;
 }
 
 function outcomeOf(code: ApiErrorCode): Outcome {

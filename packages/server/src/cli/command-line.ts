@@ -92,7 +92,7 @@ function describe(error: ApiError): string {
   if (error.code === "unauthenticated" && process.env["QUORATE_TOKEN"] === "") {
     return `${text}\nThe variable QUORATE_TOKEN is empty.`;
   }
-  if (error.code === "unauthenticated" && error.message.includes("controls access")) {
+  if (error.needsLogin === true) {
     return `${text}\nGive --user NAME, with its password in QUORATE_PASSWORD.`;
   }
   if (error.code === "catch_up_failed") return text;

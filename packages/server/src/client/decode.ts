@@ -46,6 +46,7 @@ export function decodeRefusal(reply: Reply): ApiError {
     outcome,
     status: reply.status,
     compactedRevision,
+    needsLogin: body["needsLogin"] === true,
   });
 }
 
