@@ -27,7 +27,7 @@ import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 import { isInstall } from "../snapshots/sender.ts";
 import type { LoopDoor } from "./door.ts";
-import type { Opened } from "./opened.ts";
+import type { Entries, Opened } from "./opened.ts";
 import { ReplicaParts } from "./parts.ts";
 import { isOver, proposalRefusalIn, refusalIn, type ReplicaState } from "./state.ts";
 import { replicaStatusOf } from "./status.ts";
@@ -87,7 +87,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   readonly #onLeadershipEnded = (): LeadershipEnd | undefined =>
     this.#parts.leadership.onEnded(this.#state.kind === "full");
 
-  constructor(options: CompleteReplicaOptions<Query, Answer>, opened: Opened) {
+  constructor(options: CompleteReplicaOptions<Query, Answer>, opened: Opened, read: Entries) {
     const { node, log, store } = opened;
     this.id = node.id;
     this.#options = options;
@@ -96,7 +96,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#store = store;
     this.#roleWatch = new RoleWatch(node);
     this.#sources = { node, log, network: opened.network, roleWatch: this.#roleWatch };
-    this.#parts = new ReplicaParts(options, opened, this.#door());
+    this.#parts = new ReplicaParts(options, opened, read, this.#door());
     if (this.#parts.diskRoom.isFull) this.#state = { kind: "full" };
     this.members = this.#parts.membersCalls;
     // The network must know the members before it is opened.

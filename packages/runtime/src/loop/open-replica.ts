@@ -73,7 +73,7 @@ export async function openReplica<Query, Answer>(
     const opened = { ...(await begin(complete, wal)), network: counted };
     checkWanted(signal);
     disk.release();
-    loop = new ReplicaLoop({ ...complete, network: counted }, opened);
+    loop = new ReplicaLoop({ ...complete, network: counted }, opened, wal.storage.entries);
     await counted.open(loop.receiver, wal.wal.incarnation);
     loop.start();
     return loop;
@@ -109,7 +109,7 @@ async function begin<Query, Answer>(
   const start = { ...raft, storage, appliedIndex, seed: newSeed(random) };
   const node = newNode(id, start, options.flightRecorderBytes);
   const membership = membershipAt(storage, members, appliedIndex);
-  return { node, log, store, reserve, membership, entries: storage.entries };
+  return { node, log, store, reserve, membership };
 }
 
 /** A state that is ahead of the log has outlived it: the node has forgotten its promises. */

@@ -3,7 +3,10 @@ import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 
-/** What a replica found on its disk, and created from it. */
+/**
+ * What a replica created from its disk. It is kept as long as the replica runs, so the entries that were read
+ * are no part of it: they must leave the memory when they leave the log.
+ */
 export interface Opened {
   readonly node: RaftNode;
   readonly log: Wal;
@@ -11,8 +14,9 @@ export interface Opened {
   readonly reserve: Reserve;
   /** The membership at the node's `appliedIndex`. */
   readonly membership: Membership;
-  /** The entries in the log, some of which may already be applied. */
-  readonly entries: readonly Entry[];
   /** The network, with its counters. */
   readonly network: CountedNetwork;
 }
+
+/** The entries that were read from the disk, some of which may already be applied. No closure may use them. */
+export type Entries = readonly Entry[];

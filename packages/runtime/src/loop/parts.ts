@@ -37,7 +37,7 @@ import { SessionAwareness } from "../sessions/awareness.ts";
 import type { SnapshotKeeper } from "../snapshots/keeper.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
-import type { Opened } from "./opened.ts";
+import type { Entries, Opened } from "./opened.ts";
 import { newKeeper, newReceiver, newSender } from "./snapshot-wiring.ts";
 import type { Succession } from "../leadership/succession.ts";
 import { newLeaderWatch, newSuccession } from "./succession-wiring.ts";
@@ -82,7 +82,12 @@ export class ReplicaParts<Query, Answer> {
   /** The snapshot that the state machine was restored from, until the core is told. */
   #restored: Restorable | undefined;
 
-  constructor(options: CompleteReplicaOptions<Query, Answer>, opened: Opened, door: LoopDoor) {
+  constructor(
+    options: CompleteReplicaOptions<Query, Answer>,
+    opened: Opened,
+    read: Entries,
+    door: LoopDoor,
+  ) {
     const { clock, network, random } = options;
     this.#options = options;
     this.#opened = opened;
@@ -114,7 +119,7 @@ export class ReplicaParts<Query, Answer> {
     this.#forwarding = new Forwarding(network, random);
     this.calls = new Calls(this.#callsHost());
     this.companion = new CompanionLink(options.companion, this.#callsHost());
-    this.members = this.#newMembers();
+    this.members = this.#newMembers(read);
     this.founding = newFounding(opened, door, this);
     this.membersCalls = new MembersCalls(this.members, this.calls, options.memberTimeoutMs);
     this.#defineMethods();
@@ -127,7 +132,7 @@ export class ReplicaParts<Query, Answer> {
     const { events } = this;
     const forwarding = this.#forwarding;
     this.digests = new Digests(options, { node: opened.node, events, forwarding, door, interrupt });
-    this.keeper = newKeeper(options, opened, door, this);
+    this.keeper = newKeeper(options, opened, read, door, this);
     this.memory = new MemoryRoom(options, opened, this);
     this.sender = newSender(options, opened, door, this);
     this.receiver = newReceiver(options, opened, door, this);
@@ -294,12 +299,12 @@ export class ReplicaParts<Query, Answer> {
     };
   }
 
-  #newMembers(): Members {
+  #newMembers(read: Entries): Members {
     const { id, clock, random, network, tickMs, electionTimeoutTicks, address } = this.#options;
-    const { node, membership, entries, log } = this.#opened;
+    const { node, membership, log } = this.#opened;
     const self = { id, address, incarnation: log.incarnation };
     const { appliedIndex, commitIndex } = node;
-    const committed = foldMembership(membership, appliedIndex, entries, commitIndex);
+    const committed = foldMembership(membership, appliedIndex, read, commitIndex);
     return new Members({ membership, committed }, self, {
       node,
       clock,

@@ -6,7 +6,7 @@ import type { Interlude } from "../state/apply-queue.ts";
 import { failureOf } from "../api/failure.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 import type { LoopDoor } from "./door.ts";
-import type { Opened } from "./opened.ts";
+import type { Entries, Opened } from "./opened.ts";
 import { SnapshotKeeper } from "../snapshots/keeper.ts";
 import { SnapshotReceiver } from "../snapshots/receiver.ts";
 import { SnapshotSender } from "../snapshots/sender.ts";
@@ -24,11 +24,12 @@ interface Neighbours {
 export function newKeeper<Query, Answer>(
   options: CompleteReplicaOptions<Query, Answer>,
   opened: Opened,
+  read: Entries,
   door: LoopDoor,
   parts: Neighbours,
 ): SnapshotKeeper {
   const { clock, random, stateMachine } = options;
-  const { node, log, store, entries } = opened;
+  const { node, log, store } = opened;
   return new SnapshotKeeper(
     options,
     {
@@ -47,7 +48,7 @@ export function newKeeper<Query, Answer>(
       onStorageFailed: (error) => door.fail(failureOf("storage_failed", error)),
       resume: (work) => door.resume(work),
     },
-    entries,
+    read,
   );
 }
 
