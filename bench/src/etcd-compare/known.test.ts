@@ -46,3 +46,17 @@ test("a refusal for a duplicate key is known only where etcd overlooks one", () 
   expect(isKnown(remove("a", "c"), put)).toBe(false);
   expect(isKnown(nested(remove("b", "")), nested(put))).toBe(false);
 });
+
+test("other sizes are excused only for JSON, and only if all else is the same", () => {
+  const refusal = (code: number, sizes: string): Outcome => ({
+    error: { code, message: `grpc: received message larger than max (${sizes})` },
+  });
+  const isKnown = (isJson: boolean, quorate: Outcome): boolean => {
+    const step = { kind: "call", method: "Put", request: {}, member: 0, isJson } as const;
+    return knownAs({ step, etcd: refusal(8, "9 vs. 6"), quorate }) !== undefined;
+  };
+  expect(isKnown(true, refusal(8, "10 vs. 8"))).toBe(true);
+  expect(isKnown(false, refusal(8, "10 vs. 8"))).toBe(false);
+  expect(isKnown(true, refusal(3, "10 vs. 8"))).toBe(false);
+  expect(isKnown(true, { answer: {} })).toBe(false);
+});

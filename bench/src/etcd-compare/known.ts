@@ -66,6 +66,15 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    name: "the two sizes in `message larger than max`, for JSON",
+    explains: ({ step, etcd, quorate }) => {
+      const sizeless = (outcome: Outcome): string =>
+        JSON.stringify(outcome).replace(/larger than max \(\d+ vs\. \d+\)/, "larger than max");
+      return step.kind === "call" && step.isJson && sizeless(etcd) === sizeless(quorate);
+    },
+    diverges: false,
+  },
+  {
     name: "a put and a delete of one key in a transaction",
     explains: ({ step, quorate }) =>
       isCall(step, "Txn") && hasOverlookedOverlap(step.request) && says(quorate, "duplicate key"),
