@@ -7,7 +7,7 @@ import {
   newEntry,
   origin,
 } from "./entry.ts";
-import type { LogIndex, Term } from "./ids.ts";
+import { type LogIndex, none, type Term } from "./ids.ts";
 
 /** How many entries a chunk holds. */
 export const chunkLength = 256;
@@ -62,7 +62,8 @@ class Pack {
   /** The entry at `place`, which has this `index`. */
   entryAt(place: number, index: LogIndex): Entry {
     const data = new Uint8Array(this.#data, this.#starts[place], this.lengthAt(place));
-    return newEntry({ term: this.term, index }, "command", data);
+    // Not by `newEntry`: V8 has learnt that what is made there lives long, and makes it in the old generation.
+    return { term: this.term, index, kind: "command", data, encoded: undefined };
   }
 }
 
@@ -86,6 +87,7 @@ export class EntryList {
   #recent: Entry[];
   /** The index of the first place of `#recent`. Those before `#oldEnd` are `gone`. */
   #recentStart: LogIndex;
+  #changeIndexMax: LogIndex;
 
   /** A list of `entries`, the first of which has, or will have, this index. */
   constructor(firstIndex: LogIndex, entries: readonly Entry[] = []) {
@@ -94,6 +96,7 @@ export class EntryList {
     this.#oldEnd = firstIndex;
     this.#recentStart = firstIndex;
     this.#recent = [...entries];
+    this.#changeIndexMax = entries.findLast(({ kind }) => kind === "conf-change")?.index ?? none;
   }
 
   /** An independent copy. Shares the entries, which never change. */
@@ -103,11 +106,17 @@ export class EntryList {
     copy.#old = this.#old.slice();
     copy.#oldStart = this.#oldStart;
     copy.#oldEnd = this.#oldEnd;
+    copy.#changeIndexMax = this.#changeIndexMax;
     return copy;
   }
 
   get lastIndex(): LogIndex {
     return this.#recentStart + this.#recent.length - 1;
+  }
+
+  /** No entry after this index is a `conf-change`. */
+  get changeIndexMax(): LogIndex {
+    return this.#changeIndexMax;
   }
 
   /** The entry at `index`, which must exist. */
@@ -150,6 +159,7 @@ export class EntryList {
   /** Adds the entry after the last. */
   push(entry: Entry): void {
     this.#recent.push(entry);
+    if (entry.kind === "conf-change") this.#changeIndexMax = entry.index;
   }
 
   /** Removes the entry at `from`, which must exist, and all after it. */

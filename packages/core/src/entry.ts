@@ -39,7 +39,7 @@ export interface Entry extends EntryId {
 
 const nothing = new Uint8Array(0);
 
-/** A new entry of `kind`. All entries are created here, so that they share one shape. */
+/** A new entry of `kind`. All entries have these fields in this order, so that they share one shape. */
 export function newEntry(
   id: EntryId,
   kind: EntryKind,

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { AssertionError } from "./assert.ts";
 import { type Entry, type EntryId, newEntry, origin } from "./entry.ts";
+import { chunkLength } from "./entry-list.ts";
 import { Log } from "./log.ts";
 
 /** Entries as `1/1 1/2 2/3`; what they carry does not matter. */
@@ -316,6 +317,25 @@ test("hasKind looks after the first index, up to the second, as far as the log h
   expect(found).toEqual([false, true, true, false]);
   log.compact(3);
   expect(log.hasKind("conf-change", 0, 4)).toBe(false);
+});
+
+test("hasKind finds a change that was appended, also in a copy, and none that was overwritten", () => {
+  const change = (index: number): Entry => newEntry({ term: 1, index }, "conf-change");
+  const log = new Log(origin, entries("1/1"));
+  for (const next of [change(2), entry("1/3"), change(4)]) log.append(next);
+  const changesIn = (one: Log): number[] =>
+    [1, 2, 3, 4].filter((index) => one.hasKind("conf-change", index - 1, index));
+  expect(changesIn(log)).toEqual([2, 4]);
+  expect(changesIn(log.copy())).toEqual([2, 4]);
+  log.merge(entries("2/3 2/4"));
+  expect(changesIn(log)).toEqual([2]);
+});
+
+test("hasKind finds a change in a copy of a log whose entries are packed", () => {
+  const commands = Array.from({ length: 2 * chunkLength }, (_, offset) => entry(`1/${offset + 2}`));
+  const log = new Log(origin, [newEntry({ term: 1, index: 1 }, "conf-change"), ...commands]);
+  log.applied(log.lastIndex);
+  expect(log.copy().hasKind("conf-change", 0, log.lastIndex)).toBe(true);
 });
 
 test("bytesBetween counts only what is not compacted", () => {
