@@ -167,6 +167,15 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    name: "an alarm of an unknown type",
+    explains: ({ step, etcd, quorate }) =>
+      isCall(step, "Alarm") &&
+      step.request["action"] === 1 &&
+      ![0, 1, 2].includes(Number(textOf(step.request["alarm"]))) &&
+      isDeepStrictEqual({ ...etcd.answer, alarms: [] }, { alarms: [], ...quorate.answer }),
+    diverges: true,
+  },
+  {
     name: "an unknown action for alarms",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "Alarm") &&
