@@ -60,3 +60,20 @@ test("other sizes are excused only for JSON, and only if all else is the same", 
   expect(isKnown(true, refusal(3, "10 vs. 8"))).toBe(false);
   expect(isKnown(true, { answer: {} })).toBe(false);
 });
+
+test("permissions may change places only with those of the same key, and only in long lists", () => {
+  const [one, other] = [{ key: "a" }, { key: "a", range_end: "b" }];
+  const isKnown = (moreCount: number, ...first: readonly Message[]): boolean => {
+    const more = Array.from({ length: moreCount }, (_, at) => ({ key: `k${at}` }));
+    const [etcd, quorate] = [[one, other, { key: "b" }], first].map((some) => ({
+      answer: { perm: [...some, ...more] },
+    }));
+    return (
+      knownAs({ step: call("RoleGet", {}), etcd: etcd ?? {}, quorate: quorate ?? {} }) !== undefined
+    );
+  };
+  expect(isKnown(10, other, one, { key: "b" })).toBe(true);
+  expect(isKnown(9, other, one, { key: "b" })).toBe(false);
+  expect(isKnown(10, other, { key: "b" }, one)).toBe(false);
+  expect(isKnown(10, other, { ...one, permType: 1 }, { key: "b" })).toBe(false);
+});

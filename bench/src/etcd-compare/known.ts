@@ -153,6 +153,22 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    name: "permissions that begin at the same key",
+    explains: ({ step, etcd, quorate }) =>
+      isCall(step, "RoleGet") && isDeepStrictEqual(withTiesSorted(etcd), withTiesSorted(quorate)),
+    diverges: false,
+  },
+  {
+    name: "a negative filter for a watch, in JSON",
+    explains: ({ step, etcd, quorate }) =>
+      step.kind === "call" &&
+      step.isJson &&
+      listOf(messageOf(step.request["create_request"])["filters"]).includes(-1) &&
+      says(etcd, "failed to unmarshal the received message") &&
+      quorate.crash === undefined,
+    diverges: false,
+  },
+  {
     name: "a transaction without keys, from nobody",
     explains: ({ step, quorate }) =>
       isCall(step, "Txn") && namesNoKey(step.request) && says(quorate, "user name is empty"),
@@ -238,4 +254,15 @@ function blurCut(request: Message, answer: Message): Message {
   const isSet = (field: string): boolean => Number(textOf(request[field])) !== 0;
   const isCutFirst = isSet("sort_target") && !isSet("sort_order") && answer["more"] === true;
   return isCutFirst ? { ...answer, kvs: listOf(answer["kvs"]).map(() => ({})) } : answer;
+}
+
+/** Of the permissions of a role that has many, leaves the order of their keys, and which there are. */
+function withTiesSorted({ answer, ...rest }: Outcome): Json {
+  const all = listOf(answer?.["perm"]).map(messageOf);
+  if (all.length <= stableLengthMax) return [rest, answer];
+  const keys = all.map(({ key }) => key);
+  const texts = all.map(({ key, range_end, permType }) =>
+    JSON.stringify([key, range_end, permType]),
+  );
+  return [rest, { ...answer, perm: [keys, texts.toSorted()] }];
 }
