@@ -79,8 +79,8 @@ test.each([
   },
   {
     what: "batches of megabytes",
-    segmentBytes: 36 * mebi,
-    runs: [[100_000, 17 * mebi - 9000, 18 * mebi, 7]],
+    segmentBytes: 12 * mebi,
+    runs: [[100_000, 5 * mebi - 9000, 6 * mebi, 7]],
   },
 ])("a real disk holds the same bytes as one in memory: $what", async ({ segmentBytes, runs }) => {
   const path = await temporaryDirectory();

@@ -3,11 +3,8 @@ import { storageError, systemCode } from "../system/storage-error.ts";
 
 /** The unit of direct writes: a page of the cache, which a write through the cache rewrites whole as well. */
 const blockBytes = 4096;
-/**
- * The most that one direct write takes: all that a leader has in flight by default, which a follower that is
- * catching up writes at once. Only what is used of it costs memory.
- */
-const memoryBytes = 17 * 1024 * 1024;
+/** The most that one direct write takes. Only what is used of it costs memory. */
+const memoryBytes = 5 * 1024 * 1024;
 /** Short writes follow one another through this much memory before they begin at its start again. */
 const slideBytes = 128 * 1024;
 /** How much memory is filled in order to fill any length of a file. */
