@@ -62,7 +62,7 @@ class Pack {
   /** The entry at `place`, which has this `index`. */
   entryAt(place: number, index: LogIndex): Entry {
     const data = new Uint8Array(this.#data, this.#starts[place], this.lengthAt(place));
-    // Not by `newEntry`: V8 has learnt that what is made there lives long, and makes it in the old generation.
+    // Not by `newEntry`: V8 has learnt that what is made there lives long, and puts it among old objects.
     return { term: this.term, index, kind: "command", data, encoded: undefined };
   }
 }

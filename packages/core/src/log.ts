@@ -165,7 +165,7 @@ export class Log {
 
   /** Whether an entry of `kind` is among those after `after` up to and including `to`. */
   hasKind(kind: EntryKind, after: LogIndex, to: LogIndex): boolean {
-    // Changes are rare, and are looked for all the time, also among millions of entries that wait to be applied.
+    // Changes are rare, but are looked for all the time, also among millions of entries yet to be applied.
     const end = kind === "conf-change" ? Math.min(to, this.#entries.changeIndexMax) : to;
     for (let index = Math.max(after, this.base.index) + 1; index <= end; index++) {
       if (this.#entries.kindAt(index) === kind) return true;

@@ -18,5 +18,5 @@ export interface Opened {
   readonly network: CountedNetwork;
 }
 
-/** The entries that were read from the disk, some of which may already be applied. No closure may use them. */
+/** The entries that were read from the disk, some of which may be applied. No closure may use them. */
 export type Entries = readonly Entry[];
