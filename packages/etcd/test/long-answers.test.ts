@@ -1,6 +1,7 @@
+import { fromJsonString, toJson } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { entryToWire } from "../src/api/bytes.ts";
-import { KV } from "../src/proto/rpc_pb.ts";
+import { KV, TxnRequestSchema, TxnResponseSchema } from "../src/proto/rpc_pb.ts";
 import { bytes, text } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
 
@@ -52,4 +53,46 @@ test("so are large values, and as JSON", async () => {
   const kvs = large.map((key) => ({ key: btoa(key), value: btoa("v".repeat(600_000)) }));
   expect(answer).toMatchObject({ header: { revision: "24" }, kvs, count: "3" });
   expect(most).toBe(1);
+});
+
+/** The small keys in short ranges, of which one is empty and two are nested; and then all at once. */
+const spans = [
+  [0, 900],
+  [3000, 3001],
+  [900, 1800],
+  [1800, 2500],
+  [0, 2500],
+] as const;
+
+test("so are the ranges of a transaction, however they are spread over it", async () => {
+  const [first, none, second, third, all] = spans.map(([start, end]) => ({
+    request_range: { key: btoa(`s${10_000 + start}`), range_end: btoa(`s${10_000 + end}`) },
+  }));
+  const nested = { request_txn: { success: [second, { request_txn: {} }, third] } };
+  const nothing = { request_delete_range: { key: btoa("absent") } };
+  const body = JSON.stringify({ success: [first, none, nested, nothing, all] });
+
+  const header = { revision: "24" };
+  const [one, empty, two, three, whole] = spans.map(([start, end]) => {
+    const kvs = small
+      .slice(start, end)
+      .map((key): unknown => expect.objectContaining({ key: btoa(key) }));
+    return {
+      response_range: kvs.length === 0 ? { header } : { header, count: `${kvs.length}`, kvs },
+    };
+  });
+  const inner = { header: {}, succeeded: true };
+  const inside = { response_txn: { ...inner, responses: [two, { response_txn: inner }, three] } };
+  const responses = [one, empty, inside, { response_delete_range: { header } }, whole];
+  const outer: unknown = expect.objectContaining(header);
+  const expected = { header: outer, succeeded: true, responses };
+  const overGrpc = await observed(async () => {
+    const answer = await group.client(KV).txn(fromJsonString(TxnRequestSchema, body));
+    return toJson(TxnResponseSchema, answer, { useProtoFieldName: true });
+  });
+  expect(overGrpc).toEqual([expected, 1000]);
+  const asJson = await observed(async (): Promise<unknown> => {
+    return (await fetch(`${group.url}/v3/kv/txn`, { method: "POST", body })).json();
+  });
+  expect(asJson).toEqual([expected, 1000]);
 });

@@ -1,33 +1,46 @@
 import type { KeyValue } from "@quorate/store";
-import type { KeyValue as WireKeyValue } from "../proto/kv_pb.ts";
 import { entryToWire } from "./bytes.ts";
 
 /** The most keys in a part, and the most bytes unless it has only one. */
 const partCountMax = 1000;
 const partBytesMax = 1024 * 1024;
 
+/** Messages that are encoded in one turn; or a single one that has `parts` itself. */
+type Part = readonly Readonly<Record<string, unknown>>[];
+
 /**
- * The `kvs` of an answer, if they are too much for one turn of the event loop. A handler gives them as the
- * field `parts` instead, and each part is converted only when it is about to be encoded.
+ * The messages in the last field of an answer, if they are too much for one turn of the event loop. A handler
+ * leaves that field empty, and gives this as the field `parts` instead.
  */
-export class Parts implements Iterable<WireKeyValue[]> {
-  readonly #entries: readonly KeyValue[];
+export class Parts {
+  /** The name of the field in JavaScript. */
+  readonly field: string;
+  /** Is read once, a part in each turn. */
+  readonly each: Iterable<Part>;
 
-  private constructor(entries: readonly KeyValue[]) {
-    this.#entries = entries;
+  constructor(field: string, each: Iterable<Part>) {
+    this.field = field;
+    this.each = each;
   }
 
-  /** Undefined if they fit one part. */
-  static of(entries: readonly KeyValue[]): Parts | undefined {
-    return endOfPart(entries, 0) < entries.length ? new Parts(entries) : undefined;
+  /** The `kvs` of a range. Each part is converted only when it is about to be encoded. */
+  static ofKeys(entries: readonly KeyValue[]): Parts {
+    return new Parts("kvs", converted(entries));
   }
+}
 
-  *[Symbol.iterator](): Generator<WireKeyValue[], undefined> {
-    for (let start = 0; start < this.#entries.length;) {
-      const end = endOfPart(this.#entries, start);
-      yield this.#entries.slice(start, end).map(entryToWire);
-      start = end;
-    }
+/** Whether the keys of `ranges` are more than one part together. */
+export function areLong(ranges: readonly (readonly KeyValue[])[]): boolean {
+  if (ranges.reduce((count, { length }) => count + length, 0) > partCountMax) return true;
+  const entries = ranges.length === 1 ? (ranges[0] ?? []) : ranges.flat();
+  return endOfPart(entries, 0) < entries.length;
+}
+
+function* converted(entries: readonly KeyValue[]): Generator<Part, undefined> {
+  for (let start = 0; start < entries.length;) {
+    const end = endOfPart(entries, start);
+    yield entries.slice(start, end).map(entryToWire);
+    start = end;
   }
 }
 

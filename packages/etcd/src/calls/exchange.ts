@@ -6,6 +6,7 @@ import { Parts } from "../api/parts.ts";
 import { statusOf, statusOfWrite } from "../api/status.ts";
 import type { Account } from "./budget.ts";
 import { Inbox } from "./inbox.ts";
+import { EncodedAnswer, encodeInParts, type Notation } from "./long-answer.ts";
 import type { Answer, Method } from "./methods.ts";
 
 /** What a client says about a call besides its requests. */
@@ -14,14 +15,16 @@ export interface Metadata extends Omit<Call, "signal"> {
   readonly needsLeader: boolean;
 }
 
+/** How a call ends. */
+export type Outcome = EtcdError | EncodedAnswer | Answer | undefined;
+
 /** The way back to the client. */
 export interface Outlet {
+  readonly notation: Notation;
   /** Sends a message of a stream. After false, it calls `onRoom` of the exchange once there is room again. */
   write(answer: Answer): boolean;
-  /** Encodes and keeps the next of the `kvs` that the only answer will lack. */
-  addPart(kvs: readonly Answer[]): void;
   /** Ends the call: with the status of a failure, with its only answer, or with nothing more. */
-  finish(outcome: EtcdError | Answer | undefined): void;
+  finish(outcome: Outcome): void;
   /** Stops reading requests, or carries on. */
   hold(isHeld: boolean): void;
 }
@@ -199,10 +202,9 @@ export class Exchange implements Call, Sink<Answer> {
 
   #onAnswer(answer: Answer | undefined): void {
     if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
-    const parts = answer?.["parts"];
-    if (parts instanceof Parts) {
+    if (answer?.["parts"] instanceof Parts) {
       return void this.#host
-        .inTurn(() => this.#answerInParts(answer, parts))
+        .inTurn(() => this.#answerInParts(answer))
         .then(
           () => this.#onSettled(),
           (thrown: unknown) => this.#onThrown(thrown),
@@ -212,15 +214,14 @@ export class Exchange implements Call, Sink<Answer> {
     this.#onSettled();
   }
 
-  async #answerInParts(answer: Answer | undefined, parts: Parts): Promise<void> {
+  async #answerInParts(answer: Answer): Promise<void> {
     if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
-    if (this.#end !== undefined) return;
-    for (const kvs of parts) {
-      this.#outlet.addPart(kvs);
-      await nextTurn();
-      if (this.#end !== undefined) return;
+    const steps = encodeInParts(this.#outlet.notation, this.method.description.output, answer);
+    while (this.#end === undefined) {
+      const step = steps.next();
+      if (step.done === true) this.#finish(new EncodedAnswer(step.value));
+      else await nextTurn();
     }
-    this.#finish(answer);
   }
 
   #onThrown(thrown: unknown): void {
@@ -234,7 +235,7 @@ export class Exchange implements Call, Sink<Answer> {
     this.#onSettled();
   }
 
-  #finish(outcome: EtcdError | Answer | undefined): void {
+  #finish(outcome: Outcome): void {
     const end = outcome instanceof EtcdError ? outcome : finished;
     this.#end = end;
     clearTimeout(this.#timer);

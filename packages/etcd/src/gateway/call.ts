@@ -1,11 +1,12 @@
 import { Code, EtcdError } from "../api/errors.ts";
 import { statusOf } from "../api/status.ts";
 import type { Calls } from "../calls/calls.ts";
-import type { Exchange, Outlet } from "../calls/exchange.ts";
+import type { Exchange, Outcome, Outlet } from "../calls/exchange.ts";
+import { EncodedAnswer } from "../calls/long-answer.ts";
 import { readMetadata } from "../calls/metadata.ts";
 import type { Answer, Method } from "../calls/methods.ts";
 import type { ChannelListener } from "../http2/channel.ts";
-import { jsonOf, ObjectReader, parseRequest } from "./json.ts";
+import { jsonNotation, jsonOf, ObjectReader, parseRequest } from "./json.ts";
 import { type Page, show, type Visit } from "./visit.ts";
 
 const type = "application/json";
@@ -35,11 +36,10 @@ export function serveJson(
 /** Carries messages between a request of HTTP and its exchange. */
 class JsonCall implements ChannelListener, Outlet {
   readonly exchange: Exchange;
+  readonly notation = jsonNotation;
   readonly #visit: Visit;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #reader: ObjectReader;
-  /** The items of the only answer's `kvs`, with the commas between them. */
-  readonly #parts: Buffer[] = [];
   #hasBegun = false;
 
   constructor(calls: Calls, method: Method, visit: Visit, headers: Record<string, string>) {
@@ -85,26 +85,19 @@ class JsonCall implements ChannelListener, Outlet {
     return this.#line(200, { result: jsonOf(this.exchange.method.description.output, answer) });
   }
 
-  addPart(kvs: readonly Answer[]): void {
-    const text = JSON.stringify(jsonOf(this.exchange.method.description.output, { kvs }));
-    const items = text.slice(text.indexOf("[") + 1, text.lastIndexOf("]"));
-    this.#parts.push(Buffer.from(this.#parts.length === 0 ? items : `,${items}`));
-  }
-
-  finish(outcome: EtcdError | Answer | undefined): void {
+  finish(outcome: Outcome): void {
     const { givesStream, description } = this.exchange.method;
     const headers = this.#headers;
-    const parts = this.#parts.splice(0);
     if (outcome instanceof EtcdError) {
       const page = pageOf(outcome);
       if (!givesStream) return show(this.#visit, { ...page, headers });
       this.#line(page.status, { error: { code: outcome.code, message: outcome.message } });
     } else if (outcome !== undefined) {
-      const text = JSON.stringify(jsonOf(description.output, outcome));
-      const page = { status: 200, type, text, headers };
-      if (parts.length === 0) return show(this.#visit, page);
-      const start = Buffer.from(`${text.slice(0, -1)},"kvs":[`);
-      return show(this.#visit, page, [start, ...parts, Buffer.from("]}")]);
+      const body =
+        outcome instanceof EncodedAnswer
+          ? outcome.pieces
+          : [jsonNotation.message(description.output, outcome)];
+      return show(this.#visit, { status: 200, type, text: "", headers }, body);
     }
     this.#begin(200);
     this.#visit.channel.end();

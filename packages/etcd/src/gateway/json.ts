@@ -7,6 +7,7 @@ import {
   toJson,
 } from "@bufbuild/protobuf";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
+import type { Notation } from "../calls/long-answer.ts";
 import { type Answer, fieldCountMax } from "../calls/methods.ts";
 
 const [quote, backslash, open, close, comma] = [0x22, 0x5c, 0x7b, 0x7d, 0x2c];
@@ -91,3 +92,19 @@ export function parseRequest(schema: DescMessage, json: string): Message {
 export function jsonOf(schema: DescMessage, answer: Answer): JsonValue {
   return toJson(schema, create(schema, answer), { useProtoFieldName: true });
 }
+
+/** JSON, in which a field is added before the closing brace. */
+export const jsonNotation: Notation = {
+  message: (schema, answer) => Buffer.from(JSON.stringify(jsonOf(schema, answer))),
+  items({ parent, localName }, items) {
+    const text = JSON.stringify(jsonOf(parent, { [localName]: items }));
+    return Buffer.from(text.slice(text.indexOf("[") + 1, text.lastIndexOf("]")));
+  },
+  item: (_, message) => message,
+  extended(message, { name, fieldKind }, items) {
+    const [before, after] = fieldKind === "list" ? ["[", "]"] : ["", ""];
+    const start = `${message.length > "{}".length ? "," : ""}"${name}":${before}`;
+    const separated = items.flatMap((item, at) => [Buffer.from(at === 0 ? start : ","), ...item]);
+    return [message.subarray(0, -1), ...separated, Buffer.from(`${after}}`)];
+  },
+};

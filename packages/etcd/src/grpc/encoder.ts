@@ -1,6 +1,7 @@
 // The library makes a copy of an answer before it encodes it, and a buffer that grows with it. This takes
 // about half as long.
 import type { DescMessage } from "@bufbuild/protobuf";
+import type { Notation, Pieces } from "../calls/long-answer.ts";
 import type { Answer } from "../calls/methods.ts";
 import { hasLength, prefixBytes } from "./messages.ts";
 
@@ -35,6 +36,31 @@ export function encodeAnswer(schema: DescMessage, answer: Answer): Buffer {
   room.copy(bytes, 0, at);
   room = usualRoom;
   return bytes;
+}
+
+/** Protocol buffers, in which fields simply follow one another. */
+export const protobufNotation: Notation = {
+  message: (schema, answer) => encodeAnswer(schema, answer).subarray(prefixBytes),
+  items: ({ parent, localName }, items) => protobufNotation.message(parent, { [localName]: items }),
+  item({ number }, message) {
+    room = usualRoom;
+    at = room.length;
+    putNumber(lengthOf(message), 0);
+    putNumber(number * 8 + 2, 0);
+    return [Buffer.from(room.subarray(at)), ...message];
+  },
+  extended: (message, _, items) => [message, ...items.flat()],
+};
+
+/** A message in pieces, with the prefix of gRPC. */
+export function withPrefix(message: Pieces): Pieces {
+  const prefix = Buffer.alloc(prefixBytes);
+  prefix.writeUInt32BE(lengthOf(message), 1);
+  return [prefix, ...message];
+}
+
+function lengthOf(pieces: Pieces): number {
+  return pieces.reduce((sum, { length }) => sum + length, 0);
 }
 
 function fieldsOf(schema: DescMessage): readonly Field[] {

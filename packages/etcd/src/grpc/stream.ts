@@ -1,14 +1,15 @@
 import { Code, EtcdError } from "../api/errors.ts";
 import { statusOf } from "../api/status.ts";
 import type { Calls, Client } from "../calls/calls.ts";
-import type { Exchange, Outlet } from "../calls/exchange.ts";
+import type { Exchange, Outcome, Outlet } from "../calls/exchange.ts";
+import { EncodedAnswer } from "../calls/long-answer.ts";
 import { readMetadata } from "../calls/metadata.ts";
 import type { Answer, Method } from "../calls/methods.ts";
 import type { ChannelListener } from "../http2/channel.ts";
 import { encodeHeaders, type HeaderValues } from "../http2/hpack.ts";
 import type { Stream } from "../http2/stream.ts";
-import { encodeAnswer } from "./encoder.ts";
-import { decodeRequest, MessageReader, prefixBytes } from "./messages.ts";
+import { encodeAnswer, protobufNotation, withPrefix } from "./encoder.ts";
+import { decodeRequest, MessageReader } from "./messages.ts";
 
 const head = encodeHeaders({ ":status": "200", "content-type": "application/grpc" });
 const success = encodeHeaders({ "grpc-status": "0" });
@@ -47,11 +48,10 @@ export function serveGrpc(
 /** Carries messages between a stream and its exchange. */
 class GrpcCall implements ChannelListener, Outlet {
   readonly exchange: Exchange;
+  readonly notation = protobufNotation;
   readonly pieceBytes: number | undefined;
   readonly #stream: Stream;
   readonly #reader: MessageReader;
-  /** Fields that follow those of the only answer. */
-  #parts: Buffer[] | undefined;
   #hasBegun = false;
 
   constructor(calls: Calls, client: Client, stream: Stream, method: Method, headers: HeaderValues) {
@@ -98,33 +98,26 @@ class GrpcCall implements ChannelListener, Outlet {
   }
 
   write(answer: Answer): boolean {
-    const bytes = encodeAnswer(this.exchange.method.description.output, answer);
-    if (!this.#hasBegun) this.#stream.begin(head);
-    this.#hasBegun = true;
-    if (this.#parts === undefined) return this.#stream.write(bytes);
-    const all = [bytes, ...this.#parts];
-    bytes.writeUInt32BE(
-      all.reduce((sum, { length }) => sum + length, -prefixBytes),
-      1,
-    );
-    return all.map((part) => this.#stream.write(part)).every(Boolean);
+    return this.#send(encodeAnswer(this.exchange.method.description.output, answer));
   }
 
-  addPart(kvs: readonly Answer[]): void {
-    const bytes = encodeAnswer(this.exchange.method.description.output, { kvs });
-    (this.#parts ??= []).push(bytes.subarray(prefixBytes));
-  }
-
-  finish(outcome: EtcdError | Answer | undefined): void {
+  finish(outcome: Outcome): void {
     const hasFailed = outcome instanceof EtcdError;
-    if (!hasFailed && outcome !== undefined) this.write(outcome);
-    this.#parts = undefined;
+    if (outcome instanceof EncodedAnswer) {
+      for (const piece of withPrefix(outcome.pieces)) if (piece.length > 0) this.#send(piece);
+    } else if (!hasFailed && outcome !== undefined) this.write(outcome);
     const trailers = hasFailed ? trailersOf(outcome) : success;
     this.#stream.end(this.#hasBegun ? trailers : Buffer.concat([head, trailers]));
   }
 
   hold(isHeld: boolean): void {
     this.#stream.hold(isHeld);
+  }
+
+  #send(bytes: Buffer): boolean {
+    if (!this.#hasBegun) this.#stream.begin(head);
+    this.#hasBegun = true;
+    return this.#stream.write(bytes);
   }
 }
 

@@ -1,5 +1,6 @@
-import type { OperationResult, RangeResult } from "@quorate/store";
+import type { KeyValue, OperationResult, RangeResult } from "@quorate/store";
 import { entryToWire } from "../api/bytes.ts";
+import { areLong, Parts } from "../api/parts.ts";
 import type {
   DeleteRangeResponse,
   PutResponse,
@@ -20,11 +21,19 @@ export function resultOf<Kind extends OperationResult["kind"]>(
   throw new Error(`the store has answered a ${kind} as something else`);
 }
 
+/** A message whose last field may be in `parts` instead. */
+type Long<Message> = Message & { readonly parts?: Parts };
+
 /** The answer to a read. */
-export function rangeAnswer(header: ResponseHeader, result: RangeResult): RangeResponse {
-  const kvs = result.entries.map(entryToWire);
-  const count = BigInt(result.count ?? 0);
-  return { $typeName: "etcdserverpb.RangeResponse", header, kvs, more: result.more, count };
+export function rangeAnswer(
+  header: ResponseHeader,
+  { entries, more, count: keyCount }: RangeResult,
+  isLong: boolean = areLong([entries]),
+): Long<RangeResponse> {
+  const kvs = isLong ? [] : entries.map(entryToWire);
+  const count = BigInt(keyCount ?? 0);
+  const answer = { $typeName: "etcdserverpb.RangeResponse", header, kvs, more, count } as const;
+  return isLong ? { ...answer, parts: Parts.ofKeys(entries) } : answer;
 }
 
 /** The answer to a put. */
@@ -49,9 +58,12 @@ export function deleteAnswer(
 export function transactionAnswer(
   header: ResponseHeader,
   outermost: Result<"transaction">,
-): TxnResponse {
+): Long<TxnResponse> {
   let { revision } = header;
-  if (hasChanged(outermost)) revision -= 1n;
+  const isWrite = hasChanged(outermost);
+  if (isWrite) revision -= 1n;
+  // What a write returns is limited, and its answer must not wait behind those of reads.
+  const isLong = !isWrite && areLong(rangesIn(outermost));
 
   const responseOf = (result: OperationResult): ResponseOp["response"] => {
     if (result.kind === "transaction") {
@@ -61,7 +73,7 @@ export function transactionAnswer(
     const bare = bareHeader(revision);
     switch (result.kind) {
       case "range":
-        return { case: "responseRange", value: rangeAnswer(bare, result) };
+        return { case: "responseRange", value: rangeAnswer(bare, result, isLong) };
       case "put":
         return { case: "responsePut", value: putAnswer(bare, result) };
       case "delete":
@@ -71,16 +83,34 @@ export function transactionAnswer(
   const answerOf = (
     own: ResponseHeader,
     { succeeded, results }: Result<"transaction">,
-  ): TxnResponse => ({
-    $typeName: "etcdserverpb.TxnResponse",
-    header: own,
-    succeeded,
-    responses: results.map((result) => ({
+  ): Long<TxnResponse> => {
+    const responses = results.map((result): ResponseOp => ({
       $typeName: "etcdserverpb.ResponseOp",
       response: responseOf(result),
-    })),
-  });
+    }));
+    const answer = {
+      $typeName: "etcdserverpb.TxnResponse",
+      header: own,
+      succeeded,
+      responses,
+    } as const;
+    if (!isLong) return answer;
+    const each = responses.map((one) => [inParts(one)]);
+    return { ...answer, responses: [], parts: new Parts("responses", each) };
+  };
   return answerOf(header, outermost);
+}
+
+/** `operation`, with its answer as its only part if that has parts. */
+function inParts(operation: ResponseOp): Long<ResponseOp> {
+  const { case: field, value } = operation.response;
+  if (field === undefined || !("parts" in value)) return operation;
+  return { ...operation, response: { case: undefined }, parts: new Parts(field, [[value]]) };
+}
+
+function rangesIn(result: OperationResult): (readonly KeyValue[])[] {
+  if (result.kind === "transaction") return result.results.flatMap(rangesIn);
+  return result.kind === "range" ? [result.entries] : [];
 }
 
 function isOfKind<Kind>(kind: Kind, result: OperationResult | undefined): result is Result<Kind> {

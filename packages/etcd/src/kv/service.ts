@@ -3,7 +3,6 @@ import { CompactedError, noLease, type PutOperation, type StoreReadOptions } fro
 import type { Call, Handlers } from "../api/call.ts";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
-import { Parts } from "../api/parts.ts";
 import {
   DeleteRangeRequestSchema,
   type KV,
@@ -24,10 +23,7 @@ export function kvService(node: EtcdNode): Handlers<typeof KV> {
       const range = rangeOf(request);
       const store = await node.enter(call);
       const page = await store.range(range, readingOptions(node, call, request.serializable));
-      const header = node.header(page.revision);
-      const parts = Parts.of(page.entries);
-      if (parts === undefined) return rangeAnswer(header, page);
-      return { ...rangeAnswer(header, { ...page, entries: [] }), parts };
+      return rangeAnswer(node.header(page.revision), page);
     },
 
     async put(request, call) {
