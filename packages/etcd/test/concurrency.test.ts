@@ -176,6 +176,18 @@ describe("elections", () => {
     observer.cancel();
   });
 
+  test("a leader that campaigns again with a lease that is gone gives up its key", async () => {
+    const [name, lease] = [bytes("orphan"), await grant()];
+    const { leader } = await elections.campaign({ name, lease });
+    const moved = { name, key: leader?.key, rev: leader?.rev, lease: await grant() };
+    await elections.proclaim({ leader: moved });
+    await leases.leaseRevoke({ ID: lease });
+    expect((await kv.range(within("orphan"))).count).toBe(1n);
+    const again = elections.campaign({ name, lease, value: bytes("other") });
+    expect(await outcomeOf(again)).toMatch(/ requested lease not found$/);
+    expect((await kv.range(within("orphan"))).count).toBe(0n);
+  });
+
   test("an earlier leader can neither proclaim nor depose its successor under the same key", async () => {
     const request = { name: bytes("again"), lease: await grant() };
     const { leader } = await elections.campaign(request);

@@ -1,4 +1,5 @@
-import { byteStringOf, type KeyValue, type Revision } from "@quorate/store";
+import { RaftError } from "@quorate/node";
+import { type Bytes, byteStringOf, type KeyValue, type Revision } from "@quorate/store";
 import { entryToWire, fromWire, toWire } from "../api/bytes.ts";
 import type { Handlers } from "../api/call.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
@@ -22,7 +23,7 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       if (!isFirst) {
         leading(await queue.reach(own));
       } else if (byteStringOf(own.value) !== fromWire(value)) {
-        leading(await queue.change(own, lease, value));
+        leading(await changeOrLeave(queue, own, lease, value));
       }
       const leader = { name, key: toWire(own.key), rev: BigInt(own.createRevision), lease };
       return { header: node.header(revision), leader };
@@ -58,6 +59,21 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       }
     },
   };
+}
+
+/** A candidate whose lease is gone gives up its key, which a proclamation has moved to another lease. */
+async function changeOrLeave(
+  queue: Queue,
+  own: Place,
+  lease: bigint,
+  value: Bytes,
+): Promise<Revision | undefined> {
+  try {
+    return await queue.change(own, lease, value);
+  } catch (error) {
+    if (error instanceof RaftError && error.code === "lease_not_found") await queue.leave(own);
+    throw error;
+  }
 }
 
 /** The leader, and every value that it proclaims; then the same for whoever leads after it. */
