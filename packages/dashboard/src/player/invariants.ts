@@ -23,6 +23,7 @@ const names: readonly string[] = [
   "Format Agreed",
   "Locks Exclusive",
   "Slots Once",
+  "Access Checked",
 ];
 
 /** The name of a failure, and that of its invariant if it is one: `I7 One Vote per Term`. */
