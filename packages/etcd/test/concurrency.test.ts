@@ -179,8 +179,8 @@ describe("elections", () => {
   test("a leader that campaigns again with a lease that is gone gives up its key", async () => {
     const [name, lease] = [bytes("orphan"), await grant()];
     const { leader } = await elections.campaign({ name, lease });
-    const moved = { name, key: leader?.key, rev: leader?.rev, lease: await grant() };
-    await elections.proclaim({ leader: moved });
+    const other = await grant();
+    await elections.proclaim({ leader: leader && { ...leader, lease: other } });
     await leases.leaseRevoke({ ID: lease });
     expect((await kv.range(within("orphan"))).count).toBe(1n);
     const again = elections.campaign({ name, lease, value: bytes("other") });
