@@ -188,6 +188,24 @@ describe("elections", () => {
     expect((await kv.range(within("orphan"))).count).toBe(0n);
   });
 
+  test("one that waits gives up its key too, but only if it brings another value", async () => {
+    const [name, lease, other] = [bytes("heir"), await grant(), await grant()];
+    const { leader } = await elections.campaign({ name, lease: await grant() });
+    const key = bytes(`heir/${lease.toString(16)}`);
+    await kv.put({ key, value: bytes("same"), lease: other });
+    await leases.leaseRevoke({ ID: lease });
+    const refused = elections.campaign({ name, lease, value: bytes("other") });
+    expect(await outcomeOf(refused)).toMatch(/ requested lease not found$/);
+    expect((await kv.range({ key })).count).toBe(0n);
+
+    await kv.put({ key, value: bytes("same"), lease: other });
+    const waiting = elections.campaign({ name, lease, value: bytes("same") });
+    await vi.waitUntil(async () => (await kv.range({ key })).kvs[0]?.version === 2n, patience);
+    await elections.resign({ leader });
+    await waiting;
+    expect((await kv.range({ key })).kvs).toMatchObject([{ lease: other }]);
+  });
+
   test("an earlier leader can neither proclaim nor depose its successor under the same key", async () => {
     const request = { name: bytes("again"), lease: await grant() };
     const { leader } = await elections.campaign(request);

@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/node";
-import { type Bytes, byteStringOf, type KeyValue, type Revision } from "@quorate/store";
+import type { KeyValue, Revision } from "@quorate/store";
 import { entryToWire, fromWire, toWire } from "../api/bytes.ts";
 import type { Handlers } from "../api/call.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
@@ -20,11 +19,7 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       const queue = await Queue.of(node, call, name);
       const lease = await queue.leaseFor(request.lease);
       const { own, isFirst, revision } = await queue.join(lease, value);
-      if (!isFirst) {
-        leading(await queue.reach(own));
-      } else if (byteStringOf(own.value) !== fromWire(value)) {
-        leading(await changeOrLeave(queue, own, lease, value));
-      }
+      if (!isFirst) leading(await queue.reach(own));
       const leader = { name, key: toWire(own.key), rev: BigInt(own.createRevision), lease };
       return { header: node.header(revision), leader };
     },
@@ -59,21 +54,6 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       }
     },
   };
-}
-
-/** A candidate whose lease is gone gives up its key, which a proclamation has moved to another lease. */
-async function changeOrLeave(
-  queue: Queue,
-  own: Place,
-  lease: bigint,
-  value: Bytes,
-): Promise<Revision | undefined> {
-  try {
-    return await queue.change(own, lease, value);
-  } catch (error) {
-    if (error instanceof RaftError && error.code === "lease_not_found") await queue.leave(own);
-    throw error;
-  }
 }
 
 /** The leader, and every value that it proclaims; then the same for whoever leads after it. */

@@ -11,7 +11,7 @@ export function lockService(node: EtcdNode): Handlers<typeof Lock> {
   return {
     async lock({ name, lease }, call) {
       const queue = await Queue.of(node, call, name);
-      const { own, isFirst, revision } = await queue.join(await queue.leaseFor(lease), "");
+      const { own, isFirst, revision } = await queue.join(await queue.leaseFor(lease));
       const reached = isFirst ? revision : await queue.reach(own);
       if (reached === undefined) throw new EtcdError(Code.unknown, "mutex: session is expired");
       return { header: node.header(reached), key: toWire(own.key) };

@@ -1,12 +1,15 @@
+import { RaftError } from "@quorate/node";
 import {
   type Bytes,
   type ByteString,
+  byteStringOf,
   CompactedError,
   type GuardedStore,
   type KeyValue,
   type Operation,
   type OperationResult,
   prefixRange,
+  type PutOperation,
   type RawChange,
   type Revision,
   type WatchRequest,
@@ -28,7 +31,7 @@ export type Place = Pick<KeyValue, "key" | "createRevision">;
 
 /** The outcome of joining a queue. */
 export interface Joined {
-  /** The caller's key. Unless it is the first, it has been given the caller's value. */
+  /** The caller's key. Its `modRevision` is that of this call, unless it is the first. */
   readonly own: KeyValue;
   readonly isFirst: boolean;
   readonly revision: Revision;
@@ -62,11 +65,11 @@ export class Queue {
     return (await grant(this.#node, this.#call, { ID: 0n, TTL: ttlSecondsDefault })).ID;
   }
 
-  /** Adds the key of `lease`, unless it is there. */
-  async join(lease: bigint, value: Bytes): Promise<Joined> {
+  /** Adds the key of `lease`, unless it is there. A candidate's key gets `value` in either case. */
+  async join(lease: bigint, value?: Bytes): Promise<Joined> {
     const key = this.#prefix + lease.toString(16);
     checkKeyLength(key.length);
-    const put: Operation = { kind: "put", key, value, lease: leaseFromWire(lease) };
+    const put: Operation = { kind: "put", key, value: value ?? "", lease: leaseFromWire(lease) };
     const look: Operation[] = [{ kind: "range", key }, this.#first()];
     const { revision, results } = await this.#write(
       { key, createRevision: 0 },
@@ -76,9 +79,10 @@ export class Queue {
     const [own, first] = results.slice(-2).map(entryOf);
     if (own === undefined) throw new Error("the store lacks a key that it has just found or put");
     const isFirst = first?.createRevision === own.createRevision;
-    if (isFirst || results.length > look.length) return { own, isFirst, revision };
+    const isSame = value === undefined || byteStringOf(value) === byteStringOf(own.value);
+    if (results.length > look.length || (isFirst && isSame)) return { own, isFirst, revision };
     // An earlier call has left it, and may be about to take it back. A put makes it this call's.
-    const marked = await this.change(own, lease, value);
+    const marked = await (isSame ? this.#touch(own) : this.#changeOrLeave(own, lease, value));
     if (marked === undefined) return this.join(lease, value);
     return { own: { ...own, modRevision: marked }, isFirst, revision };
   }
@@ -98,10 +102,8 @@ export class Queue {
   }
 
   /** Gives the key a new value, and returns the revision; undefined if the place is lost. */
-  async change(place: Place, lease: bigint, value: Bytes): Promise<Revision | undefined> {
-    const put: Operation = { kind: "put", key: place.key, value, lease: leaseFromWire(lease) };
-    const { revision, results } = await this.#write(place, [put], []);
-    return results.length > 0 ? revision : undefined;
+  change(place: Place, lease: bigint, value: Bytes): Promise<Revision | undefined> {
+    return this.#put(place, { value, lease: leaseFromWire(lease) });
   }
 
   /** Deletes the key, unless the place is lost anyway. */
@@ -146,6 +148,29 @@ export class Queue {
       signal.removeEventListener("abort", close);
       close();
     }
+  }
+
+  /** A candidate whose lease is gone gives up its key, which a proclamation has moved to another lease. */
+  async #changeOrLeave(own: Place, lease: bigint, value: Bytes): Promise<Revision | undefined> {
+    try {
+      return await this.change(own, lease, value);
+    } catch (error) {
+      if (error instanceof RaftError && error.code === "lease_not_found") await this.leave(own);
+      throw error;
+    }
+  }
+
+  #touch(own: Place): Promise<Revision | undefined> {
+    return this.#put(own, { value: "", keepValue: true, keepLease: true });
+  }
+
+  async #put(
+    place: Place,
+    what: Omit<PutOperation, "kind" | "key">,
+  ): Promise<Revision | undefined> {
+    const put: Operation = { kind: "put", key: place.key, ...what };
+    const { revision, results } = await this.#write(place, [put], []);
+    return results.length > 0 ? revision : undefined;
   }
 
   async #wait({ key, createRevision }: Place): Promise<Revision | undefined> {
