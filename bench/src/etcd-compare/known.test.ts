@@ -77,3 +77,28 @@ test("permissions may change places only with those of the same key, and only in
   expect(isKnown(10, other, { key: "b" }, one)).toBe(false);
   expect(isKnown(10, other, { ...one, permType: 1 }, { key: "b" })).toBe(false);
 });
+
+test("a negative filter is excused only in JSON, and only if the watch is answered", () => {
+  const etcd = { error: { message: "grpc: failed to unmarshal the received message" } };
+  const isKnown = (isJson: boolean, filter: number, quorate: Outcome): boolean => {
+    const request = { create_request: { filters: [filter] } };
+    const step = { kind: "call", method: "Watch", request, member: 0, isJson } as const;
+    return knownAs({ step, etcd, quorate }) !== undefined;
+  };
+  const created = { answer: { created: true } };
+  expect(isKnown(true, -1, created)).toBe(true);
+  expect(isKnown(false, -1, created)).toBe(false);
+  expect(isKnown(true, 7, created)).toBe(false);
+  expect(isKnown(true, -1, { error: { message: "no answer" } })).toBe(false);
+});
+
+test("an alarm may go unraised only if its type is unknown", () => {
+  const isKnown = (alarm: number, quorate: Outcome): boolean => {
+    const etcd = { answer: { header: { revision: "1" }, alarms: [{ alarm }] } };
+    return knownAs({ step: call("Alarm", { action: 1, alarm }), etcd, quorate }) !== undefined;
+  };
+  expect(isKnown(7, { answer: { header: { revision: "1" } } })).toBe(true);
+  expect(isKnown(1, { answer: { header: { revision: "1" } } })).toBe(false);
+  expect(isKnown(7, { answer: { header: { revision: "2" } } })).toBe(false);
+  expect(isKnown(7, { error: { message: "no answer" } })).toBe(false);
+});

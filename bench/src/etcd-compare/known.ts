@@ -165,7 +165,7 @@ export const knownDifferences: readonly KnownDifference[] = [
       step.isJson &&
       listOf(messageOf(step.request["create_request"])["filters"]).includes(-1) &&
       says(etcd, "failed to unmarshal the received message") &&
-      quorate.crash === undefined,
+      quorate.answer?.["created"] === true,
     diverges: false,
   },
   {
