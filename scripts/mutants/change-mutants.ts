@@ -67,7 +67,7 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: '  return !log.hasKind("conf-change", appliedIndex, commitIndex);\n',
+        find: "  return !log.hasChange(appliedIndex, commitIndex);\n",
         replace: "  return true;\n",
       },
     ],
@@ -111,10 +111,10 @@ export const changeMutants: readonly Mutant[] = [
         file: handover,
         find:
           "    mustSync(handedHardState, current) ||\n" +
-          '    log.hasKind("conf-change", handedHardState.commitIndex, current.commitIndex)\n',
+          "    log.hasChange(handedHardState.commitIndex, current.commitIndex)\n",
         replace:
           "    mustSync(handedHardState, current) ||\n" +
-          '    log.hasKind("conf-change", current.commitIndex, current.commitIndex)\n',
+          "    log.hasChange(current.commitIndex, current.commitIndex)\n",
       },
     ],
     why: "That a change is committed is written without a sync, and counts as durable.",

@@ -84,7 +84,7 @@ export function campaign(state: RaftState): void {
  */
 function mayCampaign({ id, voters, term, log, appliedIndex, commitIndex }: RaftState): boolean {
   if (!isVoter(voters, id) || term >= termMax) return false;
-  return !log.hasKind("conf-change", appliedIndex, commitIndex);
+  return !log.hasChange(appliedIndex, commitIndex);
 }
 
 /**

@@ -292,7 +292,7 @@ function hardText({ term, vote, commitIndex }: HardState, name: Namer): string {
 function boundText(state: RaftState, hardState: HardState | undefined, name: Namer): string {
   if (hardState === undefined) return "";
   const { term, vote, commitIndex } = hardState;
-  const binds = state.log.hasKind("conf-change", state.applyingIndex, state.commitIndex);
+  const binds = state.log.hasChange(state.applyingIndex, state.commitIndex);
   return `${term}.${name(vote)}${binds ? `.${commitIndex}` : ""}`;
 }
 

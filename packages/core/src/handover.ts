@@ -296,7 +296,7 @@ function nextCommitted(state: RaftState): readonly Entry[] {
 function bindsSoon({ log, handedHardState }: RaftState, current: HardState): boolean {
   return (
     mustSync(handedHardState, current) ||
-    log.hasKind("conf-change", handedHardState.commitIndex, current.commitIndex)
+    log.hasChange(handedHardState.commitIndex, current.commitIndex)
   );
 }
 

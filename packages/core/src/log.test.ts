@@ -305,7 +305,7 @@ test("restore may go back before the end of the log, which then came from anothe
   expect(log.holds({ term: 2, index: 2 })).toBe(true);
 });
 
-test("hasKind looks after the first index, up to the second, as far as the log has them", () => {
+test("hasChange looks after the first index, up to the second, as far as the log has them", () => {
   const change = newEntry({ term: 1, index: 3 }, "conf-change");
   const log = new Log(origin, [...entries("1/1 1/2"), change, entry("1/4")]);
   const found = [
@@ -313,29 +313,29 @@ test("hasKind looks after the first index, up to the second, as far as the log h
     [0, 3],
     [2, 3],
     [3, 4],
-  ].map(([after = 0, to = 0]) => log.hasKind("conf-change", after, to));
+  ].map(([after = 0, to = 0]) => log.hasChange(after, to));
   expect(found).toEqual([false, true, true, false]);
   log.compact(3);
-  expect(log.hasKind("conf-change", 0, 4)).toBe(false);
+  expect(log.hasChange(0, 4)).toBe(false);
 });
 
-test("hasKind finds a change that was appended, also in a copy, and none that was overwritten", () => {
+test("hasChange finds a change that was appended, also in a copy, and none that was overwritten", () => {
   const change = (index: number): Entry => newEntry({ term: 1, index }, "conf-change");
   const log = new Log(origin, entries("1/1"));
   for (const next of [change(2), entry("1/3"), change(4)]) log.append(next);
   const changesIn = (one: Log): number[] =>
-    [1, 2, 3, 4].filter((index) => one.hasKind("conf-change", index - 1, index));
+    [1, 2, 3, 4].filter((index) => one.hasChange(index - 1, index));
   expect(changesIn(log)).toEqual([2, 4]);
   expect(changesIn(log.copy())).toEqual([2, 4]);
   log.merge(entries("2/3 2/4"));
   expect(changesIn(log)).toEqual([2]);
 });
 
-test("hasKind finds a change in a copy of a log whose entries are packed", () => {
+test("hasChange finds a change in a copy of a log whose entries are packed", () => {
   const commands = Array.from({ length: 2 * chunkLength }, (_, offset) => entry(`1/${offset + 2}`));
   const log = new Log(origin, [newEntry({ term: 1, index: 1 }, "conf-change"), ...commands]);
   log.applied(log.lastIndex);
-  expect(log.copy().hasKind("conf-change", 0, log.lastIndex)).toBe(true);
+  expect(log.copy().hasChange(0, log.lastIndex)).toBe(true);
 });
 
 test("bytesBetween counts only what is not compacted", () => {

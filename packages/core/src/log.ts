@@ -1,5 +1,5 @@
 import { assert, at, dropFirst } from "./assert.ts";
-import { type Entry, type EntryId, type EntryKind, idOf } from "./entry.ts";
+import { type Entry, type EntryId, idOf } from "./entry.ts";
 import { EntryList } from "./entry-list.ts";
 import type { LogIndex, Term } from "./ids.ts";
 
@@ -163,12 +163,12 @@ export class Log {
     return bytes;
   }
 
-  /** Whether an entry of `kind` is among those after `after` up to and including `to`. */
-  hasKind(kind: EntryKind, after: LogIndex, to: LogIndex): boolean {
+  /** Whether a change of members is among the entries after `after` up to and including `to`. */
+  hasChange(after: LogIndex, to: LogIndex): boolean {
     // Changes are rare, but are looked for all the time, also among millions of entries yet to be applied.
-    const end = kind === "conf-change" ? Math.min(to, this.#entries.changeIndexMax) : to;
+    const end = Math.min(to, this.#entries.changeIndexMax);
     for (let index = Math.max(after, this.base.index) + 1; index <= end; index++) {
-      if (this.#entries.kindAt(index) === kind) return true;
+      if (this.#entries.kindAt(index) === "conf-change") return true;
     }
     return false;
   }

@@ -236,8 +236,7 @@ export function onHeartbeat(state: RaftState, message: Heartbeat): void {
   }
   // Confirming the round tells a removed leader that this node knows, so that it may go: the disk must know
   // first. But every leader must hear at once that this node is alive, however slow the disk is.
-  const isBound =
-    readRound !== none && log.hasKind("conf-change", persistedHardState.commitIndex, commitIndex);
+  const isBound = readRound !== none && log.hasChange(persistedHardState.commitIndex, commitIndex);
   if (isBound) outbox.messagesAfterPersist.push({ ...response, readRound });
   outbox.messages.push({ ...response, readRound: isBound ? none : readRound });
 }

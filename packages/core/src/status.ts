@@ -98,7 +98,7 @@ export function statusOf(state: RaftState): Status {
     electionElapsedTicks: state.electionElapsedTicks,
     electionTimeoutTicks: state.electionTimeoutTicks,
     leasePromiseTicks: leasePromiseTicksOf(state),
-    hasUnappliedChange: log.hasKind("conf-change", state.appliedIndex, state.commitIndex),
+    hasUnappliedChange: log.hasChange(state.appliedIndex, state.commitIndex),
     uncommittedBytes: isLeader ? role.uncommittedBytes : 0,
     pendingReadCount: pendingReadCountOf(state),
     transferTarget: isLeader ? (role.transfer?.to ?? none) : none,
