@@ -11,6 +11,7 @@ export type ScenarioOutcome = string;
 
 /** What is needed of the simulator. */
 interface Simulator {
+  isWholeScenario(text: string): boolean;
   playWhole(text: string): Promise<{ readonly outcome: string }>;
   parseScenario(text: string): unknown;
   play(scenario: unknown): { readonly error: Error | undefined };
@@ -25,7 +26,7 @@ async function outcomeOf(text: string): Promise<ScenarioOutcome> {
   const url = new URL("node_modules/@quorate/sim/dist/index.js", import.meta.url);
   const simulator: unknown = await import(url.href);
   if (!isSimulator(simulator)) throw new TypeError("the simulator plays no scenarios");
-  if (/^level whole$/m.test(text)) return (await simulator.playWhole(text)).outcome;
+  if (simulator.isWholeScenario(text)) return (await simulator.playWhole(text)).outcome;
   const { error } = simulator.play(simulator.parseScenario(text));
   return error === undefined ? "holds" : simulator.nameFailure(error);
 }

@@ -1,3 +1,4 @@
+import { isWholeScenario } from "@quorate/sim";
 import type { Origin, Run } from "./runs/run.ts";
 import { type Request, Session } from "./runs/session.ts";
 import { groupRun, scenarioRun, seedRun } from "./sandbox/origins.ts";
@@ -25,7 +26,7 @@ async function open(origin: Origin): Promise<Run> {
       throw new RangeError(`there is no story "${origin.name}", only ${names}`);
     }
     case "scenario":
-      if (!/^\s*level whole\s*$/m.test(origin.text)) return scenarioRun(origin.text, "A scenario");
+      if (!isWholeScenario(origin.text)) return scenarioRun(origin.text, "A scenario");
       return (await import("./records/whole.ts")).wholeScenarioRun(origin.text);
     case "core-seed":
       return seedRun(origin.seed, origin.flaw);

@@ -25,7 +25,7 @@ export {
   type Plan,
 } from "./plan/plan.ts";
 export { type Delivery, type Line, printScenario, type Scenario } from "./scenarios/scenario.ts";
-export { parseScenario } from "./scenarios/parse.ts";
+export { isWholeScenario, parseScenario } from "./scenarios/parse.ts";
 export { ScenarioError } from "./engine/words.ts";
 export { play, type Played, type ScriptAudience } from "./scenarios/script.ts";
 export { nameFailure, shrink, type ShrinkOptions, type Shrunk } from "./scenarios/shrink.ts";

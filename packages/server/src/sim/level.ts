@@ -1,5 +1,6 @@
 import {
   coverageKinds,
+  isWholeScenario,
   nameFailure,
   type Observer,
   parseScenario,
@@ -80,7 +81,7 @@ export async function shrinkSeed(subject: Subject, seed: number): Promise<string
 
 /** The level of a scenario. */
 export function levelOf(text: string): Level {
-  return /^\s*level whole\s*$/m.test(text) ? "whole" : "core";
+  return isWholeScenario(text) ? "whole" : "core";
 }
 
 /**

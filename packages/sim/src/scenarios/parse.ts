@@ -244,3 +244,8 @@ function parseConvergence(words: Words, known: Known): Convergence {
   words.end();
   return { kind: "converge", node, members, bridge, seed, delayMax };
 }
+
+/** Whether `text` is a scenario for `playWhole`, and not for `parseScenario`: it has a line `level whole`. */
+export function isWholeScenario(text: string): boolean {
+  return text.split("\n").some((line) => /^level whole(\s+#|$)/.test(line.trim()));
+}

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { isWholeScenario } from "../../scenarios/parse.ts";
 import { kvApp } from "../apps/kv-app.ts";
 import { calmWholePlan, drawWholePlan } from "../plan/plan.ts";
 import {
@@ -61,4 +62,14 @@ test.each([
   ["level whole\n\n@1ms dance", 'line 3: nothing is called "dance"'],
 ])("%j is refused: %s", (text, what) => {
   expect(() => parseWholeScenario(text)).toThrow(what);
+});
+
+test.each([
+  ["level whole", true],
+  ["# A comment.\r\n  level whole  \r\nexpect holds", true],
+  ["level whole # all of a replica\nexpect holds", true],
+  ["# level whole\nnodes 3", false],
+  ["level wholesome", false],
+])("whether %j is a scenario of the whole level: %s", (text, isWhole) => {
+  expect(isWholeScenario(text)).toBe(isWhole);
 });
