@@ -13,7 +13,8 @@ export function withConfigFile(flags: ReadonlyMap<string, string>, path: string)
   try {
     bytes = readFileSync(path);
   } catch (error) {
-    throw unusable(`--config-file: ${error instanceof Error ? error.message : path}`);
+    const reason = error instanceof Error ? error.message : String(error);
+    throw unusable(`cannot read the configuration file ${path}: ${reason}`);
   }
   const { values, unknown } = parseConfig(bytes, path);
   const own = [...flags].filter(([name]) => name === "import" || name === "http");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseConfig } from "./config-file.ts";
+import { parseConfig, withConfigFile } from "./config-file.ts";
 import { parseFlags, withVariables } from "./given.ts";
 import { Values } from "./values.ts";
 
@@ -94,4 +94,10 @@ test.each([
   ["name: {a: b}", "name must be a value"],
 ])("parseConfig refuses %j", (text, message) => {
   expect(() => configOf(Buffer.from(text))).toThrow(message);
+});
+
+test("a configuration file that is missing is named", () => {
+  expect(() => withConfigFile(new Map(), "nowhere/etcd.yml")).toThrow(
+    "cannot read the configuration file nowhere/etcd.yml: ENOENT",
+  );
 });
