@@ -146,10 +146,23 @@ async function askAll({ endpoints }: SecureGroup, client: Client): Promise<strin
   });
 }
 
+/**
+ * A group whose nodes all serve. Two suffice for a write, and a third that is still starting would take
+ * changed files for its first ones.
+ */
+async function startServing(): Promise<SecureGroup> {
+  const group = await start();
+  const client = newClient(group, token, await clientTls(group));
+  await until("all serve", async () =>
+    (await askAll(group, client)).every((it) => it === "served"),
+  );
+  return group;
+}
+
 const key = Buffer.from("a");
 
 test("tokens are changed while the nodes run", async () => {
-  const group = await start();
+  const group = await startServing();
   const { files, processes } = group;
   const tls = await clientTls(group);
   const client = newClient(group, token, tls);
@@ -169,7 +182,7 @@ test("tokens are changed while the nodes run", async () => {
 });
 
 test("certificates are changed while the nodes run, and broken ones are not used", async () => {
-  const group = await start();
+  const group = await startServing();
   const { authority, files, ports, processes } = group;
   const tls = await clientTls(group);
   const client = newClient(group, token, tls);
@@ -196,7 +209,7 @@ test("certificates are changed while the nodes run, and broken ones are not used
 });
 
 test("another authority takes the place of the first while the nodes run", async () => {
-  const group = await start();
+  const group = await startServing();
   const { authority, files } = group;
   const old = await clientTls(group);
   await newClient(group, token, old).put(key, Buffer.from("1"));
@@ -220,7 +233,7 @@ test("another authority takes the place of the first while the nodes run", async
 });
 
 test("a node with the certificate of another, or with none, does not come into the group", async () => {
-  const { files, processes, ports, endpoints, show } = await start();
+  const { files, processes, ports, endpoints, show } = await startServing();
   const where = ["--endpoints", endpoints.join(","), ...show, "--token-file", files.path("tokens")];
   const patience = ["--timeout-ms", "60000"];
   expect((await run(["put", "a", "1", ...where, ...patience])).exit.status).toBe(0);
