@@ -1,34 +1,43 @@
 import { expect, test } from "vitest";
 import { type Flaw, SimFailure, simulate, Violation } from "@quorate/sim";
+import { seedsFor } from "./seeds.ts";
 
 /** Which invariants break if every host has a flaw, until all `expected` are among them. */
-function broken(flaw: Flaw, ...expected: readonly string[]): ReadonlySet<string> {
-  const invariants = new Set<string>();
-  for (let seed = 0; seed < 600; seed++) {
+function broken(
+  flaw: Flaw,
+  expected: readonly string[],
+  varied: readonly number[] = [],
+): ReadonlySet<string> {
+  const [invariants, unseen] = [new Set<string>(), new Set(expected)];
+  for (const seed of seedsFor(unseen, { varied, thoroughCount: 0, seedMax: 600 })) {
     try {
       simulate(seed, { flaw });
     } catch (error) {
       if (!(error instanceof SimFailure) || !(error.cause instanceof Violation)) throw error;
       expect(error.message).toContain(`npm run sim -- --seed ${seed}`);
       invariants.add(error.cause.invariant);
+      unseen.delete(error.cause.invariant);
     }
-    if (expected.every((invariant) => invariants.has(invariant))) break;
   }
   return invariants;
 }
 
 test("a disk that reports what it does not hold is found out", { timeout: 0 }, () => {
   const expected = ["I6", "I10", "I13"];
-  expect([...broken("lying-disk", ...expected)].sort()).toEqual(expect.arrayContaining(expected));
+  expect([...broken("lying-disk", expected, [1, 2, 34, 72])]).toEqual(
+    expect.arrayContaining(expected),
+  );
 });
 
 test("a node that forgets its vote in a crash is found out", { timeout: 0 }, () => {
-  expect(broken("forgets-vote", "I7")).toEqual(new Set(["I7"]));
+  expect(broken("forgets-vote", ["I7"])).toEqual(new Set(["I7"]));
 });
 
 test("a host that sends promises before they are durable is found out", { timeout: 0 }, () => {
   const expected = ["I6", "I13"];
-  expect([...broken("sends-early", ...expected)].sort()).toEqual(expect.arrayContaining(expected));
+  expect([...broken("sends-early", expected, [1, 241, 265])]).toEqual(
+    expect.arrayContaining(expected),
+  );
 });
 
 test("a failure tells the end of its trace, but not to one who has read it all", () => {

@@ -5,7 +5,9 @@ import { seedsFor } from "./seeds.ts";
 // Production code over simulated disks, network, clocks and randomness; one seed draws everything.
 // Run one again with SEED=<n>.
 const chosen = process.env["SEED"];
-const varied = [6, 17, 26, 29, 30, 31, 38, 49, 52, 53, 61, 74, 81, 87, 92];
+const varied = [
+  38, 53, 54, 74, 78, 87, 92, 112, 116, 118, 129, 140, 171, 178, 182, 186, 192, 214, 235, 257,
+];
 const choice = { varied, thoroughCount: 100, seedMax: 500 };
 /** What takes hundreds of seeds now and then. A campaign tells what it has not seen. */
 const rare = ["connection-refused", "ended-disk-full", "rot-of-majority", "wipe"];

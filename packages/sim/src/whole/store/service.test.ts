@@ -34,7 +34,8 @@ test(
       storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock|job)-/.test(kind)),
     );
     unseen.delete("store-expire-in-vain");
-    for (const seed of seedsFor(unseen, { varied: [2, 4, 5], thoroughCount: 10, seedMax: 200 })) {
+    const varied = [2, 19, 32, 35, 37, 38, 40];
+    for (const seed of seedsFor(unseen, { varied, thoroughCount: 10, seedMax: 200 })) {
       const { coverage } = await simulateWhole(seed, { service: "store" });
       for (const kind of coverage.keys()) unseen.delete(kind);
     }
