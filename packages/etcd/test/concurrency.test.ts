@@ -146,6 +146,71 @@ describe.each(["lock", "campaign"])("the late delete of a cancelled %s", (method
   );
 });
 
+describe("a call that was cancelled before its key was put", () => {
+  const hasty = { "grpc-timeout": "200m" };
+
+  /** Holds the first write of `ask` back until its deadline. The result lets it go on, and awaits it. */
+  async function delayed(ask: () => Promise<unknown>): Promise<() => Promise<void>> {
+    const stores = Object.getPrototypeOf(group.store.raw.as(anonymous)) as GuardedStore;
+    const [held, late] = [gate(), gate()];
+    const write = vi.spyOn(stores, "write").mockImplementationOnce(async (...args) => {
+      held.open();
+      await late.opened;
+      return group.store.raw.write(...args);
+    });
+    onTestFinished(() => write.mockRestore());
+    expect(await outcomeOf(ask())).toMatch(/^4 /);
+    await held.opened;
+    return async () => {
+      late.open();
+      await write.mock.results[0]?.value;
+      // These come after all that the cancelled call could write now: a put, and a delete.
+      for (let count = 0; count < 3; count++) await kv.put(pair("later"));
+    };
+  }
+
+  test("leaves the place of its retry alone", async () => {
+    const request = { name: bytes("overtaken"), lease: await grant() };
+    await kv.put(pair("overtaken/holder"));
+    const arrive = await delayed(() => group.client(Lock, hasty).lock(request));
+    const retry = outcomeOf(locks.lock(request));
+    await untilQueued("overtaken", 2n);
+    await arrive();
+    await kv.deleteRange(keys("overtaken/holder"));
+    expect(await retry).toBe("ok");
+  });
+
+  test("does not undo what its retry has proclaimed", async () => {
+    const request = { name: bytes("outdated"), lease: await grant(), value: bytes("old") };
+    const arrive = await delayed(() => group.client(Election, hasty).campaign(request));
+    const { leader } = await elections.campaign(request);
+    await elections.proclaim({ leader, value: bytes("new") });
+    await arrive();
+    expect((await elections.leader(request)).kv?.value).toEqual(bytes("new"));
+  });
+
+  test("does not take the lock when a majority is back", async () => {
+    const three = await startGroup(3);
+    onTestFinished(() => three.close());
+    const { ID: lease } = await three.client(Lease).leaseGrant({ TTL: 600n });
+    const leader = await three.leader();
+    const [survivor = expect.unreachable(), other = expect.unreachable()] = three.members.filter(
+      (member) => member !== leader,
+    );
+    await survivor.client(KV).put(pair("ready"));
+    await Promise.all([leader.stop(), other.stop()]);
+    await vi.waitUntil(() => survivor.store.replica.status().leader === 0, patience);
+    const connection = new Connection(survivor.url);
+    const cancelled = outcomeOf(connection.client(Lock).lock({ name: bytes("gone"), lease }));
+    await connection.client(KV).range({ key: bytes("ready"), serializable: true });
+    connection.close();
+    await cancelled;
+    await three.restart(other.id);
+    await survivor.client(KV).put(pair("back"));
+    expect((await survivor.client(KV).range(within("gone"))).kvs).toEqual([]);
+  });
+});
+
 describe("elections", () => {
   test("an observer sees each leader and all that it proclaims", async () => {
     const name = bytes("office");

@@ -81,6 +81,8 @@ export class Queue {
     const isFirst = first?.createRevision === own.createRevision;
     const isSame = value === undefined || byteStringOf(value) === byteStringOf(own.value);
     if (results.length > look.length || (isFirst && isSame)) return { own, isFirst, revision };
+    // A retry may have overtaken this call, and its key is not to be disturbed.
+    this.#call.signal.throwIfAborted();
     // An earlier call has left it, and may be about to take it back. A put makes it this call's.
     const marked = await (isSame ? this.#touch(own) : this.#changeOrLeave(own, lease, value));
     if (marked === undefined) return this.join(lease, value);
@@ -207,7 +209,7 @@ export class Queue {
       success: [],
       failure: [ifUntouched],
     };
-    await this.#write(own, [unlessFirst], []);
+    await this.#send(onlyAt(own, [unlessFirst], []));
   }
 
   #first(): Operation & { readonly kind: "range" } {
@@ -215,25 +217,55 @@ export class Queue {
     return { kind: "range", ...range, sortBy: "createRevision", limit: 1 };
   }
 
-  /** Does `success` if `place` is in the store, and otherwise `failure`. */
+  /**
+   * Does `success` if `place` is in the store, and otherwise `failure`. It outlasts the call, so that a key
+   * is taken back that was put too late. But it then waits for no new leader, or it could take a lock long
+   * after its caller has gone.
+   */
   async #write(
-    { key, createRevision }: Place,
+    place: Place,
     success: readonly Operation[],
     failure: readonly Operation[],
-  ): Promise<{ readonly revision: Revision; readonly results: readonly OperationResult[] }> {
-    const operation: Operation = {
-      kind: "transaction",
-      comparisons: [{ key, target: "createRevision", is: "=", operand: createRevision }],
-      success,
-      failure,
+  ): Promise<Done> {
+    const { standing, replica } = this.#node;
+    const { signal } = this.#call;
+    const patience = new AbortController();
+    const review = (): void => {
+      if (signal.aborted && standing.leader === 0) patience.abort();
     };
+    const unsubscribe = replica.subscribe(review);
+    signal.addEventListener("abort", review);
+    try {
+      review();
+      return await this.#send(onlyAt(place, success, failure), patience.signal);
+    } finally {
+      unsubscribe();
+      signal.removeEventListener("abort", review);
+    }
+  }
+
+  async #send(operation: Operation, signal?: AbortSignal): Promise<Done> {
     const cost = costOf(operation);
     if (cost > 0) await this.#node.admit(cost);
-    // Beyond the deadline of the call, so that a key is taken back that was put too late.
     const timeoutMs = this.#node.limits.callTimeoutMs;
-    const { revision, result } = await this.#store.write(operation, { timeoutMs });
+    const { revision, result } = await this.#store.write(operation, { timeoutMs, signal });
     return { revision, results: resultOf("transaction", result).results };
   }
+}
+
+/** What a transaction did. */
+interface Done {
+  readonly revision: Revision;
+  readonly results: readonly OperationResult[];
+}
+
+function onlyAt(
+  { key, createRevision }: Place,
+  success: readonly Operation[],
+  failure: readonly Operation[],
+): Operation {
+  const isThere = { key, target: "createRevision", is: "=", operand: createRevision } as const;
+  return { kind: "transaction", comparisons: [isThere], success, failure };
 }
 
 function entryOf(result: OperationResult): KeyValue | undefined {
