@@ -186,9 +186,12 @@ test("a run that a mutant broke opens from its seed, at the step that broke", as
     env: { BROWSER: "no-such-browser" },
   };
   let found: RegExpExecArray | null = null;
-  for (let seed = 1; found === null; seed++) {
-    expect(seed).toBeLessThan(100);
-    const { stdout } = await run(["sim", "--seed", String(seed), "--no-shrink"], setting);
+  for (let first = 1; found === null; first += 10) {
+    expect(first).toBeLessThan(100);
+    const { stdout } = await run(
+      ["sim", "--seeds", `${first}-${first + 9}`, "--no-shrink"],
+      setting,
+    );
     found = /^seed (\d+): Violation: (I1: .*)/m.exec(stdout);
   }
   const [, seed = "", violation = ""] = found;

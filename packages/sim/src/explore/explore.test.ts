@@ -27,13 +27,21 @@ function find(bound: Bound, options: ExploreOptions): Counterexample {
   throw new Error("nothing was found");
 }
 
-test("every standard exploration is complete, and finds nothing", () => {
-  const reports = exploreStandard();
+test("every standard exploration is complete, finds nothing, and reports on its way", () => {
+  let progressCount = 0;
+  const onProgress = (): void => void (progressCount += 1);
+  const reports = exploreStandard(
+    standardExplorations.map(({ bound, options }) => ({
+      bound,
+      options: { ...options, onProgress },
+    })),
+  );
   expect(reports.map(({ complete, bound }) => [complete, bound])).toEqual(
     standardExplorations.map(({ bound }) => [true, bound]),
   );
   // The number of states is the same every time, on every platform. Changes to the core alter it.
   expect(reports.map(({ states }) => states)).toEqual([29_903, 31_532, 36_198, 929_269]);
+  expect(progressCount).toBe(Math.floor(929_269 / 65_536));
 });
 
 test("explore covers less when the states run out, and says so", () => {
@@ -42,14 +50,6 @@ test("explore covers less when the states run out, and says so", () => {
   expect(report.states).toBe(1000);
   expect(report.waiting).toBeGreaterThan(0);
   expect(report.depth).toBeGreaterThan(3);
-});
-
-test("explore reports on its way", () => {
-  const seen: number[] = [];
-  const bound = { ...small, duplicates: 1 };
-  const { states } = explore(bound, { onProgress: (progress) => seen.push(progress.states) });
-  expect(seen.length).toBe(Math.floor(states / 65_536));
-  expect(seen.length).toBeGreaterThan(0);
 });
 
 test("every budget adds schedules", () => {
