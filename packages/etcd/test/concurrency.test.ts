@@ -1,5 +1,14 @@
 import { anonymous, type GuardedStore } from "@quorate/store";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import {
+  afterAll,
+  beforeAll,
+  describe,
+  expect,
+  type MockInstance,
+  onTestFinished,
+  test,
+  vi,
+} from "vitest";
 import { Election } from "../src/proto/election_pb.ts";
 import { Lock } from "../src/proto/lock_pb.ts";
 import { KV, Lease } from "../src/proto/rpc_pb.ts";
@@ -25,6 +34,27 @@ afterAll(() => group.close());
 const grant = async (ID = 0n): Promise<bigint> => (await leases.leaseGrant({ ID, TTL: 600n })).ID;
 const untilQueued = (name: string, count: bigint): Promise<boolean> =>
   vi.waitUntil(async () => (await kv.range(within(name))).count === count, patience);
+
+/** Holds the next write back, which settles `held`. `arrive` lets it go on, and returns its result. */
+function holdNextWrite(): {
+  write: MockInstance<GuardedStore["write"]>;
+  held: Promise<void>;
+  arrive: () => unknown;
+} {
+  const stores = Object.getPrototypeOf(group.store.raw.as(anonymous)) as GuardedStore;
+  const [held, late] = [gate(), gate()];
+  const write = vi.spyOn(stores, "write").mockImplementationOnce(async (...args) => {
+    held.open();
+    await late.opened;
+    return group.store.raw.write(...args);
+  });
+  onTestFinished(() => write.mockRestore());
+  const arrive = (): unknown => {
+    late.open();
+    return write.mock.results[0]?.value;
+  };
+  return { write, held: held.opened, arrive };
+}
 
 describe("locks", () => {
   test("the key is the name and the lease in hexadecimal, and asking again changes nothing", async () => {
@@ -118,20 +148,9 @@ describe.each(["lock", "campaign"])("the late delete of a cancelled %s", (method
       const cancelled = ask(connection).catch(() => {});
       await untilQueued(name, 2n);
 
-      const stores = Object.getPrototypeOf(group.store.raw.as(anonymous)) as GuardedStore;
-      const [held, late] = [gate(), gate()];
-      const write = vi.spyOn(stores, "write").mockImplementationOnce(async (...args) => {
-        held.open();
-        await late.opened;
-        return group.store.raw.write(...args);
-      });
-      onTestFinished(() => write.mockRestore());
-      const arrive = (): unknown => {
-        late.open();
-        return write.mock.results[0]?.value;
-      };
+      const { write, held, arrive } = holdNextWrite();
       connection.close();
-      await Promise.all([cancelled, held.opened]);
+      await Promise.all([cancelled, held]);
 
       if (state === "has won at once") await release();
       const { length } = write.mock.calls;
@@ -151,19 +170,11 @@ describe("a call that was cancelled before its key was put", () => {
 
   /** Holds the first write of `ask` back until its deadline. The result lets it go on, and awaits it. */
   async function delayed(ask: () => Promise<unknown>): Promise<() => Promise<void>> {
-    const stores = Object.getPrototypeOf(group.store.raw.as(anonymous)) as GuardedStore;
-    const [held, late] = [gate(), gate()];
-    const write = vi.spyOn(stores, "write").mockImplementationOnce(async (...args) => {
-      held.open();
-      await late.opened;
-      return group.store.raw.write(...args);
-    });
-    onTestFinished(() => write.mockRestore());
+    const { held, arrive } = holdNextWrite();
     expect(await outcomeOf(ask())).toMatch(/^4 /);
-    await held.opened;
+    await held;
     return async () => {
-      late.open();
-      await write.mock.results[0]?.value;
+      await arrive();
       // These come after all that the cancelled call could write now: a put, and a delete.
       for (let count = 0; count < 3; count++) await kv.put(pair("later"));
     };
