@@ -1,3 +1,5 @@
+import { sized } from "../../../scripts/suite/effort.ts";
+
 /** Which seeds a swarm runs. */
 export interface SeedChoice {
   /**
@@ -24,5 +26,5 @@ export function* seedsFor(
 
 /** How large a sample is: `usual`, or `thorough` with `THOROUGH=1`. */
 export function sampleSize(usual: number, thorough: number): number {
-  return process.env["THOROUGH"] === "1" ? thorough : usual;
+  return sized(usual, usual, thorough);
 }
