@@ -202,7 +202,6 @@ export type {
 export { type Crc32c, useCrc32c } from "@quorate/wire";
 export { replicated } from "./replica/replicated.ts";
 export type {
-  ArgumentSchema,
   Replicated,
   ReplicatedCalls,
   ReplicatedOptions,
@@ -267,3 +266,4 @@ export {
   type ValueCodec,
   type Watch,
 } from "@quorate/store";
+export type { ArgumentSchema } from "@quorate/runtime/internal";

@@ -35,7 +35,6 @@ export { storeOn } from "./facade/view.ts";
 export type { ReplicatedReplica } from "./typed/caller.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./typed/command.ts";
 export type {
-  ArgumentSchema,
   Platform,
   ReplicatedOptions,
   StateFunctions,

@@ -13,7 +13,7 @@ export const watchMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [
-      { file: calls, find: "if (from === 0) await group.catchUp(patience.left);", replace: "" },
+      { file: calls, find: "if (from === 0) await group.catchUp(deadline.left);", replace: "" },
     ],
     why: "A watch from now begins wherever its node happens to be.",
   },

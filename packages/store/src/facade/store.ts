@@ -1,9 +1,9 @@
 import type { CallOptions } from "@quorate/runtime";
+import type { ArgumentSchema } from "@quorate/runtime/internal";
 import type { Coordination } from "../locks/coordination.ts";
 import type { Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { RawStore } from "../model/raw-store.ts";
-import type { ArgumentSchema } from "../typed/definition.ts";
 import type { ValueCodec } from "../front/codec.ts";
 import type { StoreWriteOptions } from "../front/connection.ts";
 import type { StoreEntry, Untyped } from "../front/entries.ts";

@@ -1,7 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
+import { type ArgumentSchema, issuesText } from "@quorate/runtime/internal";
 import { byteArrayOf, type Bytes } from "../model/bytes.ts";
-import { issuesText } from "../typed/arguments.ts";
-import type { ArgumentSchema } from "../typed/definition.ts";
 import { invalid } from "./checks.ts";
 import type { StorePlatform } from "./platform.ts";
 import { textOf, utf8Of } from "./text.ts";

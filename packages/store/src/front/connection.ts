@@ -1,9 +1,9 @@
 import { RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { onceKeyBytesMax } from "@quorate/runtime/clients";
+import { CallDeadline } from "@quorate/runtime/internal";
 import type { ByteString } from "../model/bytes.ts";
 import type { Operation } from "../model/operations.ts";
-import { Patience } from "../model/patience.ts";
 import type { RawStore, RawWriteOptions } from "../model/raw-store.ts";
 import { invalid } from "./checks.ts";
 import { keyOf } from "./keys.ts";
@@ -86,7 +86,7 @@ export class Connection {
  * The time of a call with several steps. The caller's timeout is for all of them. Without one, each has the
  * default of the raw store, and waits between them end 30 s after the call.
  */
-export class Steps extends Patience {
+export class Steps extends CallDeadline {
   readonly #hasTimeout: boolean;
 
   constructor({ clock }: StorePlatform, { signal, timeoutMs }: CallOptions) {

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { Patience } from "../model/patience.ts";
+import type { CallDeadline } from "@quorate/runtime/internal";
 
 /** How many calls may wait for one thing. */
 const waiterCountMax = 65_536;
@@ -18,10 +18,10 @@ export class Waiters {
     return this.#waiters.size;
   }
 
-  /** Waits for `what`, until `find` returns something at a later `look`. Rejects as `Patience` does. */
+  /** Waits for `what`, until `find` returns something at a later `look`. Rejects as `CallDeadline` does. */
   async wait<Found>(
     what: string,
-    patience: Patience,
+    deadline: CallDeadline,
     find: () => Found | undefined,
   ): Promise<Found> {
     if (this.count >= waiterCountMax) {
@@ -38,7 +38,7 @@ export class Waiters {
       this.#waiters.add(waiter);
     });
     try {
-      return await patience.wait(what, finding);
+      return await deadline.wait(what, finding);
     } finally {
       if (waiter !== undefined) this.#waiters.delete(waiter);
     }

@@ -1,12 +1,12 @@
 import { RaftError, shown } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
+import { CallDeadline } from "@quorate/runtime/internal";
 import { invalid } from "../front/checks.ts";
 import { Connection } from "../front/connection.ts";
 import { holdLease, type Lease } from "../front/lease.ts";
 import { disposable } from "../front/platform.ts";
 import type { ByteString } from "../model/bytes.ts";
 import { type KeyValue, prefixRange, type Revision } from "../model/keys.ts";
-import { Patience } from "../model/patience.ts";
 import type { Job } from "./job.ts";
 import { ending, idOf, isMissed, isSameTimetable, type Move, nextMove } from "./moves.ts";
 import {
@@ -88,7 +88,7 @@ class Scheduler {
   async #close(): Promise<void> {
     const reason = new RaftError("closed", "the store of this job was closed");
     for (const run of this.#runs.values()) run.aborter.abort(reason);
-    await new Patience(this.#clock, {}, partingMs).wait("runs", this.stop()).catch(() => {});
+    await new CallDeadline(this.#clock, {}, partingMs).wait("runs", this.stop()).catch(() => {});
     this.#phase = "closed";
     this.#wake();
   }

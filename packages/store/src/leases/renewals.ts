@@ -1,8 +1,8 @@
 import { none, RaftError } from "@quorate/core";
+import type { CallDeadline } from "@quorate/runtime/internal";
 import { type Question, questionLeaseCountMax } from "../format/question.ts";
 import { expected, type Group } from "../group/group.ts";
 import type { LeaseId } from "../model/keys.ts";
-import type { Patience } from "../model/patience.ts";
 import type { LeaseTimes } from "./times.ts";
 
 /** What the leader says about a lease: one of these, or a number of milliseconds plus `lasts`. */
@@ -37,7 +37,7 @@ export class Renewals {
   }
 
   /** How many milliseconds the lease has left, according to the leader; undefined if it is over. */
-  async ask(kind: Kind, id: LeaseId, patience: Patience): Promise<number | undefined> {
+  async ask(kind: Kind, id: LeaseId, deadline: CallDeadline): Promise<number | undefined> {
     if (this.#pendingCount >= pendingCountMax) {
       throw new RaftError("busy", `${pendingCountMax} renewals wait for the leader`);
     }
@@ -47,10 +47,10 @@ export class Renewals {
       while (this.#group.end === undefined) {
         const { ids, answer } = this.#round(kind);
         const place = ids.push(id) - 1;
-        const verdict = (await patience.wait(what, answer))[place] ?? verdicts.askAgain;
+        const verdict = (await deadline.wait(what, answer))[place] ?? verdicts.askAgain;
         if (verdict === verdicts.over) return undefined;
         if (verdict >= verdicts.lasts) return verdict - verdicts.lasts;
-        await patience.wait(what, this.#group.sleep(retryMs));
+        await deadline.wait(what, this.#group.sleep(retryMs));
       }
       throw this.#group.end;
     } finally {

@@ -118,7 +118,7 @@ export class StoreCalls implements GuardedStore {
       else key = `${last.key}\0`;
       await this.#home.pace.rest();
       // Throws if the store was closed meanwhile, or the signal aborted.
-      this.#home.running.views.patience(options);
+      this.#home.running.views.deadlineOf(options);
     }
   }
 
@@ -133,9 +133,9 @@ export class StoreCalls implements GuardedStore {
     checkWhole("from", from);
     checkChoice("only", only, ["put", "delete"]);
     const { views, group } = this.#home.running;
-    const patience = views.patience(options);
-    if (from === 0) await group.catchUp(patience.left);
-    this.#guardRead(await views.reach(0, patience), request);
+    const deadline = views.deadlineOf(options);
+    if (from === 0) await group.catchUp(deadline.left);
+    this.#guardRead(await views.reach(0, deadline), request);
     if (group.end !== undefined) throw group.end;
     const { watches } = this.#home;
     return watches.open(request, from === 0 ? watches.revision : from - 1, this.#review(request));
@@ -164,12 +164,12 @@ export class StoreCalls implements GuardedStore {
   async renew(id: LeaseId, options: CallOptions = {}): Promise<number> {
     checkLeaseId(id);
     const { views, renewals } = this.#home.running;
-    const patience = views.patience(options);
-    if (this.#home.machine.format === 1) await views.reach(0, patience);
+    const deadline = views.deadlineOf(options);
+    if (this.#home.machine.format === 1) await views.reach(0, deadline);
     if (this.#caller !== undefined) {
-      await this.#guardLease(await views.fresh(patience.left), "write", id);
+      await this.#guardLease(await views.fresh(deadline.left), "write", id);
     }
-    return (await renewals.ask("renew", id, patience)) ?? 0;
+    return (await renewals.ask("renew", id, deadline)) ?? 0;
   }
 
   async lease(
@@ -178,12 +178,12 @@ export class StoreCalls implements GuardedStore {
   ): Promise<LeaseState | undefined> {
     checkLeaseId(id);
     const { views, renewals } = this.#home.running;
-    const patience = views.patience(options);
-    const view = await views.fresh(patience.left);
+    const deadline = views.deadlineOf(options);
+    const view = await views.fresh(deadline.left);
     this.#guardCaller(view);
     if (options.keys === true) await this.#guardLease(view, "read", id);
     const lease = view.leases.get(id);
-    const leftMs = lease && (await renewals.ask("look", id, patience));
+    const leftMs = lease && (await renewals.ask("look", id, deadline));
     if (lease === undefined || leftMs === undefined) return undefined;
     const keys =
       options.keys === true

@@ -7,10 +7,10 @@ import {
   type Session,
 } from "@quorate/runtime";
 import { Attempts } from "@quorate/runtime/clients";
+import type { CallDeadline } from "@quorate/runtime/internal";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import { byteArrayOf } from "../model/bytes.ts";
-import type { Patience } from "../model/patience.ts";
 import type { Idempotency } from "../model/raw-store.ts";
 import { SessionClock } from "./session-clock.ts";
 
@@ -39,7 +39,7 @@ export class OnceProposer {
   }
 
   /** Proposes `command` in this member's session, again and again until there is an answer. */
-  async inSession(command: Uint8Array, patience: Patience): Promise<AppliedOnce> {
+  async inSession(command: Uint8Array, deadline: CallDeadline): Promise<AppliedOnce> {
     if (this.#group.end !== undefined) throw this.#group.end;
     let hasPlace = false;
     const enter = (): Session | undefined => {
@@ -50,8 +50,8 @@ export class OnceProposer {
     try {
       if (this.#session === undefined && !this.#isOpening) void this.#open();
       const what = "a leader: is a majority of the group running?";
-      const session = enter() ?? (await this.#waiters.wait(what, patience, enter));
-      return await session.propose(command, patience.left);
+      const session = enter() ?? (await this.#waiters.wait(what, deadline, enter));
+      return await session.propose(command, deadline.left);
     } finally {
       if (hasPlace) this.#flyingCount -= 1;
       this.#waiters.look(1);
@@ -59,19 +59,19 @@ export class OnceProposer {
   }
 
   /** Proposes `command` under a name by which the caller can repeat it. */
-  async named(command: Uint8Array, name: Idempotency, patience: Patience): Promise<AppliedOnce> {
+  async named(command: Uint8Array, name: Idempotency, deadline: CallDeadline): Promise<AppliedOnce> {
     const stamp = Math.max(0, Math.floor(this.#group.clock.wall()));
     const bytes = encodeSessionCommand(
       name.kind === "once"
         ? { kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key), command }
         : { ...name, stamp, command },
     );
-    const { signal, timeoutMs } = patience.left;
-    const deadline = this.#clock.now() + timeoutMs;
+    const { signal, timeoutMs } = deadline.left;
+    const endMs = this.#clock.now() + timeoutMs;
     // Whoever has a session of their own repeats its commands too, perhaps at another member.
     const { index, result } =
       name.kind === "once"
-        ? (await this.#attempts.make(() => bytes, { deadline, signal })).applied
+        ? (await this.#attempts.make(() => bytes, { deadline: endMs, signal })).applied
         : await this.#group.replica.propose(bytes, { signal, timeoutMs });
     const outcome = decodeSessionResult(result);
     switch (outcome?.kind) {

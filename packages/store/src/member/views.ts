@@ -1,10 +1,10 @@
 import type { LogIndex, RaftError } from "@quorate/core";
 import { checkCallOptions } from "@quorate/runtime";
+import { CallDeadline } from "@quorate/runtime/internal";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
-import { Patience } from "../model/patience.ts";
 import type { StoreReadOptions } from "../model/raw-store.ts";
 import { checkWhole } from "../model/rules.ts";
 import type { View } from "../state/view.ts";
@@ -36,23 +36,23 @@ export class Views {
   async fresh(options: StoreReadOptions): Promise<View> {
     const view = this.atHand(options);
     if (view !== undefined) return view;
-    const patience = this.patience(options);
+    const deadline = this.deadlineOf(options);
     const { consistency, stalenessMsMax, atLeast = 0 } = options;
     if (!isAnyAge(options)) {
-      await this.#group.catchUp({ consistency, stalenessMsMax, ...patience.left });
+      await this.#group.catchUp({ consistency, stalenessMsMax, ...deadline.left });
     }
-    return this.reach(atLeast, patience);
+    return this.reach(atLeast, deadline);
   }
 
   /** A view that has revisions, and at least `revision`. */
-  async reach(revision: Revision, patience: Patience): Promise<View> {
+  async reach(revision: Revision, deadline: CallDeadline): Promise<View> {
     if (this.#group.end !== undefined) throw this.#group.end;
     const what =
       revision > 1 ? `revision ${revision}` : "the state: is a majority of the group running?";
     try {
       return (
         this.#find(revision) ??
-        (await this.#waiters.wait(what, patience, () => this.#find(revision)))
+        (await this.#waiters.wait(what, deadline, () => this.#find(revision)))
       );
     } catch (error) {
       throw expected(error).code === "unavailable" ? (this.#formats.refusal() ?? error) : error;
@@ -65,14 +65,14 @@ export class Views {
   }
 
   /** Waits until it has been, but gives up at half the time that is left, and without an error. */
-  async untilApplied(index: LogIndex, { left }: Patience): Promise<void> {
+  async untilApplied(index: LogIndex, { left }: CallDeadline): Promise<void> {
     const options = { signal: left.signal, timeoutMs: left.timeoutMs / 2, atLeast: index };
     await this.#group.catchUp({ ...options, consistency: "local" }).catch(expected);
   }
 
   /** The deadline of a call with `options`. */
-  patience(options: StoreReadOptions): Patience {
-    return new Patience(this.#group.clock, options, this.#group.timeoutMs);
+  deadlineOf(options: StoreReadOptions): CallDeadline {
+    return new CallDeadline(this.#group.clock, options, this.#group.timeoutMs);
   }
 
   onSettled(): void {

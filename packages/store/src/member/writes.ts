@@ -1,10 +1,10 @@
 import { at } from "@quorate/core";
 import { checkCallOptions } from "@quorate/runtime";
+import type { CallDeadline } from "@quorate/runtime/internal";
 import { checkStep, mayGrow, type Step, writeStep } from "../format/command.ts";
 import { decodeStoreResult, errorOf } from "../format/result.ts";
 import { Writer } from "../format/writer.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
-import type { Patience } from "../model/patience.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import type { OnceProposer } from "./proposer.ts";
@@ -17,7 +17,7 @@ export type Written = RawWritten & { readonly result: OperationResult };
 interface Batch {
   readonly options: RawWriteOptions;
   readonly timeoutMs: number;
-  readonly patience: Patience;
+  readonly deadline: CallDeadline;
   /** A leader without memory refuses the entry if this is so. */
   readonly mayGrow: boolean;
   /** Whether its callers are answered only once this member has applied it too. */
@@ -77,12 +77,12 @@ export class Writes {
   #begin(step: Step, options: RawWriteOptions): Batch {
     this.#flush();
     const { timeoutMs = this.#options.callTimeoutMs } = options;
-    const patience = this.#views.patience(options);
+    const deadline = this.#views.deadlineOf(options);
     writeStep(this.#writer, step);
     this.#batch = {
       options,
       timeoutMs,
-      patience,
+      deadline,
       mayGrow: mayGrow(step),
       isAwaitedHere: false,
       callers: [],
@@ -101,19 +101,19 @@ export class Writes {
   }
 
   async #send(command: Uint8Array, batch: Batch): Promise<void> {
-    const { options, patience, callers } = batch;
+    const { options, deadline, callers } = batch;
     const { idempotency } = options;
-    if (!this.#hasFormat) await this.#views.reach(0, patience);
+    if (!this.#hasFormat) await this.#views.reach(0, deadline);
     this.#hasFormat = true;
     const {
       index,
       isReplay,
       result: bytes,
     } = await (idempotency === undefined
-      ? this.#proposer.inSession(command, patience)
-      : this.#proposer.named(command, idempotency, patience));
+      ? this.#proposer.inSession(command, deadline)
+      : this.#proposer.named(command, idempotency, deadline));
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
-      await this.#views.untilApplied(index, patience);
+      await this.#views.untilApplied(index, deadline);
     }
     const outcomes = decodeStoreResult(bytes);
     callers.forEach((caller, place) => {

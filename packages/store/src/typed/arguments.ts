@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
+import { type ArgumentSchema, issuesText } from "@quorate/runtime/internal";
 import { copyOf } from "../values/plain.ts";
-import { type ArgumentSchema, messageOf, type Validated } from "./definition.ts";
+import { messageOf } from "./definition.ts";
 
 /** A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`. */
 export function ownArguments(name: string, args: readonly unknown[]): unknown[] {
@@ -30,13 +31,4 @@ export async function validArguments(
     valid[at] = validated.value;
   }
   return ownArguments(name, valid);
-}
-
-/** The first things that a schema has found wrong, for a message. */
-export function issuesText(issues: NonNullable<Validated<unknown>["issues"]>): string {
-  const texts = issues.slice(0, 5).map(({ message, path = [] }) => {
-    const keys = path.map((step) => String(typeof step === "object" ? step.key : step));
-    return keys.length === 0 ? message : `${keys.join(".")}: ${message}`;
-  });
-  return texts.join("; ");
 }

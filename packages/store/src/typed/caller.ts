@@ -7,11 +7,11 @@ import {
   type Replica,
   type Session,
 } from "@quorate/runtime";
+import { CallDeadline } from "@quorate/runtime/internal";
 import { ownArguments, validArguments } from "./arguments.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { ReplicatedQuery, UntypedListener } from "./machine.ts";
-import { Patience } from "../model/patience.ts";
 import { decodeTypedResult } from "./result.ts";
 
 /** A replica that was started with typed state. */
@@ -35,28 +35,28 @@ export class Caller {
   }
 
   async command(name: string, given: readonly unknown[], options: CallOptions): Promise<unknown> {
-    const patience = new Patience(this.#clock, options);
-    const args = await this.#arguments(name, given, patience);
+    const deadline = new CallDeadline(this.#clock, options);
+    const args = await this.#arguments(name, given, deadline);
     const command = encodeTypedCommand({ name, args, fields: undefined });
     while (this.#session === undefined) {
       this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
-      await patience.wait("a leader: is a majority of the group running?", this.#opening);
+      await deadline.wait("a leader: is a majority of the group running?", this.#opening);
     }
     if (this.#definition.rehearse) {
-      await this.#replica.read({ kind: "rehearse", command }, patience.left).catch(notApplied);
+      await this.#replica.read({ kind: "rehearse", command }, deadline.left).catch(notApplied);
     }
-    const { result } = await this.#session.propose(command, patience.left);
+    const { result } = await this.#session.propose(command, deadline.left);
     const { isThrown, value } = decodeTypedResult(result, this.#definition.errors);
     if (isThrown) throw value;
     return value;
   }
 
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
-    const patience = new Patience(this.#clock, options);
-    const args = await this.#arguments(name, given, patience);
+    const deadline = new CallDeadline(this.#clock, options);
+    const args = await this.#arguments(name, given, deadline);
     const { answer } = await this.#replica.read(
       { kind: "query", name, args },
-      { ...options, ...patience.left },
+      { ...options, ...deadline.left },
     );
     return answer;
   }
@@ -86,13 +86,13 @@ export class Caller {
   #arguments(
     name: string,
     given: readonly unknown[],
-    patience: Patience,
+    deadline: CallDeadline,
   ): unknown[] | Promise<unknown[]> {
     const args = ownArguments(name, given);
     const schemas = this.#definition.schemas.get(name);
     return schemas === undefined
       ? args
-      : patience.wait("a schema", validArguments(name, args, schemas));
+      : deadline.wait("a schema", validArguments(name, args, schemas));
   }
 
   /** Opens the session, and puts new initial fields into the log. Resolves without one if time runs out. */

@@ -1,5 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
+import type { ArgumentSchema } from "@quorate/runtime/internal";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
 
 /** Functions of the state and of arguments of their own, by name. */
@@ -14,23 +15,6 @@ export type ArgumentsOf<F> = F extends (state: never, ...args: infer Args) => un
 
 /** What it returns. */
 export type ResultOf<F> = F extends (...args: never[]) => infer Result ? Result : never;
-
-/** What is used of a schema of Zod, Valibot, ArkType or another Standard Schema library. */
-export interface ArgumentSchema<Output = unknown> {
-  readonly "~standard": {
-    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
-  };
-}
-
-/** What a schema says about a value. */
-export type Validated<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | {
-      readonly issues: readonly {
-        readonly message: string;
-        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-      }[];
-    };
 
 /** A class of errors. */
 export type ErrorClass = abstract new (...args: never[]) => Error;

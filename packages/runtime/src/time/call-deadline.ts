@@ -1,9 +1,11 @@
 import { RaftError } from "@quorate/core";
-import { type CallOptions, checkCallOptions, type Clock } from "@quorate/runtime";
-import { whenAborted } from "@quorate/runtime/clients";
+import type { Clock } from "../api/ports.ts";
+import type { CallOptions } from "../api/replica.ts";
+import { whenAborted } from "../options/abort-signal.ts";
+import { checkCallOptions } from "../options/call.ts";
 
 /** One deadline and one signal for all steps of a call. */
-export class Patience {
+export class CallDeadline {
   readonly #clock: Clock;
   readonly #signal: CallOptions["signal"];
   readonly #timeoutMs: number;
