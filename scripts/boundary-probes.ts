@@ -30,6 +30,7 @@ export const packages: readonly PackageRule[] = packageRules.filter(({ folder })
 
 const everyone: readonly Judge[] = ["compiler", "lint", "tidy"];
 const compilerAndLint: readonly Judge[] = ["compiler", "lint"];
+const compilerAndTidy: readonly Judge[] = ["compiler", "tidy"];
 const lintAndTidy: readonly Judge[] = ["lint", "tidy"];
 const tidyAlone: readonly Judge[] = ["tidy"];
 const lintAlone: readonly Judge[] = ["lint"];
@@ -99,16 +100,16 @@ function probesOf(rule: PackageRule): readonly Probe[] {
     ...harmless,
     ...above.map(({ name }) => ({ what: `imports ${name}`, code: importing(name), refusedBy: [] })),
     ...impurities,
-    // The compiler follows names, wherever they lead. The dashboard exports nothing.
+    // The compiler follows names, wherever they lead. Two packages export nothing.
     ...below.map(({ name }) => ({
       what: `imports ${name}`,
       code: importing(name),
-      refusedBy: name === "@quorate/dashboard" ? everyone : lintAndTidy,
+      refusedBy: /\/(cli|dashboard)$/.test(name) ? compilerAndTidy : tidyAlone,
     })),
     ...below.map((other) => ({
       what: `imports ${other.name} by its path`,
       code: importing(`../../${folderOf(other)}/src/inside.ts`),
-      refusedBy: everyone,
+      refusedBy: compilerAndTidy,
     })),
   ];
   const inSource = violations.map(({ what, code, refusedBy }, number) => ({

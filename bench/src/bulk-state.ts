@@ -1,5 +1,5 @@
 import { randomFillSync } from "node:crypto";
-import type { DurableSnapshots, Entry, MemorySnapshots, StateMachine } from "@quorate/node";
+import type { DurableSnapshots, Entry, MemorySnapshots, StateMachine } from "@quorate/app";
 import type { BulkSettings } from "./replica-protocol.ts";
 
 const nothing = new Uint8Array(0);

@@ -2,7 +2,7 @@ import { randomFillSync } from "node:crypto";
 import { type Entry, newEntry, type Term } from "@quorate/core";
 import { openWal, type Wal } from "@quorate/wal";
 import { encodedEntryBytes, incarnationBytes } from "@quorate/wire";
-import { openNodeDisk } from "@quorate/node";
+import { openNodeDisk } from "@quorate/app";
 
 /** Successive commands that one leader appended. */
 export interface Stretch {

@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { freePorts } from "@quorate/node/testing";
+import { freePorts } from "@quorate/app/testing";
 import { clog } from "./clog.ts";
 import { forkReplica, type ReplicaChannel } from "./replica-channel.ts";
 import type { Command, ReplicaSettings, Reply } from "./replica-protocol.ts";

@@ -9,7 +9,7 @@ import {
   startReplica,
   type StateMachine,
   useCrc32c,
-} from "@quorate/node";
+} from "@quorate/app";
 import { BulkState } from "./bulk-state.ts";
 import {
   type ReplicaAllocations,

@@ -1,5 +1,5 @@
 import type { ReplicaAllocations, ReplicaCounts } from "./counts/replica-meters.ts";
-import type { SnapshotOptions } from "@quorate/node";
+import type { SnapshotOptions } from "@quorate/app";
 
 /** How to set up a measured replica. */
 export interface ReplicaConfig {

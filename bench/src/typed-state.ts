@@ -1,6 +1,6 @@
 import { assert, newEntry } from "@quorate/core";
-import { NodeClock, replicated } from "@quorate/node";
-import { encodeTypedCommand } from "@quorate/node/testing";
+import { NodeClock, replicated } from "@quorate/app";
+import { encodeTypedCommand } from "@quorate/app/testing";
 import type { Figure } from "./figure.ts";
 import { Samples } from "./samples.ts";
 

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Replica, startReplica } from "@quorate/node";
+import { type Replica, startReplica } from "@quorate/app";
 import { CopyMeter } from "../src/counts/copy-meter.ts";
 import { FileMeter } from "../src/counts/file-meter.ts";
 import { FrameMeter } from "../src/counts/frame-meter.ts";
-import { freePorts } from "@quorate/node/testing";
+import { freePorts } from "@quorate/app/testing";
 
 /** What a load cost three replicas, for each of its entries. */
 export interface LocalCounts {

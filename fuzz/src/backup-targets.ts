@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import { StoreMachine } from "@quorate/node/testing";
+import { StoreMachine } from "@quorate/app/testing";
 import {
   planBackup,
   readDatabase,

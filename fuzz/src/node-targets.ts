@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { encodeRefusal, encodeWelcome } from "@quorate/wire";
-import { parseAddress, peerName } from "@quorate/node";
-import { certificatesOf, privateKeyOf } from "@quorate/node/clients";
+import { parseAddress, peerName } from "@quorate/app";
+import { certificatesOf, privateKeyOf } from "@quorate/app/clients";
 import {
   checkWelcome,
   parseLineage,
@@ -9,7 +9,7 @@ import {
   parsePeerAddress,
   readRefusal,
   urisOf,
-} from "@quorate/node/testing";
+} from "@quorate/app/testing";
 import { join, type Target, target, textTarget } from "./target.ts";
 
 const step = {

@@ -9,7 +9,7 @@ import {
   encodeStoreCommand,
   StoreMachine,
   summarizeSnapshot,
-} from "@quorate/node/testing";
+} from "@quorate/app/testing";
 import { join, type Target, target } from "./target.ts";
 
 const id = "00000000000000aa";

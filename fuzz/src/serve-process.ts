@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Client, type ClientCredentials } from "@quorate/server";
-import { freePorts } from "@quorate/node/testing";
+import { freePorts } from "@quorate/app/testing";
 import type { Secrets } from "./secrets.ts";
 
 /** The ports of a node under attack. */

@@ -1,11 +1,11 @@
 import { assert, newEntry } from "@quorate/core";
-import { replicated } from "@quorate/node";
+import { replicated } from "@quorate/app";
 import {
   decodeTypedCommand,
   decodeTypedResult,
   encodeTypedCommand,
   readImage,
-} from "@quorate/node/testing";
+} from "@quorate/app/testing";
 import { join, type Target, target } from "./target.ts";
 
 const codes = ["malformed", "unsupported_version"];

@@ -18,11 +18,7 @@ const exempt: Readonly<Record<string, string>> = {
 };
 
 /** What only reads what its own user typed, or what it wrote for itself. */
-const ownFolders = [
-  "packages/server/src/cli/",
-  "packages/server/src/sim/",
-  "packages/sim/src/whole/apps/kv-app.ts",
-];
+const ownFolders = ["packages/cli/src/", "packages/sim/src/whole/apps/kv-app.ts"];
 
 /** The functions that read, by their names: file and name. */
 async function readers(): Promise<string[]> {

@@ -9,29 +9,31 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   "sim-stage": /packages\/sim\/src\/(engine|jury|judges|conduct|plan|stage|world|scenarios)\//,
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
-  "runtime-clients": /packages\/runtime\/src\/clients\./,
+  "runtime-clients": /packages\/runtime\/src\/(clients|internal)\./,
   runtime: /packages\/runtime\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
-  "store-front": /packages\/store\/src\/(model|front|locks|jobs|facade)\//,
-  store: /packages\/store\/src\//,
-  "node-clients": /packages\/node\/src\/clients\./,
-  node: /packages\/node\/src\/(?!testing|addresses\/free-ports|logins\/password-worker)/,
+  "store-front": /packages\/(store\/src\/(model|front)|coordinate\/src)\//,
+  store: /packages\/(store|typed)\/src\//,
+  // What a client needs of the adapters.
+  "node-clients":
+    /node\/src\/(addresses\/(?!free|reachability)|tls\/(pem|common-name)|platform\/(store|jobs))/,
+  node: /packages\/node\/src\/(?!index|addresses\/free-ports|logins\/password-worker)/,
   // The main entry point needs these, and must not load HTTP for them.
-  "api-words": /packages\/server\/src\/api\/(loopback|user)\./,
-  client: /packages\/server\/src\/((client|api)\/(?!store)|version|http\/door\/tokens)/,
-  "store-client": /packages\/server\/src\/(client|api)\/store\/(?!connect)/,
+  connect: /client\/src\/(api\/(loopback|user)|store\/connect)\.|server\/src\/http\/\w+\/tokens\./,
+  client: /packages\/(client\/src\/(calls|api)\/(?!store)|server\/src\/version)/,
+  "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
   http: /packages\/server\/src\/http\//,
   shell:
-    /node_modules\/(commander|picocolors)\/|src\/sim\/settings|src\/cli\/shell\/(help|hangup|exit-status)\./,
-  "group-commands": /src\/cli\/(group\/|shell\/)/,
+    /node_modules\/(commander|picocolors)\/|src\/(campaigns\/settings|shell\/(help|hangup|exit-status))\./,
+  "group-commands": /packages\/cli\/src\/(group|shell)\//,
 });
 
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */
 export const typeChunks: CodeSplittingOptions = chunksOf({
   "core.d": /packages\/core\/src\//,
   "runtime.d": /packages\/(wire|wal|runtime)\/src\//,
-  "client.d": /packages\/server\/src\/client\/client\./,
-  "node.d": /packages\/(store|node)\/src\//,
+  "client.d": /packages\/client\/src\/calls\/client\./,
+  "node.d": /packages\/(typed|store|coordinate|node)\/src\/|packages\/app\/src\/open-store\./,
 });
 
 /** Each chunk gets the modules whose paths match, and all that they import, unless one above has them. */

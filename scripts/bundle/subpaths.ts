@@ -18,21 +18,21 @@ export interface Alias {
 
 /** All that `exports` in the root's package.json has to list. */
 export const subpaths: readonly Subpath[] = [
-  {
-    name: "index",
-    source: "packages/server/src/quorate.ts",
-    standsFor: "packages/node/src/index.ts",
-  },
+  { name: "index", source: "packages/app/src/index.ts" },
   { name: "core", source: "packages/core/src/index.ts" },
-  { name: "client", source: "packages/server/src/clients.ts" },
+  {
+    name: "client",
+    source: "packages/client/src/index.ts",
+    standsFor: "packages/server/src/clients.ts",
+  },
   { name: "server", source: "packages/server/src/index.ts" },
   { name: "etcd", source: "packages/etcd/src/index.ts" },
   { name: "sim", source: "packages/sim/src/index.ts" },
-  { name: "testing", source: "packages/node/src/testing.ts" },
+  { name: "testing", source: "packages/app/src/testing.ts" },
   { name: "wire", source: "packages/wire/src/index.ts" },
   { name: "wal", source: "packages/wal/src/index.ts" },
   { name: "runtime", source: "packages/runtime/src/index.ts" },
-  { name: "clients", source: "packages/node/src/clients.ts" },
+  { name: "clients", source: "packages/app/src/clients.ts" },
   { name: "wal/testing", source: "packages/wal/src/testing.ts" },
   { name: "runtime/clients", source: "packages/runtime/src/clients.ts" },
   { name: "runtime/testing", source: "packages/runtime/src/testing.ts" },
@@ -41,14 +41,14 @@ export const subpaths: readonly Subpath[] = [
 
 /** Files that are started, not imported, by their names in the bundle. */
 export const programs: Readonly<Record<string, string>> = {
-  main: "packages/server/src/cli/main.ts",
-  "campaign-worker": "packages/server/src/sim/campaign-worker.ts",
+  main: "packages/cli/src/main.ts",
+  "campaign-worker": "packages/cli/src/campaigns/campaign-worker.ts",
   "password-worker": "packages/node/src/logins/password-worker.js",
   "dashboard-worker": "packages/dashboard/src/worker.ts",
 };
 
 /** A program that shares no chunks, since each file that it had to load would slow its start. */
-export const loneProgram = "packages/server/src/cli/key-value-main.ts";
+export const loneProgram = "packages/cli/src/key-value-main.ts";
 
 /** How users write a subpath: `quorate/wal/testing`. */
 export function specifierOf({ name }: Subpath): string {

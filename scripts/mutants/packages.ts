@@ -4,7 +4,7 @@ import { root } from "../tree.ts";
 import { transpile } from "./transpile.ts";
 
 /** The packages that make up the simulator. */
-const names = ["core", "wire", "wal", "runtime", "store", "sim"] as const;
+const names = ["core", "wire", "wal", "runtime", "store", "coordinate", "sim"] as const;
 
 /** The text of a source file, by its path from the root of the repository. */
 export function readSource(path: string): string {

@@ -70,7 +70,7 @@ export function plainForms(file: SourceText): readonly Finding[] {
 
 function refusedForm(node: ts.Node, path: string): string | undefined {
   // `quorate` itself adds to the exports of a package, which would otherwise be listed twice.
-  if (ts.isExportDeclaration(node) && path !== "packages/server/src/quorate.ts") {
+  if (ts.isExportDeclaration(node)) {
     if (node.exportClause === undefined || ts.isNamespaceExport(node.exportClause)) {
       return "export names, not *: the list of exports is the reader's table of contents";
     }

@@ -74,8 +74,9 @@ export function resolveRelative(from: string, specifier: string): string {
 }
 
 /**
- * A package imports only packages above it, by name, and no files outside its folder. Its tests may also
- * import the test helpers of those packages, which have no name because they are not published.
+ * A package imports only packages above it, by name, and no files outside its folder. The tests of a
+ * pure one may also import the test helpers of those packages. The tests of the others put whole systems
+ * together, and may import any file.
  */
 export function packageOrder(file: SourceText): readonly Finding[] {
   const rule = packageOf(file.path);
@@ -86,9 +87,9 @@ export function packageOrder(file: SourceText): readonly Finding[] {
   };
   for (const { specifier, line, kind } of importsOf(file)) {
     if (specifier.startsWith(".")) {
-      if (kind === "worker" && isTest(file)) continue; // Tests may start files that they must not import.
       const target = resolveRelative(file.path, specifier);
-      if (isTest(file) && helpsTestsAbove(rule, target)) continue;
+      const helpsTests = kind === "worker" || !rule.pure || helpsTestsAbove(rule, target);
+      if (isTest(file) && helpsTests) continue;
       if (!target.startsWith(`${rule.folder}/`)) {
         refuse(line, `"${specifier}" leaves the package: import other packages by name`);
       }
@@ -111,10 +112,9 @@ export function packageOrder(file: SourceText): readonly Finding[] {
   return findings;
 }
 
-/** Whether the file at `path` is a test helper of a package that `rule` may import, or one that it names. */
+/** Whether the file at `path` is a test helper of a package that `rule` may import, or of all. */
 function helpsTestsAbove(rule: PackageRule, path: string): boolean {
   if (path === "scripts/suite/effort.ts") return true;
-  if (rule.testsMayImport?.some((start) => path.startsWith(start))) return true;
   const other = packageOf(path);
   if (other === undefined || !rule.mayImport.includes(other.name)) return false;
   return path.startsWith(`${other.folder}/test/`);

@@ -81,7 +81,7 @@ export function isTypeScript({ path }: SourceText): boolean {
 
 /** Whether a file is a test, or exists only for tests. */
 export function isTest({ path }: SourceText): boolean {
-  return path.endsWith(".test.ts") || /(^|\/)test\//.test(path);
+  return /\.test\.ts$|(^|\/)test\/|^scripts\/suite\/effort\.ts$/.test(path);
 }
 
 /** Whether a file contains code that a package ships. */

@@ -7,103 +7,43 @@ export interface PackageRule {
   readonly pure: boolean;
   /** The packages of this repository that it may import. */
   readonly mayImport: readonly string[];
-  /** The beginnings of further paths that its tests may import. */
-  readonly testsMayImport?: readonly string[];
   /** The external packages that it may import; undefined for all those in its manifest. */
   readonly mayUse: readonly string[] | undefined;
 }
 
+const raft = ["core", "wire", "wal", "runtime"];
+
 /** The packages, each after those that it may import. */
 export const packageRules: readonly PackageRule[] = [
-  {
-    folder: "packages/core",
-    name: "@quorate/core",
-    pure: true,
-    mayImport: [],
-    mayUse: [],
-  },
-  {
-    folder: "packages/wire",
-    name: "@quorate/wire",
-    pure: true,
-    mayImport: ["@quorate/core"],
-    mayUse: [],
-  },
-  {
-    folder: "packages/wal",
-    name: "@quorate/wal",
-    pure: true,
-    mayImport: ["@quorate/core", "@quorate/wire"],
-    mayUse: [],
-  },
-  {
-    folder: "packages/runtime",
-    name: "@quorate/runtime",
-    pure: true,
-    mayImport: ["@quorate/core", "@quorate/wire", "@quorate/wal"],
-    mayUse: [],
-  },
-  {
-    folder: "packages/store",
-    name: "@quorate/store",
-    pure: true,
-    mayImport: ["@quorate/core", "@quorate/wire", "@quorate/wal", "@quorate/runtime"],
-    mayUse: [],
-  },
-  {
-    folder: "packages/sim",
-    name: "@quorate/sim",
-    pure: true,
-    mayImport: [
-      "@quorate/core",
-      "@quorate/wire",
-      "@quorate/wal",
-      "@quorate/runtime",
-      "@quorate/store",
-    ],
-    mayUse: [],
-  },
-  {
-    folder: "packages/node",
-    name: "@quorate/node",
-    pure: false,
-    mayImport: [
-      "@quorate/core",
-      "@quorate/wire",
-      "@quorate/wal",
-      "@quorate/runtime",
-      "@quorate/store",
-    ],
-    mayUse: ["@opentelemetry/api", "bcryptjs", "croner"],
-  },
-  {
-    folder: "packages/etcd",
-    name: "@quorate/etcd",
-    pure: false,
-    mayImport: ["@quorate/wire", "@quorate/store", "@quorate/node"],
-    testsMayImport: ["packages/node/test/certificates.ts", "packages/server/test/"],
-    mayUse: undefined,
-  },
-  {
-    folder: "packages/server",
-    name: "@quorate/server",
-    pure: false,
-    mayImport: ["@quorate/store", "@quorate/node", "@quorate/etcd", "@quorate/sim"],
-    mayUse: undefined,
-  },
-  {
-    folder: "packages/dashboard",
-    name: "@quorate/dashboard",
-    pure: false,
-    mayImport: ["@quorate/core", "@quorate/runtime", "@quorate/sim"],
-    testsMayImport: [
-      "packages/server/test/",
-      "packages/node/test/certificates.ts",
-      "scripts/chromium.ts",
-    ],
-    mayUse: undefined,
-  },
+  pure("core", []),
+  pure("wire", ["core"]),
+  pure("wal", ["core", "wire"]),
+  pure("runtime", ["core", "wire", "wal"]),
+  pure("typed", raft),
+  pure("store", raft),
+  pure("coordinate", [...raft, "store"]),
+  pure("sim", [...raft, "store", "coordinate"]),
+  impure(
+    "node",
+    [...raft, "typed", "store", "coordinate"],
+    ["@opentelemetry/api", "bcryptjs", "croner"],
+  ),
+  impure("client", [...raft, "store", "coordinate", "node"], []),
+  impure("etcd", [...raft, "store", "node"]),
+  impure("server", [...raft, "store", "coordinate", "node", "client", "etcd"]),
+  impure("app", [...raft, "typed", "store", "coordinate", "node", "client", "server"], []),
+  impure("cli", [...raft, "store", "coordinate", "sim", "node", "client", "etcd", "server"]),
+  impure("dashboard", ["core", "runtime", "sim"]),
 ];
+
+function pure(name: string, above: readonly string[]): PackageRule {
+  return { ...impure(name, above, []), pure: true };
+}
+
+function impure(name: string, above: readonly string[], mayUse?: readonly string[]): PackageRule {
+  const mayImport = above.map((other) => `@quorate/${other}`);
+  return { folder: `packages/${name}`, name: `@quorate/${name}`, pure: false, mayImport, mayUse };
+}
 
 /** All names by which code in this repository imports other code from it. */
 export const packageNames: readonly string[] = packageRules.map((rule) => rule.name);

@@ -1,4 +1,4 @@
-import { TcpNetwork } from "@quorate/node";
+import { TcpNetwork } from "@quorate/app";
 import { observe } from "./observe.ts";
 
 /**

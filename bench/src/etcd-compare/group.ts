@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "@quorate/node/testing";
+import { freePorts } from "@quorate/app/testing";
 import type { PeerBuild, PeerProgram } from "../peers/peer-builds.ts";
 
 /** The real etcd. */

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type Lock, type MemberStore, storeOver } from "@quorate/node";
+import { type Lock, type MemberStore, storeOver } from "@quorate/app";
 import { Samples } from "../samples.ts";
 import type { Task } from "./tasks.ts";
 

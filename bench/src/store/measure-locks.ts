@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { at } from "@quorate/core";
-import { freePorts } from "@quorate/node/testing";
+import { freePorts } from "@quorate/app/testing";
 import type { Figure } from "../figure.ts";
 import { buildPeers, npmProgram } from "../peers/peer-builds.ts";
 import { Samples } from "../samples.ts";

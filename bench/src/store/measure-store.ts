@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { at } from "@quorate/core";
-import { freePorts } from "@quorate/node/testing";
+import { freePorts } from "@quorate/app/testing";
 import type { Figure } from "../figure.ts";
 import { Samples } from "../samples.ts";
 

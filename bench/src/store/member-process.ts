@@ -1,6 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/core";
-import { openStore, startReplica, type StateMachine, useCrc32c } from "@quorate/node";
+import { openStore, startReplica, type StateMachine, useCrc32c } from "@quorate/app";
 import { lockTasks } from "./lock-tasks.ts";
 import { bareTasks, storeTasks } from "./tasks.ts";
 

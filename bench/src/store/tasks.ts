@@ -1,6 +1,6 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { assert } from "@quorate/core";
-import type { MemberStore, Replica } from "@quorate/node";
+import type { MemberStore, Replica } from "@quorate/app";
 import { Samples } from "../samples.ts";
 
 /** What a process can be asked to do. It answers with numbers. */

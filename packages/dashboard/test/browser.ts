@@ -4,7 +4,7 @@ import { expect, onTestFinished } from "vitest";
 import { runningBrowser } from "./running-browser.ts";
 
 // The page under test is that of the bundle: run `npm run bundle` after a change.
-export { servePage } from "../../server/test/page-server.ts";
+export { servePage } from "../../cli/test/page-server.ts";
 
 /** How a page is opened: also its `viewport`, `colorScheme` and so on. */
 export interface PageOptions extends BrowserContextOptions {

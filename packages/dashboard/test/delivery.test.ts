@@ -5,8 +5,8 @@ import type { AddressInfo } from "node:net";
 import { extname, join } from "node:path";
 import type { Page, Request } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { Cluster, run } from "../../server/test/cluster.ts";
-import { SecretFiles } from "../../server/test/secret-files.ts";
+import { Cluster, run } from "../../cli/test/cluster.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
 import { watchedPage } from "./browser.ts";
 
 /** Waits until the page draws a group, for which it must have loaded all that it needs. */

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
-import { Cluster, type ClusterNode } from "../../server/test/cluster.ts";
-import { SecretFiles } from "../../server/test/secret-files.ts";
+import { Cluster, type ClusterNode } from "../../cli/test/cluster.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
 import { shown } from "../../server/test/served-store.ts";
-import { until } from "../../server/test/until.ts";
+import { until } from "../../node/test/until.ts";
 import { control } from "../../server/test/users.ts";
 import { expectAccessible, openPage } from "./browser.ts";
 import { press, sees, verdict } from "./live-page.ts";

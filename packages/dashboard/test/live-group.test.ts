@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { Cluster } from "../../server/test/cluster.ts";
-import { Load } from "../../server/test/load.ts";
+import { Cluster } from "../../cli/test/cluster.ts";
+import { Load } from "../../cli/test/load.ts";
 import { expectAccessible, openPage } from "./browser.ts";
 import { overflows, press, sees, verdict } from "./live-page.ts";
 

@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { Cluster } from "../../server/test/cluster.ts";
-import { until } from "../../server/test/until.ts";
+import { Cluster } from "../../cli/test/cluster.ts";
+import { until } from "../../node/test/until.ts";
 import { expectAccessible, openPage } from "./browser.ts";
 import { overflows, press, sees, setHidden, streamsOf, verdict } from "./live-page.ts";
 

@@ -2,15 +2,15 @@ import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { Cluster, CommandProcess } from "../../server/test/cluster.ts";
-import { runHere } from "../../server/test/run-here.ts";
-import { SecretFiles } from "../../server/test/secret-files.ts";
-import { until } from "../../server/test/until.ts";
-import { unpack } from "../../server/test/upgrading-group.ts";
+import { Cluster, CommandProcess } from "../../cli/test/cluster.ts";
+import { runHere } from "../../cli/test/run-here.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
+import { until } from "../../node/test/until.ts";
+import { unpack } from "../../cli/test/upgrading-group.ts";
 import { flightRun } from "../src/records/flight.ts";
 import { expectAccessible, openPage, servePage } from "./browser.ts";
 
-const released = new URL("../../server/test/released/2c6eb60.mjs.br", import.meta.url);
+const released = new URL("../../cli/test/released/2c6eb60.mjs.br", import.meta.url);
 
 /** The lines that a command prints, which must succeed. */
 async function quorate(...commandLine: string[]): Promise<string[]> {

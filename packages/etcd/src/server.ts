@@ -1,4 +1,5 @@
-import { NodeClock, RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import { NodeClock } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { type Served, served } from "./api/call.ts";
 import type { EtcdNode } from "./api/node.ts";

@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { awaitInvitation, openStore } from "@quorate/node";
-import { freePorts } from "@quorate/node/testing";
+import { awaitInvitation, freePorts } from "@quorate/node";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { openStore } from "../../app/src/open-store.ts";
 import { nodeIdOf } from "../src/cluster/ids.ts";
 import { Cluster, KV, Maintenance } from "../src/proto/rpc_pb.ts";
 import { createEtcdServer } from "../src/server.ts";

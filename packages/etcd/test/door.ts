@@ -1,5 +1,5 @@
-import { openStore } from "@quorate/node";
 import { onTestFinished } from "vitest";
+import { openStore } from "../../app/src/open-store.ts";
 import { type Handlers, served } from "../src/api/call.ts";
 import { type EtcdServerOptions, limitsOf } from "../src/api/options.ts";
 import { Calls } from "../src/calls/calls.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { gzipSync } from "node:zlib";
 import { create, toBinary } from "@bufbuild/protobuf";
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test } from "vitest";
 import type { Call } from "../src/api/call.ts";

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { SecretFiles } from "../../server/test/secret-files.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
 import { openJwts } from "../src/auth/jwt.ts";
 import { parseTokenKind } from "../src/auth/options.ts";
 import { Auth, KV } from "../src/proto/rpc_pb.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { ReplicaStatus } from "@quorate/node";
+import type { ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { type Child, startChild, temporaryDirectory, until } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";

@@ -1,16 +1,12 @@
 import { open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { confStateOf, newEntry } from "@quorate/core";
-import {
-  findHolder,
-  inspectDataDir,
-  lockDirectory,
-  startReplica,
-  type StateMachine,
-  verifyDataDir,
-} from "@quorate/node";
+import type { StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { ReadOnlyDisk } from "../src/disk/read-only.ts";
+import { inspectDataDir, verifyDataDir } from "../src/recovery/inspect-data-dir.ts";
+import { startReplica } from "../src/replica/start.ts";
 import { startChild, temporaryDirectory, until } from "./processes.ts";
 import { command, content, filesOf, learnerAdded, leaveDirectory } from "./survivors.ts";
 

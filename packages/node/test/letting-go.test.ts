@@ -1,8 +1,10 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { type Entry, type Replica, startReplica, type StateMachine } from "@quorate/node";
+import type { Entry } from "@quorate/core";
+import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
+import { startReplica } from "../src/replica/start.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 

@@ -1,15 +1,10 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  type Entry,
-  type NodeId,
-  type RefusedConnection,
-  type Replica,
-  startReplica,
-  type StartOptions,
-  type StateMachine,
-} from "@quorate/node";
+import type { Entry, NodeId } from "@quorate/core";
+import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
+import type { RefusedConnection } from "../src/network/handshake.ts";
+import { type StartOptions, startReplica } from "../src/replica/start.ts";
 import { temporaryDirectory, until } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 

@@ -2,9 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Replica } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
-import { type Replica, type StartOptions, startReplica } from "../src/index.ts";
 import { welcomeFrame } from "../src/network/handshake.ts";
+import { type StartOptions, startReplica } from "../src/replica/start.ts";
 import { until } from "./processes.ts";
 import { connectStranger, freeAddresses, helloBytes } from "./tcp-nodes.ts";
 

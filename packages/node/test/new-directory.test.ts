@@ -1,8 +1,9 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { newEntry } from "@quorate/core";
-import { inspectDataDir, recoverReplica } from "@quorate/node";
 import { expect, test } from "vitest";
+import { inspectDataDir } from "../src/recovery/inspect-data-dir.ts";
+import { recoverReplica } from "../src/recovery/recover-replica.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { leaveDirectory } from "./survivors.ts";
 

@@ -1,18 +1,15 @@
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { confStateOf, encodeConfChange, type Entry, newEntry, RaftError } from "@quorate/core";
-import { markDiverged, openWal, type OpenedWal } from "@quorate/wal";
-import {
-  inspectDataDir,
-  lockDirectory,
-  planRecovery,
-  recoverReplica,
-  type RecoverOptions,
-  startReplica,
-  type StateMachine,
-} from "@quorate/node";
+import type { StateMachine } from "@quorate/runtime";
+import { markDiverged, type OpenedWal, openWal } from "@quorate/wal";
 import { expect, test } from "vitest";
+import { lockDirectory } from "../src/disk/directory-lock.ts";
 import { openNodeDisk } from "../src/disk/disk.ts";
+import { inspectDataDir } from "../src/recovery/inspect-data-dir.ts";
+import { planRecovery, type RecoverOptions } from "../src/recovery/plan.ts";
+import { recoverReplica } from "../src/recovery/recover-replica.ts";
+import { startReplica } from "../src/replica/start.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { command, content, filesOf, learnerAdded, leaveDirectory } from "./survivors.ts";
 

@@ -1,9 +1,10 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { confStateOf, encodeConfChange, type Entry, newConfChange, newEntry } from "@quorate/core";
-import { inspectDataDir, planRecovery, type SurvivorElsewhere } from "@quorate/node";
 import { encodeMembersDelta, originIdBytes } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { inspectDataDir } from "../src/recovery/inspect-data-dir.ts";
+import { planRecovery, type SurvivorElsewhere } from "../src/recovery/plan.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { command, leaveDirectory } from "./survivors.ts";
 

@@ -1,3 +1,5 @@
+import { readFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
@@ -7,16 +9,11 @@ import {
   type ReadableSpan,
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-base";
-import { readFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
-import {
-  registeredTracer,
-  startReplica,
-  type Replica,
-  type Tracer,
-  withTracing,
-} from "@quorate/node";
+import type { Replica } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { startReplica } from "../src/replica/start.ts";
+import { registeredTracer } from "../src/tracing/registered-tracer.ts";
+import { type Tracer, withTracing } from "../src/tracing/tracing.ts";
 import { MemoryLedger } from "./embed/memory-ledger.ts";
 import { temporaryDirectory, until } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";

@@ -1,9 +1,11 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { openSnapshotArchive, seedDataDir, type SeedOptions, startReplica } from "@quorate/node";
-import { freePorts } from "@quorate/node/testing";
 import { expect, onTestFinished, test } from "vitest";
+import { freePorts } from "../src/addresses/free-ports.ts";
+import { seedDataDir, type SeedOptions } from "../src/recovery/seed-data-dir.ts";
+import { openSnapshotArchive } from "../src/recovery/snapshot-archive.ts";
+import { startReplica } from "../src/replica/start.ts";
 import { temporaryDirectory } from "./processes.ts";
 
 function seedOf(dataDir: string, state: string): SeedOptions {

@@ -3,8 +3,10 @@ import { join } from "node:path";
 import { confStateOf, RaftError } from "@quorate/core";
 import { openWal } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
-import { openNodeDisk, openSnapshotArchive, restoreSnapshot } from "@quorate/node";
 import { expect, test } from "vitest";
+import { openNodeDisk } from "../src/disk/disk.ts";
+import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
+import { openSnapshotArchive } from "../src/recovery/snapshot-archive.ts";
 import { temporaryDirectory } from "./processes.ts";
 
 const members = {

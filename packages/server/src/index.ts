@@ -1,4 +1,4 @@
-export { keyBytesMax, valueBytesMax } from "./api/limits.ts";
+export { keyBytesMax, valueBytesMax } from "@quorate/client/internal";
 export type { KvAnswer, KvQuery, KvValue } from "@quorate/store";
 export { KvStore } from "./store/kv-store.ts";
 export {
@@ -21,12 +21,14 @@ export {
   type ClientWriteOptions,
   type Found,
   type Written,
-} from "./client/client.ts";
-export type { ClientCredentials } from "./client/credentials.ts";
-export { ApiError, type ApiErrorCode, type ApiErrorOptions } from "./api/error.ts";
-export type { NodeStatus } from "./api/node-status.ts";
+  type ClientCredentials,
+  ApiError,
+  type ApiErrorCode,
+  type ApiErrorOptions,
+  type NodeStatus,
+  connectStore,
+  type ConnectStoreOptions,
+  type ClientUser,
+} from "@quorate/client";
 export { NodeMetrics, type MeasuredReplica } from "./metrics/node.ts";
 export { GroupOverview } from "./overview/overview.ts";
-export { connectStore } from "./client/store/connect.ts";
-export type { ConnectStoreOptions } from "./client/store/options.ts";
-export type { ClientUser } from "./api/user.ts";

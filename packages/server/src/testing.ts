@@ -11,36 +11,35 @@ export {
   decodeSnapshotTaken,
   decodeStatus,
   decodeWritten,
-} from "./client/decode.ts";
-export { clientAddressOf } from "./http/door/client-address.ts";
-export { parseEndpoint } from "./client/endpoint-choice.ts";
-export { conditionsOf } from "./http/conditions.ts";
-export { partOf } from "./http/range.ts";
-export {
+  parseEndpoint,
   readOptionsOf,
   refuseQuery,
   resourceOf,
   splitTarget,
   statusIndexOf,
-} from "./api/request.ts";
-export { idempotencyOf } from "./api/idempotency.ts";
-export { decodeKey, encodeKey } from "./api/key-path.ts";
-export { SnapshotDecoder } from "./store/snapshot.ts";
-export { decodeText } from "./api/text.ts";
-export { parseLogin } from "./http/door/login.ts";
-export { parseTokens } from "./http/door/tokens.ts";
-export { pageTarget, rangeRequestIn } from "./api/store/key-range.ts";
-export { decodeOperation, operationJson } from "./api/store/operation-json.ts";
-export { QueryFields } from "./api/store/query-fields.ts";
-export { parseEventId } from "./api/store/watch-events.ts";
-export {
+  idempotencyOf,
+  decodeKey,
+  encodeKey,
+  decodeText,
+  pageTarget,
+  rangeRequestIn,
+  decodeOperation,
+  operationJson,
+  QueryFields,
+  parseEventId,
   decodeLease,
   decodeLeases,
   decodePage,
   decodeStoreWritten,
   decodeTransacted,
-} from "./client/store/decode.ts";
-export { EventReader } from "./client/store/event-reader.ts";
+  EventReader,
+} from "@quorate/client/internal";
+export { clientAddressOf } from "./http/door/client-address.ts";
+export { conditionsOf } from "./http/conditions.ts";
+export { partOf } from "./http/range.ts";
+export { SnapshotDecoder } from "./store/snapshot.ts";
+export { parseLogin } from "./http/door/login.ts";
+export { parseTokens } from "./http/door/tokens.ts";
 export { askedWatchOf } from "./http/watches.ts";
 export {
   decodeReport,

@@ -1,7 +1,7 @@
 import { get, type IncomingMessage } from "node:http";
-import type { GroupUpdate, MemberUpdate } from "@quorate/node";
+import type { GroupUpdate, MemberUpdate } from "@quorate/runtime";
 import { onTestFinished } from "vitest";
-import { until } from "./until.ts";
+import { until } from "../../node/test/until.ts";
 
 /** A client of `GET /v1/group` for the running test, with all that it has received. */
 export class GroupViewer {

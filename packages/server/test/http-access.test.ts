@@ -1,11 +1,10 @@
+import { ApiError, Client } from "@quorate/client";
 import { expect, onTestFinished, test } from "vitest";
-import { ApiError } from "../src/api/error.ts";
-import { Client } from "../src/client/client.ts";
-import type { HttpServerOptions } from "../src/http/server.ts";
 import { Authority } from "../../node/test/certificates.ts";
-import { SecretFiles } from "./secret-files.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
+import { until } from "../../node/test/until.ts";
+import type { HttpServerOptions } from "../src/http/server.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
-import { until } from "./until.ts";
 
 const [full, reading, next] = [
   "a-token-for-everything",

@@ -1,18 +1,13 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  exactlyOnce,
-  openSnapshotArchive,
-  RaftError,
-  startReplica,
-  type ErrorCode,
-} from "@quorate/node";
+import { Client } from "@quorate/client";
+import { type ErrorCode, RaftError } from "@quorate/core";
+import { freePorts, openSnapshotArchive, startReplica } from "@quorate/node";
+import { exactlyOnce } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { Client } from "../src/client/client.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { KvStore } from "../src/store/kv-store.ts";
-import { freePorts } from "@quorate/node/testing";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 import { confStateOf } from "./memory-replica.ts";
 

@@ -5,7 +5,7 @@ import type { RefusedClient } from "../src/http/door/connections.ts";
 import { createHttpServer, type HttpServerOptions } from "../src/http/server.ts";
 import { HttpFixture } from "./http-fixture.ts";
 import { MemoryReplica } from "./memory-replica.ts";
-import { until } from "./until.ts";
+import { until } from "../../node/test/until.ts";
 
 const ask = "GET /healthz HTTP/1.1\r\nhost: localhost\r\n\r\n";
 

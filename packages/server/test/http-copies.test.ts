@@ -1,9 +1,10 @@
-import { RaftError, type SnapshotArchive } from "@quorate/node";
+import { Client } from "@quorate/client";
+import { RaftError } from "@quorate/core";
+import type { SnapshotArchive } from "@quorate/node";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { Client } from "../src/client/client.ts";
+import { until } from "../../node/test/until.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 import { confStateOf } from "./memory-replica.ts";
-import { until } from "./until.ts";
 
 let http: HttpFixture;
 

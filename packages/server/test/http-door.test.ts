@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { HttpServerOptions } from "../src/http/server.ts";
 import { Authority } from "../../node/test/certificates.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
-import { until } from "./until.ts";
+import { until } from "../../node/test/until.ts";
 
 async function start(options: HttpServerOptions): Promise<HttpFixture> {
   const http = await HttpFixture.start(options);

@@ -4,9 +4,9 @@ import { createHttpServer } from "../src/http/server.ts";
 import { GroupOverview } from "../src/overview/overview.ts";
 import { GroupViewer } from "./group-viewer.ts";
 import { MemoryReplica } from "./memory-replica.ts";
-import { SecretFiles } from "./secret-files.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
 import { served, shown } from "./served-store.ts";
-import { until } from "./until.ts";
+import { until } from "../../node/test/until.ts";
 
 test("a member with only the store's companion is unseen, and keeps working", async () => {
   const node = await shown({}, [2, 2]);

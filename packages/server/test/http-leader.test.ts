@@ -1,12 +1,13 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exactlyOnce, RaftError, startReplica } from "@quorate/node";
+import { Client } from "@quorate/client";
+import { RaftError } from "@quorate/core";
+import { freePorts, startReplica } from "@quorate/node";
+import { exactlyOnce } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { Client } from "../src/client/client.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { KvStore } from "../src/store/kv-store.ts";
-import { freePorts } from "@quorate/node/testing";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 
 let http: HttpFixture;

@@ -1,10 +1,10 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { valueBytesMax } from "@quorate/client/internal";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { valueBytesMax } from "../src/api/limits.ts";
+import { until } from "../../node/test/until.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
-import { until } from "./until.ts";
 
 let http: HttpFixture;
 

@@ -7,8 +7,8 @@ import { HttpPage } from "../src/http/page.ts";
 import type { HttpServerOptions } from "../src/http/server.ts";
 import { HttpFixture } from "./http-fixture.ts";
 import { plainRequest } from "./plain-request.ts";
-import { SecretFiles } from "./secret-files.ts";
-import { until } from "./until.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
+import { until } from "../../node/test/until.ts";
 
 /** Starts a server, and returns its origin. */
 async function start(options: HttpServerOptions = {}): Promise<string> {

@@ -1,4 +1,4 @@
-import { RaftError, type ErrorCode } from "@quorate/node";
+import { type ErrorCode, RaftError } from "@quorate/core";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { group, served } from "./served-store.ts";
-import { until } from "./until.ts";
+import { until } from "../../node/test/until.ts";
 
 const once = { "idempotency-key": "once" };
 

@@ -1,10 +1,10 @@
+import { Client } from "@quorate/client";
 import { blankAdmin } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Client } from "../src/client/client.ts";
-import type { ServedStore } from "../src/http/served-store.ts";
+import { runHere } from "../../cli/test/run-here.ts";
 import { Authority } from "../../node/test/certificates.ts";
-import { runHere } from "./run-here.ts";
-import { SecretFiles } from "./secret-files.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
+import type { ServedStore } from "../src/http/served-store.ts";
 import { connected, group, type Served, served } from "./served-store.ts";
 import { control } from "./users.ts";
 

@@ -1,12 +1,13 @@
 import { get, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
+import { EventReader } from "@quorate/client/internal";
 import type { RawChange } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { eventIdOf } from "../src/api/store/watch-events.ts";
-import { EventReader, type WatchEvent } from "../src/client/store/event-reader.ts";
-import { SecretFiles } from "./secret-files.ts";
+import { eventIdOf } from "../../client/src/api/store/watch-events.ts";
+import type { WatchEvent } from "../../client/src/store/event-reader.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
+import { until } from "../../node/test/until.ts";
 import { group, type Served, served } from "./served-store.ts";
-import { until } from "./until.ts";
 
 function open({ url }: Served, query = "", headers = {}): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {

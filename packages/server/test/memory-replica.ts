@@ -1,11 +1,10 @@
+import { type ConfState, RaftError } from "@quorate/core";
 import {
-  exactlyOnce,
-  RaftError,
   type Answered,
   type Applied,
   type CallOptions,
   type ChangeOptions,
-  type ConfState,
+  exactlyOnce,
   type MemberPlan,
   type MembersView,
   type MemberWish,
@@ -15,9 +14,9 @@ import {
   type ReplicaMembers,
   type ReplicaStatus,
   type SnapshotTaken,
-} from "@quorate/node";
-import type { KvReplica } from "../src/http/kv-calls.ts";
+} from "@quorate/runtime";
 import type { KvAnswer, KvQuery } from "@quorate/store";
+import type { KvReplica } from "../src/http/kv-calls.ts";
 import { KvStore } from "../src/store/kv-store.ts";
 
 /** What a replica counts and measures that has done nothing yet. */

@@ -1,5 +1,5 @@
 import { connect, type Socket } from "node:net";
-import { until } from "./until.ts";
+import { until } from "../../node/test/until.ts";
 
 /** A TCP connection that a test writes bytes to, for what no HTTP client would send. */
 export class RawConnection {

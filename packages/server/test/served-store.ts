@@ -1,12 +1,11 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NodeClock, startReplica, type Store } from "@quorate/node";
-import { freePorts } from "@quorate/node/testing";
+import { connectStore, type ConnectStoreOptions } from "@quorate/client";
+import type { Store } from "@quorate/coordinate";
+import { freePorts, NodeClock, startReplica } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
-import { connectStore } from "../src/client/store/connect.ts";
-import type { ConnectStoreOptions } from "../src/client/store/options.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/http/server.ts";
 import { GroupOverview } from "../src/overview/overview.ts";

@@ -1,54 +1,97 @@
-export type { StatePath } from "./drafts/transaction.ts";
-export type { ValueCodec } from "./front/codec.ts";
-export type { StoreWriteOptions } from "./front/connection.ts";
-export type { StoreEntry } from "./front/entries.ts";
-export type { KeySelection, StoreKey } from "./front/keys.ts";
-export type { Lease, LeaseOptions } from "./front/lease.ts";
-export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing.ts";
-export type { Store } from "./facade/store.ts";
-export type {
-  StepResult,
-  StoreCondition,
-  StoreStep,
-  StoreTransaction,
-  TransactionResult,
-} from "./front/transaction.ts";
-export type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "./front/watch.ts";
-export type {
-  StoreDeleted,
-  StoreDeleteOptions,
-  StorePut,
-  StorePutOptions,
-} from "./front/writes.ts";
-export type {
-  JoinOptions,
-  LeadOptions,
-  Lock,
-  LockOptions,
-  Participant,
-  Participants,
-  Presence,
-  Tenure,
-} from "./locks/coordination.ts";
-export type { Flow, JobPlatform, StorePlatform } from "./front/platform.ts";
-export { storeOn } from "./facade/view.ts";
-export type { ReplicatedReplica } from "./typed/caller.ts";
-export { decodeTypedCommand, encodeTypedCommand } from "./typed/command.ts";
-export type {
-  Platform,
-  ReplicatedOptions,
-  StateFunctions,
-} from "./typed/definition.ts";
-export type { ReplicatedQuery } from "./typed/machine.ts";
+// What other packages of this repository use. What users may import is in packages/app/src/index.ts.
+export { checkCaller, checkRoot } from "./admin/rights.ts";
+export { decodeStoreCommand, encodeStoreCommand, type Step } from "./format/command.ts";
 export {
-  type Replicated,
-  type ReplicatedCalls,
-  replicatedOn,
-  type StateChange,
-  type StateMachineMaker,
-} from "./typed/replicated.ts";
-export { decodeTypedResult } from "./typed/result.ts";
-export { readImage } from "./typed/snapshot.ts";
+  contentsOf,
+  encodeContents,
+  type KeyVersion,
+  type StoreContents,
+  type ViewContents,
+} from "./format/contents.ts";
+export {
+  decodePlainCommand,
+  decodePlainResult,
+  encodePlainCommand,
+  encodePlainResult,
+  type NoCommand,
+  type PlainCommand,
+  type PlainResult,
+} from "./format/plain.ts";
+export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
+export { decodeStoreResult, refusalOfPlain } from "./format/result.ts";
+export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
+export {
+  callFields,
+  checkFields,
+  checkInteger,
+  type Fields,
+  hasCode,
+  invalid,
+  readFields,
+  writeFields,
+} from "./front/checks.ts";
+export { codecOf, type ValueCodec, type ValueFormat } from "./front/codec.ts";
+export { Connection, type StoreWriteOptions } from "./front/connection.ts";
+export { Entries, entryOf, type StoreEntry, type Untyped } from "./front/entries.ts";
+export { keyOf, type KeySelection, rangeOf, type StoreKey } from "./front/keys.ts";
+export { holdLease, type Lease, type LeaseOptions } from "./front/lease.ts";
+export {
+  type Listing,
+  PagedListing,
+  type StoreGetOptions,
+  type StoreListOptions,
+} from "./front/listing.ts";
+export {
+  type Aborter,
+  disposable,
+  type Disposes,
+  type Flow,
+  type JobPlatform,
+  type PlatformSignal,
+  type SlotAfter,
+  type StorePlatform,
+} from "./front/platform.ts";
+export {
+  type StepResult,
+  type StoreCondition,
+  type StoreStep,
+  type StoreTransaction,
+  transact,
+  type TransactionResult,
+} from "./front/transaction.ts";
+export { update } from "./front/update.ts";
+export {
+  beginWatch,
+  type StoreChange,
+  type StoreWatchOptions,
+  type UpToDate,
+  type Watch,
+} from "./front/watch.ts";
+export {
+  type StoreDeleted,
+  type StoreDeleteOptions,
+  type StorePut,
+  type StorePutOptions,
+  Writes,
+} from "./front/writes.ts";
+export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
+export type { GuardedStore } from "./member/calls.ts";
+export { StoreMember } from "./member/member.ts";
+export type { StoreMemberOptions } from "./member/options.ts";
+export { AccessError, type AccessFlaw } from "./model/access-error.ts";
+export {
+  type AccessChange,
+  type AccessRules,
+  type Admin,
+  type AdminChange,
+  type Alarm,
+  anonymous,
+  blankAdmin,
+  type Caller,
+  type Permission,
+  root,
+  type User,
+} from "./model/admin.ts";
 export { byteArrayOf, type Bytes, type ByteString, byteStringOf } from "./model/bytes.ts";
 export { CompactedError } from "./model/compacted-error.ts";
 export {
@@ -69,7 +112,6 @@ export {
   operationTotalMax,
   storedValueBytesMax,
   storeFormat,
-  valueBytesMax,
 } from "./model/limits.ts";
 export type {
   Comparison,
@@ -95,61 +137,7 @@ export type {
   WatchBatch,
   WatchRequest,
 } from "./model/raw-store.ts";
+export { checkChoice, checkOperation, checkWhole } from "./model/rules.ts";
 export type { FormatStatus, StoreStatus } from "./model/status.ts";
-export {
-  decodeStoreCommand,
-  encodeStoreCommand,
-  type Step,
-  type StoreCommand,
-} from "./format/command.ts";
-export {
-  decodePlainCommand,
-  decodePlainResult,
-  encodePlainCommand,
-  encodePlainResult,
-  type NoCommand,
-  type PlainCommand,
-  type PlainResult,
-} from "./format/plain.ts";
-export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
-export { decodeStoreResult, refusalOfPlain, type StepOutcome } from "./format/result.ts";
-export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
-export {
-  contentsOf,
-  encodeContents,
-  type KeyVersion,
-  type StoreContents,
-  type ViewContents,
-} from "./format/contents.ts";
-export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
-export { checkCaller, checkRoot } from "./admin/rights.ts";
 export { guardRead } from "./state/guard.ts";
-export type { GuardedStore } from "./member/calls.ts";
 export type { View } from "./state/view.ts";
-export { StoreMember } from "./member/member.ts";
-export type { StoreMemberOptions, StoreTuning } from "./member/options.ts";
-export { checkOperation, checkRangeRequest, onlyReads } from "./model/rules.ts";
-export type {
-  Job,
-  JobAttempt,
-  JobOptions,
-  JobRun,
-  JobStatus,
-  JobTrouble,
-  JobWork,
-} from "./jobs/job.ts";
-export { jobSettingsOf } from "./jobs/settings.ts";
-export { AccessError, type AccessFlaw } from "./model/access-error.ts";
-export {
-  type AccessChange,
-  type AccessRules,
-  type Admin,
-  type AdminChange,
-  type Alarm,
-  anonymous,
-  blankAdmin,
-  type Caller,
-  type Permission,
-  root,
-  type User,
-} from "./model/admin.ts";

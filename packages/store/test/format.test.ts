@@ -1,7 +1,9 @@
 import { readFileSync } from "node:fs";
 import { at, newEntry } from "@quorate/core";
-import { encodePlainCommand, encodeStoreCommand, StoreMachine } from "@quorate/store";
 import { expect, test } from "vitest";
+import { encodeStoreCommand } from "../src/format/command.ts";
+import { encodePlainCommand } from "../src/format/plain.ts";
+import { StoreMachine } from "../src/machine/machine.ts";
 
 const page = readFileSync(new URL("../FORMAT.md", import.meta.url), "utf8");
 const bytesOf = (hex: string): Uint8Array =>

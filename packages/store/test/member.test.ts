@@ -1,11 +1,8 @@
-import {
-  encodePlainCommand,
-  type Operation,
-  prefixRange,
-  type RawWatch,
-  type WatchBatch,
-} from "@quorate/store";
 import { expect, test, vi } from "vitest";
+import { encodePlainCommand } from "../src/format/plain.ts";
+import { prefixRange } from "../src/model/keys.ts";
+import type { Operation } from "../src/model/operations.ts";
+import type { RawWatch, WatchBatch } from "../src/model/raw-store.ts";
 import { Members } from "./members.ts";
 
 const put = (key: string, lease = ""): Operation => ({ kind: "put", key, value: "v", lease });

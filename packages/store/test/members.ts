@@ -2,8 +2,10 @@ import { setImmediate } from "node:timers/promises";
 import { assert, type NodeId } from "@quorate/core";
 import { openReplica, type Replica } from "@quorate/runtime";
 import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
-import { type KvAnswer, type KvQuery, StoreMember, type StoreMemberOptions } from "@quorate/store";
 import { MemoryDisk } from "@quorate/wal/testing";
+import type { KvAnswer, KvQuery } from "../src/machine/machine.ts";
+import { StoreMember } from "../src/member/member.ts";
+import type { StoreMemberOptions } from "../src/member/options.ts";
 
 type Options = Omit<StoreMemberOptions, "clock">;
 

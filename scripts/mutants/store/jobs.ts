@@ -10,7 +10,7 @@ export const jobMutants: readonly Mutant[] = [
     explored: false,
     patches: [
       {
-        file: "packages/store/src/jobs/scheduler.ts",
+        file: "packages/coordinate/src/jobs/scheduler.ts",
         find: '[{ key, target: "modRevision", is: "=", operand: revision }]',
         replace: "[]",
       },
@@ -25,7 +25,7 @@ export const jobMutants: readonly Mutant[] = [
     explored: false,
     patches: [
       {
-        file: "packages/store/src/jobs/slots.ts",
+        file: "packages/coordinate/src/jobs/slots.ts",
         find: "slot >= from && slot <= to",
         replace: "false",
       },
@@ -40,7 +40,7 @@ export const jobMutants: readonly Mutant[] = [
     explored: false,
     patches: [
       {
-        file: "packages/store/src/jobs/moves.ts",
+        file: "packages/coordinate/src/jobs/moves.ts",
         find: 'ended.outcome !== "succeeded" && ',
         replace: "",
       },
@@ -52,10 +52,10 @@ export const jobMutants: readonly Mutant[] = [
     rows: ["K32"],
     property: "LIVE",
     level: "unit",
-    tests: ["packages/store/test/jobs.test.ts"],
+    tests: ["packages/coordinate/test/jobs.test.ts"],
     patches: [
       {
-        file: "packages/store/src/jobs/moves.ts",
+        file: "packages/coordinate/src/jobs/moves.ts",
         find: "return nextSlot < slot ?",
         replace: "return false ?",
       },

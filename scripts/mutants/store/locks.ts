@@ -1,8 +1,8 @@
 import type { Mutant } from "../mutant.ts";
 import { simulated } from "./catchers.ts";
 
-const claim = "packages/store/src/locks/claim.ts";
-const queues = "packages/store/src/locks/queues.ts";
+const claim = "packages/coordinate/src/locks/claim.ts";
+const queues = "packages/coordinate/src/locks/queues.ts";
 
 /** Bugs in locks and leaders. */
 export const lockMutants: readonly Mutant[] = [
@@ -21,7 +21,7 @@ export const lockMutants: readonly Mutant[] = [
     rows: ["K28"],
     property: "LIN",
     level: "unit",
-    tests: ["packages/store/test/locks.test.ts"],
+    tests: ["packages/coordinate/test/locks.test.ts"],
     patches: [{ file: claim, find: "() => void shared.lease.signal", replace: "" }],
     why: "A holder that was paused believes in its lock until a timer has run.",
   },
@@ -46,7 +46,7 @@ export const lockMutants: readonly Mutant[] = [
     rows: ["K30"],
     property: "LIVE",
     level: "unit",
-    tests: ["packages/store/test/locks.test.ts"],
+    tests: ["packages/coordinate/test/locks.test.ts"],
     patches: [{ file: claim, find: "[shut, remove]", replace: "[remove]" }],
     why: "A put without an answer lands after its delete, and stays as long as the lease.",
   },

@@ -1,4 +1,4 @@
-import type { Replica } from "@quorate/node";
+import type { Replica } from "@quorate/runtime";
 import type { Caller, GuardedStore, KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import type { ResponseHeader } from "../proto/rpc_pb.ts";
 import type { Call } from "./call.ts";

@@ -1,4 +1,6 @@
-import { RaftError, type Replica, type TlsChange, type TlsSource } from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import type { TlsChange, TlsSource } from "@quorate/node";
+import type { Replica } from "@quorate/runtime";
 import { type KvAnswer, type KvQuery, operationCountMax, type RawStore } from "@quorate/store";
 import type { EtcdLimits } from "./limits.ts";
 

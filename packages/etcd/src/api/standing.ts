@@ -1,4 +1,5 @@
-import type { NodeId, Replica } from "@quorate/node";
+import type { NodeId } from "@quorate/core";
+import type { Replica } from "@quorate/runtime";
 
 /** What each call asks about the replica. It is kept at hand, since a whole status takes long to make. */
 export class Standing {

@@ -1,4 +1,4 @@
-import { type ErrorCode, RaftError } from "@quorate/node";
+import { type ErrorCode, RaftError } from "@quorate/core";
 import { AccessError, type AccessFlaw } from "@quorate/store";
 import { Code, EtcdError, etcdError, type EtcdErrorName } from "./errors.ts";
 

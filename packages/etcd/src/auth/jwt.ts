@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { RaftError } from "@quorate/core";
 import { errors, jwtVerify, SignJWT } from "jose";
-import { RaftError } from "@quorate/node";
 import { Code, EtcdError } from "../api/errors.ts";
 import type { JwtSettings } from "./options.ts";
 

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import type { EtcdAuthOptions } from "../api/options.ts";
 
 /** How to sign and check JSON Web Tokens. */

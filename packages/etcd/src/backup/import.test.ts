@@ -2,7 +2,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openStore } from "@quorate/node";
 import {
   blankAdmin,
   contentsOf,
@@ -13,12 +12,13 @@ import {
   StoreMember,
 } from "@quorate/store";
 import { afterAll, assert, expect, onTestFinished, test } from "vitest";
+import { openStore } from "../../../app/src/open-store.ts";
 import { gather, madeByEtcd, sourceOf } from "../../test/backups.ts";
 import { bytes, Connection } from "../../test/client.ts";
-import { Auth, KV } from "../proto/rpc_pb.ts";
-import { createEtcdServer } from "../server.ts";
 import { readBuckets } from "../bolt/reader.ts";
 import { type BucketSource, planFile } from "../bolt/writer.ts";
+import { Auth, KV } from "../proto/rpc_pb.ts";
+import { createEtcdServer } from "../server.ts";
 import { readDatabase } from "./database.ts";
 import { bucketsOf, planBackup } from "./export.ts";
 import { hashOfHistory } from "./hashes.ts";

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { RaftError, seedDataDir, type SeedOptions } from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import { seedDataDir, type SeedOptions } from "@quorate/node";
 import type { Revision } from "@quorate/store";
 import { withFile } from "../bolt/file.ts";
 import { damaged, readBuckets, type Source } from "../bolt/reader.ts";

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import { checkRoot, contentsOf, type View, type ViewContents } from "@quorate/store";
 import type { Call, Handlers } from "../api/call.ts";
 import { etcdError } from "../api/errors.ts";

@@ -1,5 +1,5 @@
 import { open } from "node:fs/promises";
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import type { Source } from "./reader.ts";
 
 /** A file on disk that is open for reading. */

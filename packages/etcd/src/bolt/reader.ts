@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
 import { bucketFlag, checksumOf, headBytes, magic, metaAt, pageKinds, version } from "./layout.ts";
 

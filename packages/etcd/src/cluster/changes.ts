@@ -1,11 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
-import {
-  type LogIndex,
-  type MembersView,
-  type MemberWish,
-  type NodeId,
-  RaftError,
-} from "@quorate/node";
+import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
+import type { MembersView, MemberWish } from "@quorate/runtime";
 import { type Caller, checkRoot } from "@quorate/store";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";

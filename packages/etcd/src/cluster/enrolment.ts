@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
 import { forgetting, type NoteChange, seating, seatOf, signing } from "./notes.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { NodeId } from "@quorate/node";
+import type { NodeId } from "@quorate/core";
 
 /** The id that etcd gives a member with these URLs. `salt` is the token of a new cluster, or the time. */
 export function memberIdOf(peerUrls: readonly string[], salt: string): bigint {

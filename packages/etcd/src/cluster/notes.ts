@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/node";
+import type { NodeId } from "@quorate/core";
 import type { Admin, AdminChange, ByteString } from "@quorate/store";
 import { hexOf, idOfHex } from "./ids.ts";
 

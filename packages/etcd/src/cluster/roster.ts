@@ -1,4 +1,5 @@
-import type { MembersView, NodeId, Replica } from "@quorate/node";
+import type { NodeId } from "@quorate/core";
+import type { MembersView, Replica } from "@quorate/runtime";
 import type { Admin, StoreMember } from "@quorate/store";
 import type { EtcdFounder } from "../api/options.ts";
 import { clusterIdOf, nodeIdOf } from "./ids.ts";

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import { type Caller, checkCaller, checkRoot } from "@quorate/store";
 import type { Call, Handlers } from "../api/call.ts";
 import type { EtcdNode } from "../api/node.ts";

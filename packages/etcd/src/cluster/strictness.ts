@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/node";
+import type { NodeId } from "@quorate/core";
 import { etcdError } from "../api/errors.ts";
 import type { Listed } from "./roster.ts";
 

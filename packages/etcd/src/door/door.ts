@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
-import { RaftError, TlsCredentials } from "@quorate/node";
-import { commonNameOf, isAtLoopback } from "@quorate/node/clients";
+import { RaftError } from "@quorate/core";
+import { commonNameOf, isAtLoopback, TlsCredentials } from "@quorate/node";
 import type { EtcdServerOptions, EtcdTlsOptions } from "../api/options.ts";
 import type { Calls } from "../calls/calls.ts";
 import type { Gateway } from "../gateway/gateway.ts";

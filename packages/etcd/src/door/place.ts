@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import { lstat, rm } from "node:fs/promises";
 import { connect, type Server } from "node:net";
-import { type Address, formatAddress, parseAddress, RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import { type Address, formatAddress, parseAddress } from "@quorate/node";
 
 /** Where a listener listens. */
 export interface Place {

@@ -1,4 +1,4 @@
-import { siteNameIn } from "@quorate/node/clients";
+import { siteNameIn } from "@quorate/node";
 import { Code, EtcdError } from "../api/errors.ts";
 import type { EtcdServerOptions } from "../api/options.ts";
 import { clusterVersion, etcdVersion } from "../api/version.ts";

@@ -1,5 +1,5 @@
-import { RaftError } from "@quorate/node";
-import { ManualClock } from "@quorate/node/testing";
+import { RaftError } from "@quorate/core";
+import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import type { EtcdRetention } from "../api/options.ts";
 import { Compactor } from "./compactor.ts";

@@ -1,4 +1,5 @@
-import { type Clock, RaftError, type Timer } from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import type { Clock, Timer } from "@quorate/runtime";
 import type { Revision, StoreMember } from "@quorate/store";
 import type { EtcdRetention } from "../api/options.ts";
 

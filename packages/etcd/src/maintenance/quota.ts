@@ -1,4 +1,5 @@
-import { type Clock, RaftError, type Timer } from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import type { Clock, Timer } from "@quorate/runtime";
 import type { StoreMember } from "@quorate/store";
 import { etcdError } from "../api/errors.ts";
 import { hexOf } from "../cluster/ids.ts";

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import type { Handlers } from "../api/call.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { Duplex } from "node:stream";
 import { setImmediate as turn } from "node:timers/promises";
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 import { served } from "../api/call.ts";
 import { EtcdError } from "../api/errors.ts";
 import { limitsOf } from "../api/options.ts";

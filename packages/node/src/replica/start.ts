@@ -16,18 +16,18 @@ import {
   type SnapshotTaken,
   type StateMachine,
 } from "@quorate/runtime";
-import type { StateMachineMaker } from "@quorate/store";
+import type { StateMachineMaker } from "@quorate/typed";
 import { formatAddress } from "../addresses/address.ts";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
+import { openNodeDisk } from "../disk/disk.ts";
 import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
 import type { RefusedConnection } from "../network/handshake.ts";
+import { parsePeerAddress, type TcpLimits } from "../network/options.ts";
+import { TcpNetwork } from "../network/tcp.ts";
 import { NodeClock } from "../system/clock.ts";
-import { openNodeDisk } from "../disk/disk.ts";
+import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
-import { limitsOfProcess } from "../system/process-memory.ts";
-import { TcpNetwork } from "../network/tcp.ts";
-import { parsePeerAddress, type TcpLimits } from "../network/options.ts";
 
 /** The options of `startReplica`: what it needs to know, and all limits of a replica, which have defaults. */
 export interface StartOptions<Query, Answer> extends Omit<

@@ -1,9 +1,11 @@
-import { none, type CallOptions, type SnapshotArchive } from "@quorate/node";
+import { ApiError } from "@quorate/client";
+import { membersAnswer, planAnswer } from "@quorate/client/internal";
+import { none } from "@quorate/core";
+import type { SnapshotArchive } from "@quorate/node";
+import type { CallOptions } from "@quorate/runtime";
 import { checkRoot } from "@quorate/store";
-import { membersAnswer, planAnswer } from "../api/admin-answer.ts";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
-import { ApiError } from "../api/error.ts";
-import { errorAnswer, jsonAnswer, type HttpAnswer } from "./answer.ts";
+import { errorAnswer, type HttpAnswer, jsonAnswer } from "./answer.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";
 import type { Asker } from "./users.ts";
 

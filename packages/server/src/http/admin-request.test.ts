@@ -1,7 +1,7 @@
+import { ApiError } from "@quorate/client";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
-import { ApiError } from "../api/error.ts";
 
 /**
  * The outcome of `run`: `ok`, or the code of the `ApiError` that it throws; any other error fails the test.

@@ -1,15 +1,8 @@
-import {
-  none,
-  type LogIndex,
-  type MemberOrNew,
-  type MemberWish,
-  type NewMember,
-  type NodeId,
-} from "@quorate/node";
-import { isPeerAddress } from "@quorate/node/clients";
-import { ApiError } from "../api/error.ts";
-import { adminTimeoutMsMax } from "../api/request.ts";
-import { JsonFields } from "../api/json-fields.ts";
+import { ApiError } from "@quorate/client";
+import { adminTimeoutMsMax, JsonFields } from "@quorate/client/internal";
+import { type LogIndex, type NodeId, none } from "@quorate/core";
+import { isPeerAddress } from "@quorate/node";
+import type { MemberOrNew, MemberWish, NewMember } from "@quorate/runtime";
 
 /** What the body of `POST /v1/members` asks for. */
 export interface ChangeRequest {

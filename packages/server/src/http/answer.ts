@@ -1,8 +1,9 @@
 import type { ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { LogIndex } from "@quorate/node";
-import { type ApiError, errorJson } from "../api/error.ts";
+import type { ApiError } from "@quorate/client";
+import { errorJson } from "@quorate/client/internal";
+import type { LogIndex } from "@quorate/core";
 
 /** The answer to a request. */
 export interface HttpAnswer {

@@ -1,28 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import {
-  explain,
-  explainIndex,
-  type AbortSignalLike,
-  type CallOptions,
-  type LogIndex,
-  type ReplicaStatus,
-  type SnapshotArchive,
-} from "@quorate/node";
-import {
-  changeMembers,
-  copyFlightRecord,
-  forgetLeader,
-  getMembers,
-  sendSnapshot,
-  takeSnapshot,
-  transferLeadership,
-} from "./admin-calls.ts";
-import { ApiError } from "../api/error.ts";
-import { jsonAnswer, type HttpAnswer } from "./answer.ts";
-import type { HttpPage } from "./page.ts";
-import type { GroupStreams } from "./group-streams.ts";
-import { Readiness } from "./readiness.ts";
-import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refusal.ts";
+import { ApiError, type NodeStatus } from "@quorate/client";
 import {
   adminTimeoutMsMax,
   consistencyOf,
@@ -33,16 +10,38 @@ import {
   statusIndexOf,
   timeoutMsMax,
   timeoutMsOf,
-} from "../api/request.ts";
+} from "@quorate/client/internal";
+import type { LogIndex } from "@quorate/core";
+import type { SnapshotArchive } from "@quorate/node";
+import {
+  type AbortSignalLike,
+  type CallOptions,
+  explain,
+  explainIndex,
+  type ReplicaStatus,
+} from "@quorate/runtime";
+import { version } from "../version.ts";
+import {
+  changeMembers,
+  copyFlightRecord,
+  forgetLeader,
+  getMembers,
+  sendSnapshot,
+  takeSnapshot,
+  transferLeadership,
+} from "./admin-calls.ts";
+import { type HttpAnswer, jsonAnswer } from "./answer.ts";
+import type { GroupStreams } from "./group-streams.ts";
 import type { KvReplica } from "./kv-calls.ts";
-import type { NodeStatus } from "../api/node-status.ts";
-import { BodyBudget, readBody, type BodyLimits } from "./request-body.ts";
-import { closeSession, openSession } from "./session-calls.ts";
+import type { HttpPage } from "./page.ts";
+import { Readiness } from "./readiness.ts";
+import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refusal.ts";
+import { BodyBudget, type BodyLimits, readBody } from "./request-body.ts";
 import type { ServedStore } from "./served-store.ts";
+import { closeSession, openSession } from "./session-calls.ts";
 import { answerAboutStore, jsonBytesMax, type StoreParts } from "./store-answers.ts";
 import type { Asker, HttpUsers, RequestOptions } from "./users.ts";
 import type { HttpWatches } from "./watches.ts";
-import { version } from "../version.ts";
 
 /** Returns all metrics as text, with their content type, given the status that the server would tell. */
 export type HttpServerMetrics = (status: ReplicaStatus) => Promise<{

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
+import { ApiError } from "@quorate/client";
 import type { Revision } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
 
 /** Whether the mod revision of a key must be among `revisions`, or must not. Without a value, it is 0. */
 export interface Condition {

@@ -1,7 +1,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { GroupUpdate, ReplicaStatus } from "@quorate/node";
+import { ApiError } from "@quorate/client";
+import { apiErrorOf } from "@quorate/client/internal";
+import type { GroupUpdate, ReplicaStatus } from "@quorate/runtime";
 import { type AccessRules, type Caller, root } from "@quorate/store";
-import { ApiError, apiErrorOf } from "../api/error.ts";
 import type { Viewer } from "../overview/gathering.ts";
 import type { GroupOverview } from "../overview/overview.ts";
 import { Bookmarks } from "../overview/picture.ts";

@@ -1,6 +1,6 @@
-import { none, RaftError } from "@quorate/node";
+import { apiErrorOf } from "@quorate/client/internal";
+import { none, RaftError } from "@quorate/core";
 import type { DeleteOperation, PutOperation, RawStore, RawWriteOptions } from "@quorate/store";
-import { apiErrorOf } from "../api/error.ts";
 import type { Condition } from "./conditions.ts";
 import type { KeyWritten } from "./kv-calls.ts";
 import { leaseIdFor } from "./lease-calls.ts";

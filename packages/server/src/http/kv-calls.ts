@@ -1,10 +1,7 @@
-import {
-  type CallOptions,
-  decodeSessionResult,
-  none,
-  type LogIndex,
-  type Replica,
-} from "@quorate/node";
+import { ApiError } from "@quorate/client";
+import { encodeOnce } from "@quorate/client/internal";
+import { type LogIndex, none } from "@quorate/core";
+import { type CallOptions, decodeSessionResult, type Replica } from "@quorate/runtime";
 import {
   decodePlainResult,
   encodePlainCommand,
@@ -16,10 +13,8 @@ import {
   refusalOfPlain,
   type Revision,
 } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
 import { errorAnswer, jsonAnswer, marked, type WholeAnswer } from "./answer.ts";
 import { type Conditions, entityTagOf, isMet } from "./conditions.ts";
-import { encodeOnce } from "../api/idempotency.ts";
 
 /** A replica of the key-value store. */
 export type KvReplica = Replica<KvQuery, KvAnswer>;

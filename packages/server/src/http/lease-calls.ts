@@ -1,10 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
+import { ApiError } from "@quorate/client";
+import { bytesJson, JsonFields, pageMax, targetOf } from "@quorate/client/internal";
 import { type Idempotency, type LeaseId, newLeaseId, noLease } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
-import { JsonFields } from "../api/json-fields.ts";
-import { pageMax } from "../api/store/key-range.ts";
-import { targetOf } from "../api/store/query-fields.ts";
-import { bytesJson } from "../api/store/result-json.ts";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import { pageAnswer, pageDefault, type StoreCall, writtenAnswer } from "./store-calls.ts";
 

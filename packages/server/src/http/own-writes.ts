@@ -1,9 +1,9 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
-import type { LogIndex } from "@quorate/node";
+import { ApiError } from "@quorate/client";
+import { idempotencyOf, sealHeader } from "@quorate/client/internal";
+import type { LogIndex } from "@quorate/core";
 import type { AccessRules, Caller, Idempotency } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
-import { idempotencyOf, sealHeader } from "../api/idempotency.ts";
 
 // The group knows a repeated write by its name and a mere checksum, and answers with the first result. So no
 // user may use the names of another.

@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { brotliDecompress } from "node:zlib";
-import { ApiError } from "../api/error.ts";
+import { ApiError } from "@quorate/client";
 
 /** The files of the dashboard, by their paths from the page: `index.html`, `assets/…`. */
 export type PageFiles = ReadonlyMap<string, Uint8Array>;

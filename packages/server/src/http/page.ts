@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { extname } from "node:path";
-import { ApiError } from "../api/error.ts";
+import { ApiError } from "@quorate/client";
 import type { WholeAnswer } from "./answer.ts";
 import { encoded, type Encoding, encodingFor } from "./encoding.ts";
 import type { PageFiles } from "./page-files.ts";

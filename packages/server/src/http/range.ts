@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { ApiError } from "../api/error.ts";
+import { ApiError } from "@quorate/client";
 import { errorAnswer, type WholeAnswer } from "./answer.ts";
 
 /**

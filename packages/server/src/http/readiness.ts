@@ -1,7 +1,7 @@
-import { none } from "@quorate/node";
-import { ApiError, apiErrorOf } from "../api/error.ts";
-import { jsonAnswer, type HttpAnswer } from "./answer.ts";
-import type { Consistency } from "../api/request.ts";
+import { ApiError } from "@quorate/client";
+import { apiErrorOf, type Consistency } from "@quorate/client/internal";
+import { none } from "@quorate/core";
+import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { KvReplica } from "./kv-calls.ts";
 
 /** How long a read may take on a node that is ready, in milliseconds, unless elections take longer. */

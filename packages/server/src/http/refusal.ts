@@ -1,8 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { ApiError, type ApiErrorCode } from "../api/error.ts";
+import { ApiError, type ApiErrorCode } from "@quorate/client";
+import { methodOf, type Resource } from "@quorate/client/internal";
 import { errorAnswer, type WholeAnswer } from "./answer.ts";
-import { methodOf, type Resource } from "../api/request.ts";
 
 /** The answer to a method that the resource does not support; `allowed` lists those that it does. */
 export function methodNotAllowed(method: string, allowed: readonly string[]): WholeAnswer {

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ApiError } from "../api/error.ts";
+import { ApiError } from "@quorate/client";
 
 /**
  * How much of a body is still read after the request was refused, in bytes. Reading on allows a client that

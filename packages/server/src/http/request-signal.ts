@@ -1,4 +1,4 @@
-import type { AbortSignalLike } from "@quorate/node";
+import type { AbortSignalLike } from "@quorate/runtime";
 
 /**
  * Tells the work of a request that its response has ended, whether it was sent or the client went away. So

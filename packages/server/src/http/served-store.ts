@@ -1,5 +1,5 @@
+import { ApiError } from "@quorate/client";
 import type { RawStore, StoreMember } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
 import type { KvReplica } from "./kv-calls.ts";
 
 /** The store of the replica that a server is for: a `StoreMember`. */

@@ -1,14 +1,9 @@
-import {
-  decodeSessionResult,
-  encodeSessionCommand,
-  type CallOptions,
-  type LogIndex,
-} from "@quorate/node";
+import { ApiError } from "@quorate/client";
+import { JsonFields, stampNow } from "@quorate/client/internal";
+import type { LogIndex } from "@quorate/core";
+import { type CallOptions, decodeSessionResult, encodeSessionCommand } from "@quorate/runtime";
 import { checkCaller } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
-import { jsonAnswer, type HttpAnswer } from "./answer.ts";
-import { stampNow } from "../api/idempotency.ts";
-import { JsonFields } from "../api/json-fields.ts";
+import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import { checkSeal, sealOf } from "./own-writes.ts";
 import type { Asker } from "./users.ts";

@@ -1,4 +1,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { ApiError } from "@quorate/client";
+import {
+  decodeKey,
+  freshnessIn,
+  methodOf,
+  QueryFields,
+  readOptionsOf,
+  type StoreResource,
+  valueBytesMax,
+} from "@quorate/client/internal";
 import {
   AccessError,
   byteArrayOf,
@@ -8,12 +18,6 @@ import {
   guardRead,
   type RawWriteOptions,
 } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
-import { decodeKey } from "../api/key-path.ts";
-import { freshnessIn } from "../api/store/key-range.ts";
-import { valueBytesMax } from "../api/limits.ts";
-import { QueryFields } from "../api/store/query-fields.ts";
-import { methodOf, readOptionsOf, type StoreResource } from "../api/request.ts";
 import type { HttpAnswer, WholeAnswer } from "./answer.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
 import { putWithTtl, writeIf } from "./key-transactions.ts";

@@ -1,3 +1,19 @@
+import { ApiError } from "@quorate/client";
+import {
+  allKeys,
+  decodeOperation,
+  entryJson,
+  freshnessIn,
+  JsonFields,
+  keyRangeIn,
+  pageMax,
+  pageTarget,
+  type QueryFields,
+  rangeRequestIn,
+  rangeResultJson,
+  restOf,
+  resultJson,
+} from "@quorate/client/internal";
 import {
   endOfKeys,
   type KeyRange,
@@ -6,20 +22,6 @@ import {
   type RawWritten,
   type StoreStatus,
 } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
-import { JsonFields } from "../api/json-fields.ts";
-import {
-  allKeys,
-  freshnessIn,
-  keyRangeIn,
-  pageMax,
-  pageTarget,
-  rangeRequestIn,
-  restOf,
-} from "../api/store/key-range.ts";
-import { decodeOperation } from "../api/store/operation-json.ts";
-import type { QueryFields } from "../api/store/query-fields.ts";
-import { entryJson, rangeResultJson, resultJson } from "../api/store/result-json.ts";
 import { type HttpAnswer, jsonAnswer, marked, withHeaders } from "./answer.ts";
 
 /** A request to the store. */

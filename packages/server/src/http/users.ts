@@ -1,5 +1,8 @@
 import type { IncomingMessage } from "node:http";
-import { type AbortSignalLike, type CallOptions, Logins, RaftError } from "@quorate/node";
+import { ApiError } from "@quorate/client";
+import { RaftError } from "@quorate/core";
+import { Logins } from "@quorate/node";
+import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
 import {
   AccessError,
   type AccessRules,
@@ -9,7 +12,6 @@ import {
   checkCaller,
   checkRoot,
 } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import { type Login, loginOf } from "./door/login.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";

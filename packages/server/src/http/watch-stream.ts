@@ -1,13 +1,14 @@
 import type { ServerResponse } from "node:http";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { RawWatch, WatchBatch } from "@quorate/store";
-import { type ApiError, apiErrorOf } from "../api/error.ts";
+import type { ApiError } from "@quorate/client";
 import {
+  apiErrorOf,
   batchEvents,
   endEvent,
   progressEvent,
   type WatchPosition,
-} from "../api/store/watch-events.ts";
+} from "@quorate/client/internal";
+import type { RawWatch, WatchBatch } from "@quorate/store";
 
 /** How much text is written at once. */
 const pieceLength = 64 * 1024;

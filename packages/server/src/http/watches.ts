@@ -1,10 +1,18 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { ApiError } from "@quorate/client";
+import {
+  allKeys,
+  apiErrorOf,
+  choiceIn,
+  endEvent,
+  eventStreamType,
+  keyRangeIn,
+  parseEventId,
+  type QueryFields,
+  resourceOf,
+  splitTarget,
+} from "@quorate/client/internal";
 import { CompactedError, type WatchRequest } from "@quorate/store";
-import { ApiError, apiErrorOf } from "../api/error.ts";
-import { allKeys, choiceIn, keyRangeIn } from "../api/store/key-range.ts";
-import type { QueryFields } from "../api/store/query-fields.ts";
-import { resourceOf, splitTarget } from "../api/request.ts";
-import { endEvent, eventStreamType, parseEventId } from "../api/store/watch-events.ts";
 import type { HttpAnswer } from "./answer.ts";
 import { clientAddressOf } from "./door/client-address.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";

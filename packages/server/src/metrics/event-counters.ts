@@ -1,5 +1,6 @@
+import type { NodeId } from "@quorate/core";
+import type { LeadershipEnd, ReplicaEvent } from "@quorate/runtime";
 import { Counter, Histogram, type Registry } from "prom-client";
-import type { LeadershipEnd, NodeId, ReplicaEvent } from "@quorate/node";
 
 /** Stands for the ids of all non-members, which can use any number of them. */
 const other = "other";

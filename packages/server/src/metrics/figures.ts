@@ -1,4 +1,4 @@
-import type { ReplicaStatus } from "@quorate/node";
+import type { ReplicaStatus } from "@quorate/runtime";
 
 /** A value of a metric, with its labels in the order of their names. */
 type Sample = readonly [value: number, ...labels: string[]];

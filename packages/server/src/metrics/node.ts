@@ -1,18 +1,13 @@
-import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
-import {
-  membersOf,
-  type NodeId,
-  type Replica,
-  type ReplicaObserver,
-  type ReplicaStatus,
-} from "@quorate/node";
+import { membersOf, type NodeId } from "@quorate/core";
+import type { Replica, ReplicaObserver, ReplicaStatus } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
-import { addStoreMetrics } from "./store.ts";
+import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
+import type { RefusedClient } from "../http/door/connections.ts";
+import { version } from "../version.ts";
 import { EventCounters } from "./event-counters.ts";
 import { type FigureMetric, figureMetrics } from "./figures.ts";
-import type { RefusedClient } from "../http/door/connections.ts";
 import { observerOf } from "./observer.ts";
-import { version } from "../version.ts";
+import { addStoreMetrics } from "./store.ts";
 
 /** The part of a replica that metrics use. */
 export type MeasuredReplica = Pick<Replica<never, unknown>, "status" | "subscribe">;

@@ -1,5 +1,5 @@
+import type { ReplicaObserver } from "@quorate/runtime";
 import { Counter, Histogram, type Registry } from "prom-client";
-import type { ReplicaObserver } from "@quorate/node";
 
 /** From a tenth of a millisecond to ten seconds. */
 const secondsBuckets = [

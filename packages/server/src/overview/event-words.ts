@@ -1,12 +1,5 @@
-import {
-  type ConfState,
-  type LeadershipEnd,
-  type NodeId,
-  none,
-  type ReplicaEvent,
-  type ReportedEvent,
-  type Severity,
-} from "@quorate/node";
+import { type ConfState, type NodeId, none } from "@quorate/core";
+import type { LeadershipEnd, ReplicaEvent, ReportedEvent, Severity } from "@quorate/runtime";
 
 /** The longest text of an event, in characters. */
 export const eventTextLengthMax = 500;

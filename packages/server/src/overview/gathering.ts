@@ -1,4 +1,5 @@
-import type { Clock, NodeId, ReplicaStatus, Timer } from "@quorate/node";
+import type { NodeId } from "@quorate/core";
+import type { Clock, ReplicaStatus, Timer } from "@quorate/runtime";
 import { newestMembers, type Picture, pictureOf } from "./picture.ts";
 import type { MemberReport, ReportQuestion } from "./report.ts";
 import { type Ask, Source } from "./source.ts";

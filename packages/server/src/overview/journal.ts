@@ -1,13 +1,13 @@
 import { randomUUID } from "node:crypto";
+import type { NodeId } from "@quorate/core";
 import {
   type Clock,
   explain,
   type MemberView,
-  type NodeId,
   type ReplicaEvent,
   type ReplicaStatus,
   type ReportedEvent,
-} from "@quorate/node";
+} from "@quorate/runtime";
 import { version } from "../version.ts";
 import { reportedEventOf } from "./event-words.ts";
 import { LoadRing } from "./load.ts";

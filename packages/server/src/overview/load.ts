@@ -1,4 +1,4 @@
-import type { LoadSample } from "@quorate/node";
+import type { LoadSample } from "@quorate/runtime";
 
 /** How many seconds of load are kept. */
 export const sampleCountMax = 300;

@@ -1,12 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import {
-  type Companion,
-  type GroupUpdate,
-  type PeerContact,
-  RaftError,
-  type ReplicaEvent,
-} from "@quorate/node";
-import { ManualClock } from "@quorate/node/testing";
+import { RaftError } from "@quorate/core";
+import type { Companion, GroupUpdate, PeerContact, ReplicaEvent } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import { presenceIn } from "../../test/group-viewer.ts";
 import { confStateOf, MemoryReplica } from "../../test/memory-replica.ts";

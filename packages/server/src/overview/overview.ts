@@ -1,12 +1,12 @@
-import {
-  type Clock,
-  type Companion,
-  type CompanionHost,
-  NodeClock,
-  RaftError,
-  type ReplicaObserver,
-  type ReplicaStatus,
-} from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import { NodeClock } from "@quorate/node";
+import type {
+  Clock,
+  Companion,
+  CompanionHost,
+  ReplicaObserver,
+  ReplicaStatus,
+} from "@quorate/runtime";
 import { Gathering, type Viewer } from "./gathering.ts";
 import { Journal } from "./journal.ts";
 import {

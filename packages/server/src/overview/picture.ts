@@ -1,12 +1,12 @@
+import type { NodeId } from "@quorate/core";
 import {
   explainGroup,
   type GroupReport,
   type GroupUpdate,
   type MemberSilence,
   type MemberUpdate,
-  type NodeId,
   type ReplicaStatus,
-} from "@quorate/node";
+} from "@quorate/runtime";
 import type { ListedMember, MemberReport } from "./report.ts";
 import type { Source } from "./source.ts";
 import type { Trail } from "./trail.ts";

@@ -1,5 +1,6 @@
-import { RaftError, type ReplicaStatus } from "@quorate/node";
-import { ManualClock } from "@quorate/node/testing";
+import { RaftError } from "@quorate/core";
+import type { ReplicaStatus } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { MemoryReplica } from "../../test/memory-replica.ts";
 import { Journal } from "./journal.ts";

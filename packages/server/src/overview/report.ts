@@ -1,11 +1,11 @@
-import {
-  type Finding,
-  type LoadSample,
-  type MemberView,
-  RaftError,
-  type ReplicaStatus,
-  type ReportedEvent,
-} from "@quorate/node";
+import { RaftError } from "@quorate/core";
+import type {
+  Finding,
+  LoadSample,
+  MemberView,
+  ReplicaStatus,
+  ReportedEvent,
+} from "@quorate/runtime";
 import { eventTextLengthMax } from "./event-words.ts";
 import { sampleCountMax } from "./load.ts";
 import {

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/node";
+import { RaftError } from "@quorate/core";
 
 /** Returns a copy of a JSON value with only what its type has. Throws `malformed`, naming the field. */
 export type Shape<Value> = (value: unknown, name: string) => Value;

@@ -1,4 +1,5 @@
-import { type Clock, type MemberSilence, type NodeId, RaftError } from "@quorate/node";
+import { type NodeId, RaftError } from "@quorate/core";
+import type { Clock, MemberSilence } from "@quorate/runtime";
 import { decodeReport, encodeReportQuestion, type MemberReport } from "./report.ts";
 import { Trail } from "./trail.ts";
 

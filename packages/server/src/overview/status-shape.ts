@@ -1,4 +1,4 @@
-import type { MemberChangeWait, PeerContact, ReplicaStatus } from "@quorate/node";
+import type { MemberChangeWait, PeerContact, ReplicaStatus } from "@quorate/runtime";
 import {
   figure,
   flag,

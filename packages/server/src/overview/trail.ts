@@ -1,4 +1,4 @@
-import type { LoadSample, ReportedEvent } from "@quorate/node";
+import type { LoadSample, ReportedEvent } from "@quorate/runtime";
 import { sampleCountMax } from "./load.ts";
 import { Recent } from "./recent.ts";
 import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.ts";

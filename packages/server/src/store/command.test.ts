@@ -1,7 +1,7 @@
+import { keyBytesMax, valueBytesMax } from "@quorate/client/internal";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { keyBytesMax, valueBytesMax } from "../api/limits.ts";
-import { decodeCommand, encodeCommand, type Command } from "./command.ts";
+import { type Command, decodeCommand, encodeCommand } from "./command.ts";
 
 const bytes = (hex: string): Uint8Array =>
   new Uint8Array(Buffer.from(hex.replaceAll(" ", ""), "hex"));

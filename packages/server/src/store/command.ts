@@ -1,10 +1,10 @@
+import { givenBytes } from "@quorate/client/internal";
 import {
   decodePlainCommand,
   encodePlainCommand,
   type NoCommand,
   type PlainCommand,
 } from "@quorate/store";
-import { givenBytes } from "../api/given-bytes.ts";
 
 /** A put or a delete, which every format of the store has. FORMAT.md of `@quorate/store` has its bytes. */
 export type Command = PlainCommand;

@@ -1,8 +1,8 @@
+import { type Entry, RaftError } from "@quorate/core";
 import fc from "fast-check";
-import { RaftError, type Entry } from "@quorate/node";
 import { expect, test } from "vitest";
-import { encodeCommand } from "./command.ts";
 import { decodeResult } from "./command-result.ts";
+import { encodeCommand } from "./command.ts";
 import { KvStore } from "./kv-store.ts";
 
 const key = (text: string): Uint8Array => Buffer.from(text);

@@ -1,6 +1,7 @@
-import type { Entry, MemorySnapshots, StateMachine } from "@quorate/node";
+import { givenBytes } from "@quorate/client/internal";
+import type { Entry } from "@quorate/core";
+import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { type KvAnswer, type KvQuery, StoreMachine } from "@quorate/store";
-import { givenBytes } from "../api/given-bytes.ts";
 
 /**
  * The store as a bare state machine, which puts, gets and deletes single keys, and does all its work at once.

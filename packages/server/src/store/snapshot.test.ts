@@ -1,10 +1,10 @@
+import { keyBytesMax, valueBytesMax } from "@quorate/client/internal";
+import { RaftError } from "@quorate/core";
 import fc from "fast-check";
-import { RaftError } from "@quorate/node";
 import { expect, test } from "vitest";
-import { keyBytesMax, valueBytesMax } from "../api/limits.ts";
 import { encodeCommand } from "./command.ts";
 import { KvStore } from "./kv-store.ts";
-import { SnapshotDecoder, type KvRecord } from "./snapshot.ts";
+import { type KvRecord, SnapshotDecoder } from "./snapshot.ts";
 
 const record = (name: string, value: Uint8Array, modifiedIndex = 1): KvRecord => ({
   name,

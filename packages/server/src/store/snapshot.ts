@@ -1,5 +1,5 @@
-import { RaftError, type LogIndex } from "@quorate/node";
-import { keyBytesMax, valueBytesMax } from "../api/limits.ts";
+import { keyBytesMax, valueBytesMax } from "@quorate/client/internal";
+import { type LogIndex, RaftError } from "@quorate/core";
 
 const headBytes = 14;
 const endBytes = 10;

@@ -59,7 +59,11 @@ export class OnceProposer {
   }
 
   /** Proposes `command` under a name by which the caller can repeat it. */
-  async named(command: Uint8Array, name: Idempotency, deadline: CallDeadline): Promise<AppliedOnce> {
+  async named(
+    command: Uint8Array,
+    name: Idempotency,
+    deadline: CallDeadline,
+  ): Promise<AppliedOnce> {
     const stamp = Math.max(0, Math.floor(this.#group.clock.wall()));
     const bytes = encodeSessionCommand(
       name.kind === "once"

@@ -1,10 +1,10 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
-import { type RaftError, WatchedFiles } from "@quorate/node";
-import { ApiError } from "../../api/error.ts";
+import { ApiError } from "@quorate/client";
+import { decodeText, methodOf } from "@quorate/client/internal";
+import type { RaftError } from "@quorate/core";
+import { WatchedFiles } from "@quorate/node";
 import { checkHost } from "./host.ts";
-import { decodeText } from "../../api/text.ts";
-import { methodOf } from "../../api/request.ts";
 import { parseTokens, TokenSet } from "./tokens.ts";
 
 /** What a request must present to be served. */

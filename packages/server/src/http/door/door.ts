@@ -1,9 +1,9 @@
 import type { ServerResponse } from "node:http";
-import { ApiError } from "../../api/error.ts";
-import { clientAddressOf } from "./client-address.ts";
+import { ApiError } from "@quorate/client";
+import { resourceOf, splitTarget } from "@quorate/client/internal";
 import type { HttpAccess } from "./access.ts";
+import { clientAddressOf } from "./client-address.ts";
 import type { ConnectionLimits } from "./connections.ts";
-import { resourceOf, splitTarget } from "../../api/request.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
 /** How much is accepted. Every limit has a default. */

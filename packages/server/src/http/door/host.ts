@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { isAtLoopback, siteNameIn } from "@quorate/node/clients";
-import { ApiError } from "../../api/error.ts";
+import { ApiError } from "@quorate/client";
+import { isAtLoopback, siteNameIn } from "@quorate/node";
 
 /** Throws `forbidden` for a request to this very machine under a name that may be a website's. */
 export function checkHost({ headers, socket }: IncomingMessage): void {

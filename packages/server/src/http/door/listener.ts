@@ -7,13 +7,9 @@ import {
 } from "node:http";
 import { createServer as createSecureServer, type Server as SecureServer } from "node:https";
 import { type AddressInfo, createServer as createNetServer, Server as NetServer } from "node:net";
-import {
-  TlsCredentials,
-  type TlsChange,
-  type TlsSource,
-  type UsedCertificate,
-} from "@quorate/node";
-import { ApiError } from "../../api/error.ts";
+import { ApiError } from "@quorate/client";
+import { type TlsChange, TlsCredentials, type TlsSource } from "@quorate/node";
+import type { UsedCertificate } from "@quorate/runtime";
 
 /** How to secure the HTTP interface. With a `ca`, clients must present a certificate issued by it. */
 export interface HttpTlsOptions extends TlsSource {

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
-import { commonNameOf } from "@quorate/node/clients";
+import { commonNameOf } from "@quorate/node";
 import type { ByteString } from "@quorate/store";
 
 /** How a request says which of the store's users makes it. */

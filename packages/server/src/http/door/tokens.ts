@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { RaftError } from "@quorate/node/clients";
+import { RaftError } from "@quorate/core";
 
 /** A token, and what it allows. */
 export interface Token {

@@ -1,5 +1,6 @@
+import { type Store, storeOn, type Tenure } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { type Store, storeOn, type StorePlatform, type Tenure } from "@quorate/store";
+import type { StorePlatform } from "@quorate/store";
 import { judgeLeftovers, LockJudge } from "../judges/locks.ts";
 import type { Key } from "../model/state.ts";
 import { type Client, outcomeOf } from "./client.ts";

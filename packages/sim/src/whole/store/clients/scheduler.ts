@@ -1,12 +1,7 @@
+import { type JobOptions, type JobRun, storeOn } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
-import {
-  byteStringOf,
-  type JobOptions,
-  type JobPlatform,
-  type JobRun,
-  storeOn,
-} from "@quorate/store";
+import { byteStringOf, type JobPlatform } from "@quorate/store";
 import { JobJudge } from "../judges/jobs.ts";
 import type { Key } from "../model/state.ts";
 import type { Client } from "./client.ts";

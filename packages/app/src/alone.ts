@@ -1,0 +1,61 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { RaftError } from "@quorate/core";
+import { openInDirectory, openOnDisk, type StartOptions } from "@quorate/node";
+import { type AbortSignalLike, checkWanted, type Network, type Replica } from "@quorate/runtime";
+import { MemoryDisk } from "@quorate/wal/testing";
+
+const noNetwork: Network = {
+  open: () => Promise.resolve(),
+  send: () => false,
+  setPeers() {},
+  setRemoved() {},
+  close: () => Promise.resolve(),
+};
+
+/** Starts a group of one that opens no port: in `dataDir`, or without one in memory. */
+export async function startAlone<Query, Answer>(
+  dataDir: string | undefined,
+  options: Omit<StartOptions<Query, Answer>, "cluster" | "dataDir">,
+): Promise<Replica<Query, Answer>> {
+  for (const name of ["join", "listen", "advertise", "tls"] as const) {
+    if (options[name] === undefined || options[name] === false) continue;
+    throw new RaftError("invalid_options", `${name} needs cluster: without it, no port is opened`);
+  }
+  const { id, clusterId = "default", onFlightRecord = () => {} } = options;
+  const alone = { ...options, clusterId, voters: [id], network: noNetwork };
+  const replica = await (dataDir === undefined
+    ? openOnDisk(new MemoryDisk(), { segmentBytes: 256 * 1024, reserveBytes: 0, ...alone })
+    : openInDirectory(dataDir, onFlightRecord, alone));
+  try {
+    await checkAlone(replica, options.signal);
+  } catch (error) {
+    await replica.close();
+    throw error;
+  }
+  // A new member could never be reached, and would stay as a learner.
+  Object.assign(replica.members, { add: refuse, replace: refuse, set: refuse, change: refuse });
+  return replica;
+}
+
+function refuse(): Promise<never> {
+  const message = "this store has no port: open it with id and cluster to change its members";
+  return Promise.reject(new RaftError("invalid_change", message));
+}
+
+/** Waits until the log is applied, which needs no other node, and refuses it if it has other members. */
+async function checkAlone(
+  replica: Pick<Replica<never, unknown>, "status" | "members">,
+  signal: AbortSignalLike | undefined,
+): Promise<void> {
+  let status = replica.status();
+  const { commitIndex } = status;
+  while (status.appliedIndex < commitIndex && status.state === "running") {
+    await sleep(2);
+    checkWanted(signal);
+    status = replica.status();
+  }
+  const ids = replica.members.list().members.map(({ id }) => id);
+  if (ids.length === 1) return;
+  const message = `dataDir belongs to a group with the members [${ids.join(", ")}]: give id and cluster`;
+  throw new RaftError("invalid_options", message);
+}

@@ -1,0 +1,117 @@
+import { hostname, networkInterfaces } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connectStore } from "@quorate/client";
+import type { Store } from "@quorate/coordinate";
+import { RaftError } from "@quorate/core";
+import { parseAddress, type RefusedConnection } from "@quorate/node";
+import { parseTokens } from "@quorate/server/internal";
+import { contentOf, planOf, type Seat, type StorePlan } from "./environment.ts";
+import { type MemberStore, openStore } from "./open-store.ts";
+import { misconfigured } from "./seats.ts";
+
+/** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
+const seatWaitMs = 30_000;
+
+let opening: Promise<Store> | undefined;
+
+/**
+ * The store that the environment names: a member with `QUORATE_CLUSTER`, otherwise a client with
+ * `QUORATE_ENDPOINTS`. All calls return the same one, until it is closed. Rejects as `openStore` does: with
+ * `invalid_options` if neither is set, and with `locked` if other processes are all this machine's members.
+ */
+export async function defaultStore(): Promise<Store> {
+  for (const endMs = performance.now() + seatWaitMs; ; await sleep(250)) {
+    try {
+      return await tryDefaultStore();
+    } catch (error) {
+      if (!isLocked(error) || performance.now() > endMs) throw error;
+    }
+  }
+}
+
+/** The same without waiting for a directory. If the variables are wrong, it throws instead of rejecting. */
+export function tryDefaultStore(): Promise<Store> {
+  if (opening !== undefined) return opening;
+  const here = {
+    variables: process.env,
+    hostname: hostname(),
+    get addresses(): string[] {
+      return Object.values(networkInterfaces()).flatMap((all = []) =>
+        all.map((one) => one.address),
+      );
+    },
+  };
+  opening = open(planOf(here)).then(
+    (store) => beforeClose(store, () => (opening = undefined)),
+    (error: unknown) => {
+      opening = undefined;
+      throw error;
+    },
+  );
+  return opening;
+}
+
+/** Whether `error` says that another process has the directory. */
+export function isLocked(error: unknown): boolean {
+  return error instanceof RaftError && error.code === "locked";
+}
+
+async function open(plan: StorePlan): Promise<Store> {
+  const { tokenFile } = plan;
+  if ("client" in plan) {
+    if (tokenFile === undefined) return connectStore(plan.client);
+    const tokens = parseTokens(contentOf("TOKEN_FILE", tokenFile) ?? "", tokenFile);
+    const token = tokens.find(({ isReadOnly }) => !isReadOnly) ?? tokens[0];
+    return connectStore({ ...plan.client, token: token?.text });
+  }
+  for (const seat of plan.seats) {
+    try {
+      return await served(await take(seat), seat, tokenFile);
+    } catch (error) {
+      if (!isLocked(error)) throw error;
+    }
+  }
+  const directories = plan.seats.map(({ options }) => options.dataDir).join(", ");
+  throw new RaftError(
+    "locked",
+    `other processes use ${directories}: QUORATE_CLUSTER needs an address for each process`,
+  );
+}
+
+async function take({ options, isFounderAmongOthers }: Seat): Promise<MemberStore> {
+  const store = await openStore({ ...options, onRefused });
+  if (!isFounderAmongOthers || store.replica.members.list().members.length !== 1) return store;
+  // It would go on alone, beside a new group of the others, and both would run every job.
+  await store.close();
+  throw misconfigured(
+    `${options.dataDir} belongs to a group of one, but QUORATE_CLUSTER has more: stop all instances and ` +
+      "delete their data to begin anew, or list the new ids in QUORATE_JOIN and add them as members",
+  );
+}
+
+function onRefused({ address, error }: RefusedConnection): void {
+  process.emitWarning(`the connection with ${address} was refused: ${error.message}`, "Quorate");
+}
+
+async function served(store: MemberStore, { http }: Seat, tokenFile?: string): Promise<Store> {
+  if (http === undefined) return store;
+  try {
+    const { httpServerOf } = await import("./http.ts");
+    const server = httpServerOf(store, tokenFile);
+    beforeClose(store, () => server.close());
+    const { host, port } = parseAddress(http);
+    await server.listen(host, port);
+    return store;
+  } catch (error) {
+    await store.close();
+    throw misconfigured(`cannot serve at QUORATE_HTTP, ${http}: ${String(error)}`);
+  }
+}
+
+/** Every view of a store ends by closing `raw`. */
+function beforeClose(store: Store, end: () => unknown): Store {
+  const close = store.raw.close.bind(store.raw);
+  let closing: Promise<void> | undefined;
+  store.raw.close = () => (closing ??= Promise.resolve(end()).then(close, close));
+  return store;
+}

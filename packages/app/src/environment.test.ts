@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+import { planOf, type StorePlan } from "./environment.ts";
+
+function plan(line: string, hostname = "app-1"): StorePlan {
+  const pairs = [...line.matchAll(/(\w+)=(\S*)/g)].map(
+    ([, name, value]) => [`QUORATE_${name}`, value] as const,
+  );
+  return planOf({ variables: Object.fromEntries(pairs), hostname, addresses: ["192.0.2.3"] });
+}
+
+test.for([
+  ["CLUSTER=127.0.0.1:1,localhost:2,[::1]:3", [1, 2, 3]],
+  ["CLUSTER=127.0.0.1:1,127.0.0.1:2 ID=2", [2]],
+  ["CLUSTER=app-0.peers:1,app-1.peers:1,app-10.peers:1 INSECURE=1", [2]],
+  ["CLUSTER=app-0:1,4=APP-1:1,app-2:1 INSECURE=1", [4]],
+  ["CLUSTER=192.0.2.1:1,192.0.2.2:1,192.0.2.3:1 INSECURE=1", [3]],
+] as const)("with %s, a process on app-1 may be %j", ([line, ids]) => {
+  expect(plan(line)).toMatchObject({ seats: ids.map((id) => ({ options: { id } })) });
+});
+
+test("a member finds its own certificate, and whether it joins", () => {
+  const line =
+    "CLUSTER=a:1,4=b:1 JOIN=4 PEER_TLS_CA=ca PEER_TLS_CERT={id}.pem PEER_TLS_KEY={id}.key";
+  expect(plan(line, "b.example")).toMatchObject({
+    seats: [{ options: { join: true, tls: { cert: { file: "4.pem" } } } }],
+  });
+});
+
+test.for([
+  ["CLUSTER= ID=1", /do not know one another/],
+  ["CLUSTER=3", /must be HOST:PORT/],
+  ["CLUSTER=a:1,1=b:1", /twice/],
+  ["CLUSTER=a:1,b:1", /cannot tell/],
+  ["CLUSTER=app-1.east:1,app-1.west:1", /cannot tell/],
+  ["CLUSTER=a:1,b:1 ID=0", /one of 1, 2/],
+  ["CLUSTER=app-1:1 INSECURE=0", /anyone who can reach/],
+  ["CLUSTER=localhost:1 LISTEN=0.0.0.0:1", /anyone who can reach/],
+  ["CLUSTER=localhost:1 HTTP=0.0.0.0:2", /QUORATE_TOKEN_FILE/],
+  ["CLUSTER=localhost:1 PEER_TLS_CA=ca", /together/],
+  ["CLUSTER=localhost:1 JOIN=true", /QUORATE_JOIN/],
+] as const)("%s is refused", ([line, message]) => {
+  expect(() => plan(line)).toThrow(message);
+});

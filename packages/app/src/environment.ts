@@ -1,0 +1,103 @@
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import type { ConnectStoreOptions } from "@quorate/client";
+import { isLoopback, userIn } from "@quorate/client/internal";
+import type { NodeId } from "@quorate/core";
+import type { OpenStoreOptions } from "./open-store.ts";
+import {
+  clusterOf,
+  hostIn,
+  listed,
+  misconfigured,
+  seatsOf,
+  type Surroundings,
+  variable,
+} from "./seats.ts";
+
+/** How to be one member. */
+export interface Seat {
+  readonly options: OpenStoreOptions & { readonly dataDir: string };
+  readonly isFounderAmongOthers: boolean;
+  /** Where it serves clients. */
+  readonly http: string | undefined;
+}
+
+/** How a process gets to its store: as the first member whose directory is free, or as a client. */
+export type StorePlan = { readonly tokenFile: string | undefined } & (
+  | { readonly seats: readonly Seat[] }
+  | { readonly client: ConnectStoreOptions }
+);
+
+/** What the variables ask for. Throws `invalid_options`, also if there are none. */
+export function planOf(here: Surroundings): StorePlan {
+  const tokenFile = variable(here, "TOKEN_FILE");
+  const cluster = clusterOf(here);
+  if (cluster.size > 0) {
+    return { tokenFile, seats: seatsOf(here, cluster).map((id) => seatOf(here, cluster, id)) };
+  }
+  const endpoints = listed(here, "ENDPOINTS");
+  if (endpoints.length === 0) {
+    throw misconfigured(
+      "the instances of this program do not know one another. Give them all the same list, such as " +
+        "QUORATE_CLUSTER=127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003 for three on one machine, or " +
+        "QUORATE_CLUSTER=127.0.0.1:7001 for a single one; or set QUORATE_ENDPOINTS to the URLs of a group",
+    );
+  }
+  const [ca, cert, key] = ["CA", "CERT", "KEY"].map((name) =>
+    contentOf(name, variable(here, name)),
+  );
+  const name = variable(here, "USER");
+  const user = name === undefined ? undefined : userIn(name, here.variables["QUORATE_PASSWORD"]);
+  if (name !== undefined && user === undefined) {
+    throw misconfigured("QUORATE_USER needs QUORATE_PASSWORD");
+  }
+  return {
+    tokenFile,
+    client: { endpoints, token: variable(here, "TOKEN"), user, tls: { ca, cert, key } },
+  };
+}
+
+/** The text of the file that `QUORATE_name` names. Throws `invalid_options`. */
+export function contentOf(name: string, path: string | undefined): string | undefined {
+  try {
+    return path === undefined ? undefined : readFileSync(path, "utf8");
+  } catch (error) {
+    throw misconfigured(`cannot read QUORATE_${name}: ${String(error)}`);
+  }
+}
+
+function seatOf(here: Surroundings, cluster: ReadonlyMap<NodeId, string>, id: NodeId): Seat {
+  const own = (name: string): string | undefined =>
+    variable(here, name)?.replaceAll("{id}", `${id}`);
+  const [ca, cert, key] = ["CA", "CERT", "KEY"].map((name) => own(`PEER_TLS_${name}`));
+  const tls =
+    ca && cert && key ? { ca: { file: ca }, cert: { file: cert }, key: { file: key } } : undefined;
+  const all = "QUORATE_PEER_TLS_CA, QUORATE_PEER_TLS_CERT and QUORATE_PEER_TLS_KEY";
+  if (tls === undefined && (ca ?? cert ?? key) !== undefined) {
+    throw misconfigured(`${all} must be set together`);
+  }
+  const guard = (name: string, address: string | undefined, lack: string | false): void => {
+    if (address === undefined || isLoopback(hostIn(name, address))) return;
+    if (lack === false || own("INSECURE") === "1") return;
+    throw misconfigured(
+      `anyone who can reach ${address} could change the store: set ${lack}, or on a network that ` +
+        "you trust QUORATE_INSECURE=1",
+    );
+  };
+  const [listen, http] = [own("LISTEN"), own("HTTP")];
+  guard("LISTEN", listen ?? cluster.get(id), tls === undefined && all);
+  guard("HTTP", http, own("TOKEN_FILE") === undefined && "QUORATE_TOKEN_FILE");
+  const joining = listed(here, "JOIN").map(Number);
+  if (!joining.every((one) => cluster.has(one))) {
+    throw misconfigured("QUORATE_JOIN must list the ids in QUORATE_CLUSTER that were added later");
+  }
+  const dataDir = resolve(own("DATA_DIR") ?? "quorate-data", `${id}`);
+  const clusterId = own("CLUSTER_ID") ?? "default";
+  const join = joining.includes(id);
+  const isFounderAmongOthers = !join && cluster.size - joining.length > 1;
+  return {
+    http,
+    isFounderAmongOthers,
+    options: { id, cluster, clusterId, dataDir, listen, tls, join },
+  };
+}

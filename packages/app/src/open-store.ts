@@ -1,0 +1,125 @@
+import type { Store } from "@quorate/coordinate";
+import { type NodeId, RaftError, shown } from "@quorate/core";
+import { heapBytesMax, NodeClock, type StartOptions, startReplica, storeOver } from "@quorate/node";
+import { checkWanted, type Replica } from "@quorate/runtime";
+import {
+  type HistoryLimits,
+  type KvAnswer,
+  type KvQuery,
+  StoreMember,
+  type StoreStatus,
+} from "@quorate/store";
+import { startAlone } from "./alone.ts";
+
+type ReplicaSettings = StartOptions<KvQuery, KvAnswer>;
+
+/** The options of `openStore`, wherever its data is. */
+export interface StoreSettings extends Omit<
+  ReplicaSettings,
+  "id" | "cluster" | "dataDir" | "stateMachine" | "companion"
+> {
+  /** The id of this member, which `cluster` needs. @default 1 */
+  readonly id?: NodeId | undefined;
+  /** The address of each member, as for `startReplica`. @default a group of one that opens no port */
+  readonly cluster?: ReplicaSettings["cluster"] | undefined;
+  /** How much history the group keeps for watches and older reads; the same on every member. */
+  readonly history?: Partial<HistoryLimits> | undefined;
+  /** The newest format that this member agrees to, during an upgrade. @default the newest that it knows */
+  readonly formatMax?: number | undefined;
+}
+
+/** The options of `openStore`: those of `startReplica`, and the store's own. */
+export type OpenStoreOptions = StoreSettings &
+  (
+    | (Pick<ReplicaSettings, "dataDir"> & { readonly inMemory?: false | undefined })
+    | {
+        /** For tests: a group of one without files, whose data is gone once it is closed. */
+        readonly inMemory: true;
+        readonly dataDir?: undefined;
+        readonly cluster?: undefined;
+      }
+  );
+
+/** The store of a member of the group. */
+export interface MemberStore extends Store {
+  /** The same store in terms of bytes, which `createHttpServer` can serve. */
+  readonly raw: StoreMember;
+  /** For members, leadership, snapshots and events. */
+  readonly replica: Replica<KvQuery, KvAnswer>;
+  /** The revision, the numbers of keys, leases and watches, and the format, as this member knows them. */
+  status(): StoreStatus;
+}
+
+/** The part of the heap that keys may take. V8 needs some of it to work, and gives up without it. */
+const heapShare = 0.8;
+
+/**
+ * Opens a store in this process: a member of `cluster`, or without that a group of one. Calls wait for a
+ * leader. Rejects as `startReplica` does.
+ *
+ * @example
+ * ```ts
+ * import { openStore } from "quorate";
+ *
+ * const store = await openStore({ dataDir: "data" });
+ * const { value } = await store.update("starts", (n = 0) => n + 1);
+ * console.log(value);
+ * await store.close();
+ * ```
+ */
+export async function openStore(options: OpenStoreOptions): Promise<MemberStore> {
+  const flaw = flawOf(options);
+  if (flaw !== undefined) throw new RaftError("invalid_options", flaw);
+  const { id = 1, cluster, dataDir, history, formatMax, callTimeoutMs, isMemoryFull } = options;
+  const member = new StoreMember({ clock: new NodeClock(), history, formatMax, callTimeoutMs });
+  const objectBytesMax = heapBytesMax() * heapShare;
+  const settings = {
+    leadsAlone: true,
+    ...options,
+    id,
+    isMemoryFull: isMemoryFull ?? (() => member.machine.objectBytes > objectBytesMax),
+    stateMachine: member.stateMachine,
+    companion: member.companion,
+  };
+  try {
+    const replica = await (cluster === undefined
+      ? startAlone(dataDir, settings)
+      : startReplica({ ...settings, cluster, dataDir }));
+    // The member knows only the replica within, which does not release the directory.
+    member.close = () => replica.close();
+    if (cluster === undefined && formatMax !== 1) {
+      // So that its status and local reads are current. If it cannot lead, its calls will say why.
+      await member.range({ key: "\0" }, { signal: options.signal }).catch(() => {});
+      checkWanted(options.signal);
+    }
+    return Object.assign(storeOver(member), {
+      raw: member,
+      replica,
+      status: () => member.status(),
+    });
+  } catch (error) {
+    await member.close();
+    throw error;
+  }
+}
+
+function flawOf(options: OpenStoreOptions): string | undefined {
+  if (typeof options !== "object" || options === null) {
+    return `options must be an object, such as { dataDir: "data" }: got ${shown(options)}`;
+  }
+  const { id, cluster, dataDir, inMemory } = options;
+  if (inMemory === true) {
+    if (dataDir !== undefined) return "give dataDir or inMemory, not both";
+    if (cluster !== undefined) {
+      return "a member of a cluster must remember its votes: give dataDir, not inMemory";
+    }
+  } else if (typeof dataDir !== "string" || dataDir === "") {
+    return `dataDir must name a directory, unless a test says inMemory: true: got ${shown(dataDir)}`;
+  }
+  if (cluster !== undefined && id === undefined) {
+    return "id must say which member of cluster this is";
+  }
+  return "stateMachine" in options
+    ? "a store has its own stateMachine: use startReplica for yours"
+    : undefined;
+}

@@ -1,0 +1,122 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { connectStore } from "@quorate/client";
+import { freePorts } from "@quorate/node";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { runHere } from "../../cli/test/run-here.ts";
+import { until } from "../../node/test/until.ts";
+import { defaultStore } from "../src/default-store.ts";
+import { schedule } from "../src/schedule.ts";
+
+const examples = "../../../../examples/services/dist";
+
+/** Sets the variables for a group on this machine, and starts programs with them. */
+async function machine(size = 3) {
+  const [port = 0, ...ports] = await freePorts(4);
+  const addresses = ports.map((each) => `127.0.0.1:${each}`);
+  const directory = await mkdtemp(join(tmpdir(), "quorate-jobs-"));
+  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("QUORATE_CLUSTER", addresses.slice(0, size).join());
+  vi.stubEnv("QUORATE_DATA_DIR", directory);
+  const all: { output: string }[] = [];
+  const start = (path: string, variables: Record<string, string> = {}, ...args: string[]) => {
+    const program = fileURLToPath(new URL(path, import.meta.url));
+    const child = spawn(process.execPath, [program, ...args], {
+      env: { ...process.env, ...variables },
+    });
+    const started = { child, output: "", closed: once(child, "close") };
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on("data", (bytes: Buffer) => (started.output += bytes.toString()));
+    }
+    onTestFinished(async () => {
+      child.kill("SIGKILL");
+      await started.closed;
+    });
+    all.push(started);
+    return started;
+  };
+  const numbers = (pattern = /report (\d+)/g): number[] =>
+    all.flatMap(({ output }) => [...output.matchAll(pattern)].map((match) => Number(match[1])));
+  return { port, url: `http://127.0.0.1:${port}`, addresses, start, numbers };
+}
+
+test("three with clocks 30 s apart start each slot once, and retry that of a killed one", async () => {
+  const { port, url, start, numbers } = await machine();
+  const right = start("scheduler.mjs", { TZ: "UTC" }, "0");
+  const ahead = start("scheduler.mjs", { TZ: "Asia/Kolkata" }, "30000");
+  start("scheduler.mjs", { TZ: "America/New_York", QUORATE_HTTP: `127.0.0.1:${port}` }, "-30000");
+  const store = await connectStore({ endpoints: [url], timeoutMs: 30_000 });
+  onTestFinished(() => store.close());
+  await until("all three take part", async () => (await store.jobs())[0]?.processes.length === 3);
+  const since = Date.now();
+  await until("the middle clock rules", () => numbers().some((slot) => slot > since));
+  right.child.kill("SIGUSR2");
+  await until("a run hangs", () => right.output.includes("hangs"), 60_000);
+  right.child.kill("SIGKILL");
+  const [hung = 0] = numbers(/(\d+) hangs/g);
+  await until("another retries it", () => numbers(/retry (\d+)/g).includes(hung));
+  start("scheduler.mjs", {}, "0");
+  const later = [1, 2, 3, 4].map((second) => hung + second * 1000);
+  await until("no later slot is left out", () => later.every((slot) => numbers().includes(slot)));
+  expect(numbers(), ahead.output).toEqual([...new Set(numbers())]);
+  const { stdout } = await runHere(["jobs", "--endpoints", url]);
+  expect(stdout).toMatch(/^report: (\* ){6}\(UTC\)\n[^]*succeeded on .*: "done"\n[^]*next +20/);
+  const json = await runHere(["jobs", "--json", "--endpoints", url]);
+  expect(JSON.parse(json.stdout)).toMatchObject({ name: "report", last: { result: "done" } });
+});
+
+test("a client runs jobs too, and the data of a group of one is refused to a larger one", async () => {
+  const { port, url, addresses, start, numbers } = await machine(1);
+  vi.stubEnv("QUORATE_HTTP", `127.0.0.1:${port}`);
+  const store = await defaultStore();
+  onTestFinished(() => store.close());
+  expect(await defaultStore()).toBe(store);
+  start("scheduler.mjs", { QUORATE_CLUSTER: "", QUORATE_ENDPOINTS: url }, "0");
+  await until("the client runs a slot", () => numbers().length > 0);
+  await store.close();
+  vi.stubEnv("QUORATE_CLUSTER", addresses.join());
+  await expect(defaultStore()).rejects.toThrow(/belongs to a group of one/);
+});
+
+test("schedule throws at once if it is called wrongly, or no group is named", async () => {
+  await machine(0);
+  vi.stubEnv("QUORATE_ENDPOINTS", "");
+  const call = schedule as (...args: unknown[]) => unknown;
+  expect(() => call("* * * * *", () => {})).toThrow(/a name and a function/);
+  expect(() => call("* * * * *", "a", () => {}, { noOverlap: true })).toThrow(/overlap/);
+  expect(() => call("* * * * *", "a", () => {})).toThrow(/QUORATE_CLUSTER=/);
+});
+
+test.for(["fastify", "nest"])("the %s example reports once, and ends in order", async (name) => {
+  const { start, numbers } = await machine();
+  const all = [1, 2, 3].map(() => start(`${examples}/${name}.js`, { PORT: "0" }));
+  await until("a report", () => numbers().length > 0);
+  const reporter = all.find(({ output }) => /report \d/.test(output));
+  reporter?.child.kill("SIGTERM");
+  await reporter?.closed;
+  const count = numbers().length;
+  await until("the others go on", () => numbers().length > count);
+  expect(numbers()).toEqual([...new Set(numbers())]);
+});
+
+test("the workers of the API example share a limit, also with one that replaces a killed one", async () => {
+  const { port, url, start, numbers } = await machine();
+  start(`${examples}/api.js`, { PORT: `${port}`, WINDOW: "0 0 0 1 1 * 2999" });
+  const workers = (): number[] => numbers(/(\d+) listens/g);
+  const ask = async (path = "", init: RequestInit = {}): Promise<number> =>
+    (await fetch(url + path, { ...init, headers: { connection: "close" } })).status;
+  await until("three listen", () => workers().length === 3);
+  await until(
+    "the limit is set",
+    async () => (await ask("/limit", { method: "PUT", body: "4" })) === 200,
+  );
+  expect([await ask(), await ask(), await ask()]).toEqual([200, 200, 200]);
+  for (const pid of workers().slice(0, 1)) process.kill(pid, "SIGKILL");
+  await until("another listens", () => workers().length === 4);
+  expect([await ask(), await ask(), await ask()]).toEqual([200, 429, 429]);
+});

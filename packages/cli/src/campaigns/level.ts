@@ -1,0 +1,111 @@
+import {
+  coverageKinds,
+  isWholeScenario,
+  nameFailure,
+  type Observer,
+  parseScenario,
+  type Plan,
+  play,
+  playWhole,
+  shrink,
+  shrinkWhole,
+  simulate,
+  simulateWhole,
+  storeCoverageKinds,
+  wholeCoverageKinds,
+  wholeServiceOf,
+} from "@quorate/sim";
+import { CommandError } from "../shell/exit-status.ts";
+import type { Level, Subject } from "./settings.ts";
+import type { TraceFiles } from "./trace-files.ts";
+
+/** The result of one run. */
+export interface RunReport {
+  readonly hash: string;
+  readonly eventCount: number;
+  /** Simulated time, in ticks. */
+  readonly tickCount: number;
+  /** How often each fault and each event occurred. */
+  readonly coverage: ReadonlyMap<string, number>;
+}
+
+/** Receives the details of a run. */
+export interface Viewer {
+  /** Called with every line of the readable trace. */
+  readonly writer?: ((line: string) => void) | undefined;
+  /** The files for the events of a core-level run. */
+  readonly files?: TraceFiles | undefined;
+}
+
+/** How a scenario ended. */
+export interface ScenarioEnd {
+  /** The name of the failure, or "holds". */
+  readonly outcome: string;
+  /** The expected outcome, according to the scenario. */
+  readonly expect: string;
+  /** What went wrong, in full. */
+  readonly message: string | undefined;
+}
+
+/** What one seed of a campaign simulates. */
+export function subjectOf({ level, service }: Subject, seed: number): Subject {
+  return level === "core" ? { level } : { level, service: service ?? wholeServiceOf(seed) };
+}
+
+/**
+ * Runs one seed. Throws if the run fails, and throws a `CommandError` if there is a problem with the files
+ * of its viewer.
+ */
+export async function runSeed(
+  subject: Subject,
+  seed: number,
+  viewer: Viewer = {},
+): Promise<RunReport> {
+  const { writer, files } = viewer;
+  const { level, service } = subjectOf(subject, seed);
+  if (level === "whole") return simulateWhole(seed, { writer, service });
+  const observe = files && (({ options }: Plan): readonly Observer[] => files.observers(options));
+  try {
+    return simulate(seed, { writer, observe, raft: files?.raft });
+  } catch (error) {
+    // A full disk does not make the seed a failure.
+    throw error instanceof Error && error.cause instanceof CommandError ? error.cause : error;
+  }
+}
+
+/** The smallest scenario in which a failed seed still fails, as text; undefined if none was found. */
+export async function shrinkSeed(subject: Subject, seed: number): Promise<string | undefined> {
+  const { level, service } = subjectOf(subject, seed);
+  return level === "core" ? (await shrink(seed))?.text : shrinkWhole(seed, undefined, service);
+}
+
+/** The level of a scenario. */
+export function levelOf(text: string): Level {
+  return isWholeScenario(text) ? "whole" : "core";
+}
+
+/**
+ * Plays a scenario of either level. Throws `ScenarioError` for an invalid text, and a `CommandError` if
+ * there is a problem with the files of its viewer.
+ */
+export async function playText(text: string, viewer: Viewer = {}): Promise<ScenarioEnd> {
+  if (levelOf(text) === "whole") {
+    const { outcome, expect, failure } = await playWhole(text, { writer: viewer.writer });
+    return { outcome, expect, message: failure?.message };
+  }
+  const scenario = parseScenario(text);
+  const { writer, files } = viewer;
+  const { error } = play(scenario, { writer, observers: files?.observers(scenario.cast.raft) });
+  const { expect } = scenario;
+  if (error instanceof CommandError) throw error;
+  if (error === undefined) return { outcome: "holds", expect, message: undefined };
+  const message = error instanceof Error ? error.message : nameFailure(error);
+  return { outcome: nameFailure(error), expect, message };
+}
+
+/** Everything that must have occurred in a range of runs on this level for their success to mean anything. */
+export function kindsOf({ level, service }: Subject): readonly string[] {
+  if (level === "core") return coverageKinds;
+  if (service === undefined) return [...new Set([...wholeCoverageKinds, ...storeCoverageKinds])];
+  return service === "store" ? storeCoverageKinds : wholeCoverageKinds;
+}

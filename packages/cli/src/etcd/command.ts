@@ -1,0 +1,62 @@
+import { version } from "@quorate/server/internal";
+import type { Command } from "commander";
+import { exitStatus } from "../shell/exit-status.ts";
+import { usedFlags } from "./flags.ts";
+import { parseFlags, withVariables } from "./given.ts";
+import { Values } from "./values.ts";
+
+/** Adds the command to the help. It has etcd's syntax, so `runEtcd` reads its command line. */
+export function addEtcd(program: Command): void {
+  program
+    .command("etcd")
+    .description("run one node, with the flags of etcd")
+    .configureHelp({ formatHelp: help });
+}
+
+/** Runs the command line `argv` as etcd would, and resolves with the exit status. */
+export async function runEtcd(argv: readonly string[]): Promise<number> {
+  const flags = parseFlags(argv);
+  const asked = new Values(new Map([...flags].filter(([name]) => /^(help|version)$/.test(name))));
+  if (asked.isOn("help") === true) process.stdout.write(help());
+  else if (asked.isOn("version") === true) process.stdout.write(await versions());
+  else {
+    const path = flags.get("config-file") || process.env["ETCD_CONFIG_FILE"] || undefined;
+    const given =
+      path === undefined
+        ? withVariables(flags, process.env)
+        : (await import("./config-file.ts")).withConfigFile(flags, path);
+    return (await import("./member.ts")).runMember(given);
+  }
+  return exitStatus.ok;
+}
+
+/** Scripts look for the first line. */
+async function versions(): Promise<string> {
+  const { etcdVersion } = await import("@quorate/etcd/internal");
+  return [
+    `etcd Version: ${etcdVersion}`,
+    `Quorate Version: ${version}`,
+    `Node.js Version: ${process.version}`,
+    `OS/Arch: ${process.platform}/${process.arch}\n`,
+  ].join("\n");
+}
+
+function help(): string {
+  const flags = Object.entries(usedFlags).map(([name, text]) =>
+    text.replace(/^(<.*?>)? ?/, `  --${name} $1\n      `),
+  );
+  return `Usage: quorate etcd [flags]
+
+Runs one node that serves etcd's API, with the flags of etcd. A link to quorate named etcd does the same.
+
+Flags:
+${flags.join("\n")}
+
+Each flag is also read from a variable, such as ETCD_DATA_DIR. The other flags of etcd 3.4 to 3.6 are
+accepted if they do no harm, and otherwise refused with a reason. After its first start, a member needs
+no --initial-cluster. SIGTERM and SIGINT stop it; a leader hands over first.
+
+Exit status:
+  0 stopped, or removed from the cluster    1 failed, or cannot run with these settings    2 wrong flags
+`;
+}

@@ -1,0 +1,190 @@
+import { adminTimeoutMsMax } from "@quorate/client/internal";
+import type { NodeId } from "@quorate/core";
+import type { MemberOrNew, MemberWish } from "@quorate/runtime";
+import { type Command, Option } from "commander";
+import { parseMembers, parseNodeId, parsePeerAddress, repeatedMember } from "../shell/addresses.ts";
+import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
+import { forgetLeaderHelp, memberHelp } from "../shell/help.ts";
+import {
+  addClientOfOneOptions,
+  addClientOptions,
+  checked,
+  type ClientOfOneSettings,
+  type ClientTimeout,
+  integer,
+} from "../shell/options.ts";
+import { type ClientSettings, withClient } from "./key-value-commands.ts";
+import { type ChangeSettings, memberChangeCommand, memberListCommand } from "./member-command.ts";
+
+const priorityMax = 1000;
+/** The default and the maximum timeout of a change of members, or of a snapshot, in milliseconds. */
+export const changeTimeoutMs: ClientTimeout = { usual: 60_000, most: adminTimeoutMsMax };
+const transferTimeoutMs = { usual: 10_000, most: adminTimeoutMsMax };
+
+/** Adds the commands for the members of the group. */
+export function addMember(program: Command, done: Done): void {
+  const member = program
+    .command("member")
+    .description("list or change the members of a running group")
+    .addHelpText("after", memberHelp);
+  addClientOptions(member.command("list"), transferTimeoutMs)
+    .description("show the members of the group")
+    .option("--json", "as JSON", false)
+    .action(async (settings: ClientSettings & { readonly json: boolean }) =>
+      done(await memberListCommand(settings)),
+    );
+  addAdd(member, done);
+  addById(member, done);
+  addReplace(member, done);
+  addSet(member, done);
+  addUpdate(member, done);
+}
+
+interface AddSettings extends ChangeSettings {
+  readonly learner: boolean;
+  readonly priority?: number;
+}
+
+function addAdd(member: Command, done: Done): void {
+  change(member.command("add"))
+    .description("add a node that was started with serve --join")
+    .argument("<id>", "an id that no node of the group has ever had", checked(parseNodeId))
+    .argument("<host:port>", "where the other nodes reach it", checked(parsePeerAddress))
+    .option("--learner", "add it as a learner, which does not vote", false)
+    .addOption(priorityOption())
+    .action(async (id: NodeId, address: string, settings: AddSettings) => {
+      const { learner, priority } = settings;
+      const as = learner ? "learner" : "voter";
+      done(await memberChangeCommand({ kind: "add", id, address, as, priority }, settings));
+    });
+}
+
+function addById(member: Command, done: Done): void {
+  for (const [kind, description] of [
+    ["remove", "remove a node for good: its id can never be used again"],
+    ["promote", "make a learner a voter, once it has caught up"],
+    ["demote", "make a voter a learner"],
+  ] as const) {
+    change(member.command(kind))
+      .description(description)
+      .argument("<id>", "the member", checked(parseNodeId))
+      .action(async (id: NodeId, settings: ChangeSettings) =>
+        done(await memberChangeCommand({ kind, id }, settings)),
+      );
+  }
+}
+
+function addReplace(member: Command, done: Done): void {
+  change(member.command("replace"))
+    .description("replace a node that lost its disk or machine with a new one")
+    .argument("<id>", "the member to replace", checked(parseNodeId))
+    .argument("<new-id>", "an id that no node of the group has ever had", checked(parseNodeId))
+    .argument("<host:port>", "where the other nodes reach the new one", checked(parsePeerAddress))
+    .addOption(priorityOption())
+    .action(
+      async (
+        id: NodeId,
+        newId: NodeId,
+        address: string,
+        settings: ChangeSettings & { readonly priority?: number },
+      ) => {
+        const by = { id: newId, address, priority: settings.priority };
+        done(await memberChangeCommand({ kind: "replace", id, by }, settings));
+      },
+    );
+}
+
+function addSet(member: Command, done: Done): void {
+  change(member.command("set"))
+    .description("make these the voters and learners, and remove all others")
+    .argument(
+      "<id[=host:port],...>",
+      "the voters; new ones with their address",
+      checked(parseMembers),
+    )
+    .option("--learners <id[=host:port],...>", "the learners", checked(parseMembers))
+    .action(
+      async (
+        voters: readonly MemberOrNew[],
+        settings: ChangeSettings & { readonly learners?: readonly MemberOrNew[] },
+      ) => {
+        const { learners } = settings;
+        const both = repeatedMember([...voters, ...(learners ?? [])]);
+        if (both !== undefined) {
+          throw new CommandError(`node ${both} cannot be both a voter and a learner`);
+        }
+        done(await memberChangeCommand({ kind: "set", voters, learners }, settings));
+      },
+    );
+}
+
+function addUpdate(member: Command, done: Done): void {
+  change(member.command("update"))
+    .description("change the address or priority of a member")
+    .argument("<id>", "the member", checked(parseNodeId))
+    .option("--address <host:port>", "where the other nodes reach it", checked(parsePeerAddress))
+    .addOption(priorityOption())
+    .action(
+      async (
+        id: NodeId,
+        settings: ChangeSettings & { readonly address?: string; readonly priority?: number },
+      ) => {
+        const { address, priority } = settings;
+        if (address === undefined && priority === undefined) {
+          throw new CommandError("give --address, --priority or both");
+        }
+        const wish: MemberWish = { kind: "update", id, address, priority };
+        done(await memberChangeCommand(wish, settings));
+      },
+    );
+}
+
+/** Adds what all commands that change members have in common. */
+function change(command: Command): Command {
+  return addClientOptions(command, changeTimeoutMs)
+    .option(
+      "--dry-run",
+      "print the steps and how many failures each tolerates, but change nothing",
+      false,
+    )
+    .option(
+      "--if-index <index>",
+      "only if the configuration is still the one at this index",
+      integer(0, Number.MAX_SAFE_INTEGER),
+    )
+    .option("--json", "as JSON", false);
+}
+
+/** The option for a node's priority for becoming leader. */
+export function priorityOption(): Option {
+  return new Option(
+    "--priority <number>",
+    `how strongly to prefer it as leader, 0 to ${priorityMax}`,
+  ).argParser(integer(0, priorityMax));
+}
+
+/** Adds the command that transfers leadership. */
+export function addTransfer(program: Command, done: Done): void {
+  addClientOptions(program.command("transfer"), transferTimeoutMs)
+    .description("hand leadership over to a given node, or to the most up-to-date one")
+    .argument("[id]", "the voter that should lead", checked(parseNodeId))
+    .action(async (to: NodeId | undefined, settings: ClientSettings) => {
+      const leader = await withClient(settings, (c) => c.transferLeadership(to));
+      process.stdout.write(`node ${leader} leads\n`);
+      done(exitStatus.ok);
+    });
+}
+
+/** Adds the command that makes one node forget its leader. */
+export function addForgetLeader(program: Command, done: Done): void {
+  addClientOfOneOptions(program.command("forget-leader"), transferTimeoutMs)
+    .description("make one node forget its leader, if you know that the leader is gone")
+    .addHelpText("after", forgetLeaderHelp)
+    .action(async (given: ClientOfOneSettings) => {
+      const endpoint = given.endpoints;
+      const settings = { ...given, endpoints: [endpoint] };
+      const forgotten = await withClient(settings, (c) => c.forgetLeader(endpoint));
+      process.stdout.write(`${endpoint} forgot node ${forgotten}\n`);
+      done(exitStatus.ok);
+    });
+}

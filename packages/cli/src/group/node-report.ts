@@ -1,0 +1,6 @@
+import type { NodeStatus } from "@quorate/client";
+
+/** What is known about the node at one endpoint. */
+export type NodeReport =
+  | { readonly endpoint: string; readonly kind: "reached"; readonly status: NodeStatus }
+  | { readonly endpoint: string; readonly kind: "unreachable"; readonly reason: string };

@@ -1,0 +1,188 @@
+import { ApiError, Client, type NodeStatus } from "@quorate/client";
+import Table from "cli-table3";
+import type { Command } from "commander";
+import colors from "picocolors";
+import { readCredentials } from "../shell/credentials.ts";
+import { type Done, exitStatus } from "../shell/exit-status.ts";
+import { addClientOptions, integer } from "../shell/options.ts";
+import { findingLines } from "./finding-lines.ts";
+import { callTimeoutMs, type ClientSettings } from "./key-value-commands.ts";
+import { describeConfState } from "./member-command.ts";
+import type { NodeReport } from "./node-report.ts";
+import { storeLines } from "./store-lines.ts";
+
+/** The settings of `status`. */
+export interface StatusSettings extends ClientSettings {
+  readonly json: boolean;
+  readonly watch: boolean;
+  /** The entry to explain; undefined for none. */
+  readonly index?: number;
+}
+
+/** How long a node has to report its status, in milliseconds, unless the command has less time. */
+const statusTimeoutMs = 2_000;
+/** How often `--watch` refreshes, in milliseconds. */
+const watchMs = 1_000;
+
+/** Adds the command that shows the status of the nodes. */
+export function addStatus(program: Command, done: Done): void {
+  addClientOptions(program.command("status"), callTimeoutMs)
+    .description("show what every node is doing")
+    .option("--json", "print everything as JSON, one line per refresh", false)
+    .option("--watch", "refresh every second until interrupted", false)
+    .option(
+      "--index <index>",
+      "say what became of this entry, and what holds it up",
+      integer(1, Number.MAX_SAFE_INTEGER),
+    )
+    .action(async (settings: StatusSettings) => done(await statusCommand(settings)));
+}
+
+/**
+ * Prints the status of every node, once or repeatedly. The exit status is "unavailable" if no node answers.
+ */
+async function statusCommand(settings: StatusSettings): Promise<number> {
+  const { endpoints, timeoutMs } = settings;
+  const client = new Client({ ...readCredentials(settings), endpoints, timeoutMs });
+  const interrupted = settings.watch ? onceInterrupted() : undefined;
+  try {
+    for (;;) {
+      const reports = await fetchReports(client, settings);
+      const text = settings.json ? `${JSON.stringify(reports)}\n` : renderReports(reports);
+      const isScreen = settings.watch && process.stdout.isTTY && !settings.json;
+      process.stdout.write(isScreen ? `\u001B[2J\u001B[H${text}` : text);
+      if (interrupted === undefined) {
+        const reached = reports.some((report) => report.kind === "reached");
+        return reached ? exitStatus.ok : exitStatus.unavailable;
+      }
+      if (await interrupted(watchMs)) return exitStatus.ok;
+    }
+  } finally {
+    client.close();
+  }
+}
+
+/** Queries all endpoints at the same time. */
+export function fetchReports(
+  client: Client,
+  settings: ClientSettings & Pick<StatusSettings, "index">,
+): Promise<NodeReport[]> {
+  return Promise.all(
+    settings.endpoints.map(async (endpoint): Promise<NodeReport> => {
+      try {
+        const { index, timeoutMs } = settings;
+        const times = { timeoutMs, answerMs: statusTimeoutMs };
+        const status = await client.status(endpoint, { ...times, index });
+        return { endpoint, kind: "reached", status };
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        return { endpoint, kind: "unreachable", reason: error.message };
+      }
+    }),
+  );
+}
+
+/** The reports as a table with one line per node, followed by the members of the group and the findings. */
+export function renderReports(reports: readonly NodeReport[]): string {
+  const heads = ["node", "endpoint", "role", "term", "leader", "commit", "applied"];
+  const table = new Table({
+    head: [...heads, "log", "snapshot", "peer lag"],
+    colAligns: [
+      ...(["right", "left", "left", "right", "right", "right", "right"] as const),
+      ...(["right", "right", "left"] as const),
+    ],
+    style: { head: [], border: [], compact: true },
+  });
+  for (const report of reports) {
+    if (report.kind === "unreachable") {
+      const reason = { content: colors.red(`unreachable: ${report.reason}`), colSpan: 8 };
+      table.push(["?", report.endpoint, reason]);
+      continue;
+    }
+    const { status } = report;
+    table.push([
+      status.id,
+      report.endpoint,
+      roleOf(status),
+      status.term,
+      status.leader === 0 ? "none" : status.leader,
+      status.commitIndex,
+      status.appliedIndex,
+      status.last.index < status.firstIndex ? "none" : `${status.firstIndex}-${status.last.index}`,
+      status.snapshotIndex === 0 ? "none" : status.snapshotIndex,
+      lagOfPeers(status),
+    ]);
+  }
+  const lines = [table.toString(), ...groupLines(reports), ...findingLines(reports)];
+  return `${lines.join("\n")}\n`;
+}
+
+/** What a full disk has no room for. */
+const lacked: Record<NonNullable<NodeStatus["diskLacks"]>, string> = {
+  files: "another file (inodes)",
+  snapshot: "a snapshot",
+  entries: "accepted entries",
+  segment: "more of the log",
+  reserve: "the reserve",
+};
+
+/** The node's role among the members, and anything else that is notable. */
+function roleOf(status: NodeStatus): string {
+  const { id, role, state, confState, leadershipEnd, transferTarget, diskLacks } = status;
+  const { voters, votersOutgoing, learners } = confState;
+  const votes = voters.includes(id) || votersOutgoing.includes(id);
+  const other = learners.includes(id) ? "learner" : "not a member";
+  const name = role === "leader" ? colors.green(role) : votes ? role : other;
+  const notes: string[] = [];
+  if (state !== "running") {
+    notes.push(diskLacks === undefined ? state : `${state}: no room for ${lacked[diskLacks]}`);
+  }
+  if (role === "leader" && transferTarget !== 0) notes.push(`handing over to ${transferTarget}`);
+  if (role !== "leader" && leadershipEnd !== undefined) notes.push(`led until: ${leadershipEnd}`);
+  return notes.length === 0 ? name : `${name} (${notes.join(", ")})`;
+}
+
+/** The members of the group and its store, according to the node that has applied most. */
+function groupLines(reports: readonly NodeReport[]): string[] {
+  const statuses = reports.flatMap((report) => (report.kind === "reached" ? [report.status] : []));
+  const [first, ...others] = statuses;
+  if (first === undefined) return [];
+  const newest = others.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a), first);
+  const { confState, confIndex } = newest;
+  return [`${describeConfState(confState)}; since index ${confIndex}`, ...storeLines(statuses)];
+}
+
+/** How many entries each peer is behind, according to its leader, or how much of a snapshot it has. */
+function lagOfPeers({ progress, last, snapshots }: NodeStatus): string {
+  return progress
+    .map(({ id, matchIndex }) => {
+      const sending = snapshots.sending.find(({ peer }) => peer === id);
+      if (sending === undefined) return `${id}: ${Math.max(0, last.index - matchIndex)}`;
+      const { ackedBytes, bytes } = sending;
+      return `${id}: snapshot, ${bytes === 0 ? 0 : Math.floor((100 * ackedBytes) / bytes)}%`;
+    })
+    .join(", ");
+}
+
+/**
+ * Returns a function that waits for the given number of milliseconds; it resolves with true as soon as the
+ * user interrupts.
+ */
+function onceInterrupted(): (ms: number) => Promise<boolean> {
+  let interrupted = false;
+  let wake = (): void => {};
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => {
+      interrupted = true;
+      wake();
+    });
+  }
+  return (ms) =>
+    new Promise((resolve) => {
+      wake = () => {
+        clearTimeout(timer);
+        resolve(interrupted);
+      };
+      const timer = setTimeout(wake, interrupted ? 0 : ms);
+    });
+}

@@ -1,0 +1,52 @@
+import type { NodeStatus } from "@quorate/client";
+import type { NodeId } from "@quorate/core";
+import { storeFormat, type StoreStatus } from "@quorate/store";
+
+type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store">;
+
+/** The store according to the node that has applied most, and who keeps it from using a newer format. */
+export function storeLines(statuses: readonly Said[]): string[] {
+  const stores = statuses
+    .toSorted((a, b) => b.appliedIndex - a.appliedIndex)
+    .flatMap(({ store }) => store ?? []);
+  const [store] = stores;
+  if (store === undefined) return [];
+  const { used } = store.format;
+  const holders = new Map<NodeId, readonly [why: string, remedy: string]>();
+  for (const { id, newest } of stores.flatMap(({ format }) =>
+    format.used === used ? format.waitsFor : [],
+  )) {
+    holders.set(
+      id,
+      newest === 0
+        ? ["does not answer", `Start node ${id}, or remove it.`]
+        : [
+            "does not agree to a newer one",
+            `Upgrade node ${id}, or restart it without --format-max.`,
+          ],
+    );
+  }
+  // What a node says about itself is more exact.
+  for (const { id, store: own } of used < storeFormat ? statuses : []) {
+    if (own === undefined) holders.set(id, ["runs an older version", `Upgrade node ${id}.`]);
+    else if (own.format.newest <= used) {
+      holders.set(id, ["is limited to it", `Restart node ${id} without --format-max.`]);
+    }
+  }
+  if (holders.size === 0) return [figuresOf(store)];
+  const sorted = [...holders].toSorted(([a], [b]) => a - b);
+  return [
+    figuresOf(store),
+    `  held at format ${used}: ${sorted.map(([id, [why]]) => `node ${id} ${why}`).join(", ")}`,
+    `  to do: ${sorted.map(([, [, remedy]]) => remedy).join(" ")} After that, there is no way back.`,
+  ];
+}
+
+function figuresOf(store: StoreStatus): string {
+  const { format, revision, compactedRevision, keyCount, leaseCount } = store;
+  if (format.used === 1) return `store: format 1 (only put, get and delete), keys ${keyCount}`;
+  return (
+    `store: format ${format.used}, revision ${revision}, history from ${Math.max(1, compactedRevision)}, ` +
+    `keys ${keyCount}, leases ${leaseCount}`
+  );
+}

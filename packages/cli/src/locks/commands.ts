@@ -1,0 +1,146 @@
+import type { Store, Tenure } from "@quorate/coordinate";
+import { RaftError } from "@quorate/core";
+import type { Command } from "commander";
+import { callTimeoutMs, type ClientSettings } from "../group/key-value-commands.ts";
+import { withStore } from "../keys/with-store.ts";
+import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
+import { addClientOptions, integer } from "../shell/options.ts";
+import { keep, type Kept, statusAfter } from "./keeper.ts";
+
+interface Settings extends ClientSettings {
+  readonly ttlMs: number;
+  readonly holders?: number;
+  readonly waitMs?: number;
+  readonly priority?: number;
+}
+
+const endingSignals = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
+const otherSignals = ["SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"] as const;
+const dayMs = 86_400_000;
+
+const help = `
+The command finds its fence in QUORATE_FENCE. Signals and its exit status are passed on.
+If the lock is lost, it and its children get SIGTERM, and SIGKILL a tenth of --ttl-ms later.`;
+
+/** Adds the commands that run another one in only one place. */
+export function addLockCommands(program: Command, done: Done): void {
+  const add = (kind: "lock" | "lead", ttlMs: number): Command =>
+    addClientOptions(
+      program.command(`${kind} <name> <command...>`).addHelpText("after", help),
+      callTimeoutMs,
+    )
+      .usage("[options] <name> -- <command...>")
+      .option(
+        "--ttl-ms <ms>",
+        "how long others wait if this process dies",
+        integer(100, dayMs),
+        ttlMs,
+      )
+      .action(async (name: string, argv: string[], settings: Settings) => {
+        done(await new Wrapper(kind, name, argv, settings).run());
+      });
+  add("lock", 10_000)
+    .description("run a command while holding a lock")
+    .option("--holders <count>", "how many may hold it at once (default: 1)", integer(1, 1000))
+    .option("--wait-ms <ms>", "give up after so long, with status 6; may be 0", integer(0, dayMs));
+  add("lead", 800)
+    .description("keep a command running in one place of several")
+    .option("--priority <number>", "take over from lower ones (default: 0)", integer(0, 1e9));
+}
+
+/** One run of either command. */
+class Wrapper {
+  readonly #kind: "lock" | "lead";
+  readonly #name: string;
+  readonly #argv: readonly string[];
+  readonly #settings: Settings;
+  /** Tells the command what it runs within. */
+  readonly #variable: string;
+  readonly #waiting = new AbortController();
+  #kept: Kept | undefined;
+  #interruption: NodeJS.Signals | undefined;
+
+  constructor(kind: "lock" | "lead", name: string, argv: readonly string[], settings: Settings) {
+    this.#kind = kind;
+    this.#name = name;
+    this.#argv = argv;
+    this.#settings = settings;
+    this.#variable = `QUORATE_${kind.toUpperCase()}`;
+  }
+
+  /** Resolves with the exit status. */
+  async run(): Promise<number> {
+    if (process.platform === "win32") {
+      throw new CommandError(`this needs process groups: on Windows, use store.${this.#kind}`);
+    }
+    if (process.env[this.#variable] === this.#name) {
+      throw new CommandError(
+        `this runs within "${this.#kind} ${this.#name}", which is not re-entrant`,
+      );
+    }
+    const pass = (signal: NodeJS.Signals): void => this.#kept?.pass(signal);
+    const interrupt = (signal: NodeJS.Signals): void => {
+      this.#interruption = signal;
+      if (this.#kept === undefined) this.#waiting.abort();
+      else pass(signal);
+    };
+    for (const signal of endingSignals) process.on(signal, interrupt);
+    for (const signal of otherSignals) process.on(signal, pass);
+    try {
+      return await withStore(this.#settings, async (store) => {
+        // A wrong address must not look like a lock that is taken.
+        await store.get("_quorate/", { signal: this.#waiting.signal });
+        return this.#kind === "lock" ? this.#lock(store) : this.#lead(store);
+      });
+    } catch (error) {
+      if (this.#interruption === undefined || error instanceof CommandError) throw error;
+      return statusAfter(this.#interruption);
+    } finally {
+      for (const signal of endingSignals) process.off(signal, interrupt);
+      for (const signal of otherSignals) process.off(signal, pass);
+    }
+  }
+
+  async #lock(store: Store): Promise<number> {
+    const name = this.#name;
+    const { ttlMs, holders, waitMs = Infinity, timeoutMs } = this.#settings;
+    const options = { ttlMs, holders, signal: this.#waiting.signal };
+    const tryOnce = (): Promise<Tenure | undefined> =>
+      store.tryLock(name, { ...options, timeoutMs });
+    const lock = await (waitMs === 0
+      ? tryOnce()
+      : store.lock(name, { ...options, timeoutMs: waitMs }).catch((error: unknown) => {
+          // This tells a lock that is taken from a group that does not answer.
+          if (error instanceof RaftError && error.code === "unavailable") return tryOnce();
+          throw error;
+        }));
+    if (lock === undefined) throw new CommandError(`the lock ${name} is taken`, exitStatus.unmet);
+    // Closing the store releases it.
+    const status = await this.#execute(lock);
+    if (status !== undefined) return status;
+    throw new CommandError(`the lock ${name} was lost, so the command was ended`, exitStatus.lost);
+  }
+
+  async #lead(store: Store): Promise<number> {
+    const { ttlMs, priority } = this.#settings;
+    const { signal } = this.#waiting;
+    let status: number | undefined;
+    const work = async (tenure: Tenure): Promise<void> => {
+      status = await this.#execute(tenure);
+      if (status !== undefined || this.#interruption !== undefined) this.#waiting.abort();
+      else process.stderr.write(`quorate: no longer leads ${this.#name}; waiting to lead again\n`);
+    };
+    while (!signal.aborted) await store.lead(this.#name, work, { ttlMs, priority, signal });
+    return status ?? statusAfter(this.#interruption ?? "SIGTERM");
+  }
+
+  async #execute({ signal, fence }: Tenure): Promise<number | undefined> {
+    const env = { ...process.env, QUORATE_FENCE: String(fence), [this.#variable]: this.#name };
+    this.#kept = keep(this.#argv, env, signal, this.#settings.ttlMs);
+    try {
+      return await this.#kept.ended;
+    } finally {
+      this.#kept = undefined;
+    }
+  }
+}

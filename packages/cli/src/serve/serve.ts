@@ -1,0 +1,143 @@
+import type { NodeId } from "@quorate/core";
+import { type Address, formatAddress, parseAddress } from "@quorate/node";
+import type { Logger } from "pino";
+import { CommandError } from "../shell/exit-status.ts";
+import { etcdConnectionRoom } from "./connection-room.ts";
+import { type MembershipWish, seekMembership } from "./membership-job.ts";
+import { type NodePlan, operateNode } from "./node.ts";
+import { warnOfOwnName } from "./own-name.ts";
+import { becomeNode, type ProcessOptions } from "./process.ts";
+import {
+  httpSecurityOf,
+  joinCredentialsOf,
+  peerTlsOf,
+  refuseExposure,
+  type SecuritySettings,
+  warnOfEavesdroppers,
+} from "./security.ts";
+
+/** Options for one node of the key-value store. */
+export interface ServeOptions extends SecuritySettings, ProcessOptions {
+  readonly id: NodeId;
+  /** The first nodes, including `id`, and where they listen for one another; when joining, only this one. */
+  readonly cluster: ReadonlyMap<NodeId, Address>;
+  readonly http: Address;
+  /** Whether to serve the dashboard there. By default, it is served. */
+  readonly dashboard?: boolean;
+  /** Where to serve etcd's API, if at all; whether the node can do without; and the quota of that door. */
+  readonly etcd?: Address;
+  readonly etcdOptional?: boolean;
+  readonly etcdQuotaBytes?: number;
+  readonly clusterId: string;
+  /** Whether to join an existing group, and which nodes to ask to be added. */
+  readonly join?: true | readonly string[];
+  readonly learner: boolean;
+  readonly priority?: number;
+  readonly listen?: string;
+  readonly advertise?: string;
+  /** The length of a tick, in milliseconds. */
+  readonly tickMs: number;
+  /** How often a leader sends heartbeats, and how long followers wait for one, in ticks. */
+  readonly heartbeatTicks: number;
+  readonly electionTimeoutTicks: number;
+  readonly leaseReads: boolean;
+  /** Whether a leader is replaced as soon as its process has ended. */
+  readonly earlyElections: boolean;
+  /** When to take snapshots, and how many entries to keep after one. */
+  readonly snapshotEveryCount: number;
+  readonly snapshotEveryBytes: number;
+  readonly snapshotTailCount: number;
+  readonly segmentBytes: number;
+  /** How much disk space to reserve. By default, as much as a segment. */
+  readonly reserveBytes?: number;
+  /** How much memory the keys and the log may take. By default, most of what the process may use. */
+  readonly memoryBytes?: number;
+  readonly digestEveryCount: number;
+  /** The newest format that this node agrees to. By default, the newest that it understands. */
+  readonly formatMax?: number;
+  /** How much history the group keeps once this node leads. By default, as much as before. */
+  readonly historyCount?: number;
+  readonly historyBytes?: number;
+}
+
+/** Runs the node that `options` describe: see `operateNode`. */
+export async function serve(options: ServeOptions): Promise<number> {
+  const self = becomeNode(options, [process.stdout]);
+  const { log } = self;
+  if (options.learner && options.join === undefined) {
+    throw new CommandError("--learner needs --join");
+  }
+  const { http: address, etcd, dashboard, formatMax, historyCount, historyBytes } = options;
+  const peers = peerAddressOf(options);
+  refuseExposure(options, { http: address, peers, etcd });
+  warnOfEavesdroppers(options, address, log);
+  const http = { ...httpSecurityOf(options, log), address, dashboard };
+  const credentials = Array.isArray(options.join) ? joinCredentialsOf(options) : {};
+  const plan: NodePlan = {
+    replica: replicaOf(options, log),
+    store: { formatMax, history: { countMax: historyCount, bytesMax: historyBytes } },
+    http,
+    etcd: etcd && {
+      listen: `${http.tls === undefined ? "http" : "https"}://${formatAddress(etcd)}`,
+      tls: http.tls && { ...http.tls, commonNameIsUser: http.tls.ca !== undefined },
+      limits: {
+        electionMs: Math.min(options.tickMs * options.electionTimeoutTicks, 3_600_000),
+        connectionCountMax: etcdConnectionRoom(http.connectionCountMax),
+      },
+      quotaBytes: options.etcdQuotaBytes,
+      urlsByFlag: { "--etcd": [formatAddress(etcd)] },
+      isOptional: options.etcdOptional === true,
+    },
+    membership(replica, signal) {
+      void warnOfOwnName({ clients: address.host, nodes: peers.host }, log);
+      return seekMembership(replica, { ...roleOf(options), credentials }, log, signal);
+    },
+  };
+  return operateNode(plan, self);
+}
+
+function replicaOf(options: ServeOptions, log: Logger): NodePlan["replica"] {
+  return {
+    id: options.id,
+    cluster: new Map([...options.cluster].map(([id, address]) => [id, formatAddress(address)])),
+    dataDir: options.dataDir,
+    clusterId: options.clusterId,
+    digestEveryCount: options.digestEveryCount,
+    memoryBytesMax: options.memoryBytes,
+    join: options.join !== undefined,
+    listen: options.listen,
+    advertise: options.advertise,
+    tls: peerTlsOf(options, log),
+    tickMs: options.tickMs,
+    earlyElections: options.earlyElections,
+    snapshotEveryCount: options.snapshotEveryCount,
+    snapshotEveryBytes: options.snapshotEveryBytes,
+    snapshotTailCount: options.snapshotTailCount,
+    segmentBytes: options.segmentBytes,
+    reserveBytes: options.reserveBytes ?? options.segmentBytes,
+    raft: {
+      heartbeatTicks: options.heartbeatTicks,
+      electionTimeoutTicks: options.electionTimeoutTicks,
+      leaseReads: options.leaseReads,
+    },
+  };
+}
+
+/** The role that a node is to have in its group, and whom to ask for it. */
+function roleOf(options: ServeOptions): Omit<MembershipWish, "credentials"> {
+  const { id, cluster, join, learner, advertise, priority } = options;
+  const own = cluster.get(id);
+  return {
+    id,
+    address: advertise ?? (own === undefined ? "" : formatAddress(own)),
+    endpoints: join === undefined || join === true ? [] : join,
+    as: learner ? "learner" : "voter",
+    priority,
+  };
+}
+
+/** Where this node listens for its peers. */
+function peerAddressOf({ id, cluster, listen: given }: ServeOptions): Address {
+  const own = cluster.get(id) ?? { host: "localhost", port: 0 };
+  return given === undefined ? own : parseAddress(given);
+}

@@ -1,0 +1,97 @@
+import { readFileSync } from "node:fs";
+import { ApiError, type ClientCredentials, type ClientUser } from "@quorate/client";
+import { checkToken, decodeText, loginHeader, UsableTls, userIn } from "@quorate/client/internal";
+import { RaftError } from "@quorate/core";
+import { parseTokens } from "@quorate/server/internal";
+import { type Command, Option } from "commander";
+import { CommandError } from "./exit-status.ts";
+
+/** The credentials of a command, and whom it trusts. All but the user are files. */
+export interface CredentialSettings {
+  /** The certificate authorities to trust for `https` endpoints. */
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  /** The first token in it that allows everything is used. */
+  readonly tokenFile?: string;
+  /** `NAME` or `NAME:PASSWORD`. */
+  readonly user?: string;
+}
+
+/**
+ * Adds the options for a client's credentials. A token itself is not an option, since every user of the
+ * machine could read it.
+ */
+export function addCredentials(command: Command): Command {
+  return command
+    .addOption(
+      new Option("--ca <file>", "certificate authorities to trust, as PEM").env("QUORATE_CA"),
+    )
+    .addOption(new Option("--cert <file>", "the client certificate to present").env("QUORATE_CERT"))
+    .addOption(new Option("--key <file>", "its private key").env("QUORATE_KEY"))
+    .addOption(
+      new Option(
+        "--token-file <file>",
+        "file with the bearer token to send; or set QUORATE_TOKEN",
+      ).env("QUORATE_TOKEN_FILE"),
+    )
+    .addOption(
+      new Option("--user <name[:password]>", "log in; the password may be in QUORATE_PASSWORD").env(
+        "QUORATE_USER",
+      ),
+    );
+}
+
+/**
+ * Reads the files that the settings name. A token file takes precedence over `QUORATE_TOKEN`. Throws
+ * `CommandError`.
+ */
+export function readCredentials(settings: CredentialSettings): ClientCredentials {
+  const { ca, cert, key, tokenFile } = settings;
+  if ((cert === undefined) !== (key === undefined)) {
+    throw new CommandError("--cert and --key must be given together");
+  }
+  const token =
+    tokenFile === undefined ? process.env["QUORATE_TOKEN"]?.trim() : firstToken(tokenFile);
+  try {
+    checkToken(token);
+    const user = userOf(settings.user ?? process.env["QUORATE_USER"]);
+    if (user !== undefined) loginHeader(user);
+    const tls = new UsableTls(
+      { ca: read(ca), cert: read(cert), key: read(key) },
+      { ca, cert, key },
+    );
+    return { token: token || undefined, user, tls };
+  } catch (error) {
+    if (error instanceof ApiError) throw new CommandError(error.message);
+    throw error;
+  }
+}
+
+function userOf(text = ""): ClientUser | undefined {
+  if (text === "") return undefined;
+  const user = userIn(text, process.env["QUORATE_PASSWORD"]);
+  if (user !== undefined) return user;
+  throw new CommandError(`the user ${text} needs a password: set QUORATE_PASSWORD`);
+}
+
+/** The first token of a file that allows everything, or else the first one. */
+function firstToken(path: string): string | undefined {
+  try {
+    const tokens = parseTokens(decodeText(read(path) ?? Buffer.of()), path);
+    return (tokens.find((token) => !token.isReadOnly) ?? tokens[0])?.text;
+  } catch (error) {
+    if (error instanceof RaftError) throw new CommandError(error.reason);
+    throw error;
+  }
+}
+
+function read(path: string | undefined): Buffer | undefined {
+  if (path === undefined) return undefined;
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new CommandError(`cannot read ${path}: ${reason}`);
+  }
+}

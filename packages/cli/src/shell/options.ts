@@ -1,0 +1,86 @@
+import { parseEndpoint } from "@quorate/client/internal";
+import { RaftError } from "@quorate/core";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { defaultHttpPort, splitList } from "./addresses.ts";
+import { addCredentials, type CredentialSettings } from "./credentials.ts";
+import { clusterHelp } from "./help.ts";
+
+/** What the options of several commands have in common. */
+
+/** The default and the maximum timeout of a command, in milliseconds. */
+export interface ClientTimeout {
+  readonly usual: number;
+  readonly most: number;
+}
+
+/** The settings of a command that concerns a single node. */
+export interface ClientOfOneSettings extends CredentialSettings {
+  /** Only one, although the option has the same name as for all commands. */
+  readonly endpoints: string;
+  readonly timeoutMs: number;
+}
+
+/** Adds what all commands that talk to servers have in common. */
+export function addClientOptions(command: Command, timeoutMs: ClientTimeout): Command {
+  const ports = [0, 1, 2].map((offset) => defaultHttpPort + offset);
+  return addCredentials(command)
+    .addOption(
+      new Option("--endpoints <url,...>", "where the nodes serve clients")
+        .argParser(checked(parseEndpoints))
+        .default(ports.map((port) => `http://127.0.0.1:${port}`))
+        .env("QUORATE_ENDPOINTS"),
+    )
+    .addOption(timeoutOption(timeoutMs))
+    .addHelpText("after", clusterHelp);
+}
+
+/** Like `addClientOptions`, for a command that concerns a single node, which has no default. */
+export function addClientOfOneOptions(command: Command, timeoutMs: ClientTimeout): Command {
+  return addCredentials(command)
+    .addOption(
+      new Option("--endpoints <url>", "where that one node serves clients")
+        .argParser(checked(parseOneEndpoint))
+        .env("QUORATE_ENDPOINTS")
+        .makeOptionMandatory(),
+    )
+    .addOption(timeoutOption(timeoutMs));
+}
+
+function timeoutOption({ usual, most }: ClientTimeout): Option {
+  return new Option("--timeout-ms <ms>", "how long to try")
+    .argParser(integer(1, most))
+    .default(usual);
+}
+
+/** Parses a list of URLs, and returns their origins. Throws `invalid_argument`. */
+export function parseEndpoints(text: string): readonly string[] {
+  return splitList(text).map((endpoint) => parseEndpoint(endpoint).origin);
+}
+
+/** Parses a URL, and returns its origin. Throws `invalid_argument`, or `RangeError` for a list of several. */
+function parseOneEndpoint(text: string): string {
+  const [endpoint, ...others] = parseEndpoints(text);
+  if (endpoint !== undefined && others.length === 0) return endpoint;
+  throw new RangeError(`must be one URL, not ${others.length + 1}`);
+}
+
+/** A parser for an argument or option that turns errors of `parse` into usage errors. */
+export function checked<T>(parse: (text: string) => T): (text: string) => T {
+  return (text) => {
+    try {
+      return parse(text);
+    } catch (error) {
+      if (error instanceof RaftError) throw new InvalidArgumentError(error.reason);
+      throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
+    }
+  };
+}
+
+/** A parser for an integer from `least` to `most`. */
+export function integer(least: number, most: number): (text: string) => number {
+  return checked((text) => {
+    const value = /^\d{1,16}$/.test(text) ? Number(text) : -1;
+    if (value >= least && value <= most) return value;
+    throw new RangeError(`must be an integer from ${least} to ${most}`);
+  });
+}

@@ -1,0 +1,221 @@
+import { readFileSync } from "node:fs";
+import process from "node:process";
+import { setImmediate } from "node:timers/promises";
+import { decodeText } from "@quorate/client/internal";
+import { ScenarioError } from "@quorate/sim";
+import { runCampaign, type Tally } from "../campaigns/campaign.ts";
+import { FailureList, isSameRun } from "../campaigns/failure-list.ts";
+import { FailureReport, firstLine } from "../campaigns/failure-report.ts";
+import {
+  kindsOf,
+  levelOf,
+  playText,
+  runSeed,
+  shrinkSeed,
+  type Viewer,
+} from "../campaigns/level.ts";
+import { onFile } from "../campaigns/on-file.ts";
+import type { SimSettings, Subject } from "../campaigns/settings.ts";
+import { TraceFiles } from "../campaigns/trace-files.ts";
+import { showPage } from "../dashboard/show.ts";
+import { CommandError, exitStatus } from "../shell/exit-status.ts";
+
+/** Runs one seed, a scenario, or a campaign, and reports the result. */
+export async function simCommand(settings: SimSettings): Promise<number> {
+  const { seed, replay, trace, tla } = settings;
+  const isOne = seed !== undefined || replay !== undefined;
+  for (const name of ["print", "open"] as const) {
+    if (settings[name] !== true || isOne) continue;
+    throw new CommandError(`--${name} needs a single seed or scenario`, exitStatus.usage);
+  }
+  const scenario = replay && onFile(replay, () => decodeText(readFileSync(replay)));
+  const level = scenario === undefined ? settings.level : levelOf(scenario);
+  if ((trace ?? tla) !== undefined && (level !== "core" || !isOne)) {
+    const what = "--trace and --tla need a single seed or scenario of the core level";
+    throw new CommandError(what, exitStatus.usage);
+  }
+  if (settings.service !== undefined && level !== "whole") {
+    throw new CommandError("--service needs --level whole", exitStatus.usage);
+  }
+  if (!isOne) return campaign(settings);
+  if (settings.open === true) return show(settings, scenario);
+  const files = new TraceFiles(settings);
+  const viewer: Viewer = settings.print === true ? { writer: print, files } : { files };
+  try {
+    if (scenario === undefined) return await runOne(seed ?? 0, settings, viewer);
+    return await replayScenario(replay ?? "", scenario, viewer);
+  } finally {
+    files.close();
+  }
+}
+
+/** Leads to the dashboard, which runs a seed by itself. A scenario is tried first. */
+async function show(settings: SimSettings, scenario: string | undefined): Promise<number> {
+  const { seed, level, service, replay: path = "" } = settings;
+  if (scenario === undefined) return showPage({ open: true, view: { seed, level, service } });
+  await replayScenario(path, scenario, {});
+  return showPage({ open: true, file: { path, bytes: Buffer.from(scenario) } });
+}
+
+async function runOne(seed: number, settings: SimSettings, viewer: Viewer): Promise<number> {
+  const { level, service, shrink, failures, tla } = settings;
+  const subject = { level, service };
+  try {
+    const { hash, eventCount, tickCount } = await runSeed(subject, seed, viewer);
+    print(`seed ${seed}: ${eventCount} events in ${tickCount} ticks, hash ${hash}`);
+    return exitStatus.ok;
+  } catch (error) {
+    if (error instanceof CommandError) throw error;
+    if (tla !== undefined) {
+      print(
+        `${messageOf(error)}\n--tla turned pre-vote off: without --tla, the seed gives another run`,
+      );
+      return exitStatus.failed;
+    }
+    const report = new FailureReport(subject, new FailureList(failures), print);
+    report.tell(seed, messageOf(error));
+    const text = shrink ? await shrinkSeed(subject, seed) : undefined;
+    if (text !== undefined) report.keep(seed, text);
+    return exitStatus.failed;
+  }
+}
+
+async function replayScenario(path: string, text: string, viewer: Viewer): Promise<number> {
+  try {
+    const { outcome, expect, message } = await playText(text, viewer);
+    if (message !== undefined) print(message);
+    print(`${path}: ${outcome}, expected ${expect}`);
+    return outcome === expect ? exitStatus.ok : exitStatus.failed;
+  } catch (error) {
+    if (!(error instanceof ScenarioError)) throw error;
+    throw new CommandError(`${path}: ${error.message}`, exitStatus.usage);
+  }
+}
+
+async function campaign(settings: SimSettings): Promise<number> {
+  const { level, service, minutes, jobs, failures, shrink } = settings;
+  const subject = { level, service };
+  const list = new FailureList(failures);
+  // Searches somewhere new every time, unless seeds are given; a seed that fails is printed.
+  const anywhere = { first: Math.floor(Math.random() * 2 ** 40), last: Number.POSITIVE_INFINITY };
+  const range = settings.seeds ?? (minutes === undefined ? { first: 1, last: 1000 } : anywhere);
+  const stop = new AbortController();
+  const onInterrupt = (): void => stop.abort();
+  process.once("SIGINT", onInterrupt);
+  const progress = new Progress(subject);
+  const report = new FailureReport(subject, list, (text) => {
+    progress.clear();
+    print(text);
+  });
+  try {
+    const failing = await tryAgain(subject, list, stop.signal);
+    const tally = await runCampaign({
+      subject,
+      ...range,
+      without: failing,
+      lengthMs: minutes === undefined ? Number.POSITIVE_INFINITY : minutes * 60_000,
+      jobCount: jobs,
+      shrinks: shrink,
+      signal: stop.signal,
+      onFailure: (seed, message) => report.tell(seed, message),
+      onScenario: (seed, text) => report.keep(seed, text),
+      onProgress: (now) => progress.show(now),
+    });
+    progress.clear();
+    summarize(subject, range.first, tally);
+    if (failing.size > 0) print(`${failing.size} of ${failures} still fail`);
+    return tally.failureCount + failing.size > 0 ? exitStatus.failed : exitStatus.ok;
+  } finally {
+    process.off("SIGINT", onInterrupt);
+  }
+}
+
+/** Runs the seeds that failed in earlier campaigns. Forgets those that are fixed, and returns the rest. */
+async function tryAgain(
+  subject: Subject,
+  list: FailureList,
+  signal: AbortSignal,
+): Promise<ReadonlySet<number>> {
+  const failing = new Set<number>();
+  for (const failure of list.read()) {
+    // Lists of earlier versions name no service.
+    const { level, seed, service = "registers" } = failure;
+    if (level !== subject.level || service !== (subject.service ?? service)) continue;
+    // An interrupt can be noticed only between two runs.
+    await setImmediate();
+    if (signal.aborted) {
+      failing.add(seed);
+      continue;
+    }
+    try {
+      await runSeed({ level, service }, seed);
+    } catch (error) {
+      failing.add(seed);
+      print(`failed before, and still fails: ${firstLine(messageOf(error))}`);
+      continue;
+    }
+    print(`seed ${seed} failed before, but passes now`);
+    list.remove((known) => isSameRun(known, failure));
+  }
+  return failing;
+}
+
+function summarize(subject: Subject, first: number, tally: Tally): void {
+  const { runCount, eventCount, tickCount, elapsedMs, failureCount, coverage } = tally;
+  const seconds = elapsedMs / 1000;
+  print(
+    `${subject.level}: ${runCount} seeds from ${first} in ${seconds.toFixed(1)} s, ` +
+      `${rate(runCount, seconds / 60)} seeds/min, ${rate(eventCount, seconds)} events/s, ` +
+      `${(tickCount / ticksPerHour).toFixed(1)} simulated hours, ${failureCount} failed`,
+  );
+  const missing = kindsOf(subject).filter((kind) => !coverage.has(kind));
+  for (const [kind, count] of [...coverage].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    print(`  ${kind.padEnd(40)} ${count}`);
+  }
+  if (runCount > 1 && missing.length > 0) print(`never seen: ${missing.join(", ")}`);
+}
+
+/** With ticks of 100 ms, the default of replicas. */
+const ticksPerHour = 36_000;
+
+/** One line with the progress of a campaign, updated repeatedly. */
+class Progress {
+  readonly #subject: Subject;
+  #shown = 0;
+
+  constructor(subject: Subject) {
+    this.#subject = subject;
+  }
+
+  show({ runCount, elapsedMs, eventCount, tickCount, failureCount, coverage }: Tally): void {
+    const isTerminal = process.stderr.isTTY;
+    const now = performance.now();
+    if (now < this.#shown + (isTerminal ? 500 : 30_000)) return;
+    this.#shown = now;
+    const seconds = elapsedMs / 1000;
+    const kinds = kindsOf(this.#subject);
+    const seen = kinds.filter((kind) => coverage.has(kind)).length;
+    const line =
+      `${this.#subject.level} ${seconds.toFixed(0)} s: ${runCount} seeds, ` +
+      `${rate(runCount, seconds / 60)}/min, ${rate(eventCount, seconds)} events/s, ` +
+      `${(tickCount / ticksPerHour).toFixed(1)} simulated h, ` +
+      `${seen} of ${kinds.length} kinds seen, ${failureCount} failed`;
+    process.stderr.write(isTerminal ? `\r\u001B[K${line}` : `${line}\n`);
+  }
+
+  clear(): void {
+    if (process.stderr.isTTY) process.stderr.write("\r\u001B[K");
+  }
+}
+
+function rate(count: number, per: number): string {
+  return Math.round(count / Math.max(per, 1e-9)).toLocaleString("en");
+}
+
+function print(text: string): void {
+  process.stdout.write(`${text}\n`);
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,232 @@
+import { randomBytes } from "node:crypto";
+import { access, open, rename, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { type NodeId, RaftError } from "@quorate/core";
+import {
+  type Address,
+  formatAddress,
+  openNodeDisk,
+  openSnapshotArchive,
+  restoreSnapshot,
+  type SnapshotArchive,
+} from "@quorate/node";
+import { readSessions, type SnapshotTaken } from "@quorate/runtime";
+import { type SnapshotSummary, summarizeSnapshot } from "@quorate/store";
+import { type ClientSettings, withClient } from "../group/key-value-commands.ts";
+import { describeConfState, describeOrigin } from "../group/member-command.ts";
+import { formatCluster } from "../shell/addresses.ts";
+import { dataDirError } from "../shell/data-dir-error.ts";
+import { CommandError, exitStatus } from "../shell/exit-status.ts";
+
+/** The settings of `snapshot restore`. */
+export interface RestoreSettings {
+  readonly dataDir: string;
+  readonly id: NodeId;
+  readonly cluster: ReadonlyMap<NodeId, Address>;
+  readonly clusterId?: string;
+}
+
+/** Takes a snapshot on a node and, if `path` is given, copies it to that file and verifies it. */
+export async function snapshotSaveCommand(
+  path: string | undefined,
+  settings: ClientSettings,
+): Promise<number> {
+  if (path !== undefined) await refuseExisting(path);
+  return withClient(settings, async (client) => {
+    const endpoint = await client.readyEndpoint();
+    const tell = ({ index, term, bytes }: SnapshotTaken): void =>
+      print(`${endpoint} took a snapshot at index ${index}, term ${term}: ${bytes} bytes of state`);
+    if (path === undefined) {
+      tell(await client.takeSnapshot(endpoint));
+      return exitStatus.ok;
+    }
+    const part = `${path}.part-${randomBytes(4).toString("hex")}`;
+    try {
+      await writeFile(part, (take) => client.saveSnapshot(endpoint, take));
+      const { archive, store } = await verify(part);
+      await archive.close();
+      await rename(part, path);
+      // Makes the name durable.
+      await (await openNodeDisk(dirname(path))).syncDirectory();
+      const { index, term, contentBytes: bytes } = archive.info;
+      tell({ index, term, bytes });
+      print(`saved to ${path}: index ${index}, ${store?.keyCount ?? "unknown"} keys, verified`);
+    } catch (error) {
+      await rm(part, { force: true });
+      throw dataDirError(error);
+    }
+    return exitStatus.ok;
+  });
+}
+
+/** Describes the snapshot at `path`, a file or a data directory, and checks whether it is intact. */
+export async function snapshotInspectCommand(
+  path: string,
+  settings: { readonly json: boolean },
+): Promise<number> {
+  try {
+    const { archive, store } = await verify(path);
+    await archive.close();
+    print(settings.json ? jsonOf(archive, store) : render(archive, store));
+    return exitStatus.ok;
+  } catch (error) {
+    throw dataDirError(error);
+  }
+}
+
+/** Creates the data directory of one node of a new group, which starts with the state of the snapshot. */
+export async function snapshotRestoreCommand(
+  path: string,
+  { dataDir, id, cluster, clusterId: given }: RestoreSettings,
+): Promise<number> {
+  try {
+    const { archive, store } = await verify(path);
+    await archive.close();
+    if (store === undefined) {
+      throw new CommandError(`${path}: the state is not that of a key-value store`);
+    }
+    const { clusterId, index } = await restoreSnapshot({
+      snapshot: archive.path,
+      dataDir,
+      id,
+      cluster: new Map([...cluster].map(([node, address]) => [node, formatAddress(address)])),
+      clusterId: given,
+    });
+    print(
+      [
+        `${dataDir} begins at index ${index} with ${store.keyCount} keys, for node ${id} of ${clusterId}.`,
+        cluster.size === 1
+          ? "Start it, then let other nodes join it, each with an empty directory and the same --cluster-id:"
+          : "Do the same, from the same snapshot, for every node of the cluster. Then start each:",
+        "",
+        `  quorate serve --id ${id} --cluster ${formatCluster(cluster)} \\`,
+        `    --cluster-id ${clusterId} --data-dir ${dataDir} --http HOST:PORT`,
+      ].join("\n"),
+    );
+    return exitStatus.ok;
+  } catch (error) {
+    throw dataDirError(error);
+  }
+}
+
+interface Verified {
+  /** Must be closed. */
+  readonly archive: SnapshotArchive;
+  /** What the state holds; undefined if it is not that of a key-value store. */
+  readonly store: SnapshotSummary | undefined;
+}
+
+/** Opens the snapshot at `path` and reads all of it. */
+async function verify(path: string): Promise<Verified> {
+  const archive = await openSnapshotArchive(path);
+  if (archive === undefined) {
+    throw new CommandError(`there is no snapshot in ${path}`, exitStatus.notFound);
+  }
+  try {
+    return { archive, store: await summarize(archive) };
+  } catch (error) {
+    await archive.close();
+    throw error;
+  }
+}
+
+/** Reads the content to its end, whatever it is, and says what store it holds. */
+async function summarize(archive: SnapshotArchive): Promise<SnapshotSummary | undefined> {
+  const chunks = archive.content()[Symbol.asyncIterator]();
+  async function* state(): AsyncIterable<Uint8Array> {
+    // The sessions come first; a state from before sessions existed is read as it is.
+    yield (await readSessions(chunks)).left;
+    for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
+      yield next.value;
+    }
+  }
+  try {
+    return await summarizeSnapshot(state());
+  } catch (error) {
+    if (!isForeign(error)) throw error;
+    // Only the checksum at the end tells damage from another kind of state.
+    while ((await chunks.next()).done !== true);
+    return undefined;
+  }
+}
+
+/** Whether `error` means that a content is not that of a key-value store, rather than that it is damaged. */
+function isForeign(error: unknown): boolean {
+  if (!(error instanceof RaftError)) return false;
+  return error.code === "malformed" || error.code === "unsupported_version";
+}
+
+function render(
+  { path, fileBytes, info }: SnapshotArchive,
+  store: SnapshotSummary | undefined,
+): string {
+  const { members, removed, contentBytes } = info;
+  const checksum = info.checksum.toString(16).padStart(8, "0");
+  const content = `${contentBytes} bytes, CRC-32C ${checksum}, verified`;
+  const rows: (readonly [string, string])[] = [
+    ["file", `${path}, ${fileBytes} bytes`],
+    ["cluster", info.clusterId],
+    ["origin", describeOrigin(info.origin)],
+    ["node", String(info.nodeId)],
+    ["index", `${info.index}, of term ${info.term}`],
+    ["members", describeConfState(info.confState)],
+    ...members.map(({ id, address, priority }) => {
+      return ["", `${id}: ${address || "address unknown"}, priority ${priority}`] as const;
+    }),
+    ["removed", removed.length === 0 ? "none" : removed.join(", ")],
+    ["state", info.external ? "kept by the state machine itself" : content],
+  ];
+  if (store !== undefined) rows.push(["format", String(store.format)]);
+  if (store !== undefined && store.format > 1) {
+    const history = `with history from ${Math.max(1, store.compactedRevision)}`;
+    rows.push(["revision", `${store.revision}, ${history}`], ["leases", String(store.leaseCount)]);
+  }
+  if (store !== undefined) rows.push(["keys", String(store.keyCount)]);
+  return rows.map(([name, text]) => `${name.padEnd(8)} ${text}`).join("\n");
+}
+
+function jsonOf(
+  { path, fileBytes, info }: SnapshotArchive,
+  store: SnapshotSummary | undefined,
+): string {
+  const id = Buffer.from(info.id).toString("hex");
+  return JSON.stringify({
+    path,
+    fileBytes,
+    ...info,
+    id,
+    ...store,
+    keyCount: store?.keyCount ?? null,
+  });
+}
+
+/** Writes everything that `fill` provides to a new file, durably. */
+async function writeFile(
+  path: string,
+  fill: (take: (chunk: Uint8Array) => Promise<void>) => Promise<unknown>,
+): Promise<void> {
+  const file = await open(path, "wx");
+  try {
+    await fill(async (chunk) => {
+      for (let rest = chunk; rest.length > 0;) {
+        const { bytesWritten } = await file.write(rest);
+        rest = rest.subarray(bytesWritten);
+      }
+    });
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+async function refuseExisting(path: string): Promise<void> {
+  const exists = await access(path).then(
+    () => true,
+    () => false,
+  );
+  if (exists) throw new CommandError(`${path} already exists; give another name`);
+}
+
+function print(text: string): void {
+  process.stdout.write(`${text}\n`);
+}

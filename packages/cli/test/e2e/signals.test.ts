@@ -1,0 +1,80 @@
+import { execFileSync } from "node:child_process";
+import { closeSync, constants, openSync, writeSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { freePorts } from "@quorate/node";
+import { expect, onTestFinished, test } from "vitest";
+import { until } from "../../../node/test/until.ts";
+import { CommandProcess, type CommandSetting, run } from "../cluster.ts";
+
+/** A group of one in `directory`, which serves. */
+async function startNode(directory: string, setting: CommandSetting): Promise<CommandProcess> {
+  const [peers, http] = await freePorts(2);
+  const node = new CommandProcess(
+    [
+      ...["serve", "--id", "1", "--cluster", `1=127.0.0.1:${peers}`, "--tick-ms", "20"],
+      ...["--http", `127.0.0.1:${http}`, "--data-dir", "data", "--segment-bytes", "65536"],
+      ...["--token-file", "tokens"],
+    ],
+    { cwd: directory, ...setting },
+  );
+  onTestFinished(() => node.kill());
+  const readyz = `http://127.0.0.1:${http}/readyz`;
+  const isReady = (): Promise<boolean> =>
+    fetch(readyz).then(
+      ({ ok }) => ok,
+      () => false,
+    );
+  await until("the node serves", isReady, 60_000);
+  return node;
+}
+
+async function directoryWithTokens(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-signals-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  await writeFile(join(directory, "tokens"), "the-first-token-of-all");
+  return directory;
+}
+
+test("SIGHUP makes a node read its files again, and does not end it, under nohup neither", async () => {
+  const directory = await directoryWithTokens();
+  const node = await startNode(directory, { within: ["nohup"] });
+  await writeFile(join(directory, "tokens"), "none");
+  node.signal("SIGHUP");
+  await until("the tokens were read", () => node.stdout.includes("new tokens cannot be used"));
+  await writeFile(join(directory, "tokens"), "the-second-token-of-all");
+  node.signal("SIGHUP");
+  await until("the tokens are used", () => node.stdout.includes("tokens reloaded"));
+  node.signal("SIGTERM");
+  expect(await node.exited).toEqual({ status: 0, signal: null });
+});
+
+test("a node that is stopped ends although nobody reads its log", async () => {
+  const directory = await directoryWithTokens();
+  const pipe = join(directory, "log");
+  execFileSync("mkfifo", [pipe]);
+  const reader = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK);
+  onTestFinished(() => closeSync(reader));
+  const fill = (): void => {
+    for (;;) writeSync(reader, Buffer.alloc(4096));
+  };
+  expect(fill).toThrow("EAGAIN");
+  const within = ["sh", "-c", 'exec "$@" > log', "sh"];
+  const node = await startNode(directory, { within });
+  node.signal("SIGTERM");
+  expect(await node.exited).toEqual({ status: 0, signal: null });
+});
+
+test("a signal that arrives while a node is being loaded ends it with status 0, too", async () => {
+  // Sends the signal as soon as anything listens to it.
+  const send = "setImmediate(() => process.kill(process.pid))";
+  const early = `process.on("newListener", (name) => name === "SIGTERM" && ${send})`;
+  const env = { NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(early)}` };
+  const cluster = ["--cluster", "1=127.0.0.1:1", "--http", "127.0.0.1:0", "--data-dir", "none"];
+  const { exit, stdout, stderr } = await run(["serve", "--id", "1", ...cluster], {
+    env,
+    cwd: tmpdir(),
+  });
+  expect([exit, stdout, stderr]).toEqual([{ status: 0, signal: null }, "", ""]);
+});

@@ -1,0 +1,122 @@
+import { readdirSync } from "node:fs";
+import { basename, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { storeFormat } from "@quorate/store";
+import { expect, test } from "vitest";
+import { type ClusterNode, type Ended, run } from "../cluster.ts";
+import { runHere } from "../run-here.ts";
+import { until } from "../../../node/test/until.ts";
+import { UpgradingGroup } from "../upgrading-group.ts";
+
+const released = fileURLToPath(new URL("../released", import.meta.url));
+const given = process.env["UPGRADE_FROM"];
+const paths =
+  given === undefined ? readdirSync(released).map((name) => join(released, name)) : [given];
+const programs = paths
+  .filter((path) => path.endsWith(".mjs.br"))
+  .map((path) => [basename(path, ".mjs.br"), path]);
+
+test.each(programs)("a group of %s is upgraded node by node under load", async (_, packed) => {
+  const group = await UpgradingGroup.start(packed);
+  const [one, two, three] = group.cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  const first = await group.client.put("first", "old", { idempotencyKey: "first" });
+  await group.agreed();
+  const [format = 1] = await group.formats();
+
+  // Each version catches up from a snapshot that the other sends.
+  await group.leaveBehind(one);
+  await group.upgrade(one);
+  await lead(group, one);
+  await group.leaveBehind(two);
+  await group.downgrade(two);
+  for (const node of [one, two]) expect(node.hasLogged("snapshot received")).toBe(true);
+
+  // The way back, from a log and a snapshot that the present version wrote.
+  await group.client.takeSnapshot(one.url);
+  await group.downgrade(one);
+
+  await group.upgrade(one);
+  await group.upgrade(two);
+  if (format < storeFormat) {
+    await holdBack(group, three, format);
+    await group.upgrade(three);
+    await switched(group);
+    await refuseEarlier(group, three);
+  }
+  await group.upgrade(three);
+  await group.stopLoad();
+
+  expect(await group.load.check()).toEqual([]);
+  expect(await group.client.put("first", "old", { idempotencyKey: "first" })).toMatchObject(first);
+  for (const node of group.cluster.nodes) {
+    const { stdout } = await runHere(["list", "kept/", "--endpoints", node.url]);
+    expect(stdout).toBe(group.kept.map((key) => `${key}\t${key}\n`).join(""));
+    expect(node.log).not.toMatch(/diverged|states_differ|message refused/);
+  }
+  await watchOldKey(group);
+});
+
+function quorate({ cluster }: UpgradingGroup, line: string): Promise<Ended> {
+  return runHere([...line.split(" "), "--endpoints", cluster.endpoints.join()]);
+}
+
+function statusSays(group: UpgradingGroup, text: string): Promise<void> {
+  return until(`status says "${text}"`, async () => {
+    return (await quorate(group, "status")).stdout.includes(text);
+  });
+}
+
+function lead({ client }: UpgradingGroup, { id }: ClusterNode): Promise<void> {
+  return until(`node ${id} leads`, async () => {
+    return (await client.transferLeadership(id).catch(() => 0)) === id;
+  });
+}
+
+/** The last node keeps the group in `format` while it is old, while it is down, and while it is told to. */
+async function holdBack(group: UpgradingGroup, last: ClusterNode, format: number): Promise<void> {
+  await statusSays(group, `Upgrade node ${last.id}`);
+  await group.leaveBehind(last);
+  expect(await group.formats()).toEqual([format, format]);
+  await group.upgrade(last, ["--format-max", String(format)]);
+  await statusSays(group, `Restart node ${last.id} without --format-max`);
+  expect(await group.formats()).toEqual([format, format, format]);
+}
+
+async function switched(group: UpgradingGroup): Promise<void> {
+  await until("all nodes log the switch", () =>
+    group.cluster.nodes.every((node) => node.hasLogged(`uses format ${storeFormat}`)),
+  );
+  const { stdout } = await quorate(group, "status");
+  expect(stdout).toContain(`store: format ${storeFormat}, revision `);
+  expect(stdout).not.toContain("held at");
+}
+
+/** The earlier command ends by itself and says why, while the other nodes carry on. */
+async function refuseEarlier(group: UpgradingGroup, node: ClusterNode): Promise<void> {
+  await node.stop();
+  node.start([], group.earlier);
+  await until("the earlier command has ended", () => !node.isRunning);
+  const { exit, stdout, stderr } = node.process;
+  expect(exit?.status).toBeGreaterThan(0);
+  expect(stdout + stderr).toContain("upgrade this node");
+  await group.load.progress(20);
+}
+
+/** A key from before the upgrade is changed by the earlier command, and the present one reports that. */
+async function watchOldKey(group: UpgradingGroup): Promise<void> {
+  const { stdout } = await quorate(group, "put mark now --json");
+  const { revision } = JSON.parse(stdout) as { readonly revision: number };
+  const put = ["put", "first", "new", "--endpoints", group.cluster.endpoints.join()];
+  expect((await run(put, { program: group.earlier })).stdout).toMatch(/^stored at index/);
+  const watched = await quorate(
+    group,
+    `watch first --from-revision ${revision} --limit 1 --previous --json`,
+  );
+  expect(JSON.parse(watched.stdout)).toMatchObject({
+    kind: "put",
+    key: "first",
+    value: "new",
+    modRevision: revision + 1,
+    previous: { value: "old" },
+  });
+}

@@ -1,0 +1,86 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { expect, onTestFinished, test } from "vitest";
+import { program } from "./cluster.ts";
+import { connected, served } from "../../server/test/served-store.ts";
+import { until } from "../../node/test/until.ts";
+
+/** It and its child ignore SIGTERM, and keep the output open for as long as either lives. */
+const stubborn = 'trap "" TERM; sleep 100 & echo $QUORATE_FENCE; wait';
+
+function run(url: string, line: string, script?: string) {
+  const argv = [
+    program,
+    ...line.split(" "),
+    ...(script === undefined ? [] : ["--", "sh", "-c", script]),
+  ];
+  const child = spawn(process.execPath, argv, { env: { ...process.env, QUORATE_ENDPOINTS: url } });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const lines: string[] = [];
+  child.stdout.on("data", (data) => void lines.push(...String(data).trim().split("\n")));
+  const status = once(child, "close").then(() => child.exitCode);
+  return {
+    child,
+    lines,
+    status,
+    printed: (count = 1) => until("output", () => lines.length >= count),
+  };
+}
+
+test("lock passes on input, signals and the exit status, and keeps others out meanwhile", async () => {
+  const { url } = await served();
+  const store = await connected([url]);
+  const holder = run(url, "lock x", 'trap "exit 42" TERM; read word; sleep 100 & echo $word; wait');
+  holder.child.stdin.write("hello\n");
+  await holder.printed();
+  expect(await run(url, "lock x --wait-ms 20", "true").status).toBe(6);
+  const waiter = run(url, "lock x", "echo never");
+  await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
+  waiter.child.kill("SIGINT");
+  expect([await waiter.status, waiter.lines]).toEqual([130, []]);
+  holder.child.kill("SIGTERM");
+  expect([await holder.status, holder.lines]).toEqual([42, ["hello"]]);
+  expect(await run(url, "lead x -- ./no-such-command").status).toBe(127);
+  expect(await store.count()).toBe(0);
+});
+
+test("lock ends the command and its children when the lock is lost", async () => {
+  const { url } = await served();
+  const holder = run(url, "lock x --ttl-ms 4000", stubborn);
+  await holder.printed();
+  await (await connected([url])).delete({ prefix: "_quorate/locks/x/" });
+  expect(await holder.status).toBe(7);
+});
+
+test("lead ends its command when it is stopped, runs it again, and ends it when it is killed", async () => {
+  const { url } = await served();
+  const leader = run(url, "lead x", `trap "echo ended" TERM; (${stubborn}) & wait; wait`);
+  await leader.printed();
+  leader.child.kill("SIGSTOP");
+  await leader.printed(2);
+  leader.child.kill("SIGCONT");
+  await leader.printed(3);
+  expect(Number(leader.lines[2])).toBeGreaterThan(Number(leader.lines[0]));
+  leader.child.kill("SIGKILL");
+  expect(await leader.status).toBeNull();
+});
+
+test("clients share locks and presence, and only withLock within itself is refused", async () => {
+  const { url } = await served();
+  const [a, b] = [await connected([url]), await connected([url])];
+  const name = "größe/1";
+  const add = async (): Promise<void> => {
+    await a.put("count", ((await a.get<number>("count"))?.value ?? 0) + 1);
+  };
+  await Promise.all([a, a, b, a, b].map((store) => store.withLock(name, add)));
+  expect((await b.get("count"))?.value).toBe(5);
+  const me = await a.join("api", { name });
+  await a.withLock(name, async ({ key }) => {
+    await expect(a.withLock("inner", () => a.as("text").lock(name))).rejects.toThrow("re-entrant");
+    expect(await b.tryLock(name)).toBeUndefined();
+    expect((await b.get(key))?.value).toEqual({ holders: 1 });
+  });
+  expect(await b.members("api")).toEqual([{ id: me.id, value: { name } }]);
+  await a.close();
+  expect(await b.count("_quorate/")).toBe(0);
+});

@@ -1,0 +1,78 @@
+import type { ConfState, LogIndex, NodeId } from "@quorate/core";
+import type {
+  MemberPlan,
+  MembersView,
+  MemberView,
+  PlannedStep,
+  PlanWarning,
+} from "@quorate/runtime";
+
+/** A member, as JSON. */
+export interface MemberAnswer extends Omit<MemberView, "incarnation"> {
+  /** Identifies its log, in hexadecimal; null until the group has learned it. */
+  readonly incarnation: string | null;
+}
+
+/** The members of a group, as JSON. */
+export interface MembersAnswer extends Omit<MembersView, "members"> {
+  readonly members: readonly MemberAnswer[];
+}
+
+/** One configuration change, as JSON. */
+export interface StepAnswer {
+  readonly transition: PlannedStep["change"]["transition"];
+  readonly changes: PlannedStep["change"]["changes"];
+  /** The learners that must first nearly catch up with the end of the log. */
+  readonly catchUp: readonly NodeId[];
+  /** The joint configuration on the way, or null if there is none. */
+  readonly joint: ConfState | null;
+  readonly confState: ConfState;
+  /**
+   * How many voters may fail without stopping the group: while it is joint (null if it never is), and after
+   * the step.
+   */
+  readonly faultsToleratedJoint: number | null;
+  readonly faultsTolerated: number;
+  readonly warnings: readonly PlanWarning[];
+}
+
+/** The plan for a change, as JSON. */
+export interface PlanAnswer {
+  /** The log index that this plan is based on: with this as `ifIndex`, the change does exactly this. */
+  readonly index: LogIndex;
+  readonly steps: readonly StepAnswer[];
+  /** The final configuration. */
+  readonly confState: ConfState;
+}
+
+/** `view`, as JSON. */
+export function membersAnswer(view: MembersView): MembersAnswer {
+  const { index, confState, members, removed } = view;
+  return {
+    index,
+    confState,
+    members: members.map(({ incarnation, ...member }) => ({
+      ...member,
+      incarnation: incarnation === undefined ? null : Buffer.from(incarnation).toString("hex"),
+    })),
+    removed,
+  };
+}
+
+/** `plan`, made at `index`, as JSON. */
+export function planAnswer({ steps, confState }: MemberPlan, index: LogIndex): PlanAnswer {
+  return {
+    index,
+    steps: steps.map(({ change, catchUp, joint, faultsToleratedJoint, ...step }) => ({
+      transition: change.transition,
+      changes: change.changes,
+      catchUp,
+      joint: joint ?? null,
+      confState: step.confState,
+      faultsToleratedJoint: faultsToleratedJoint ?? null,
+      faultsTolerated: step.faultsTolerated,
+      warnings: step.warnings,
+    })),
+    confState,
+  };
+}

@@ -1,0 +1,224 @@
+import type { IncomingMessage } from "node:http";
+import type { LogIndex } from "@quorate/core";
+import type { ReadOptions } from "@quorate/runtime";
+import { ApiError } from "./error.ts";
+
+/** A part of the store. */
+export type StoreResource =
+  /** One key; `key` is still percent-encoded. */
+  | { readonly kind: "key"; readonly key: string }
+  | { readonly kind: "keys" | "transaction" | "watch" | "leases" | "history" }
+  /** One lease; `id` is not checked yet. */
+  | { readonly kind: "lease" | "renewal"; readonly id: string };
+
+/** The resource that a request path names. */
+export type Resource =
+  | StoreResource
+  | { readonly kind: "status" }
+  /** A file of the dashboard, by its path from the page; there may be no such file. */
+  | { readonly kind: "page"; readonly file: string }
+  /** The stream of what all members are doing. */
+  | { readonly kind: "group" }
+  | { readonly kind: "health" }
+  | { readonly kind: "readiness" }
+  /** The metrics for Prometheus. */
+  | { readonly kind: "metrics" }
+  /** The members of the group. */
+  | { readonly kind: "members" }
+  /** The leader of the group. */
+  | { readonly kind: "leader" }
+  /** The latest snapshot of this node. */
+  | { readonly kind: "snapshot" }
+  /** The recent inputs of this node's core. */
+  | { readonly kind: "flight-record" }
+  /** A token for a user of the store. */
+  | { readonly kind: "login" }
+  /** All sessions; used to open another one. */
+  | { readonly kind: "sessions" }
+  /** One session. */
+  | { readonly kind: "session"; readonly session: LogIndex };
+
+/** The longest timeout for a request about a key, in milliseconds. */
+export const timeoutMsMax = 60_000;
+
+/** The longest timeout for a request about members, leadership or snapshots, in milliseconds. */
+export const adminTimeoutMsMax = 3_600_000;
+
+/** The methods that each kind of resource supports, in the order in which `allow` lists them. */
+export const methods: Record<Resource["kind"], readonly string[]> = {
+  key: ["GET", "HEAD", "PUT", "DELETE"],
+  keys: ["GET", "HEAD", "DELETE"],
+  transaction: ["POST"],
+  watch: ["GET", "HEAD"],
+  leases: ["GET", "HEAD", "POST"],
+  lease: ["GET", "HEAD", "DELETE"],
+  renewal: ["PUT"],
+  history: ["GET", "HEAD", "PUT", "DELETE"],
+  status: ["GET", "HEAD"],
+  page: ["GET", "HEAD"],
+  group: ["GET", "HEAD"],
+  health: ["GET", "HEAD"],
+  readiness: ["GET", "HEAD"],
+  metrics: ["GET", "HEAD"],
+  members: ["GET", "HEAD", "POST"],
+  leader: ["POST", "DELETE"],
+  snapshot: ["GET", "HEAD", "POST"],
+  "flight-record": ["GET", "HEAD", "POST"],
+  login: ["GET", "HEAD"],
+  sessions: ["POST"],
+  session: ["DELETE"],
+};
+
+/**
+ * The method of `request`. `HEAD` counts as `GET`: it has the same answer, whose body is not sent (RFC 9110,
+ * 9.3.2).
+ */
+export function methodOf({ method = "" }: IncomingMessage): string {
+  return method === "HEAD" ? "GET" : method;
+}
+
+/** The path and the query of a request target, which may be in absolute form (RFC 9112, 3.2.2). */
+export function splitTarget(target: string): { readonly path: string; readonly query: string } {
+  const origin = target.startsWith("/") ? target : target.replace(/^https?:\/\/[^/?]*/i, "");
+  const mark = origin.indexOf("?");
+  return mark < 0
+    ? { path: origin, query: "" }
+    : { path: origin.slice(0, mark), query: origin.slice(mark + 1) };
+}
+
+/** The resource that `path` names; undefined if there is none. */
+export function resourceOf(path: string): Resource | undefined {
+  switch (path) {
+    case "/v1/kv":
+      return { kind: "keys" };
+    case "/v1/transaction":
+      return { kind: "transaction" };
+    case "/v1/watch":
+      return { kind: "watch" };
+    case "/v1/leases":
+      return { kind: "leases" };
+    case "/v1/history":
+      return { kind: "history" };
+    case "/v1/status":
+      return { kind: "status" };
+    case "/v1/group":
+      return { kind: "group" };
+    case "/v1/members":
+      return { kind: "members" };
+    case "/v1/leader":
+      return { kind: "leader" };
+    case "/v1/snapshot":
+      return { kind: "snapshot" };
+    case "/v1/flight-record":
+      return { kind: "flight-record" };
+    case "/v1/login":
+      return { kind: "login" };
+    case "/v1/sessions":
+      return { kind: "sessions" };
+    case "/healthz":
+      return { kind: "health" };
+    case "/metrics":
+      return { kind: "metrics" };
+    case "/readyz":
+      return { kind: "readiness" };
+    case "/":
+      return { kind: "page", file: "index.html" };
+    default:
+      if (path.startsWith("/assets/")) return { kind: "page", file: path.slice(1) };
+      return path.startsWith(keyPrefix)
+        ? { kind: "key", key: path.slice(keyPrefix.length) }
+        : (sessionIn(path) ?? leaseIn(path));
+  }
+}
+
+const keyPrefix = "/v1/kv/";
+
+function leaseIn(path: string): Resource | undefined {
+  const [, id, renewal] = /^\/v1\/leases\/([^/]+)(\/renewal)?$/.exec(path) ?? [];
+  return id === undefined ? undefined : { kind: renewal === undefined ? "lease" : "renewal", id };
+}
+
+function sessionIn(path: string): Resource | undefined {
+  const [, digits] = /^\/v1\/sessions\/([1-9]\d{0,13})$/.exec(path) ?? [];
+  return digits === undefined ? undefined : { kind: "session", session: Number(digits) };
+}
+
+/** The options in the query of a read. Throws `invalid_argument` for anything else. */
+export function readOptionsOf(
+  query: string,
+): Pick<ReadOptions, "consistency" | "stalenessMsMax" | "atLeast"> {
+  const parameters = new URLSearchParams(query);
+  const stalenessMsMax = numberOf(parameters, "stalenessMsMax");
+  const atLeast = numberOf(parameters, "atLeast");
+  for (const name of ["stalenessMsMax", "atLeast"]) parameters.delete(name);
+  return { consistency: consistencyOf(parameters), stalenessMsMax, atLeast };
+}
+
+/** The consistency in `parameters`, which may have no others. Throws `invalid_argument` for anything else. */
+export function consistencyOf(parameters: URLSearchParams): Consistency {
+  const consistency = parameters.get("consistency") ?? "linearizable";
+  parameters.delete("consistency");
+  refuseParameters(parameters);
+  if (isConsistency(consistency)) return consistency;
+  throw new ApiError(
+    "invalid_argument",
+    `consistency is "${consistency}", must be one of ${consistencies.join(", ")}`,
+  );
+}
+
+/** The possible consistencies of a read. */
+export const consistencies = ["linearizable", "lease", "local"] as const;
+
+/** One of `consistencies`. */
+export type Consistency = (typeof consistencies)[number];
+
+function isConsistency(text: string): text is Consistency {
+  return consistencies.some((each) => each === text);
+}
+
+/** The integer value of parameter `name`, if it is given. */
+function numberOf(parameters: URLSearchParams, name: string): number | undefined {
+  const text = parameters.get(name);
+  if (text === null) return undefined;
+  const value = /^\d{1,16}$/.test(text) ? Number(text) : -1;
+  if (Number.isSafeInteger(value) && value >= 0) return value;
+  throw new ApiError("invalid_argument", `${name} is "${text}", must be an integer of at least 0`);
+}
+
+/**
+ * The entry that a request for the status asks about, or undefined. Throws `invalid_argument` for anything
+ * else.
+ */
+export function statusIndexOf(query: string): LogIndex | undefined {
+  const parameters = new URLSearchParams(query);
+  const index = numberOf(parameters, "index");
+  parameters.delete("index");
+  refuseParameters(parameters);
+  if (index === 0) throw new ApiError("invalid_argument", "index is 0, must be at least 1");
+  return index;
+}
+
+/** Throws `invalid_argument` if a request that takes no query has one. */
+export function refuseQuery(query: string): void {
+  refuseParameters(new URLSearchParams(query));
+}
+
+function refuseParameters(parameters: URLSearchParams): void {
+  const [name] = parameters.keys();
+  if (name !== undefined) throw new ApiError("invalid_argument", `unknown parameter "${name}"`);
+}
+
+/**
+ * The timeout of the request, in milliseconds: the value of `x-quorate-timeout-ms`, 1 to `mostMs`, or
+ * undefined if there is none. Throws `invalid_argument` for anything else.
+ */
+export function timeoutMsOf(request: IncomingMessage, mostMs: number): number | undefined {
+  const text = request.headers["x-quorate-timeout-ms"];
+  if (text === undefined) return undefined;
+  const timeoutMs = typeof text === "string" && /^\d{1,9}$/.test(text) ? Number(text) : 0;
+  if (timeoutMs >= 1 && timeoutMs <= mostMs) return timeoutMs;
+  throw new ApiError(
+    "invalid_argument",
+    `x-quorate-timeout-ms is "${String(text)}", must be an integer from 1 to ${mostMs}`,
+  );
+}

@@ -1,0 +1,101 @@
+import {
+  Agent,
+  type AgentOptions,
+  type ClientRequest as Request,
+  type OutgoingHttpHeaders,
+  request as startRequest,
+} from "node:http";
+import { Agent as SecureAgent, request as startSecureRequest } from "node:https";
+import { newLookup } from "@quorate/node";
+import { checkToken, type ClientCredentials, loginHeader, UsableTls } from "./credentials.ts";
+
+/**
+ * Requests wait for a connection only behind those of their own lane. A `stream` has a connection to itself,
+ * and its answer has no end.
+ */
+export type Lane = "ordinary" | "urgent" | "stream";
+
+/** A request, without its body. */
+export interface RequestHead {
+  readonly endpoint: URL;
+  readonly method: string;
+  /** The path and the query, percent-encoded; sent unchanged. */
+  readonly path: string;
+  readonly headers: OutgoingHttpHeaders;
+  readonly lane?: Lane;
+}
+
+/** The host of an endpoint. The brackets of an IPv6 address belong only in the URL. */
+export function hostOf({ hostname }: URL): string {
+  return hostname.replace(/^\[|\]$/g, "");
+}
+
+interface Agents {
+  readonly plain: Agent;
+  readonly secure: SecureAgent;
+}
+
+const portOf: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
+
+/** The connections of a client, which are kept for further requests, and their settings. */
+export class ClientConnections {
+  readonly #agents: Record<Lane, Agents>;
+  readonly #headers: OutgoingHttpHeaders;
+  #isClosed = false;
+
+  /**
+   * An idle connection is kept for `idleMs` milliseconds. Throws `invalid_argument` for credentials that
+   * no request could use.
+   */
+  constructor({ token, user, tls = {} }: ClientCredentials, idleMs: number) {
+    checkToken(token);
+    const lookup = newLookup();
+    const { ca, cert, key } = tls instanceof UsableTls ? tls : new UsableTls(tls);
+    const agents = (options: AgentOptions): Agents => ({
+      plain: new Agent({ ...options, lookup }),
+      secure: new SecureAgent({ ...options, lookup, ca, cert, key, rejectUnauthorized: true }),
+    });
+    this.#agents = {
+      ordinary: agents({ keepAlive: true, maxSockets: 64, timeout: idleMs }),
+      urgent: agents({ keepAlive: true, maxSockets: 32, timeout: idleMs }),
+      stream: agents({}),
+    };
+    this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    if (user !== undefined) this.#headers["x-quorate-login"] = loginHeader(user);
+  }
+
+  /** Whether the connections are closed, so that no request can succeed any more. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Starts a request, whose body must still be sent. */
+  start({ endpoint, method, path, headers, lane = "ordinary" }: RequestHead): Request {
+    const { protocol, port } = endpoint;
+    const options = {
+      host: hostOf(endpoint),
+      port: port === "" ? portOf[protocol] : Number(port),
+      method,
+      path,
+      headers: { ...this.#headers, ...headers },
+    };
+    const request =
+      protocol === "https:"
+        ? startSecureRequest({ ...options, agent: this.#agents[lane].secure })
+        : startRequest({ ...options, agent: this.#agents[lane].plain });
+    // Even a destroyed agent makes connections, at first for requests that were waiting for one.
+    request.once("socket", () => {
+      if (this.#isClosed) request.destroy(new Error("the client was closed"));
+    });
+    return request;
+  }
+
+  /** Ends all connections. Requests in progress fail. */
+  close(): void {
+    this.#isClosed = true;
+    for (const { plain, secure } of Object.values(this.#agents)) {
+      plain.destroy();
+      secure.destroy();
+    }
+  }
+}

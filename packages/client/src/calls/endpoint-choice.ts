@@ -1,0 +1,160 @@
+import type { CallOptions } from "@quorate/runtime";
+import { ApiError } from "../api/error.ts";
+import type { ClientConnections } from "./connections.ts";
+import { exchange, ExchangeError } from "./exchange.ts";
+import { resultWithin } from "./result-within.ts";
+
+/** Which nodes can serve a call: those that know a leader, or all that are running. */
+export type Need = "ready" | "alive";
+
+/** An endpoint for a call, or the reason why there is none. */
+export type Choice =
+  | { readonly endpoint: URL }
+  | { readonly endpoint: undefined; readonly reason: string };
+
+/** How long a search waits for nodes to answer whether they can serve, in milliseconds. */
+const searchMs = 1_000;
+/** How long a node has to answer that, in milliseconds. */
+const probeTimeoutMs = 5_000;
+/** How long that may take in total, in milliseconds, if the name of the node is slow to look up. */
+const probeWholeMs = 20_000;
+
+const probePaths: Record<Need, string> = { ready: "/readyz", alive: "/healthz" };
+
+/**
+ * Picks the endpoint for a call: the one that was last ready, as long as it serves, and otherwise the first
+ * that says that it can. Asking first avoids sending calls to a node that would accept one and never answer.
+ * That would cost the time of an attempt, or the whole call if it is a change that cannot be retried on
+ * another node.
+ */
+export class EndpointChoice {
+  readonly #endpoints: readonly URL[];
+  readonly #connections: ClientConnections;
+  #current: URL | undefined;
+  /** Searches in progress, by what is needed and which endpoint is avoided. */
+  readonly #searches = new Map<string, Promise<Choice>>();
+  /**
+   * Questions that were not answered yet, by URL. An answer that is too late for one search counts for the
+   * next: otherwise, a node that is slow or far away would never be found.
+   */
+  readonly #probes = new Map<string, Promise<Verdict>>();
+
+  /** Throws `invalid_argument` if there are no endpoints. */
+  constructor(endpoints: readonly URL[], connections: ClientConnections) {
+    if (endpoints.length === 0) throw new ApiError("invalid_argument", "there are no endpoints");
+    this.#endpoints = endpoints;
+    this.#connections = connections;
+    // With a single endpoint there is no choice, so it is never asked.
+    if (endpoints.length === 1) this.#current = endpoints[0];
+  }
+
+  /**
+   * An endpoint for a call that needs `need`. Returns `avoid` only if no other will do, and never if it
+   * `isLeaving`. Never rejects.
+   */
+  async find(
+    need: Need,
+    options: {
+      readonly timeoutMs: number;
+      readonly avoid: URL | undefined;
+      readonly isLeaving?: boolean;
+      readonly signal?: CallOptions["signal"];
+    },
+  ): Promise<Choice> {
+    if (this.#current !== undefined) return { endpoint: this.#current };
+    const { timeoutMs, avoid, isLeaving = false, signal } = options;
+    const choice = await resultWithin(this.#search(need, avoid), timeoutMs, signal);
+    if (choice?.endpoint !== undefined) return choice;
+    if (avoid !== undefined && !isLeaving) return { endpoint: avoid };
+    return choice ?? { endpoint: undefined, reason: "no node reported in time that it can serve" };
+  }
+
+  /** Asks all nodes except `avoid`. All calls with the same needs share one search, however many they are. */
+  #search(need: Need, avoid: URL | undefined): Promise<Choice> {
+    const name = `${need} ${avoid?.origin ?? ""}`;
+    const known = this.#searches.get(name);
+    if (known !== undefined) return known;
+    const others = this.#endpoints.filter((endpoint) => endpoint !== avoid);
+    const search = this.#first(others, probePaths[need]).then((choice) => {
+      this.#searches.delete(name);
+      if (need === "ready") this.#current ??= choice.endpoint;
+      return choice;
+    });
+    this.#searches.set(name, search);
+    return search;
+  }
+
+  /** `endpoint` did not serve a call: another one will be searched for next time. */
+  forget(endpoint: URL): void {
+    if (this.#current === endpoint && this.#endpoints.length > 1) this.#current = undefined;
+  }
+
+  /** The first of `endpoints` that answers in time that it can serve. */
+  async #first(endpoints: readonly URL[], path: string): Promise<Choice> {
+    const reasons: string[] = [];
+    try {
+      const endpoint = await Promise.any(
+        endpoints.map(async (candidate) => {
+          const verdict = await resultWithin(this.#probe(candidate, path), searchMs, undefined);
+          if (verdict === "serves") return candidate;
+          const { reason } = verdict ?? { reason: `no answer within ${searchMs} ms` };
+          reasons.push(`${candidate.origin}: ${reason}`);
+          throw new ExchangeError(reason, false);
+        }),
+      );
+      return { endpoint };
+    } catch {
+      return { endpoint: undefined, reason: `no node can serve: ${reasons.join("; ")}` };
+    }
+  }
+
+  /** Asks the node at `endpoint` whether it can serve, unless it has yet to answer that. */
+  #probe(endpoint: URL, path: string): Promise<Verdict> {
+    const { href } = new URL(path, endpoint);
+    const known = this.#probes.get(href);
+    if (known !== undefined) return known;
+    const probe = this.#ask(endpoint, path).finally(() => this.#probes.delete(href));
+    this.#probes.set(href, probe);
+    return probe;
+  }
+
+  async #ask(endpoint: URL, path: string): Promise<Verdict> {
+    try {
+      const times = { timeoutMs: probeTimeoutMs, wholeMs: probeWholeMs };
+      const call = { endpoint, method: "GET", path, ...times } as const;
+      const { status } = await exchange(this.#connections, call);
+      return status === 200 ? "serves" : { reason: `answered ${status}` };
+    } catch (error) {
+      if (error instanceof ExchangeError) return { reason: error.message };
+      throw error;
+    }
+  }
+}
+
+/** Whether a node can serve, and if not, why. */
+type Verdict = "serves" | { readonly reason: string };
+
+/**
+ * Parses an endpoint. Throws `invalid_argument` unless it is `http://host:port` or `https://host:port` and
+ * nothing more.
+ */
+export function parseEndpoint(text: string): URL {
+  const url = urlOf(text);
+  const isHttp = url?.protocol === "http:" || url?.protocol === "https:";
+  if (isHttp && url.pathname === "/" && url.search === "" && url.hash === "") {
+    return url;
+  }
+  throw new ApiError(
+    "invalid_argument",
+    `endpoint is "${text}", must be http://host:port or https://host:port`,
+  );
+}
+
+function urlOf(text: string): URL | undefined {
+  try {
+    // Not `URL.canParse`: once compiled, it accepts Latin-1 strings that the constructor refuses.
+    return new URL(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,246 @@
+import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { isIP } from "node:net";
+import { connectionFailure } from "@quorate/node";
+import type { CallOptions } from "@quorate/runtime";
+import { whenAborted } from "@quorate/runtime/clients";
+import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
+
+/** One request to one endpoint. */
+export interface Exchange {
+  readonly endpoint: URL;
+  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  /** The path and the query, percent-encoded; sent unchanged. */
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  /** @default "ordinary" */
+  readonly lane?: Lane;
+  /** The longest response, in bytes. @default enough for a value or a status */
+  readonly replyBytesMax?: number;
+  /** How long the exchange may take once it has a socket and an address, in milliseconds. */
+  readonly timeoutMs: number;
+  /**
+   * How long it may take including the wait for these, in milliseconds.
+   *
+   * @default `timeoutMs`
+   */
+  readonly wholeMs?: number | undefined;
+  readonly signal?: CallOptions["signal"];
+}
+
+/** A complete response. */
+export interface Reply {
+  /** The method of the request. */
+  readonly method: Exchange["method"];
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+  /** In the lane `stream`, with status 200: the body, which the caller must read or destroy. */
+  readonly stream?: IncomingMessage;
+}
+
+/** An exchange that ended without a response. */
+export class ExchangeError extends Error {
+  override readonly name = "ExchangeError";
+  /** Whether the endpoint may have received the request. If not, it certainly had no effect. */
+  readonly sent: boolean;
+
+  constructor(message: string, sent: boolean) {
+    super(message);
+    this.sent = sent;
+  }
+}
+
+/**
+ * The longest response that is kept in memory, in bytes: enough for a value or a status, with room to spare.
+ */
+const replyBytesMax = 4 * 1024 * 1024;
+
+/** Sends one request and reads the whole response. Rejects only with an `ExchangeError`. */
+export function exchange(connections: ClientConnections, call: Exchange): Promise<Reply> {
+  return new Promise((resolve, reject) => {
+    let sent = false;
+    const headers = { ...call.headers, "content-length": String(call.body?.length ?? 0) };
+    const request = connections.start({ ...call, headers });
+    const { timeoutMs, wholeMs = timeoutMs } = call;
+    const giveUp = (ms: number): void => breakOff(request, `no answer within ${ms} ms`);
+    const timers = [setTimeout(giveUp, wholeMs, wholeMs)];
+    const abort = (): void => breakOff(request, "aborted by the caller");
+    const settle = (): void => {
+      for (const timer of timers) clearTimeout(timer);
+      unlisten?.();
+    };
+    const unlisten = call.signal && whenAborted(call.signal, abort);
+
+    request.on("socket", (socket) => {
+      const begin = (): void => {
+        if (timeoutMs < wholeMs) timers.push(setTimeout(giveUp, timeoutMs, timeoutMs));
+      };
+      if (socket.connecting && isIP(hostOf(call.endpoint)) === 0) socket.once("lookup", begin);
+      else begin();
+      // Nothing is sent before the connection is established, so a refused one had no effect.
+      const stands = call.endpoint.protocol === "https:" ? "secureConnect" : "connect";
+      if (!socket.connecting) sent = !socket.destroyed;
+      else socket.once(stands, () => (sent = true));
+    });
+    request.on("error", (error) => {
+      settle();
+      reject(new ExchangeError(describe(error), sent));
+    });
+    request.on("response", (response) => {
+      const head = {
+        method: call.method,
+        status: response.statusCode ?? 0,
+        headers: response.headers,
+      };
+      if (call.lane === "stream" && head.status === 200) {
+        settle();
+        resolve({ ...head, body: Buffer.alloc(0), stream: response });
+        return;
+      }
+      const chunks: Uint8Array[] = [];
+      let bytes = 0;
+      response.on("data", (chunk: Uint8Array) => {
+        bytes += chunk.length;
+        if (bytes <= (call.replyBytesMax ?? replyBytesMax)) chunks.push(chunk);
+        else request.destroy(new Error("the answer is too long"));
+      });
+      response.on("error", (error) => {
+        settle();
+        reject(new ExchangeError(describe(error), true));
+      });
+      response.on("end", () => {
+        settle();
+        resolve({ ...head, body: Buffer.concat(chunks) });
+      });
+    });
+    if (call.signal?.aborted === true) abort();
+    else request.end(call.body);
+  });
+}
+
+/** The result of a download: a response that was passed on in pieces, or none of it. */
+export type Download =
+  | { readonly kind: "whole"; readonly bytes: number }
+  | { readonly kind: "refused"; reply: Reply }
+  /** It is not what the caller wants. */
+  | { readonly kind: "unwanted" };
+
+/** How to download. */
+export interface DownloadOptions {
+  /**
+   * What to send.
+   *
+   * @default a `GET` request
+   */
+  readonly request?: Pick<Exchange, "method" | "headers" | "body"> | undefined;
+  /** How long to wait for the next piece, in milliseconds. */
+  readonly stallMs: number;
+  readonly signal?: CallOptions["signal"];
+  /**
+   * Decides by the head of a response whether to read the rest.
+   *
+   * @default all of it is read
+   */
+  readonly isWanted?: ((headers: IncomingHttpHeaders) => boolean) | undefined;
+}
+
+/**
+ * Reads the response of `url` piece by piece; each piece waits until `take` has handled the previous one.
+ * Rejects with an `ExchangeError` if nothing arrives for `stallMs`, or the response is cut short, and with
+ * any error of `take`.
+ */
+export async function download(
+  connections: ClientConnections,
+  url: URL,
+  options: DownloadOptions,
+  take: (chunk: Uint8Array) => Promise<void>,
+): Promise<Download> {
+  const { signal, stallMs, isWanted = () => true } = options;
+  const { method, headers = {}, body } = options.request ?? { method: "GET" };
+  const request = connections.start({ endpoint: url, method, path: url.pathname, headers });
+  let taking = false;
+  const timer = setTimeout(() => {
+    if (!taking) breakOff(request, `nothing was received for ${stallMs} ms`);
+  }, stallMs);
+  const abort = (): void => breakOff(request, "aborted by the caller");
+  const unlisten = signal && whenAborted(signal, abort);
+  // Why the request was broken off: the response only says that it was.
+  let reason: Error | undefined;
+  request.on("error", (error) => (reason = error));
+  try {
+    const answered = responseOf(request);
+    if (signal?.aborted === true) abort();
+    else request.end(body);
+    const response = await answered;
+    if (response.statusCode !== 200) return { kind: "refused", reply: await refusalOf(response) };
+    if (!isWanted(response.headers)) return { kind: "unwanted" };
+    let bytes = 0;
+    for await (const chunk of piecesOf(response)) {
+      bytes += chunk.length;
+      taking = true;
+      await take(chunk);
+      taking = false;
+      timer.refresh();
+    }
+    return { kind: "whole", bytes };
+  } catch (error) {
+    if (taking) throw error;
+    const cause = reason ?? error;
+    throw new ExchangeError(cause instanceof Error ? describe(cause) : String(cause), true);
+  } finally {
+    clearTimeout(timer);
+    unlisten?.();
+    request.destroy();
+  }
+}
+
+/**
+ * Ends `request` at once. If it is still waiting for a connection, Node.js reports this only once there is
+ * one, and then never sends the request.
+ */
+function breakOff(request: ClientRequest, reason: string): void {
+  const error = new Error(reason);
+  request.destroy(error);
+  if (request.socket === null) request.emit("error", error);
+}
+
+/** Resolves with the head of the response; later errors are reported by the response. */
+function responseOf(request: ClientRequest): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    request.on("error", reject);
+    request.on("response", resolve);
+  });
+}
+
+async function* piecesOf(response: IncomingMessage): AsyncGenerator<Uint8Array, undefined> {
+  const pieces: AsyncIterable<unknown> = response;
+  for await (const piece of pieces) {
+    if (piece instanceof Uint8Array) yield piece;
+  }
+}
+
+async function refusalOf(response: IncomingMessage): Promise<Reply> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of piecesOf(response)) {
+    bytes += chunk.length;
+    if (bytes > replyBytesMax) throw new Error("the answer is too long");
+    chunks.push(chunk);
+  }
+  const { statusCode = 0, headers } = response;
+  return { method: "GET", status: statusCode, headers, body: Buffer.concat(chunks) };
+}
+
+function describe(error: Error & { code?: string }): string {
+  if (/wrong.version.number|packet.length.too.long/i.test(`${error.code ?? ""} ${error.message}`)) {
+    return "it does not seem to use TLS";
+  }
+  if (/^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO_SELF_SIGNED)/.test(error.code ?? "")) {
+    return `its certificate is not from a trusted authority: add that authority to "ca" (${error.message})`;
+  }
+  if (error.message === "socket hang up") {
+    return "it closed the connection without an answer; if it uses TLS, its URL begins with https";
+  }
+  return connectionFailure(error);
+}

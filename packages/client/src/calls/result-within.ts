@@ -1,0 +1,25 @@
+import type { CallOptions } from "@quorate/runtime";
+import { whenAborted } from "@quorate/runtime/clients";
+
+/**
+ * Resolves with the result of `work`, or with undefined if it fails, takes longer than `timeoutMs`
+ * milliseconds, or the caller gives up first. Never rejects.
+ */
+export function resultWithin<T>(
+  work: Promise<T>,
+  timeoutMs: number,
+  signal: CallOptions["signal"],
+): Promise<T | undefined> {
+  return new Promise((resolve) => {
+    const finish = (result?: T): void => {
+      clearTimeout(timer);
+      unlisten?.();
+      resolve(result);
+    };
+    const giveUp = (): void => finish();
+    const timer = setTimeout(giveUp, timeoutMs);
+    const unlisten = signal && whenAborted(signal, giveUp);
+    work.then(finish, giveUp);
+    if (signal?.aborted === true) giveUp();
+  });
+}

@@ -1,0 +1,123 @@
+import { randomInt } from "node:crypto";
+import type { LogIndex } from "@quorate/core";
+import { SequenceWindow } from "@quorate/runtime/clients";
+import { ApiError } from "../api/error.ts";
+import { sealHeader, sessionHeader } from "../api/idempotency.ts";
+import { decodeSession } from "./decode.ts";
+import type { Reply } from "./exchange.ts";
+import type { AttemptOptions, ClientRequest, ClientRequests } from "./requests.ts";
+import { resultWithin } from "./result-within.ts";
+
+/**
+ * How long the group remembers an unused session, in milliseconds: longer than a call may take. A client
+ * that comes back later opens another one.
+ */
+const ttlMs = 600_000;
+/**
+ * Sessions are numbered by log index, and a group that was recovered or restored uses some indexes again. So
+ * two clients may have the same session. They begin to count at random numbers below this one, so that
+ * neither gets the answers to the other's writes.
+ */
+const firstSequenceMax = 2 ** 32;
+
+/** How the group identifies a client, and the numbers of its writes. */
+interface Identity {
+  readonly session: LogIndex;
+  /** Shows that the session is this user's. */
+  readonly seal: string;
+  readonly window: SequenceWindow;
+}
+
+/** Makes the writes of one client, each of which takes effect once, however often it has to be repeated. */
+export class ClientSession {
+  readonly #requests: ClientRequests;
+  #identity: Identity | undefined;
+  #opening: Promise<unknown> | undefined;
+
+  constructor(requests: ClientRequests) {
+    this.#requests = requests;
+  }
+
+  /** Makes `request` in a session, which is opened first if there is none. Rejects with an `ApiError`. */
+  async write(request: ClientRequest, options: AttemptOptions): Promise<Reply> {
+    const deadline = performance.now() + this.#requests.timeoutMsOf(options);
+    const leftMs = (): number => Math.max(1, deadline - performance.now());
+    for (;;) {
+      const identity = await this.#opened({ ...options, timeoutMs: leftMs() });
+      const sequence = identity.window.begin();
+      if (sequence === undefined) {
+        // Too many writes are waiting for the oldest one, so the next ones get another session.
+        this.#leave(identity);
+        continue;
+      }
+      try {
+        return await this.#make(request, identity, sequence, { ...options, timeoutMs: leftMs() });
+      } catch (error) {
+        if (!isUnknownSession(error)) throw error;
+        this.#leave(identity);
+        if (performance.now() >= deadline) {
+          throw new ApiError("unavailable", "the session had expired", { cause: error });
+        }
+      }
+    }
+  }
+
+  async #make(
+    request: ClientRequest,
+    { session, seal, window }: Identity,
+    sequence: number,
+    options: AttemptOptions,
+  ): Promise<Reply> {
+    const headers = {
+      "x-quorate-session": sessionHeader(session, sequence, window.floor),
+      [sealHeader]: seal,
+    };
+    try {
+      return await this.#requests.call({ ...request, headers, isRepeatable: true }, options);
+    } finally {
+      window.end(sequence);
+    }
+  }
+
+  /** Starts no more writes in this session. */
+  #leave(identity: Identity): void {
+    if (this.#identity === identity) this.#identity = undefined;
+  }
+
+  /** The client's session. If several writes need one at the same time, only one of them opens it. */
+  async #opened(options: AttemptOptions & { readonly timeoutMs: number }): Promise<Identity> {
+    const deadline = performance.now() + options.timeoutMs;
+    for (;;) {
+      if (this.#identity !== undefined) return this.#identity;
+      const timeoutMs = deadline - performance.now();
+      if (this.#opening === undefined) return this.#open({ ...options, timeoutMs });
+      if (timeoutMs <= 0 || options.signal?.aborted === true) {
+        throw new ApiError("unavailable", "no session could be opened in time");
+      }
+      await resultWithin(this.#opening, timeoutMs, options.signal);
+    }
+  }
+
+  /** Opens a session. Whatever goes wrong, nothing has been written. */
+  async #open(options: AttemptOptions): Promise<Identity> {
+    const body = Buffer.from(JSON.stringify({ ttlMs }));
+    const request = { method: "POST", path: "/v1/sessions", body, need: "ready" } as const;
+    const replying = this.#requests.call({ ...request, isRepeatable: true }, options);
+    this.#opening = replying;
+    try {
+      const opened = decodeSession(await replying);
+      this.#identity = { ...opened, window: new SequenceWindow(randomInt(1, firstSequenceMax)) };
+      return this.#identity;
+    } catch (error) {
+      throw error instanceof ApiError ? error.withOutcome("not-applied", error) : error;
+    } finally {
+      this.#opening = undefined;
+    }
+  }
+}
+
+/** Whether a write certainly had no effect, because the group did not know its session. */
+function isUnknownSession(error: unknown): boolean {
+  // If there is a cause, there was an earlier attempt with an unknown outcome.
+  return error instanceof ApiError && error.code === "session_expired" && error.cause === undefined;
+}

@@ -1,0 +1,84 @@
+// What other packages of this repository need besides index.ts. It is no part of `quorate/client`.
+export {
+  membersAnswer,
+  type MembersAnswer,
+  planAnswer,
+  type PlanAnswer,
+  type StepAnswer,
+} from "./api/admin-answer.ts";
+export { apiErrorOf, errorJson } from "./api/error.ts";
+export { givenBytes } from "./api/given-bytes.ts";
+export { encodeOnce, idempotencyOf, sealHeader, stampNow } from "./api/idempotency.ts";
+export { JsonFields } from "./api/json-fields.ts";
+export { decodeKey, encodeKey } from "./api/key-path.ts";
+export { keyBytesMax, valueBytesMax } from "./api/limits.ts";
+export { isLoopback } from "./api/loopback.ts";
+export {
+  adminTimeoutMsMax,
+  consistencies,
+  type Consistency,
+  consistencyOf,
+  methodOf,
+  methods,
+  readOptionsOf,
+  refuseQuery,
+  type Resource,
+  resourceOf,
+  splitTarget,
+  statusIndexOf,
+  type StoreResource,
+  timeoutMsMax,
+  timeoutMsOf,
+} from "./api/request.ts";
+export {
+  allKeys,
+  choiceIn,
+  freshnessIn,
+  keyRangeIn,
+  pageMax,
+  pageTarget,
+  rangeRequestIn,
+  restOf,
+} from "./api/store/key-range.ts";
+export { decodeOperation, operationJson } from "./api/store/operation-json.ts";
+export { QueryFields, targetOf } from "./api/store/query-fields.ts";
+export {
+  bufferOf,
+  bytesJson,
+  entryJson,
+  rangeResultJson,
+  resultJson,
+} from "./api/store/result-json.ts";
+export {
+  batchEvents,
+  endEvent,
+  eventStreamType,
+  parseEventId,
+  progressEvent,
+  type WatchPosition,
+} from "./api/store/watch-events.ts";
+export { decodeText, encodingOf } from "./api/text.ts";
+export { userIn } from "./api/user.ts";
+export type { ClientReadOptions } from "./calls/client.ts";
+export { checkToken, loginHeader, UsableTls } from "./calls/credentials.ts";
+export {
+  decodeForgotten,
+  decodeIndex,
+  decodeLeader,
+  decodeMembers,
+  decodePlan,
+  decodeRefusal,
+  decodeSession,
+  decodeSnapshotTaken,
+  decodeStatus,
+  decodeWritten,
+} from "./calls/decode.ts";
+export { parseEndpoint } from "./calls/endpoint-choice.ts";
+export {
+  decodeLease,
+  decodeLeases,
+  decodePage,
+  decodeStoreWritten,
+  decodeTransacted,
+} from "./store/decode.ts";
+export { EventReader } from "./store/event-reader.ts";

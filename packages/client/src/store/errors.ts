@@ -1,0 +1,34 @@
+import { type ErrorCode, isErrorCode, RaftError } from "@quorate/core";
+import { CompactedError } from "@quorate/store";
+import { ApiError } from "../api/error.ts";
+
+/** What the codes that only HTTP has mean to the user of a store. */
+const codes = new Map<string, ErrorCode>([
+  ["forbidden", "unauthenticated"],
+  ["rate_limited", "busy"],
+  ["head_too_large", "too_large"],
+  ["not_implemented", "unsupported_version"],
+]);
+
+/** The state machine's verdicts. It repeats the first one, so no earlier attempt has had an effect either. */
+const verdicts = new Set(["future_revision", "key_not_found", "lease_not_found", "lease_exists"]);
+
+/** The error that a member would have for an `ApiError`; anything else unchanged. */
+export function storeErrorOf(cause: unknown): unknown {
+  if (!(cause instanceof ApiError)) return cause;
+  const { code, message, compactedRevision } = cause;
+  if (compactedRevision !== undefined) return new CompactedError(compactedRevision);
+  const outcome = verdicts.has(code) ? "not-applied" : cause.outcome;
+  if (code === "unknown_path") {
+    const advice = `${message}: the node is too old to have a store, so upgrade it`;
+    return new RaftError("unsupported_version", advice, { outcome, cause });
+  }
+  const known = isErrorCode(code) ? code : codes.get(code);
+  const fallback = outcome === "unknown" ? "deadline_exceeded" : "unavailable";
+  return new RaftError(known ?? fallback, message, { outcome, cause });
+}
+
+/** The error of a call to a store that is closed. */
+export function closedError(): RaftError {
+  return new RaftError("closed", "the store is closed");
+}

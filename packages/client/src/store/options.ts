@@ -1,0 +1,50 @@
+import { RaftError } from "@quorate/core";
+import { checkCallOptions } from "@quorate/runtime/clients";
+import type { ClientOptions } from "../calls/client.ts";
+
+/** Options of `connectStore`. */
+export interface ConnectStoreOptions extends ClientOptions {
+  /**
+   * How long a watch waits for a sign of life from its node before it continues at another, in milliseconds,
+   * 300 to 180,000. The node is asked for three in that time.
+   *
+   * @default 3_000
+   */
+  readonly silenceMs?: number | undefined;
+}
+
+const types = new Map([
+  ["timeoutMs", "number"],
+  ["silenceMs", "number"],
+  ["onRetry", "function"],
+  ["token", "string"],
+  ["user", "object"],
+  ["tls", "object"],
+]);
+
+/** Throws `invalid_options`. What endpoints and credentials say is checked where they are used. */
+export function checkConnectOptions(options: ConnectStoreOptions): void {
+  if (!Array.isArray(options?.endpoints)) {
+    throw invalid('connectStore needs a list of URLs: { endpoints: ["http://127.0.0.1:8001"] }');
+  }
+  for (const [name, value] of Object.entries(options)) {
+    if (name === "endpoints" || value === undefined) continue;
+    const type = types.get(name);
+    if (type === undefined) {
+      throw invalid(
+        `unknown option "${name}": there are endpoints, ${[...types.keys()].join(", ")}`,
+      );
+    }
+    if (typeof value !== type || value === null) throw invalid(`${name} must be of type ${type}`);
+  }
+  const { timeoutMs, silenceMs } = options;
+  const refusal = checkCallOptions({ timeoutMs });
+  if (refusal !== undefined) throw invalid(refusal.reason);
+  if (silenceMs !== undefined && !(silenceMs >= 300 && silenceMs <= 180_000)) {
+    throw invalid(`silenceMs must be from 300 to 180000: got ${silenceMs}`);
+  }
+}
+
+function invalid(message: string): RaftError {
+  return new RaftError("invalid_options", message);
+}

@@ -1,0 +1,138 @@
+import { setImmediate as settled } from "node:timers/promises";
+import { RaftError } from "@quorate/core";
+import { ManualClock, SeededRandom } from "@quorate/runtime/testing";
+import type { RawStore } from "@quorate/store";
+import { expect, test, vi } from "vitest";
+import { storeOn } from "./view.ts";
+
+const written = { revision: 2, index: 2, isReplay: false };
+const never = (): Promise<never> => new Promise(() => {});
+
+/** A store over a raw one whose answers, and their times, the test decides. */
+function scripted() {
+  const clock = new ManualClock();
+  const raw = {
+    range: vi
+      .fn<RawStore["range"]>()
+      .mockResolvedValue({ entries: [], more: false, count: undefined, revision: 1 }),
+    scan: vi.fn<RawStore["scan"]>(),
+    write: vi
+      .fn<RawStore["write"]>()
+      .mockResolvedValue({ ...written, result: { kind: "put", previous: undefined } }),
+    watch: vi.fn<RawStore["watch"]>(never),
+    grant: vi.fn<RawStore["grant"]>().mockResolvedValue(written),
+    renew: vi.fn<RawStore["renew"]>(never),
+    revoke: vi.fn<RawStore["revoke"]>().mockResolvedValue(written),
+    compact: never,
+    limitHistory: never,
+    lease: never,
+    leases: never,
+    close: () => Promise.resolve(),
+  };
+  const store = storeOn(
+    {
+      clock,
+      random: new SeededRandom(1),
+      encodeText: String,
+      decodeText: String,
+      newAbortController: () => new AbortController(),
+    },
+    raw,
+  );
+  const pass = async (ms: number): Promise<void> => {
+    await settled();
+    for (let passed = 0; passed < ms; passed += 10) {
+      clock.advance(10);
+      await settled();
+    }
+  };
+  const after = <T>(ms: number, value: T): Promise<T> =>
+    new Promise((resolve) => void clock.setTimer(ms, () => resolve(value)));
+  return { clock, raw, store, pass, after };
+}
+
+test("a lease counts from when its renewal was sent, less the drift of two clocks", async () => {
+  const { clock, raw, store, pass, after } = scripted();
+  const { signal } = await store.lease({ ttlMs: 1000 });
+  raw.renew.mockImplementationOnce(() => after(200, 1000));
+  await pass(300 + 810);
+  expect(signal.aborted).toBe(false);
+  await pass(10);
+  expect(signal.reason).toMatchObject({ code: "unavailable" });
+  expect(clock.timerCount).toBe(0);
+});
+
+test("a lease outlasts renewals that hang or fail, until the group says that it is over", async () => {
+  const { raw, store, pass } = scripted();
+  const { signal } = await store.lease({ ttlMs: 1000 });
+  raw.renew
+    .mockImplementationOnce(never)
+    .mockRejectedValueOnce(new RaftError("busy", ""))
+    .mockResolvedValue(1000);
+  await pass(3000);
+  expect(signal.aborted).toBe(false);
+  raw.renew.mockResolvedValue(0);
+  await pass(300);
+  expect(signal.reason).toMatchObject({ code: "lease_not_found" });
+});
+
+test.for(["pause", "suspend"] as const)("a lease is lost at once after a long %s", async (stop) => {
+  const { clock, store } = scripted();
+  const lease = await store.lease({ ttlMs: 1000 });
+  clock[stop](820);
+  expect(lease.signal.aborted).toBe(true);
+});
+
+test("a lease whose grant took long is renewed before it is handed out", async () => {
+  const { raw, store, pass, after } = scripted();
+  raw.grant.mockImplementation(() => after(2000, written));
+  raw.renew.mockResolvedValue(1000);
+  const [lease] = await Promise.all([store.lease({ ttlMs: 1000 }), pass(2000)]);
+  expect(lease.signal.aborted).toBe(false);
+});
+
+test("a write waits for a watch that is beginning, but not beyond its own deadline", async () => {
+  const { raw, store, pass, after } = scripted();
+  raw.watch.mockImplementation(() => after(100, { revision: 1, next: never, close() {} }));
+  store.watch();
+  const patient = store.put("a", 1, { timeoutMs: 500 });
+  await expect(Promise.all([store.put("a", 2, { timeoutMs: 50 }), pass(50)])).rejects.toMatchObject(
+    { code: "unavailable" },
+  );
+  expect(raw.write).not.toHaveBeenCalled();
+  await Promise.all([patient, pass(50)]);
+  expect(raw.write.mock.calls).toMatchObject([[{ value: "1" }, { timeoutMs: 400 }]]);
+});
+
+test("an update is not repeated if its write may have been applied", async () => {
+  const { raw, store } = scripted();
+  raw.write.mockRejectedValue(new RaftError("deadline_exceeded", ""));
+  await expect(store.update("a", () => 1)).rejects.toMatchObject({ outcome: "unknown" });
+  expect(raw.write).toHaveBeenCalledOnce();
+});
+
+test("an update that always loses gives up at its deadline", async () => {
+  const { raw, store, pass } = scripted();
+  const results = [{ kind: "range", entries: [], more: false, count: undefined }] as const;
+  raw.write.mockResolvedValue({
+    ...written,
+    result: { kind: "transaction", succeeded: false, results },
+  });
+  await expect(
+    Promise.all([store.update("a", () => 1, { timeoutMs: 200 }), pass(200)]),
+  ).rejects.toMatchObject({ code: "unavailable" });
+});
+
+test("close leaves no timer of a lease or of an update", async () => {
+  const { clock, store } = scripted();
+  const { signal } = await store.lease();
+  const updates = Promise.allSettled([store.update("a", never), store.update("a", never)]);
+  await settled();
+  await store.close();
+  expect(await updates).toMatchObject([
+    { reason: { code: "closed" } },
+    { reason: { code: "closed" } },
+  ]);
+  expect(signal.reason).toMatchObject({ code: "closed" });
+  expect(clock.timerCount).toBe(0);
+});

@@ -1,0 +1,184 @@
+import type { CallOptions } from "@quorate/runtime";
+import {
+  beginWatch,
+  callFields,
+  checkFields,
+  checkInteger,
+  codecOf,
+  Connection,
+  disposable,
+  Entries,
+  entryOf,
+  type HistoryLimits,
+  holdLease,
+  keyOf,
+  type KeySelection,
+  type Lease,
+  type LeaseOptions,
+  type Listing,
+  PagedListing,
+  rangeOf,
+  type RawStore,
+  readFields,
+  type Revision,
+  type StoreDeleted,
+  type StoreDeleteOptions,
+  type StoreEntry,
+  type StoreGetOptions,
+  type StoreKey,
+  type StoreListOptions,
+  type StorePlatform,
+  type StorePut,
+  type StorePutOptions,
+  type StoreTransaction,
+  type StoreWatchOptions,
+  type StoreWriteOptions,
+  transact,
+  type TransactionResult,
+  type Untyped,
+  update,
+  type ValueFormat,
+  type Watch,
+  writeFields,
+  Writes,
+} from "@quorate/store";
+import type { Job, JobStatus } from "../jobs/job.ts";
+import { listJobs } from "../jobs/records.ts";
+import { scheduleJob } from "../jobs/scheduler.ts";
+import type { JobDefinition } from "../jobs/settings.ts";
+import type { Coordination } from "../locks/coordination.ts";
+import { coordinationOn } from "../locks/coordinator.ts";
+import type { Store } from "./store.ts";
+
+/** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
+export function storeOn(platform: StorePlatform, raw: RawStore): Store {
+  const connection = new Connection(raw, platform);
+  return viewOf(connection, coordinationOn(connection), "json");
+}
+
+function viewOf(connection: Connection, coordination: Coordination, format: ValueFormat): Store {
+  const view = Object.assign(new StoreView(connection, coordination, format), coordination);
+  return disposable(view, () => connection.close());
+}
+
+const noOptions = {};
+
+/** A connection with one format of values. */
+class StoreView {
+  readonly raw: RawStore;
+  readonly #connection: Connection;
+  readonly #coordination: Coordination;
+  readonly #entries: Entries;
+  readonly #writes: Writes;
+
+  constructor(connection: Connection, coordination: Coordination, format: ValueFormat) {
+    this.raw = connection.raw;
+    this.#connection = connection;
+    this.#coordination = coordination;
+    this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
+    this.#writes = new Writes(connection, this.#entries);
+  }
+
+  /** A local read takes about a microsecond, so the usual case skips what it can, even `await`. */
+  get(key: StoreKey, options: StoreGetOptions = noOptions): Promise<StoreEntry | undefined> {
+    try {
+      for (const name in options) {
+        if (name !== "consistency") checkFields("the options of get", options, readFields);
+      }
+      const entries = this.#entries;
+      const bytes = keyOf(entries.platform, key);
+      return this.raw.range({ key: bytes, revision: options?.revision }, options).then((page) => {
+        const found = page.entries[0];
+        if (found === undefined) return undefined;
+        const value = entries.decode(found);
+        return bytes === key ? entryOf(bytes, found, value) : entries.withValue(found, value);
+      });
+    } catch (error) {
+      return Promise.reject(error instanceof Error ? error : new Error(String(error)));
+    }
+  }
+
+  put(key: StoreKey, value: unknown, options: StorePutOptions = noOptions): Promise<StorePut> {
+    return this.#writes.put(key, value, options);
+  }
+
+  delete(
+    keys: StoreKey | KeySelection,
+    options: StoreDeleteOptions = noOptions,
+  ): Promise<StoreDeleted> {
+    return this.#writes.delete(keys, options);
+  }
+
+  update(
+    key: StoreKey,
+    change: (value: Untyped) => unknown,
+    options: CallOptions = noOptions,
+  ): Promise<StoreEntry> {
+    return update(this.#connection, this.#entries, key, change, options);
+  }
+
+  list(keys: StoreKey | KeySelection = "", options: StoreListOptions = noOptions): Listing {
+    return new PagedListing(this.raw, this.#entries, keys, options);
+  }
+
+  async count(
+    keys: StoreKey | KeySelection = "",
+    options: StoreGetOptions = noOptions,
+  ): Promise<number> {
+    checkFields("the options of count", options, readFields);
+    const { key, end } = rangeOf(this.#entries.platform, keys, "prefix");
+    const page = await this.raw.range(
+      { key, end, revision: options.revision, count: "only" },
+      options,
+    );
+    return page.count ?? 0;
+  }
+
+  transaction(
+    transaction: StoreTransaction<unknown>,
+    options: StoreWriteOptions = noOptions,
+  ): Promise<TransactionResult> {
+    return transact(this.#connection, this.#entries, transaction, options);
+  }
+
+  watch(
+    keys: StoreKey | KeySelection = "",
+    options: StoreWatchOptions = noOptions,
+  ): Watch<Untyped> {
+    return beginWatch(this.#connection, this.#entries, keys, options);
+  }
+
+  lease(options: LeaseOptions = noOptions): Promise<Lease> {
+    return holdLease(this.#connection, options);
+  }
+
+  schedule(...definition: JobDefinition): Job {
+    return scheduleJob(this.#connection, definition);
+  }
+
+  async jobs(options: CallOptions = noOptions): Promise<JobStatus[]> {
+    checkFields("the options of jobs", options, callFields);
+    return listJobs(this.raw, options);
+  }
+
+  async compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {
+    checkFields("the options of compact", options, writeFields);
+    checkInteger("the revision", revision, 1);
+    await this.raw.compact(revision, this.#connection.rawOptions(options));
+  }
+
+  async limitHistory(limits: HistoryLimits, options: StoreWriteOptions = noOptions): Promise<void> {
+    checkFields("the options of limitHistory", options, writeFields);
+    checkInteger("countMax", limits?.countMax, 0);
+    checkInteger("bytesMax", limits.bytesMax, 0);
+    await this.raw.limitHistory(limits, this.#connection.rawOptions(options));
+  }
+
+  as(format: ValueFormat): Store {
+    return viewOf(this.#connection, this.#coordination, format);
+  }
+
+  close(): Promise<void> {
+    return this.#connection.close();
+  }
+}

@@ -1,0 +1,23 @@
+// What other packages of this repository use. What users may import is in packages/app/src/index.ts.
+export type { Store } from "./facade/store.ts";
+export { storeOn } from "./facade/view.ts";
+export type {
+  Job,
+  JobAttempt,
+  JobOptions,
+  JobRun,
+  JobStatus,
+  JobTrouble,
+  JobWork,
+} from "./jobs/job.ts";
+export { jobSettingsOf } from "./jobs/settings.ts";
+export type {
+  JoinOptions,
+  LeadOptions,
+  Lock,
+  LockOptions,
+  Participant,
+  Participants,
+  Presence,
+  Tenure,
+} from "./locks/coordination.ts";

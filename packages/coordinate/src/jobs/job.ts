@@ -1,0 +1,78 @@
+import type { Disposes, PlatformSignal } from "@quorate/store";
+
+/** What the work of a job is told. */
+export interface JobRun {
+  /** The time for which it was scheduled, as from `Date.now()`. The same in every attempt. */
+  readonly slot: number;
+  /** Counts from 1. */
+  readonly attempt: number;
+  /** Aborts before the group can take this run for lost, at its timeout, and when the store is closed. */
+  readonly signal: PlatformSignal;
+}
+
+/** The work of a job. What it returns is recorded, if that is JSON of at most 1024 characters. */
+export type JobWork = (run: JobRun) => unknown;
+
+/** Options of `schedule`; the same in all processes. Times are in milliseconds. */
+export interface JobOptions {
+  /** Such as `Europe/Berlin`. @default "UTC", whatever the zone of the machine */
+  readonly timezone?: string | undefined;
+  /** What becomes of a slot while an earlier one runs, or waits for a retry. @default "wait" */
+  readonly overlap?: "wait" | "skip" | "allow" | undefined;
+  /** How often a slot starts again after it has failed, or its process was lost. @default 0 */
+  readonly retries?: number | undefined;
+  /** @default 5000 */
+  readonly retryDelayMs?: number | undefined;
+  /** A slot that could not start for so long is missed. @default 60000 */
+  readonly lateMsMax?: number | undefined;
+  /** Whether the newest slot that is due starts however late it is. @default false */
+  readonly catchUp?: boolean | undefined;
+  /** After so long, a run's signal aborts, and it counts as failed. @default never */
+  readonly timeoutMs?: number | undefined;
+  /** After so long without a sign of life, a process counts as lost. @default 10000 */
+  readonly ttlMs?: number | undefined;
+  /** Hears of failed and lost runs, missed slots, and a group out of reach. @default prints them */
+  readonly onError?: ((error: unknown, job: JobTrouble) => unknown) | undefined;
+}
+
+/** What an error is about. */
+export interface JobTrouble {
+  readonly name: string;
+  readonly slot?: number | undefined;
+}
+
+/** This process's part in a job. */
+export interface Job extends Disposes {
+  readonly name: string;
+  /** Leaves further slots to the others, and waits for the runs here: so the work must not await it. */
+  stop(): Promise<void>;
+}
+
+/** One attempt at a slot. */
+export interface JobAttempt {
+  readonly slot: number;
+  readonly attempt: number;
+  /** The host name and the process id. */
+  readonly process: string;
+  /** By the clock of that process. */
+  readonly startedAt: number;
+  /** Of a `lost` attempt, nobody knows how far it got. */
+  readonly outcome: "running" | "succeeded" | "failed" | "lost";
+  readonly durationMs?: number | undefined;
+  readonly result?: unknown;
+  readonly error?: string | undefined;
+}
+
+/** What the group knows of a job. */
+export interface JobStatus {
+  readonly name: string;
+  readonly cron: string;
+  readonly timezone: string;
+  /** Undefined if the expression has no more slots. */
+  readonly nextSlot: number | undefined;
+  readonly running: readonly JobAttempt[];
+  /** The attempt that ended last. */
+  readonly last: JobAttempt | undefined;
+  /** Those that schedule the job now. */
+  readonly processes: readonly string[];
+}

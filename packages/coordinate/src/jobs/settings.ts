@@ -1,0 +1,86 @@
+import { shown } from "@quorate/core";
+import {
+  checkChoice,
+  checkFields,
+  checkWhole,
+  invalid,
+  type JobPlatform,
+  type SlotAfter,
+} from "@quorate/store";
+import type { JobOptions, JobWork } from "./job.ts";
+
+/** A job as one process has defined it. */
+export interface JobSettings {
+  readonly name: string;
+  readonly process: string;
+  readonly cron: string;
+  readonly timezone: string;
+  readonly slotAfter: SlotAfter;
+  readonly work: JobWork;
+  readonly overlap: "wait" | "skip" | "allow";
+  readonly retries: number;
+  readonly retryDelayMs: number;
+  readonly lateMsMax: number;
+  readonly catchUp: boolean;
+  readonly timeoutMs: number | undefined;
+  readonly ttlMs: number;
+  /** Never throws. */
+  readonly report: (error: unknown, slot?: number) => void;
+}
+
+/** The arguments of `schedule`. */
+export type JobDefinition = [cron: string, name: string, work: JobWork, options?: JobOptions];
+
+/** Checks a definition, and adds the defaults. Throws `invalid_argument`. */
+export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition): JobSettings {
+  const [cron, name, work, options = {}] = definition;
+  if (typeof cron !== "string" || typeof name !== "string" || typeof work !== "function") {
+    throw invalid(
+      'give an expression, a name and a function: schedule("0 3 * * *", "report", work)',
+    );
+  }
+  if (!/^[^\p{Cc}\p{Surrogate}]{1,80}$/u.test(name)) {
+    throw invalid(`the name of a job must have 1 to 80 printable characters: got ${shown(name)}`);
+  }
+  checkFields("the options of schedule", options, {
+    timezone: "other",
+    overlap: "other",
+    retries: "whole",
+    retryDelayMs: "whole",
+    lateMsMax: "other",
+    catchUp: "boolean",
+    timeoutMs: "positive",
+    ttlMs: "other",
+    onError: "other",
+  });
+  const { timezone = "UTC", overlap = "wait", onError = platform.print } = options;
+  const { lateMsMax = 60_000, ttlMs = 10_000 } = options;
+  checkChoice("overlap", overlap, ["wait", "skip", "allow"]);
+  checkWhole("lateMsMax", lateMsMax, 1000);
+  checkWhole("ttlMs", ttlMs, 100, 86_400_000);
+  if (typeof onError !== "function") throw invalid("onError must be a function");
+  const report = async (error: unknown, slot?: number): Promise<void> => {
+    try {
+      const heard: unknown = onError(error, { name, slot });
+      await heard;
+    } catch (failure) {
+      platform.print(failure, { name, slot });
+    }
+  };
+  return {
+    name,
+    process: platform.process,
+    cron,
+    timezone,
+    slotAfter: platform.slotsOf(cron, timezone),
+    work,
+    overlap,
+    retries: options.retries ?? 0,
+    retryDelayMs: options.retryDelayMs ?? 5000,
+    lateMsMax,
+    catchUp: options.catchUp ?? false,
+    timeoutMs: options.timeoutMs,
+    ttlMs,
+    report: (error, slot) => void report(error, slot),
+  };
+}

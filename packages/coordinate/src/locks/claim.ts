@@ -1,0 +1,178 @@
+import { assert, RaftError } from "@quorate/core";
+import {
+  type Aborter,
+  type Bytes,
+  type ByteString,
+  type Comparison,
+  type Connection,
+  hasCode,
+  type Operation,
+  type OperationResult,
+  type PlatformSignal,
+  type Revision,
+} from "@quorate/store";
+import type { SharedLease } from "./shared-leases.ts";
+import {
+  atMost,
+  changed,
+  checkSignal,
+  onAbort,
+  partingMs,
+  persist,
+  unlessAborted,
+} from "./waits.ts";
+
+/** After how many milliseconds a key is watched. Most locks are released earlier, and save the watch. */
+const unwatchedMs = 100;
+
+/**
+ * One key on a shared lease. Since the lease lives on, a put whose outcome is unknown must not land after the
+ * delete. So each put requires that the *gate*, another key on the lease, has not been written since, and
+ * such a delete writes the gate.
+ */
+export class Claim {
+  readonly key: ByteString;
+  /** When the key was put. */
+  revision: Revision = 0;
+  /** Called, perhaps repeatedly, once the key may be gone: it was released, or is lost. */
+  onGone: (() => void) | undefined;
+  readonly #connection: Connection;
+  readonly #shared: SharedLease;
+  readonly #gate: ByteString;
+  readonly #aborter: Aborter;
+  readonly #unuse: () => void;
+  /** What to undo when the signal aborts. */
+  readonly #endings: (() => void)[] = [];
+  #state: "absent" | "unknown" | "present" = "absent";
+  #putting: Promise<unknown> | undefined;
+  #releasing: Promise<void> | undefined;
+
+  constructor(connection: Connection, shared: SharedLease, key: ByteString) {
+    this.key = key;
+    this.#connection = connection;
+    this.#shared = shared;
+    this.#gate = `_quorate/gates/${shared.lease.id}`;
+    // Asking a lease for its signal makes it look at the clock.
+    this.#aborter = connection.platform.newAbortController(() => void shared.lease.signal);
+    this.#unuse = shared.use();
+    this.endWith(shared.lease.signal);
+  }
+
+  get signal(): PlatformSignal {
+    return this.#aborter.signal;
+  }
+
+  /** Aborts the signal. The key stays until `release`, so that the holder has time to stop. */
+  abort(reason: unknown): void {
+    this.#end(reason);
+    this.onGone?.();
+  }
+
+  /** Aborts when `signal` does, until the returned function is called. */
+  endWith(signal: PlatformSignal): () => void {
+    const unlisten = onAbort(signal, (reason) => this.abort(reason));
+    this.#endings.push(unlisten);
+    return unlisten;
+  }
+
+  /** Puts the key, and returns the results of `reads` after that; undefined unless `comparisons` hold. */
+  put(
+    value: Bytes,
+    comparisons: readonly Comparison[] = [],
+    reads: readonly Operation[] = [],
+  ): Promise<OperationResult[] | undefined> {
+    const put: Operation = { kind: "put", key: this.key, value, lease: this.#shared.lease.id };
+    const putting = this.#pass(transaction(comparisons, [put, ...reads]));
+    this.#putting = putting;
+    return unlessAborted(this.signal, putting);
+  }
+
+  /** From now on, aborts if somebody else deletes the key. */
+  guard(): void {
+    const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
+      this.#watch().catch((error: unknown) => this.abort(error));
+    });
+    this.#endings.push(() => timer.cancel());
+  }
+
+  /** Aborts the signal, and deletes the key. Never rejects, and goes on by itself if that takes long. */
+  release(): Promise<void> {
+    this.#end(new RaftError("aborted", "it was released", { outcome: "not-applied" }));
+    return (this.#releasing ??= atMost(this.#connection.platform.clock, partingMs, this.#remove()));
+  }
+
+  #end(reason: unknown): void {
+    for (const end of this.#endings.splice(0)) end();
+    this.#aborter.abort(reason);
+  }
+
+  /** Takes `operation` through the gate. It has no signal: its outcome is needed to clean up. */
+  async #pass(operation: Operation): Promise<OperationResult[] | undefined> {
+    const shared = this.#shared;
+    for (;;) {
+      checkSignal(this.signal);
+      const operand = shared.gateRevision + 1;
+      const isOpen: Comparison = { key: this.#gate, target: "modRevision", is: "<", operand };
+      const { result, revision } = await this.#connection
+        .write(transaction([isOpen], [operation]), {})
+        .catch((error: unknown) => {
+          const isRefused = error instanceof RaftError && error.outcome === "not-applied";
+          if (!isRefused) this.#state = "unknown";
+          if (hasCode(error, "lease_not_found")) shared.lease.revoke().catch(() => {});
+          throw error;
+        });
+      shared.gateRevision = Math.max(shared.gateRevision, revision);
+      assert(result.kind === "transaction", "a result has the kind of its operation");
+      const [inner] = result.results;
+      if (inner?.kind !== "transaction") continue;
+      if (!inner.succeeded) return undefined;
+      this.#state = "present";
+      this.revision = revision;
+      return inner.results.slice(1);
+    }
+  }
+
+  async #watch(): Promise<never> {
+    const { key, signal } = this;
+    const { raw, platform } = this.#connection;
+    for (;;) {
+      const page = await persist(platform.clock, signal, () => raw.range({ key }, { signal }));
+      if (page.entries.length === 0) throw deletedError();
+      await changed(this.#connection, signal, { key, from: page.revision + 1, only: "delete" });
+    }
+  }
+
+  async #remove(): Promise<void> {
+    const connection = this.#connection;
+    const { lease } = this.#shared;
+    try {
+      await this.#putting?.catch(() => {});
+      if (this.#state === "absent") return;
+      const remove: Operation = { kind: "delete", key: this.key };
+      const shut: Operation = { kind: "put", key: this.#gate, value: "null", lease: lease.id };
+      const operation = this.#state === "present" ? remove : transaction([], [shut, remove]);
+      await persist(connection.platform.clock, lease.signal, () =>
+        connection.write(operation, {}).catch(async (cause: unknown) => {
+          // A group without memory refuses the gate, but still deletes.
+          if (operation !== remove && hasCode(cause, "busy")) {
+            await connection.write(remove, {}).catch(() => {});
+          }
+          // Whatever the reason: while the lease is renewed, the key would keep everybody out.
+          throw new RaftError("unavailable", "the key is not deleted yet", { cause });
+        }),
+      );
+    } finally {
+      this.#unuse();
+      this.onGone?.();
+    }
+  }
+}
+
+/** The error for a claim whose key is gone. */
+export function deletedError(): RaftError {
+  return new RaftError("lease_not_found", "its key was deleted, or its lease has ended");
+}
+
+function transaction(comparisons: readonly Comparison[], success: readonly Operation[]): Operation {
+  return { kind: "transaction", comparisons, success, failure: [] };
+}

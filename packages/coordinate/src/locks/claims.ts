@@ -1,0 +1,129 @@
+import { RaftError, shown } from "@quorate/core";
+import { type CallOptions, checkCallOptions } from "@quorate/runtime";
+import {
+  type ByteString,
+  checkInteger,
+  type Connection,
+  invalid,
+  keyOf,
+  type LeaseId,
+  type PlatformSignal,
+} from "@quorate/store";
+import { Claim } from "./claim.ts";
+import { SharedLeases } from "./shared-leases.ts";
+import { atMost, checkSignal, onAbort, persist, unlessAborted } from "./waits.ts";
+
+const nameBytesMax = 256;
+const ttlMsMin = 100;
+/** How many calls of one store may wait. */
+const waitingCountMax = 10_000;
+/** How long a closing store waits for work whose signal it has aborted, in milliseconds. */
+const windDownMs = 5000;
+
+/** How to make a claim. */
+export interface Attempt {
+  readonly ttlMs: number;
+  keyFor(lease: LeaseId): ByteString;
+  /** Puts the key, and waits for whatever else it takes. False gives the claim up. */
+  establish(claim: Claim): Promise<boolean>;
+  /** What was waited for, when the time is over. */
+  awaited(): string;
+}
+
+/** What the locks, leaders and presences of one store share. */
+export class Claims {
+  readonly connection: Connection;
+  /** Aborts when the store begins to close. */
+  readonly closing: PlatformSignal;
+  readonly #leases: SharedLeases;
+  readonly #working = new Set<Promise<unknown>>();
+  #waitingCount = 0;
+
+  constructor(connection: Connection) {
+    const closer = connection.platform.newAbortController();
+    this.connection = connection;
+    this.closing = closer.signal;
+    this.#leases = new SharedLeases(connection, closer.signal);
+    connection.onClose(async () => {
+      closer.abort(new RaftError("closed", "the store is closed"));
+      await atMost(connection.platform.clock, windDownMs, Promise.allSettled(this.#working));
+      await this.#leases.revokeAll();
+    });
+  }
+
+  /** What the keys of `name`, and of no other name, begin with. Throws `invalid_argument`. */
+  prefixOf(kind: "locks" | "leaders" | "members", name: string): ByteString {
+    const bytes = typeof name === "string" ? keyOf(this.connection.platform, name) : "";
+    if (bytes.length === 0 || bytes.length > nameBytesMax) {
+      throw invalid(`a name must be a string of 1 to ${nameBytesMax} bytes: got ${shown(name)}`);
+    }
+    return `_quorate/${kind}/${bytes.replaceAll("%", "%25").replaceAll("/", "%2F")}/`;
+  }
+
+  /** Runs `work`, and lets a closing store wait for it. */
+  async run<T>(work: () => T | PromiseLike<T>): Promise<T> {
+    const working = Promise.resolve(work());
+    this.#working.add(working);
+    try {
+      return await working;
+    } finally {
+      this.#working.delete(working);
+    }
+  }
+
+  /** Makes a claim; again with a new one if it is lost on the way. Without a timeout, there is none. */
+  async make(attempt: Attempt, { signal, timeoutMs }: CallOptions): Promise<Claim | undefined> {
+    const { platform } = this.connection;
+    const limitMs = timeoutMs === Infinity ? undefined : timeoutMs;
+    const refusal = checkCallOptions({ signal, timeoutMs: limitMs });
+    if (refusal !== undefined) throw refusal;
+    checkInteger("ttlMs", attempt.ttlMs, ttlMsMin);
+    if (this.#waitingCount >= waitingCountMax) {
+      throw new RaftError("busy", `${waitingCountMax} calls wait for locks: try again later`);
+    }
+    const wait = platform.newAbortController();
+    let failure: unknown;
+    const giveUp = (code: "unavailable" | "aborted", how: string, cause: unknown): void => {
+      const options = { outcome: "not-applied", cause } as const;
+      wait.abort(new RaftError(code, `${how} for ${attempt.awaited()}`, options));
+    };
+    const expire = (): void => giveUp("unavailable", `waited ${shown(limitMs)} ms`, failure);
+    const timer = limitMs === undefined ? undefined : platform.clock.setTimer(limitMs, expire);
+    const unlisten = onAbort(signal, (cause) => giveUp("aborted", "aborted while waiting", cause));
+    const leave = onAbort(this.closing, (reason) => wait.abort(reason));
+    this.#waitingCount += 1;
+    try {
+      return await persist(platform.clock, wait.signal, () =>
+        this.#try(attempt, wait.signal).catch((error: unknown) => {
+          failure = error;
+          throw error;
+        }),
+      );
+    } finally {
+      this.#waitingCount -= 1;
+      timer?.cancel();
+      unlisten();
+      leave();
+    }
+  }
+
+  async #try(attempt: Attempt, signal: PlatformSignal): Promise<Claim | undefined> {
+    const shared = await unlessAborted(signal, this.#leases.get(attempt.ttlMs));
+    const claim = new Claim(this.connection, shared, attempt.keyFor(shared.lease.id));
+    const unlisten = claim.endWith(signal);
+    try {
+      if (!(await attempt.establish(claim))) {
+        await claim.release();
+        return undefined;
+      }
+      checkSignal(claim.signal);
+    } catch (error) {
+      await unlessAborted(signal, claim.release());
+      throw error;
+    }
+    unlisten();
+    claim.endWith(this.closing);
+    claim.guard();
+    return claim;
+  }
+}

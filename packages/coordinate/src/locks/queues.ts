@@ -1,0 +1,143 @@
+import { assert, at, shown } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import {
+  type ByteString,
+  type Comparison,
+  type LeaseId,
+  prefixRange,
+  type RangeRequest,
+} from "@quorate/store";
+import { type Claim, deletedError } from "./claim.ts";
+import type { Claims } from "./claims.ts";
+import type { Tenure } from "./coordination.ts";
+import { changed, persist, unlessAborted } from "./waits.ts";
+
+/** A wish to be among the first `holders` of the keys with `prefix`. */
+export interface Wish {
+  readonly name: string;
+  readonly prefix: ByteString;
+  readonly holders: number;
+  readonly ttlMs: number;
+  readonly value: string;
+  readonly waits: boolean;
+}
+
+interface Place {
+  readonly claim: Claim;
+  isHeld: boolean;
+  wake?: () => void;
+}
+
+/**
+ * Queues of keys, in the order of their creation. A waiter watches only those just ahead of it. Keys begin
+ * with the time of day, so that it need not read past those behind it; nothing but that cost depends on it.
+ */
+export class Queues {
+  readonly #claims: Claims;
+  /** The places of this store in each queue, in order. Only the first `holders` read and watch. */
+  readonly #lines = new Map<string, Place[]>();
+  #serial = 0;
+
+  constructor(claims: Claims) {
+    this.#claims = claims;
+  }
+
+  /** Undefined only for a wish that does not wait. */
+  take(wish: Wish, options: CallOptions): Promise<Claim | undefined> {
+    const { clock } = this.#claims.connection.platform;
+    const keyFor = (lease: LeaseId): ByteString =>
+      `${wish.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
+    const establish = (claim: Claim): Promise<boolean> => this.#enter(wish, claim);
+    const awaited = (): string => `the lock ${shown(wish.name)}${this.#obstacle(wish)}`;
+    return this.#claims.make({ ttlMs: wish.ttlMs, keyFor, establish, awaited }, options);
+  }
+
+  tenureOf({ signal, revision, key }: Claim): Tenure {
+    return { signal, fence: revision, key: this.#claims.connection.platform.decodeText(key) };
+  }
+
+  #obstacle(wish: Wish): string {
+    const line = this.#lines.get(lineOf(wish));
+    if (line === undefined) return ": is a majority of the group running?";
+    return line.some((place) => place.isHeld)
+      ? ", which this process holds itself: locks are not re-entrant, so release it first"
+      : ", which somebody else holds: try again, or raise timeoutMs";
+  }
+
+  async #enter(wish: Wish, claim: Claim): Promise<boolean> {
+    const all = prefixRange(wish.prefix);
+    const isEmpty: Comparison = { ...all, target: "version", is: "=", operand: 0 };
+    const results = await claim.put(wish.value, wish.waits || wish.holders > 1 ? [] : [isEmpty], [
+      { kind: "range", ...all, descending: true, limit: 1, keysOnly: true, count: "also" },
+    ]);
+    if (results === undefined) return false;
+    const [found] = results;
+    assert(found?.kind === "range" && found.count !== undefined, "the queue was counted");
+    const isFree = found.count <= wish.holders;
+    if (!isFree && !wish.waits) return false;
+    const place: Place = { claim, isHeld: false };
+    const turn = this.#lineUp(wish, place);
+    if (!isFree) {
+      await unlessAborted(claim.signal, turn);
+      await this.#advance(wish, claim, at(found.entries, 0).key);
+    }
+    place.isHeld = true;
+    return true;
+  }
+
+  /** Resolves when the places of this store no longer suffice to keep `place` out. */
+  #lineUp(wish: Wish, place: Place): Promise<void> {
+    const line = this.#lines.get(lineOf(wish)) ?? [];
+    this.#lines.set(lineOf(wish), line);
+    const aheadCount = line.findLastIndex(({ claim }) => claim.revision < place.claim.revision) + 1;
+    line.splice(aheadCount, 0, place);
+    let isInLine = true;
+    const leave = (): void => {
+      if (!isInLine) return;
+      isInLine = false;
+      line.splice(line.indexOf(place), 1);
+      line[wish.holders - 1]?.wake?.();
+      if (line.length === 0) this.#lines.delete(lineOf(wish));
+    };
+    place.claim.onGone = leave;
+    return new Promise((resolve) => {
+      place.wake = resolve;
+      if (aheadCount < wish.holders) resolve();
+    });
+  }
+
+  /** Waits until fewer than `holders` keys are older than that of `claim`. None of them is after `last`. */
+  async #advance({ prefix, holders }: Wish, claim: Claim, last: ByteString): Promise<void> {
+    const { connection } = this.#claims;
+    const { signal } = claim;
+    const request: RangeRequest = {
+      key: prefix,
+      end: `${last}\0`,
+      createRevisionMax: claim.revision,
+      sortBy: "createRevision",
+      descending: true,
+      limit: holders + 1,
+      keysOnly: true,
+    };
+    for (;;) {
+      const { entries, revision } = await persist(connection.platform.clock, signal, () =>
+        connection.raw.range(request, { signal }),
+      );
+      if (entries[0]?.key !== claim.key) throw deletedError();
+      if (entries.length <= holders) return;
+      const keys = entries.map(({ key }) => key).toSorted();
+      const span = { key: at(keys, 0), end: `${at(keys, holders)}\0` };
+      await changed(connection, signal, { ...span, from: revision + 1, only: "delete" }, (change) =>
+        keys.includes(change.entry.key),
+      );
+    }
+  }
+}
+
+function lineOf({ prefix, holders }: Wish): string {
+  return `${prefix}${holders}`;
+}
+
+function sortable(count: number): string {
+  return Math.floor(count).toString(36).padStart(9, "0");
+}

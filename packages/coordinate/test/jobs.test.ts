@@ -1,0 +1,211 @@
+import { RaftError } from "@quorate/core";
+import { SeededRandom } from "@quorate/runtime/testing";
+import { expect, test, vi } from "vitest";
+import { Members } from "../../store/test/members.ts";
+import { storeOn } from "../src/facade/view.ts";
+import type { JobOptions, JobRun, JobWork } from "../src/jobs/job.ts";
+
+const year = 365 * 86_400_000;
+const forever = (): Promise<never> => new Promise(() => {});
+
+/** Processes around a group. Time 0 is shortly before they start; an expression is a period in ms. */
+async function world(options: JobOptions = {}, work: JobWork = () => {}) {
+  const members = await Members.ready();
+  const { clock } = members;
+  const zero = clock.now() - 100;
+  const runs: (JobRun & { by: number; at: number })[] = [];
+  const errors: string[] = [];
+  let count = 0;
+  const start = (aheadMs = 0, cron = "1000") => {
+    const by = count++;
+    const self = { aheadMs, isCut: false };
+    const raw = new Proxy(members.leader.store, {
+      get(store, name) {
+        if (name === "close") return () => Promise.resolve();
+        if (self.isCut) throw new RaftError("unavailable", "cut off");
+        return (Reflect.get(store, name) as () => unknown).bind(store);
+      },
+    });
+    const store = storeOn(
+      {
+        clock: {
+          now: () => clock.now(),
+          wall: () => clock.now() - zero + self.aheadMs,
+          setTimer: (ms, callback) => clock.setTimer(ms, callback),
+          defer: (callback) => clock.defer(callback),
+        },
+        random: new SeededRandom(count),
+        encodeText: String,
+        decodeText: String,
+        newAbortController: () => new AbortController(),
+        jobs: {
+          process: `p${by}`,
+          slotsOf: (period) => (time) => (Math.floor(time / Number(period)) + 1) * Number(period),
+          print: (error) => void errors.push(String(error)),
+        },
+      },
+      raw,
+    );
+    const noted: JobWork = (run) => {
+      runs.push({ ...run, by, at: clock.now() - zero });
+      return work(run);
+    };
+    const job = store.schedule(cron, "é/job", noted, { ttlMs: 1000, ...options });
+    return Object.assign(self, { store, job });
+  };
+  return {
+    members,
+    runs,
+    errors,
+    start,
+    seconds: () => runs.map(({ slot }) => slot / 1000),
+    until: (second: number) => members.until(() => clock.now() - zero >= second * 1000),
+  };
+}
+
+test.for([
+  [0, 0, 0],
+  [30_000, 0, -30_000],
+  [year, 0, 0],
+  [-year, 0, 0],
+  [0, year],
+  [0, -year],
+])("each slot runs once and on time with clocks that are ahead by %s, %s", async (offsets) => {
+  const { start, until, runs } = await world({ lateMsMax: 1000 });
+  for (const offset of offsets) start(offset);
+  await until(4.5);
+  const times = runs.filter(({ slot }) => slot !== 0).map(({ slot, at }) => [slot, at]);
+  expect(times).toEqual([1000, 2000, 3000, 4000].map((time) => [time, time]));
+});
+
+test("a job returns from the future to which its only clock jumped, and repeats nothing", async () => {
+  const { start, until, seconds } = await world({ lateMsMax: 1000 });
+  const only = start();
+  await until(2.5);
+  only.aheadMs = year;
+  await until(3.5);
+  only.aheadMs = -3000;
+  await until(7.5);
+  expect(seconds()).toEqual([1, 2, year / 1000 + 3, 3, 4]);
+});
+
+test.for([0, 1])(
+  "a slot whose process is lost starts again only with retries: %i",
+  async (retries) => {
+    const { start, until, runs, errors } = await world({ retries, retryDelayMs: 0 }, (run) =>
+      run.slot === 1000 && run.attempt === 1 ? forever() : runs[0]?.signal.aborted,
+    );
+    const all = [start(), start(), start()];
+    await until(1.1);
+    for (const [by, one] of all.entries()) one.isCut = by === runs[0]?.by;
+    await until(3.5);
+    expect(runs.map(({ slot, attempt }) => slot + attempt)).toEqual(
+      retries === 0 ? [1001, 2001, 3001] : [1001, 1002, 2001, 3001],
+    );
+    expect(runs[0]?.signal.aborted).toBe(true);
+    expect(errors).toEqual([expect.stringMatching(/cut off/), expect.stringMatching(/was lost/)]);
+  },
+);
+
+test("a slot runs once although no write is ever answered", async () => {
+  const { members, start, until, seconds } = await world();
+  const { store } = members.leader;
+  const write = store.write.bind(store);
+  vi.spyOn(store, "write").mockImplementation(async (operation) => {
+    await write(operation);
+    throw new RaftError("deadline_exceeded", "");
+  });
+  start();
+  start();
+  await until(3.9);
+  expect(seconds()).toEqual([1, 2, 3]);
+});
+
+test.for([
+  ["wait", [1, 2, 3], 2500],
+  ["skip", [1, 3], 3000],
+  ["allow", [1, 2, 3], 2000],
+] as const)("overlap: %s", async ([overlap, slots, secondAt]) => {
+  let finish: ((result: unknown) => void) | undefined;
+  const slow = new Promise((resolve) => (finish = resolve));
+  const { start, until, runs, seconds } = await world({ overlap }, () => slow);
+  start();
+  start();
+  await until(2.5);
+  finish?.(1n);
+  await until(3.5);
+  expect([seconds(), runs[1]?.at]).toEqual([slots, secondAt]);
+});
+
+test.for([
+  [{ lateMsMax: 1000 }, []],
+  [{ lateMsMax: 1000, catchUp: true }, [90]],
+  [{ lateMsMax: 30_000 }, [70, 80, 90]],
+] as const)("after an outage, %j runs %j", async ([options, slots]) => {
+  const { members, start, until, seconds, errors } = await world(options);
+  const { store } = start(0, "10000");
+  await until(1);
+  await members.done(store.close());
+  start(94_000, "10000");
+  await until(2);
+  expect(seconds()).toEqual(slots);
+  expect(errors).toEqual([expect.stringMatching(/missed/)]);
+});
+
+test("the expression of most processes applies during a rolling deploy", async () => {
+  const { members, start, until, seconds } = await world();
+  for (const [place, old] of [start(), start(), start()].entries()) {
+    await until(1.5 + 2 * place);
+    await members.done(old.job.stop());
+    start(0, "3000");
+  }
+  await until(9.5);
+  expect(seconds()).toEqual([1, 2, 3, 6, 9]);
+});
+
+test("failures and timeouts are retried and recorded, even if onError fails too", async () => {
+  const onError = vi.fn<() => Promise<void>>().mockRejectedValue(new Error("no logger"));
+  const options = { retries: 2, retryDelayMs: 200, timeoutMs: 100, onError };
+  const { members, start, until, runs, errors } = await world(options, ({ attempt }) => {
+    if (attempt === 1) throw new Error("ärger");
+    return attempt === 2 ? forever() : { rows: 3 };
+  });
+  const { store } = start();
+  await until(1.1);
+  expect(await members.done(store.jobs())).toMatchObject([
+    { last: { outcome: "failed", error: "Error: ärger" } },
+  ]);
+  await until(1.9);
+  expect(runs.map(({ at }) => at)).toEqual([1000, 1200, 1500]);
+  expect(runs[1]?.signal.reason).toMatchObject({ code: "deadline_exceeded" });
+  expect(errors).toEqual(["Error: no logger", "Error: no logger"]);
+  expect(await members.done(store.jobs())).toMatchObject([
+    { name: "é/job", nextSlot: 2000, processes: ["p0"], last: { attempt: 3, result: { rows: 3 } } },
+  ]);
+});
+
+test("stop waits for a run; close aborts it, and does not wait for ever", async () => {
+  const { members, start, until, runs } = await world({}, forever);
+  const { store, job } = start();
+  await until(1.5);
+  const stopped = vi.fn<() => void>();
+  const stopping = job.stop().then(stopped);
+  await until(3);
+  expect([stopped.mock.calls, runs[0]?.signal.aborted]).toEqual([[], false]);
+  await members.done(Promise.all([store.close(), stopping]));
+  expect(runs).toMatchObject([{ signal: { reason: { code: "closed" } } }]);
+  expect(await members.done(store.jobs())).toMatchObject([
+    { last: { outcome: "lost" }, running: [] },
+  ]);
+});
+
+test("a job reports a state that was overwritten, and goes on once that is deleted", async () => {
+  const { members, start, until, seconds, errors } = await world();
+  const { store } = start();
+  expect(() => store.schedule("1", "é/job", forever)).toThrow(/scheduled already/);
+  await members.done(store.put("_quorate/jobs/%C3%A9%2Fjob/", { cron: 1 }));
+  await until(1.5);
+  await members.done(store.delete({ prefix: "_quorate/jobs/" }));
+  await until(2.5);
+  expect([errors, seconds()]).toEqual([[expect.stringMatching(/delete it/)], [2]]);
+});

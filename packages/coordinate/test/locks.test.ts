@@ -1,0 +1,277 @@
+import { at, RaftError } from "@quorate/core";
+import { SeededRandom } from "@quorate/runtime/testing";
+import { expect, test, vi } from "vitest";
+import { Members } from "../../store/test/members.ts";
+import type { Store } from "../src/facade/store.ts";
+import { storeOn } from "../src/facade/view.ts";
+import type { Tenure } from "../src/locks/coordination.ts";
+
+/** Three members with a store each; `c` is that of the leader. */
+async function group() {
+  const members = await Members.ready();
+  const stores = [...members.followers, members.leader].map(({ id, store }) =>
+    storeOn(
+      {
+        clock: members.clock,
+        random: new SeededRandom(id),
+        encodeText: String,
+        decodeText: String,
+        newAbortController,
+      },
+      store,
+    ),
+  );
+  const [a, b, c] = [at(stores, 0), at(stores, 1), at(stores, 2)];
+  const done = <T>(call: Promise<T>): Promise<T> => members.done(call);
+  return { members, a, b, c, done, keyCount: () => done(c.count("_quorate/locks/")) };
+}
+
+function newAbortController(refresh?: () => void): AbortController {
+  const controller = new AbortController();
+  const get = (): boolean => {
+    refresh?.();
+    return Reflect.get(AbortSignal.prototype, "aborted", controller.signal);
+  };
+  Object.defineProperty(controller.signal, "aborted", { get });
+  return controller;
+}
+
+function cutOff(store: Store): () => void {
+  const renew = vi.spyOn(store.raw, "renew").mockRejectedValue(new RaftError("unavailable", ""));
+  return () => renew.mockRestore();
+}
+
+/** Work that ends when the test says so. */
+function works() {
+  const runs: (Tenure & { who: string; end: () => void })[] = [];
+  const by = (who: string) => (tenure: Tenure) =>
+    new Promise<string>((resolve) => void runs.push({ ...tenure, who, end: () => resolve(who) }));
+  return { runs, by, order: () => runs.map(({ who }) => who).join("") };
+}
+
+test.each([1, 3])(
+  "a lock for %i lets callers in as they came, whatever the time of day",
+  async (holders) => {
+    const { members, a, b, c, done, keyCount } = await group();
+    const { runs, by, order } = works();
+    const calls = [];
+    for (const [place, store] of [a, b, a, a, c, b, a, a].entries()) {
+      vi.spyOn(members.clock, "wall").mockReturnValue(1e9 - place);
+      calls.push(store.withLock("x", by(String(place)), { holders }));
+      await members.run(100);
+    }
+    for (let count = holders; count <= 8; count++) {
+      expect(runs).toHaveLength(count);
+      at(runs, count - 1).end();
+      await members.run(100);
+    }
+    for (const run of runs) run.end();
+    await done(Promise.all(calls));
+    expect(order()).toBe("01234567");
+    expect(runs.slice(1).every((run, place) => run.fence > at(runs, place).fence)).toBe(true);
+    expect(await keyCount()).toBe(0);
+  },
+);
+
+test("take and release are two writes, and the lease goes when it is idle", async () => {
+  const { members, a, done } = await group();
+  await done(a.withLock("first", () => {}));
+  const spies = (["write", "grant", "range", "watch"] as const).map((call) =>
+    vi.spyOn(a.raw, call),
+  );
+  await done(a.withLock("second", () => {}));
+  expect(spies.map((spy) => spy.mock.calls.length)).toEqual([2, 0, 0, 0]);
+  await members.run(5100);
+  expect(await done(a.raw.leases("", 10))).toEqual([]);
+});
+
+test("a release wakes one waiter of a thousand", async () => {
+  const { members, a, b, c, done } = await group();
+  const lock = await done(a.lock("x"));
+  for (let count = 0; count < 1000; count++) void at([a, b, c], count % 3).lock("x");
+  await members.run(500);
+  const reads = [a, b, c].map(({ raw }) => vi.spyOn(raw, "range"));
+  await done(lock.release());
+  await members.run(50);
+  expect(reads.flatMap((spy) => spy.mock.calls).length).toBeLessThanOrEqual(2);
+});
+
+test("tryLock takes only what is free, and names do not collide", async () => {
+  const { a, b, done, keyCount } = await group();
+  for (const name of ["x/y", "x%2Fy", "x/", "x"]) expect(await done(a.tryLock(name))).toBeDefined();
+  expect(await done(b.tryLock("x"))).toBeUndefined();
+  const take = () => done(b.tryLock("two", { holders: 2 })).then(Boolean);
+  expect([await take(), await take(), await take()]).toEqual([true, true, false]);
+  expect(await keyCount()).toBe(6);
+});
+
+test("a wait that ends says why, and lets nobody past the holder", async () => {
+  const { members, a, b, c, done, keyCount } = await group();
+  await done(a.lock("x"));
+  await expect(done(a.lock("x", { timeoutMs: 200 }))).rejects.toThrow("not re-entrant");
+  const aborter = new AbortController();
+  const aborted = b.lock("x", { signal: aborter.signal, timeoutMs: Infinity });
+  await members.run(100);
+  const behind = c.lock("x", { timeoutMs: 500 });
+  await members.run(100);
+  aborter.abort();
+  await expect(aborted).rejects.toMatchObject({ code: "aborted", outcome: "not-applied" });
+  await expect(done(behind)).rejects.toThrow("somebody else holds");
+  await members.run(100);
+  expect(await keyCount()).toBe(1);
+});
+
+test.each(["early", "late"])(
+  "a put without an answer that lands %s leaves no key",
+  async (when) => {
+    const { a, done, keyCount } = await group();
+    const other = await done(a.lock("other"));
+    const write = vi.spyOn(a.raw, "write").mockImplementationOnce(async (operation) => {
+      if (when === "early") await a.raw.write(operation);
+      throw new RaftError("deadline_exceeded", "");
+    });
+    await done(a.withLock("x", () => {}));
+    await done(a.raw.write(at(write.mock.calls, 0)[0]));
+    expect([await keyCount(), other.signal.aborted]).toEqual([1, false]);
+  },
+);
+
+test.each(["now", "wall"] as const)(
+  "a pause that %s shows aborts before any timer",
+  async (time) => {
+    const { members, a, done } = await group();
+    const { signal } = await done(a.lock("x"));
+    const later = members.clock[time]() + 8200;
+    expect(signal.aborted).toBe(false);
+    vi.spyOn(members.clock, time).mockReturnValue(later);
+    expect(signal.aborted).toBe(true);
+  },
+);
+
+test("a release aborts first, and goes on after it has returned", async () => {
+  const { a, b, done } = await group();
+  const lock = await done(a.lock("x"));
+  const write = vi.spyOn(a.raw, "write").mockRejectedValue(new RaftError("deadline_exceeded", ""));
+  const releasing = lock.release();
+  expect(lock.signal.aborted).toBe(true);
+  await done(releasing);
+  write.mockRestore();
+  await done(b.lock("x", { timeoutMs: 1000 }));
+});
+
+test("a waiter outlasts the loss of its lease, and a compacted watch", async () => {
+  const { members, a, b, done } = await group();
+  const lock = await done(a.lock("x"));
+  const mend = cutOff(b);
+  vi.spyOn(b.raw, "watch").mockRejectedValueOnce(new RaftError("compacted", ""));
+  const waiting = b.lock("x", { ttlMs: 500 });
+  await members.run(1500);
+  mend();
+  await members.run(1000);
+  await done(lock.release());
+  expect((await done(waiting)).signal.aborted).toBe(false);
+});
+
+test("when all keys are deleted by hand, the holder is told and waiters queue again", async () => {
+  const { members, a, c, done, keyCount } = await group();
+  const { runs, by } = works();
+  const holding = a.withLock("x", by("a"));
+  const waiting = a.lock("x");
+  await members.run(300);
+  await done(c.delete({ prefix: "_quorate/" }));
+  await done(waiting);
+  at(runs, 0).end();
+  await expect(done(holding)).rejects.toThrow("was deleted");
+  expect(await keyCount()).toBe(1);
+});
+
+test("close aborts holders and waiters, and hands the lead over when the work has ended", async () => {
+  const { members, a, b, done, keyCount } = await group();
+  const { runs, by, order } = works();
+  const lock = await done(a.lock("x"));
+  const [waiting, leading] = [a.lock("x"), a.lead("x", by("a"))];
+  await members.run(100);
+  void b.lead("x", by("b"));
+  void a.close();
+  await expect(waiting).rejects.toMatchObject({ code: "closed" });
+  await members.run(2000);
+  expect([order(), lock.signal.aborted, at(runs, 0).signal.aborted]).toEqual(["a", true, true]);
+  at(runs, 0).end();
+  await members.run(100);
+  expect([order(), await leading, await keyCount()]).toEqual(["ab", undefined, 0]);
+  await expect(a.lock("x")).rejects.toMatchObject({ code: "closed" });
+});
+
+test("lead campaigns again after a loss, but not before its work has ended", async () => {
+  const { members, a, done } = await group();
+  const { runs, by, order } = works();
+  const mend = cutOff(a);
+  const leading = a.lead("x", by("a"));
+  await members.run(1000);
+  mend();
+  await members.run(1000);
+  expect([order(), at(runs, 0).signal.aborted]).toEqual(["a", true]);
+  at(runs, 0).end();
+  await members.run(200);
+  at(runs, 1).end();
+  expect(await done(leading)).toBe("a");
+  await expect(done(a.lead("x", () => Promise.reject(new Error("mine"))))).rejects.toThrow("mine");
+});
+
+test("lead goes straight to the highest priority", async () => {
+  const { members, a, b, c } = await group();
+  const { runs, by, order } = works();
+  for (const [priority, store] of [a, b, c].entries()) {
+    void store.lead("x", by(String(priority)), { priority });
+    await members.run(200);
+  }
+  expect([order(), at(runs, 0).signal.aborted]).toEqual(["0", true]);
+  for (const place of [0, 1]) {
+    at(runs, place).end();
+    await members.run(300);
+  }
+  expect(order()).toBe("021");
+});
+
+test("members follows who joins, drops out, comes back and leaves", async () => {
+  const { members, a, b, c, done } = await group();
+  const lists = c.members("api").watch()[Symbol.asyncIterator]();
+  expect((await done(lists.next())).value).toEqual([]);
+  const me = await done(a.join("api", { port: 1 }));
+  await done(b.join("api/other"));
+  const listed = [{ id: me.id, value: { port: 1 } }];
+  expect((await done(lists.next())).value).toEqual(listed);
+  await done(c.raw.revoke(at(await done(c.raw.leases("", 2)), 0)));
+  await done(c.delete({ prefix: "_quorate/" }));
+  await members.run(500);
+  expect(await done(c.members("api"))).toEqual(listed);
+  expect(await done(c.members("api/other"))).toHaveLength(1);
+  await done(me.leave());
+  expect((await done(lists.next())).value).toEqual([]);
+  const last = lists.next();
+  await done(c.close());
+  expect((await last).done).toBe(true);
+});
+
+test("wrong arguments are refused", async () => {
+  const { a, done } = await group();
+  const calls = [
+    ["lock"],
+    ["lock", "x".repeat(257)],
+    ["lock", "x", String],
+    ["lock", "x", { ttl: 1000 }],
+    ["lock", "x", { ttlMs: 10 }],
+    ["lock", "x", { ttlMs: 1e15 }],
+    ["lock", "x", { holders: 0 }],
+    ["tryLock", "x", { timeoutMs: -1 }],
+    ["withLock", "x", {}],
+    ["lead", "x"],
+    ["lead", "x", String, { signal: {} }],
+    ["join", "x", 1n],
+    ["members", ""],
+  ] as const;
+  for (const [name, ...given] of calls) {
+    const call = Promise.resolve<unknown>(Reflect.apply(a[name], a, given));
+    await expect(done(call)).rejects.toMatchObject({ code: "invalid_argument" });
+  }
+});

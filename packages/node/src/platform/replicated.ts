@@ -1,0 +1,39 @@
+import { inspect } from "node:util";
+import {
+  type Platform,
+  type Replicated,
+  replicatedOn,
+  type ReplicatedOptions,
+} from "@quorate/typed";
+import { NodeClock } from "../system/clock.ts";
+import { spy } from "../system/spy.ts";
+
+/**
+ * Makes a state machine of an object and of plain functions, with its encoding, snapshots, digests and
+ * sessions. Throws `invalid_options`.
+ *
+ * @example
+ * ```ts
+ * import { replicated, startReplica } from "quorate";
+ *
+ * const counter = replicated({
+ *   initial: () => ({ count: 0 }),
+ *   commands: { add: (state, n: number) => (state.count += n) },
+ *   queries: { count: (state) => state.count },
+ * });
+ * const cluster = { 1: "127.0.0.1:7001" };
+ * const replica = await startReplica({ id: 1, cluster, dataDir: "data/1", stateMachine: counter });
+ * console.log(await counter.on(replica).add(2));
+ * ```
+ */
+export function replicated<State extends object, Commands, Queries = unknown>(
+  options: ReplicatedOptions<State, Commands, Queries>,
+): Replicated<State, Commands, Queries> {
+  const platform: Platform = {
+    clock: new NodeClock(),
+    isDevelopment: process.env["NODE_ENV"] !== "production",
+    spy,
+    warn: (error) => process.emitWarning(`a listener of onApplied threw ${inspect(error)}`),
+  };
+  return replicatedOn(platform, options);
+}

@@ -1,0 +1,68 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { Buffer } from "node:buffer";
+import { type Store, storeOn } from "@quorate/coordinate";
+import type { Flow, RawStore } from "@quorate/store";
+import { NodeClock } from "../system/clock.ts";
+import { NodeRandom } from "../system/random.ts";
+import { jobPlatform } from "./jobs.ts";
+
+/** The `Store` over `raw`: what `openStore` and `connectStore` are made with. Closing it closes `raw`. */
+export function storeOver(raw: RawStore): Store {
+  const platform = {
+    clock: new NodeClock(),
+    random: new NodeRandom(),
+    encodeText: bytesOf,
+    decodeText: textOf,
+    newAbortController,
+    newFlow,
+    jobs: jobPlatform(),
+  };
+  return storeOn(platform, raw);
+}
+
+function bytesOf(text: string): string {
+  return Buffer.from(text).toString("latin1");
+}
+
+function textOf(bytes: string | Uint8Array): string {
+  if (typeof bytes === "string") return Buffer.from(bytes, "latin1").toString();
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+}
+
+function newFlow<Value>(): Flow<Value> {
+  const storage = new AsyncLocalStorage<Value>();
+  let runningCount = 0;
+  return {
+    current: () => storage.getStore(),
+    async run(value, work) {
+      runningCount += 1;
+      try {
+        return await storage.run(value, work);
+      } finally {
+        // Before Node.js 24, a storage that is enabled slows down every promise of the process.
+        if (--runningCount === 0) storage.disable();
+      }
+    },
+  };
+}
+
+/** After a pause of the process, code may ask the signal before the timer that aborts it has had its turn. */
+function newAbortController(refresh?: () => void): AbortController {
+  const controller = new AbortController();
+  if (refresh === undefined) return controller;
+  const { signal } = controller;
+  Object.defineProperties(signal, {
+    aborted: {
+      get(): boolean {
+        refresh();
+        return Reflect.get(AbortSignal.prototype, "aborted", signal);
+      },
+    },
+    throwIfAborted: {
+      value(): void {
+        if (signal.aborted) throw signal.reason;
+      },
+    },
+  });
+  return controller;
+}

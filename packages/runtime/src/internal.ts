@@ -1,0 +1,3 @@
+// What other packages of this repository need besides index.ts. It is no part of `quorate/runtime`.
+export { type ArgumentSchema, issuesText } from "./options/schema.ts";
+export { CallDeadline } from "./time/call-deadline.ts";

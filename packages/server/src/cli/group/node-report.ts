@@ -1,6 +1,0 @@
-import type { NodeStatus } from "../../api/node-status.ts";
-
-/** What is known about the node at one endpoint. */
-export type NodeReport =
-  | { readonly endpoint: string; readonly kind: "reached"; readonly status: NodeStatus }
-  | { readonly endpoint: string; readonly kind: "unreachable"; readonly reason: string };

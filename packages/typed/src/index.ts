@@ -1,0 +1,15 @@
+// What other packages of this repository use. What users may import is in packages/app/src/index.ts.
+export type { StatePath } from "./drafts/transaction.ts";
+export type { ReplicatedReplica } from "./machine/caller.ts";
+export { decodeTypedCommand, encodeTypedCommand } from "./machine/command.ts";
+export type { Platform, ReplicatedOptions, StateFunctions } from "./machine/definition.ts";
+export type { ReplicatedQuery } from "./machine/machine.ts";
+export {
+  type Replicated,
+  type ReplicatedCalls,
+  replicatedOn,
+  type StateChange,
+  type StateMachineMaker,
+} from "./machine/replicated.ts";
+export { decodeTypedResult } from "./machine/result.ts";
+export { readImage } from "./machine/snapshot.ts";
