@@ -11,7 +11,7 @@ export interface Stage {
 /** The result of a check. */
 export interface Verdict {
   readonly ok: boolean;
-  /** An explanation, if it failed. */
+  /** Why it failed, or what it warns of; otherwise empty. */
   readonly details: string;
 }
 
@@ -46,9 +46,8 @@ export async function runStages(
     });
     const seconds = ((performance.now() - before) / 1000).toFixed(1);
     print(`${ok ? "ok  " : "FAIL"} ${stage.name.padEnd(12)} ${seconds.padStart(6)} s`);
-    if (ok) continue;
-    failures.push(stage.name);
-    print(details.trimEnd().replace(/^/gm, "     "));
+    if (!ok) failures.push(stage.name);
+    if (details !== "") print(details.trimEnd().replace(/^/gm, "     "));
   }
   return { passed: stages.length - failures.length, failures };
 }

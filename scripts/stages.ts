@@ -49,7 +49,8 @@ export const checks: readonly Stage[] = [
   {
     name: "tidy",
     async run() {
-      return verdictOn(tidy(readTree()).map(format));
+      const findings = tidy(readTree());
+      return { ...verdictOn(findings.map(format)), ok: findings.every((each) => each.isWarning) };
     },
   },
   {

@@ -1,20 +1,20 @@
 import ts from "typescript";
 import { type Finding, isTypeScript, lineAt, parse, type SourceText, walk } from "./source.ts";
 
-/** The maximum length of a file, in lines. */
+/** The length from which a file gets a warning, in lines. */
 export const fileLinesMax = 400;
 /** The maximum length of a function, in lines, including the first and the last. */
 export const functionLinesMax = 70;
 /** The maximum length of a line, in columns. */
 export const lineColumnsMax = 110;
 
-/** A file is about one thing, and has at most `fileLinesMax` lines. */
+/** A file has one job. Its length is only a hint: split it by subject, or not at all. */
 export function fileSize(file: SourceText): readonly Finding[] {
   if (!isTypeScript(file)) return [];
   const count = file.text.split("\n").length - (file.text.endsWith("\n") ? 1 : 0);
   if (count <= fileLinesMax) return [];
-  const message = `${count} lines, at most ${fileLinesMax}`;
-  return [{ path: file.path, line: 1, rule: "file-size", message }];
+  const message = `${count} lines: has it more than one job?`;
+  return [{ path: file.path, line: 1, rule: "file-size", message, isWarning: true }];
 }
 
 /** Two files fit side by side: lines have at most `lineColumnsMax` columns, unless they contain a URL. */
