@@ -14,6 +14,10 @@ const conditions = ["@quorate/source"];
 /** Time limits are there to end what hangs, not to judge what is slow. */
 const timeoutMs = process.env["THOROUGH"] === "1" ? 0 : 600_000;
 
+/** Files that are long as a whole are left to `npm run test:all`. */
+const isLong = process.env["LONG"] === "1" || process.env["THOROUGH"] === "1";
+const exclude = [...defaultExclude, ...(isLong ? [] : ["**/*.long.test.ts"])];
+
 /** Those of the real tests that cannot share a process. */
 const loners = foldersOf("real")
   .flatMap((folder) =>
@@ -47,7 +51,7 @@ const projects: readonly Options[] = [
     ...withProcesses,
     name: "real",
     include: filesOf("real"),
-    exclude: [...defaultExclude, ...loners],
+    exclude: loners,
     isolate: false,
     restoreMocks: true,
     setupFiles: [fileURLToPath(new URL("./packages/dashboard/test/setup.ts", import.meta.url))],
@@ -78,6 +82,7 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
+    exclude,
     setupFiles: [fileURLToPath(new URL("./scripts/suite/setup.ts", import.meta.url))],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,

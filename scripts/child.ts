@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./tree.ts";
 
@@ -26,6 +27,8 @@ export interface RunOptions {
    * @default false: the output is collected
    */
   readonly show?: boolean;
+  /** Variables besides those of this process. */
+  readonly env?: Readonly<Record<string, string>>;
   /**
    * After how many milliseconds it is killed. A check that hangs is a check that fails.
    *
@@ -42,7 +45,15 @@ export function runTool(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Ended> {
-  return runScript(join(root, "node_modules/.bin", tool), args, options);
+  return runScript(scriptOf(tool), args, options);
+}
+
+/** On Windows, node_modules/.bin has no links to the scripts, but programs for shells that name them. */
+function scriptOf(tool: string): string {
+  const path = join(root, "node_modules/.bin", tool);
+  if (!existsSync(`${path}.cmd`)) return path;
+  const [, script = ""] = /"%dp0%\\(\.\.[^"]+)"/.exec(readFileSync(`${path}.cmd`, "utf8")) ?? [];
+  return join(path, "..", script);
 }
 
 /** Runs the JavaScript file at `path` with this Node.js. Never throws or rejects. */
@@ -66,7 +77,7 @@ export function run(
     const child = spawn(command, args, {
       cwd: folder,
       stdio: show ? ["ignore", "inherit", "inherit"] : ["ignore", "pipe", "pipe"],
-      env: { ...process.env, NO_COLOR: "1", FORCE_COLOR: undefined },
+      env: { ...process.env, ...options.env, NO_COLOR: "1", FORCE_COLOR: undefined },
     });
     let late = false;
     const timer = setTimeout(() => {

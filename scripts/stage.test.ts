@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { chosenStages, runStages, type Stage, summary, verdictOf, verdictOn } from "./stage.ts";
 
 const stage = (name: string, run: Stage["run"]): Stage => ({ name, run });
-const good = stage("good", async () => ({ ok: true, details: "not to be read" }));
+const good = stage("good", async () => ({ ok: true, details: "" }));
 const bad = stage("bad", async () => ({ ok: false, details: "what is wrong" }));
 const broken = stage("broken", async () => {
   throw new Error("no such tool");
 });
 
-test("runStages runs all, counts, and shows the details of failures alone", async () => {
+test("runStages runs all, counts, and shows the details of failures", async () => {
   const lines: string[] = [];
   const tally = await runStages([bad, broken, good], (line) => lines.push(line));
   expect(tally).toEqual({ passed: 1, failures: ["bad", "broken"] });
@@ -18,7 +18,28 @@ test("runStages runs all, counts, and shows the details of failures alone", asyn
   expect(printed).toMatch(/^ok {3}good .* s$/m);
   expect(printed).toContain("what is wrong");
   expect(printed).toContain("no such tool");
-  expect(printed).not.toContain("not to be read");
+});
+
+test("runStages prints one line for a stage that passes, and counts its tests instead of it", async () => {
+  const tests = { passed: 12, failures: [] };
+  const suite = stage("suite", async () => ({ ok: true, details: "", tests }));
+  const lines: string[] = [];
+  const tally = await runStages([suite, good], (line) => lines.push(line));
+  expect(tally).toEqual({ passed: 13, failures: [] });
+  expect(lines).toEqual([
+    expect.stringMatching(/^ok {3}suite .* s {2}12 tests$/),
+    expect.any(String),
+  ]);
+});
+
+test("runStages shows a warning, which fails nothing", async () => {
+  const warning = stage("warning", async () => ({ ok: true, details: "look at this" }));
+  const lines: string[] = [];
+  expect(await runStages([warning], (line) => lines.push(line))).toEqual({
+    passed: 1,
+    failures: [],
+  });
+  expect(lines[1]).toContain("look at this");
 });
 
 test("chosenStages takes all, or the named ones, and refuses others", () => {

@@ -2,7 +2,7 @@ import type { Ended } from "./child.ts";
 
 /** One thing that is checked. */
 export interface Stage {
-  /** One or two words, which `--only` accepts. */
+  /** One word, which `--only` accepts. */
   readonly name: string;
   /** Runs the check. If it throws, the check has failed. */
   readonly run: () => Promise<Verdict>;
@@ -13,6 +13,8 @@ export interface Verdict {
   readonly ok: boolean;
   /** Why it failed, or what it warns of; otherwise empty. */
   readonly details: string;
+  /** The results of its tests, if it has any. Otherwise the check counts as one. */
+  readonly tests?: Tally;
 }
 
 /** The verdict for the findings of a check: it passes if there are none. */
@@ -27,29 +29,38 @@ export function verdictOf(children: readonly Ended[]): Verdict {
   return { ok: failed.length === 0, details: details.join("\n") };
 }
 
-/** The numbers of passes and failures, and the names of the failures. */
+/** The number of passes, and the names of the failures. */
 export interface Tally {
   readonly passed: number;
   readonly failures: readonly string[];
 }
 
-/** Runs the stages in order, each to its end. Prints one line for each, and the details of failures. */
+/** The sum of `tallies`. */
+export function totalOf(tallies: readonly Tally[]): Tally {
+  return {
+    passed: tallies.reduce((sum, { passed }) => sum + passed, 0),
+    failures: tallies.flatMap(({ failures }) => failures),
+  };
+}
+
+/** Runs the stages in order, each to its end. Prints one line for each, and its details. */
 export async function runStages(
   stages: readonly Stage[],
   print: (line: string) => void,
 ): Promise<Tally> {
-  const failures: string[] = [];
-  for (const stage of stages) {
+  const tallies: Tally[] = [];
+  for (const { name, run } of stages) {
     const before = performance.now();
-    const { ok, details } = await stage.run().catch((error: unknown) => {
+    const { ok, details, tests } = await run().catch((error: unknown): Verdict => {
       return { ok: false, details: error instanceof Error ? String(error.stack) : String(error) };
     });
     const seconds = ((performance.now() - before) / 1000).toFixed(1);
-    print(`${ok ? "ok  " : "FAIL"} ${stage.name.padEnd(12)} ${seconds.padStart(6)} s`);
-    if (!ok) failures.push(stage.name);
+    const count = tests === undefined ? "" : `  ${tests.passed + tests.failures.length} tests`;
+    print(`${ok ? "ok  " : "FAIL"} ${name.padEnd(12)} ${seconds.padStart(6)} s${count}`);
     if (details !== "") print(details.trimEnd().replace(/^/gm, "     "));
+    tallies.push(tests ?? { passed: ok ? 1 : 0, failures: ok ? [] : [name] });
   }
-  return { passed: stages.length - failures.length, failures };
+  return totalOf(tallies);
 }
 
 /**

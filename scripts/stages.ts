@@ -1,4 +1,3 @@
-import { checkBoundaries } from "./boundaries.ts";
 import { updateBundle } from "./bundle/update.ts";
 import { runTool } from "./child.ts";
 import { checkExamples } from "./examples.ts";
@@ -41,12 +40,6 @@ export const checks: readonly Stage[] = [
     },
   },
   {
-    name: "boundaries",
-    async run() {
-      return verdictOn(await checkBoundaries());
-    },
-  },
-  {
     name: "tidy",
     async run() {
       const findings = tidy(readTree());
@@ -60,3 +53,6 @@ export const checks: readonly Stage[] = [
     },
   },
 ];
+
+/** What `npm run test:all` checks besides. */
+export const longChecks: readonly Stage[] = [];

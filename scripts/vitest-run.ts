@@ -3,12 +3,11 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { type Ended, runTool } from "./child.ts";
 import { at, listOf, parseJson, textAt } from "./json.ts";
-import type { Tally } from "./stage.ts";
+import type { Tally, Verdict } from "./stage.ts";
 import { root } from "./tree.ts";
 
-/** Runs the tests in `paths`, and reports the results as they arrive. */
-export async function runVitest(paths: readonly string[]): Promise<Tally> {
-  if (paths.length === 0) return { passed: 0, failures: [] };
+/** Runs the tests in `paths`, at their quick or their long size. Only if one fails are there details. */
+export async function runVitest(paths: readonly string[], isLong: boolean): Promise<Verdict> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-test-"));
   try {
     const report = join(folder, "report.json");
@@ -17,14 +16,16 @@ export async function runVitest(paths: readonly string[]): Promise<Tally> {
       [
         "run",
         "--allowOnly=false",
-        "--reporter=default",
+        "--reporter=minimal",
         "--reporter=json",
         `--outputFile.json=${report}`,
         ...paths.map((path) => join(root, path)),
       ],
-      { show: true, timeoutMs: 40 * 60_000 },
+      { timeoutMs: 40 * 60_000, env: isLong ? { LONG: "1" } : {} },
     );
-    return tallyOf(readReport(report), ended);
+    const tests = tallyOf(readReport(report), ended);
+    const ok = tests.failures.length === 0;
+    return { ok, details: ok ? "" : ended.output, tests };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

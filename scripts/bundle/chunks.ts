@@ -20,7 +20,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|logins\/password-worker)/,
   // The main entry point needs these, and must not load HTTP for them.
   connect: /client\/src\/(api\/(loopback|user)|store\/connect)\.|server\/src\/http\/\w+\/tokens\./,
-  client: /packages\/(client\/src\/(calls|api)\/(?!store)|server\/src\/version)/,
+  client: /packages\/(client\/src\/(index|(calls|api)\/(?!store))|server\/src\/version)/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
   http: /packages\/server\/src\/http\//,
   shell:

@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { packageRules, type PackageRule } from "./tidy/workspace.ts";
-import { root } from "./tree.ts";
+import { packageRules, type PackageRule } from "../tidy/workspace.ts";
+import { root } from "../tree.ts";
 
 /** Who can refuse a file: the compiler, the linter, or the house rules. */
-export type Judge = "compiler" | "lint" | "tidy";
+export type Tool = "compiler" | "lint" | "tidy";
 
 /** A file that crosses a boundary, or that only just does not. */
 export interface Probe {
@@ -14,13 +14,13 @@ export interface Probe {
   readonly path: string;
   readonly code: string;
   /** Who must refuse it. Nobody else may, so that no refusal is accidental. */
-  readonly refusedBy: readonly Judge[];
+  readonly refusedBy: readonly Tool[];
 }
 
 interface Violation {
   readonly what: string;
   readonly code: string;
-  readonly refusedBy: readonly Judge[];
+  readonly refusedBy: readonly Tool[];
 }
 
 /** The packages that exist already. */
@@ -28,12 +28,12 @@ export const packages: readonly PackageRule[] = packageRules.filter(({ folder })
   existsSync(join(root, folder)),
 );
 
-const everyone: readonly Judge[] = ["compiler", "lint", "tidy"];
-const compilerAndLint: readonly Judge[] = ["compiler", "lint"];
-const compilerAndTidy: readonly Judge[] = ["compiler", "tidy"];
-const lintAndTidy: readonly Judge[] = ["lint", "tidy"];
-const tidyAlone: readonly Judge[] = ["tidy"];
-const lintAlone: readonly Judge[] = ["lint"];
+const everyone: readonly Tool[] = ["compiler", "lint", "tidy"];
+const compilerAndLint: readonly Tool[] = ["compiler", "lint"];
+const compilerAndTidy: readonly Tool[] = ["compiler", "tidy"];
+const lintAndTidy: readonly Tool[] = ["lint", "tidy"];
+const tidyAlone: readonly Tool[] = ["tidy"];
+const lintAlone: readonly Tool[] = ["lint"];
 
 const value = (expression: string): string => `export const probe: unknown = ${expression};\n`;
 const importing = (specifier: string): string =>

@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
-import { judge } from "./boundaries.ts";
+import { sized } from "../suite/effort.ts";
+import { tryProbes } from "./boundaries.ts";
 import { probes } from "./boundary-probes.ts";
 
-const judged = await judge();
+const ofCore = probes.filter((probe) => /core|node/.test(probe.package));
+const probed = await tryProbes(sized(ofCore, probes));
 
-test.each(judged)("$probe.package $probe.what: refused by [$probe.refusedBy]", (one) => {
+test.each(probed)("$probe.package $probe.what: refused by [$probe.refusedBy]", (one) => {
   expect(one.refusedBy).toEqual(one.probe.refusedBy);
 });
 

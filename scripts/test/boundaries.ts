@@ -1,53 +1,39 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { type Judge, packages, type Probe, probes } from "./boundary-probes.ts";
-import { runTool } from "./child.ts";
-import { at, listOf, parseJson, textAt } from "./json.ts";
-import { packageOrder } from "./tidy/imports.ts";
-import { mathByMembers } from "./tidy/purity.ts";
-import { root } from "./tree.ts";
+import { type Tool, packages, type Probe } from "./boundary-probes.ts";
+import { runTool } from "../child.ts";
+import { at, listOf, parseJson, textAt } from "../json.ts";
+import { packageOrder } from "../tidy/imports.ts";
+import { mathByMembers } from "../tidy/purity.ts";
+import { root } from "../tree.ts";
 
 /** A probe, and who refused it. */
-export interface Judged {
+export interface Probed {
   readonly probe: Probe;
-  readonly refusedBy: readonly Judge[];
+  readonly refusedBy: readonly Tool[];
 }
 
 /**
- * Writes `probes` into a copy of the repository with its real configuration but empty packages, and asks the
+ * Writes the probes into a copy of the repository with its real configuration but empty packages, and asks the
  * compiler, the linter and the house rules about each.
  */
-export async function judge(asked: readonly Probe[] = probes): Promise<readonly Judged[]> {
+export async function tryProbes(asked: readonly Probe[]): Promise<readonly Probed[]> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-boundaries-"));
   try {
     build(folder, asked);
-    const refused: Record<Judge, ReadonlySet<string>> = {
-      compiler: await compile(folder),
+    const refused: Record<Tool, ReadonlySet<string>> = {
+      compiler: await compile(folder, asked),
       lint: await lint(folder),
       tidy: new Set(asked.filter(isUntidy).map(({ path }) => path)),
     };
-    const judges: readonly Judge[] = ["compiler", "lint", "tidy"];
+    const tools: readonly Tool[] = ["compiler", "lint", "tidy"];
     return asked.map((probe) => {
-      return { probe, refusedBy: judges.filter((one) => refused[one].has(probe.path)) };
+      return { probe, refusedBy: tools.filter((one) => refused[one].has(probe.path)) };
     });
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-/** Describes every probe that was not judged as it must be. */
-export async function checkBoundaries(): Promise<readonly string[]> {
-  return (await judge())
-    .filter((judged) => !isRight(judged))
-    .map(({ probe, refusedBy }) => {
-      const list = (judges: readonly Judge[]): string => judges.join(", ") || "nobody";
-      return `${probe.package} ${probe.what}: refused by ${list(refusedBy)}, not ${list(probe.refusedBy)}`;
-    });
-}
-
-function isRight({ probe, refusedBy }: Judged): boolean {
-  return probe.refusedBy.join() === refusedBy.join();
 }
 
 function build(folder: string, asked: readonly Probe[]): void {
@@ -78,8 +64,9 @@ function build(folder: string, asked: readonly Probe[]): void {
 }
 
 /** The files that the compiler refuses. */
-async function compile(folder: string): Promise<ReadonlySet<string>> {
-  const projects = packages.map((rule) => rule.folder);
+async function compile(folder: string, asked: readonly Probe[]): Promise<ReadonlySet<string>> {
+  const probed = packages.filter(({ name }) => asked.some((probe) => probe.package === name));
+  const projects = probed.map((rule) => rule.folder);
   const { output } = await runTool("tsc", ["--build", "--pretty", "false", ...projects], {
     folder,
   });
