@@ -3,6 +3,7 @@ import { noDeadFiles } from "./tidy/dead-files.ts";
 import { documented, plainForms } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
+import { linksResolve } from "./tidy/links.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
 import { coreNeverWaits, mathByMembers } from "./tidy/purity.ts";
 import { folderSize, roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
@@ -37,6 +38,7 @@ const treeRules: readonly TreeRule[] = [
   manifestsAgree,
   noDeadFiles,
   invariantNumbers,
+  (files) => linksResolve(files),
   (files) => rowsNameFiles(files),
   (files) => roomsExist(files),
   (files) => roomsShown(files),
