@@ -130,9 +130,9 @@ describe("a project that installs the tarball of quorate", () => {
     expect(await node(folder, "both.mjs")).toBe("-2 100 -1 config/new\n");
   });
 
-  test("serves the clients of etcd as the README shows, and loads that only when asked", async () => {
+  test("serves the clients of etcd as its guide shows, and loads that only when asked", async () => {
     const example = /```ts\n([^`]*createEtcdServer[^`]*)```/.exec(
-      readFileSync(join(installed, "README.md"), "utf8"),
+      readFileSync(join(root, "docs/guides/etcd.md"), "utf8"),
     );
     const text = `${example?.[1]?.replace(":2379", ":0").replace('"data"', '"data-etcd"')}
       const body = JSON.stringify({ key: btoa("greeting") });
