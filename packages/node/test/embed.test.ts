@@ -59,10 +59,10 @@ function three([a, b, c]: readonly LedgerReplica[]): [LedgerReplica, LedgerRepli
   return [a, b, c];
 }
 
-test("every block of code in the guide is a file that these tests run", async () => {
+test("the guide shows or links to every file that these tests run, and has no other code", async () => {
   const text = await readFile(guide, "utf8");
   const blocks = [...text.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code]) => code);
-  const names = (await readdir(folder)).sort();
+  const names = (await readdir(folder)).filter((name) => !text.includes(`/embed/${name})`));
   const files = await Promise.all(names.map((name) => readFile(join(folder, name), "utf8")));
   expect(new Set(blocks)).toEqual(new Set(files));
   expect(blocks).toHaveLength(files.length);

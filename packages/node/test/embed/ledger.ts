@@ -1,9 +1,6 @@
 import type { Entry, StateMachine } from "quorate";
 
-/**
- * Accounts, and what is in them. A command is text: an account and an amount, `alice -5`. Its result is
- * text, too: the new balance, or `refused`. A query names an account.
- */
+/** A command is text, such as `alice -5`. Its result is the new balance, or `refused`. */
 export class Ledger implements StateMachine<string, number> {
   readonly #balances = new Map<string, number>();
 
@@ -11,7 +8,6 @@ export class Ledger implements StateMachine<string, number> {
     return entries.map((entry) => {
       const [account = "", text] = Buffer.from(entry.data).toString().split(" ");
       const balance = (this.#balances.get(account) ?? 0) + Number(text);
-      // Never throw: what one replica cannot carry out, no other can. The result says so.
       if (!Number.isSafeInteger(balance) || balance < 0) return Buffer.from("refused");
       this.#balances.set(account, balance);
       return Buffer.from(String(balance));

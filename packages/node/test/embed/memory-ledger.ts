@@ -1,6 +1,6 @@
 import type { Entry, MemorySnapshots, StateMachine } from "quorate";
 
-/** As before, and it can be saved. */
+/** The `Ledger`, with snapshots. Only a small state should be collected before it is read, as here. */
 export class MemoryLedger implements StateMachine<string, number> {
   #balances = new Map<string, number>();
 
