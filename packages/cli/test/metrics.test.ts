@@ -129,12 +129,12 @@ test("what has not happened yet is counted as 0, so that an alert sees the first
 });
 
 test("the guide lists the metrics that there are, and no others", async () => {
-  const guide = await readFile(new URL("../../../docs/guides/operate.md", import.meta.url), "utf8");
-  const listed = [...guide.matchAll(/^\| `(quorate_\w+)` \| (\w+) \| ([^|]*) \| ([^|]*) \|$/gm)];
+  const guide = await readFile(new URL("../../../docs/guides/monitor.md", import.meta.url), "utf8");
+  const listed = [...guide.matchAll(/^\| `(quorate_\w+)[^`]*` \| (\w+) \| ([^|]*) \|$/gm)];
   const metrics = await new NodeMetrics().registry.getMetricsAsJSON();
   const found = metrics
     .filter(({ name }) => name.startsWith("quorate_"))
     .map(({ name, type, help }) => `${name} ${String(type)}: ${help}`);
-  const said = listed.map(([, name, type, , help = ""]) => `${name} ${type}: ${help.trim()}`);
+  const said = listed.map(([, name, type, help = ""]) => `${name} ${type}: ${help.trim()}`);
   expect(said.toSorted()).toEqual(found.toSorted());
 });

@@ -18,7 +18,7 @@ import { MemoryLedger } from "./embed/memory-ledger.ts";
 import { temporaryDirectory, until } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 
-const guide = resolve(import.meta.dirname, "..", "..", "..", "docs", "guides", "operate.md");
+const guide = resolve(import.meta.dirname, "..", "..", "..", "docs", "guides", "monitor.md");
 const exporter = new InMemorySpanExporter();
 const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
 

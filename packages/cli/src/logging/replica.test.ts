@@ -38,7 +38,7 @@ const events: readonly ReplicaEvent[] = [
 
 test("the guide tells message, level and fields of what is logged of every event", async () => {
   const guide = await readFile(
-    new URL("../../../../docs/guides/operate.md", import.meta.url),
+    new URL("../../../../docs/guides/monitor.md", import.meta.url),
     "utf8",
   );
   const listed = [
