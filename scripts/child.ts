@@ -45,7 +45,8 @@ export function runTool(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Ended> {
-  return runScript(scriptOf(tool), args, options);
+  // The compiler and the linter are written in Go, and would spend a third of their time collecting garbage.
+  return runScript(scriptOf(tool), args, { ...options, env: { GOGC: "400", ...options.env } });
 }
 
 /** On Windows, node_modules/.bin has no links to the scripts, but programs for shells that name them. */

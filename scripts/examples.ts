@@ -63,6 +63,8 @@ const config = {
   compilerOptions: {
     types: ["node"],
     moduleDetection: "force",
+    // The only check of the declarations that users get.
+    skipLibCheck: false,
     noEmit: true,
     composite: false,
     declaration: false,

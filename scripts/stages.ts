@@ -18,7 +18,7 @@ export const checks: readonly Stage[] = [
   {
     name: "types",
     async run() {
-      return verdictOf([await runTool("tsc", ["--build", "--pretty", "false"])]);
+      return verdictOf([await runTool("tsc", ["--build", "--checkers", "1", "--pretty", "false"])]);
     },
   },
   {

@@ -15,7 +15,7 @@ export interface Probed {
 }
 
 /**
- * Writes the probes into a copy of the repository with its real configuration but empty packages, and asks the
+ * Writes probes into a copy of the repository with its real configuration but empty packages, and asks the
  * compiler, the linter and the house rules about each.
  */
 export async function tryProbes(asked: readonly Probe[]): Promise<readonly Probed[]> {
