@@ -2,19 +2,20 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isUnmutatedClean, tryMutants, tryUnmutated } from "./mutants/campaign.ts";
 import { catalogue } from "./mutants/catalogue.ts";
-import type { Mutant } from "./mutants/mutant.ts";
 import { parseOptions, usage } from "./mutants/options.ts";
 import { Build } from "./mutants/packages.ts";
-import { pageOf, pagePath, shownIn, type ShownMutant, shownOf } from "./mutants/page.ts";
+import { pageOf, pagePath } from "./mutants/page.ts";
+import { formatRecord, outcomeOf, parseRecord, recordPath } from "./mutants/record.ts";
 import {
   fateOf,
   isAlarming,
   jsonOf,
   lineOf,
   lineOfUnmutated,
+  type MutantResult,
   summaryOf,
 } from "./mutants/result.ts";
-import { rows } from "./mutants/rows.ts";
+import { subjects } from "./mutants/rows.ts";
 import type { Range } from "./mutants/trial.ts";
 import { root } from "./tree.ts";
 
@@ -31,24 +32,22 @@ async function main(args: readonly string[]): Promise<number> {
   const build = new Build();
   const unmutated = await tryUnmutated(build, mutants, range, jobCount);
   for (const result of unmutated) print(lineOfUnmutated(result));
-  const tried = new Map<Mutant, ShownMutant>();
   const results = await tryMutants(build, mutants, range, jobCount, (result) => {
     print(lineOf(result));
-    tried.set(result.mutant, shownOf(result));
     // At once, so that nothing is lost if this run is interrupted.
-    if (write) updatePage(tried, range);
+    if (write) record(result, range);
   });
   print(summaryOf(results.map(fateOf)));
   if (json) process.stdout.write(jsonOf(unmutated, results));
   return isUnmutatedClean(unmutated) && !results.some(isAlarming) ? 0 : 1;
 }
 
-/** Puts what became of the mutants that were tried on the page, and keeps what it says about others. */
-function updatePage(tried: ReadonlyMap<Mutant, ShownMutant>, range: Range): void {
-  const path = join(root, pagePath);
-  const page = readFileSync(path, "utf8");
-  const shown = catalogue.flatMap((mutant) => tried.get(mutant) ?? shownIn(page, mutant) ?? []);
-  writeFileSync(path, pageOf(shown, rows, range));
+/** Adds `result` to the record, which keeps those of other mutants, and writes the page anew. */
+function record(result: MutantResult, range: Range): void {
+  const outcomes = parseRecord(readFileSync(join(root, recordPath), "utf8"));
+  outcomes.set(result.mutant.id, outcomeOf(result));
+  writeFileSync(join(root, recordPath), formatRecord(catalogue, outcomes));
+  writeFileSync(join(root, pagePath), pageOf(subjects, catalogue, outcomes, range));
 }
 
 try {

@@ -5,8 +5,10 @@ import { root } from "../tree.ts";
 import { catalogue } from "./catalogue.ts";
 import { readSource, sourcePaths } from "./packages.ts";
 import { patchedFiles } from "./patch.ts";
-import { rows } from "./rows.ts";
+import { subjects } from "./rows.ts";
 import { transpile } from "./transpile.ts";
+
+const rows = subjects.flatMap((subject) => subject.rows);
 
 test("every mutant has an id of its own, which begins with its first row", () => {
   const ids = catalogue.map(({ id }) => id);
@@ -28,9 +30,9 @@ test("every mutant patches sources that are simulated, each place once, and is s
 
 test("the tests that are to catch a mutant are there", () => {
   for (const mutant of catalogue) {
-    if (mutant.level !== "unit") continue;
-    expect(mutant.tests.length, mutant.id).toBeGreaterThan(0);
-    for (const path of mutant.tests) expect(existsSync(join(root, path)), path).toBe(true);
+    if (mutant.level === "unit") expect(mutant.tests.length, mutant.id).toBeGreaterThan(0);
+    const paths = mutant.level === "unit" ? mutant.tests : [mutant.alsoCaughtBy ?? []].flat();
+    for (const path of paths) expect(existsSync(join(root, path)), path).toBe(true);
   }
 });
 

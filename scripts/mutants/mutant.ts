@@ -40,6 +40,8 @@ export interface SimulatedMutant extends Described {
   readonly level: "core" | "whole" | "store";
   /** Whether the exhaustive search of small worlds must find it, too. */
   readonly explored: boolean;
+  /** A test file that is known to catch it, where the simulator does not from every start. */
+  readonly alsoCaughtBy?: string;
 }
 
 /** A bug that no message and no crash can reveal, so that the tests of a package must find it. */

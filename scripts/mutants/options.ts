@@ -11,7 +11,7 @@ export interface MutantOptions {
   readonly range: Range;
   /** Whether to print the results as JSON instead of a table. */
   readonly json: boolean;
-  /** Whether to update the page in the documentation with the results. */
+  /** Whether to record the results, and update the page that sums them up. */
   readonly write: boolean;
 }
 

@@ -1,109 +1,151 @@
-import type { Mutant } from "./mutant.ts";
-import { catchersOf, fateOf, type MutantResult, seedsOf, summaryOf } from "./result.ts";
-import type { Row } from "./rows.ts";
+import { basename } from "node:path";
+import { isSafetyMutant, type Mutant } from "./mutant.ts";
+import { type Outcome, type Outcomes, recordPath } from "./record.ts";
+import { summaryOf } from "./result.ts";
+import type { Subject } from "./rows.ts";
 import type { Range } from "./trial.ts";
 
 /** The path of the page. */
 export const pagePath = "docs/internals/mutants.md";
 
-/** A mutant, as shown on the page. */
-export interface ShownMutant {
+/** A mutant with its outcome. One that has no record is `unproven`. */
+interface Entry extends Outcome {
   readonly mutant: Mutant;
-  readonly fate: string;
-  readonly catchers: string;
-  readonly seeds: string;
 }
 
-/** What the page shows about a mutant that was tried. */
-export function shownOf(result: MutantResult): ShownMutant {
-  const { mutant } = result;
-  return { mutant, fate: fateOf(result), catchers: catchersOf(result), seeds: seedsOf(result) };
-}
+const unproven: Outcome = { fate: "unproven", seeds: "", catchers: "" };
 
-/** What `page` already shows about `mutant`; undefined if it is not there. */
-export function shownIn(page: string, mutant: Mutant): ShownMutant | undefined {
-  const line = page.split("\n").find((candidate) => candidate.startsWith(`| \`${mutant.id}\` |`));
-  if (line === undefined) return undefined;
-  const cells = line.split(/(?<!\\)\|/).map((cell) => cell.trim().replaceAll("\\|", "|"));
-  const [, , , , fate = "", catchers = "", seeds = ""] = cells;
-  return { mutant, fate, catchers, seeds };
-}
-
-/** The page in the documentation that shows which deliberate bugs are caught, by what, and how soon. */
+/** The page in the documentation that sums up which deliberate bugs are caught, and by what. */
 export function pageOf(
-  shown: readonly ShownMutant[],
-  rows: readonly Row[],
+  subjects: readonly Subject[],
+  mutants: readonly Mutant[],
+  outcomes: Outcomes,
   { starts, seedCountMax }: Range,
 ): string {
-  const mutants = shown.map(({ mutant }) => mutant);
-  return [
-    "# Mutants",
-    "",
-    ...introduction({ starts, seedCountMax }),
-    "",
-    `${summaryOf(shown.map(({ fate }) => fate))}.`,
-    "",
-    ...tableOf(shown),
-    "",
-    ...legend,
-    "",
-    "## The catalogue",
-    "",
-    "Each row is a way in which some implementation went wrong. Rows with a K concern the store: mistakes of",
-    "etcd and its re-implementations, and the guards of our own protocols for leases and formats.",
-    "",
-    "| row | bug | mutants |",
-    "|---|---|---|",
-    ...rows.map((row) => `| ${row.id} | ${row.bug} | ${mutantsOf(row, mutants)} |`),
-    "",
-  ].join("\n");
+  const entries = mutants.map((mutant) => ({ mutant, ...(outcomes.get(mutant.id) ?? unproven) }));
+  return `# Mutants
+
+<!-- Written by \`npm run mutants -- --write\`, from scripts/mutants/page.ts. -->
+
+A mutant is a deliberate bug, patched into a copy of the code to show that the [simulator](simulator.md) or
+a test notices it. The [list of pitfalls](../../scripts/mutants/rows.ts) has mistakes of other Raft
+implementations and of etcd, and the guards of our own protocols. The
+[catalogue](../../scripts/mutants/catalogue.ts) has the mutants for them.
+
+\`\`\`sh
+npm run mutants                       # all of them
+npm run mutants -- --only R1,store    # by pitfall, level or name
+npm run mutants -- --only R1 --write  # also record the outcomes, and update this page
+\`\`\`
+
+The simulator runs up to ${seedCountMax} seeds from each of ${starts.length} starts (${starts.join(", ")}).
+A mutant is *caught* only if it is found from every start, or if one of the tests that it names fails. The
+command fails if it finds anything in the unmodified code, or if a mutant that breaks safety survives. One
+that only harms liveness or availability may survive, since the simulator demands progress only of a healed
+cluster, within a generous time.
+
+## Results
+
+${summaryOf(entries.map(({ fate }) => fate))}. [The record](../../${recordPath}) has the
+outcome of each, and the median and the largest number of seeds that it took.
+
+${subjectTable(subjects, entries)}
+
+${catcherTable(entries)}
+
+## Survivors
+
+${listOf(entries.filter(isSurvivor).map(survivorLine))}
+
+## Unproven
+
+A mutant is *unproven* until a full run of it is recorded. Those of the store were each caught once, by a
+test or a seed, but have not been run from all starts.
+
+${listOf(subjects.flatMap((subject) => unprovenLines(subject, entries)))}
+`;
 }
 
-function introduction({ starts, seedCountMax }: Range): readonly string[] {
-  return [
-    "<!-- Written by `npm run mutants -- --write`. -->",
-    "",
-    "A test that cannot fail shows nothing. So the bugs that other implementations of Raft had are put",
-    "back, one at a time, into a copy of the code, and the simulator must notice. Nothing of this ships.",
-    "`npm run mutants` does it for all of them, `-- --only R1` for one. It fails if a bug that can harm a",
-    "user survives, or if anything is found in the code as it is. With `--write`, this page takes over the",
-    "results, and keeps those of mutants that were not tried.",
-    "",
-    `Seeds are run from ${starts.length} starts (${starts.join(", ")}), at most ${seedCountMax} from each.`,
-    "*Caught* means from every start. *Seeds* is how many it took: the median over the starts, and the",
-    "most. *Caught by* names the [invariant](invariants.md) of a judge of the simulator; *contract* is",
-    "what a node owes to its host and its peers, *assertion* one of the core's own, *liveness* a cluster",
-    "that was healed and made no progress, *clients* an answer that the model does not give, *refusal* an",
-    "error; or it is a test, by name. *Search* is the exhaustive search of small worlds.",
-  ];
+function subjectTable(subjects: readonly Subject[], entries: readonly Entry[]): string {
+  const rows = subjects.map((subject) => {
+    const own = entriesOf(subject, entries);
+    const counts = [isCaught, isSurvivor, isUnproven].map((has) => own.filter(has).length);
+    return [subject.name, subject.rows.length, ...counts];
+  });
+  return tableOf(["subject", "pitfalls", "caught", "survived", "unproven"], rows);
 }
 
-const legend: readonly string[] = [
-  "What they break: ES election safety, LC leader completeness, LM log matching, SMS state machine safety,",
-  "LIN linearizability, DUR durability of acknowledged writes, CRASH a node that stops or cannot start;",
-  "LIVE and AVAIL progress, for good and for a while. These last two may survive: the simulator demands",
-  "progress only of a cluster without faults, within a generous time.",
+/** The kinds of catchers, each with how its name begins in the record. */
+const catcherKinds: readonly (readonly [RegExp, string])[] = [
+  [/^I\d/, "the checker of an [invariant](invariants.md)"],
+  [/^contract/, "a check of what a node owes to its host and its peers"],
+  [/^liveness/, "a healed cluster that makes no progress"],
+  [/^assertion/, "an assertion in the product"],
+  [/^clients/, "an answer that the model does not give"],
+  [/^refusal/, "an unexpected error"],
+  [/^test/, "a named test"],
 ];
 
-function tableOf(shown: readonly ShownMutant[]): readonly string[] {
+function catcherTable(entries: readonly Entry[]): string {
+  const caught = entries.filter(isCaught);
+  const rows = catcherKinds.map(([start, name]) => {
+    return [name, caught.filter(({ catchers }) => start.test(catchers)).length];
+  });
+  const count = caught.filter(({ catchers }) => catchers.includes("; search: ")).length;
+  const explored = `The [exhaustive search](exploration.md) must find ${count} of them too, and does.`;
+  return `${tableOf(["caught most often by", "mutants"], rows)}\n\n${explored}`;
+}
+
+function survivorLine({ mutant, fate, seeds, catchers }: Entry): string {
+  const share = /\d+ of \d+$/.exec(seeds)?.[0];
+  const test = mutant.level === "unit" ? undefined : mutant.alsoCaughtBy;
   return [
-    "| mutant | breaks | what it does | fate | caught by | seeds |",
-    "|---|---|---|---|---|---|",
-    ...shown.map(({ mutant, fate, catchers, seeds }) => {
-      const { id, property, why } = mutant;
-      const cells = [`\`${id}\``, property, why, fate, catchers, seeds];
-      return `| ${cells.map(cellOf).join(" | ")} |`;
-    }),
-  ];
+    `\`${mutant.id}\`: ${mutant.why}`,
+    share === undefined
+      ? `Outcome: ${fate} (${catchers}).`
+      : `The simulator found it from only ${share} starts.`,
+    isSafetyMutant(mutant) ? "It breaks safety, so the command fails." : [],
+    test === undefined ? [] : `[\`${basename(test)}\`](../../${test}) catches it.`,
+  ]
+    .flat()
+    .join("\n  ");
 }
 
-function cellOf(text: string): string {
-  return text.replaceAll("|", "\\|").replaceAll("\n", " ");
+/** How many mutants of `subject` are unproven, and which of its pitfalls have no mutant. */
+function unprovenLines(subject: Subject, entries: readonly Entry[]): readonly string[] {
+  const ids = entriesOf(subject, entries)
+    .filter(isUnproven)
+    .map(({ mutant }) => `\`${mutant.id}\``);
+  const which = ids.length > 3 ? `${ids.length} mutants` : ids.join(", ");
+  const absences = subject.rows.flatMap(({ id, bug, absence }) =>
+    absence === undefined ? [] : `${id} (${bug}) has no mutant. ${absence}`,
+  );
+  return ids.length === 0 ? absences : [`${subject.name}: ${which}`, ...absences];
 }
 
-function mutantsOf({ id, absence }: Row, mutants: readonly Mutant[]): string {
-  const ids = mutants
-    .filter((mutant) => mutant.rows.includes(id))
-    .map((mutant) => `\`${mutant.id}\``);
-  return ids.length === 0 ? `Later. ${absence ?? ""}` : ids.join(", ");
+/** The entries whose first row belongs to `subject`. */
+function entriesOf({ rows }: Subject, entries: readonly Entry[]): readonly Entry[] {
+  return entries.filter(({ mutant }) => rows.some(({ id }) => id === mutant.rows[0]));
+}
+
+function isCaught({ fate }: Entry): boolean {
+  return fate === "caught";
+}
+
+function isUnproven({ fate }: Entry): boolean {
+  return fate === unproven.fate;
+}
+
+function isSurvivor(entry: Entry): boolean {
+  return !isCaught(entry) && !isUnproven(entry);
+}
+
+/** A table whose columns, from the second on, have numbers. */
+function tableOf(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
+  const [first, ...rest] = [head, ...rows].map((cells) => `| ${cells.join(" | ")} |`);
+  return [first, `|---|${"---:|".repeat(head.length - 1)}`, ...rest].join("\n");
+}
+
+function listOf(items: readonly string[]): string {
+  return items.length === 0 ? "There are none." : items.map((item) => `- ${item}`).join("\n");
 }

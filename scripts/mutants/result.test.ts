@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import type { Mutant, Property } from "./mutant.ts";
-import { pageOf, shownIn, shownOf } from "./page.ts";
 import {
   fateOf,
   isAlarming,
@@ -90,20 +89,4 @@ test("lineOfUnmutated says which seed found what in the code as it is", () => {
 test("summaryOf counts fates", () => {
   const results = [result([found]), result([nothing]), result([found])];
   expect(summaryOf(results.map(fateOf))).toBe("3 mutants: 2 caught, 1 survived");
-});
-
-test("pageOf shows every mutant, and every row with its mutants or the reason why it has none", () => {
-  const rows = [
-    { id: "E1", bug: "a vote leaves early", absence: undefined },
-    { id: "S1", bug: "a snapshot is old", absence: "There are none." },
-  ] as const;
-  const shown = shownOf(result([found]));
-  const page = pageOf([shown], rows, { starts: [1, 2], seedCountMax: 200 });
-  expect(page).toContain("| `E1-early` | ES | A vote \\| leaves early. | caught | I7 | 3 (≤ 3) |");
-  expect(page).toContain("| E1 | a vote leaves early | `E1-early` |");
-  expect(page).toContain("| S1 | a snapshot is old | Later. There are none. |");
-  expect(page).toContain("2 starts (1, 2), at most 200 from each");
-  // Results that are not tried again are kept.
-  expect(shownIn(page, shown.mutant)).toEqual(shown);
-  expect(shownIn(page, { ...shown.mutant, id: "E1" })).toBeUndefined();
 });

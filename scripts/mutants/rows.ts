@@ -177,13 +177,19 @@ const store: readonly Row[] = [
   row("K32", "a wrong clock silences a job"),
 ];
 
-/** All rows of the catalogue of pitfalls. */
-export const rows: readonly Row[] = [
-  ...elections,
-  ...replication,
-  ...storage,
-  ...snapshots,
-  ...membership,
-  ...clients,
-  ...store,
+/** The rows about one part of the system. */
+export interface Subject {
+  readonly name: string;
+  readonly rows: readonly Row[];
+}
+
+/** The catalogue of pitfalls, by subject. */
+export const subjects: readonly Subject[] = [
+  { name: "elections", rows: elections },
+  { name: "replication", rows: replication },
+  { name: "storage", rows: storage },
+  { name: "snapshots", rows: snapshots },
+  { name: "membership", rows: membership },
+  { name: "reads and clients", rows: clients },
+  { name: "store, locks and jobs", rows: store },
 ];
