@@ -208,7 +208,5 @@ test("initial fields of another version are announced, and spare what a command 
 test("FORMAT.md shows the bytes of a command", () => {
   const bytes = encodeTypedCommand({ name: "take", args: ["apple", 2], fields: undefined });
   const hex = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
-  expect(readFileSync(new URL("../../../store/FORMAT.md", import.meta.url), "utf8")).toContain(
-    `\`${hex}\``,
-  );
+  expect(readFileSync(new URL("../../FORMAT.md", import.meta.url), "utf8")).toContain(`\`${hex}\``);
 });
