@@ -1,3 +1,4 @@
+import { checkApi } from "./api/check.ts";
 import { updateBundle } from "./bundle/update.ts";
 import { runTool } from "./child.ts";
 import { checkExamples } from "./examples.ts";
@@ -19,6 +20,12 @@ export const checks: readonly Stage[] = [
     name: "types",
     async run() {
       return verdictOf([await runTool("tsc", ["--build", "--checkers", "1", "--pretty", "false"])]);
+    },
+  },
+  {
+    name: "api",
+    async run() {
+      return verdictOn(await checkApi());
     },
   },
   {

@@ -1,0 +1,94 @@
+import { describe, expect, test } from "vitest";
+import { changesBetween } from "./check.ts";
+import { breaksOf } from "./compatibility.ts";
+import { exportsIn } from "./releases.ts";
+import { reportOf } from "./report.ts";
+
+describe("reportOf", () => {
+  const files: Record<string, string> = {
+    "shared.d.cts": `
+import { Server } from "node:net";
+/** A comment. */
+interface Peer {
+  /** Another. */
+  readonly server: Server;
+}
+interface Unreached {}
+declare class Log<Peer> {
+  first: Peer;
+}
+export { Peer, Unreached, Log };`,
+    "index.d.cts": `
+import { Log, Peer as Peer$1 } from "./shared.cjs";
+type Peer = string;
+declare function open(peer: Peer$1): Peer;
+export { Log, Peer, /** @deprecated Gone. */ open };`,
+    "index.js": "export function open() {}",
+  };
+  const report = reportOf(new Map([["quorate", "index"]]), (name) => files[name] ?? "");
+
+  test("has each declaration that an entry reaches once, by name and without comments", () => {
+    expect(report.split("\n\n").slice(1)).toEqual([
+      'import { Server } from "node:net";',
+      "// quorate (type)\ndeclare class Log<Peer> {\n  first: Peer;\n}",
+      "// quorate (deprecated)\ndeclare function open(peer: Peer_2): Peer;",
+      "// quorate\ntype Peer = string;",
+      "interface Peer_2 {\n  readonly server: Server;\n}\n",
+    ]);
+  });
+
+  test("says which names exist when the program runs, and which are deprecated", () => {
+    expect(exportsIn(report)).toMatchObject([
+      { specifier: "quorate", name: "Log", isValue: false, isDeprecated: false },
+      { name: "open", isValue: true, isDeprecated: true },
+      { name: "Peer", isValue: false },
+    ]);
+  });
+
+  test("changes only with a word on what has changed, and on how to accept it", () => {
+    expect(changesBetween(report, report)).toEqual([]);
+    expect(changesBetween(report, report.replace("first:", "last:")).join("\n")).toMatch(
+      /^Log:\n- {3}first: Peer;\n\+ {3}last: Peer;\n.*npm run api/,
+    );
+  });
+});
+
+test("breaksOf names each declaration that no longer fits, and no other", async () => {
+  // A declaration as it was, as it is, and the complaint.
+  const cases = [
+    ["type Gone = 1;", "type Other = 1;", "quorate no longer exports Gone"],
+    ["declare class Made {}", "interface Made {}", "quorate no longer exports Made"],
+    ["declare function f(): 1;", "declare function f(): 2;", "use f"],
+    ["declare function g(a: 1 | 2): void;", "declare function g(a: 1): void;", "use g"],
+    ["declare function h(a: 1): Port;", "declare function h(a: 1 | 2, b?: 1): Port;"],
+    [
+      "declare class New { constructor(a: 1 | 2) }",
+      "declare class New { constructor(a: 1) }",
+      "use New",
+    ],
+    ["declare class Own {\n  #private;\n}", "declare class Own {\n  #private;\n  more(): void;\n}"],
+    [
+      "interface Port { put(a: 1): void; }",
+      "interface Port { put(a: 1 | 2): void; }",
+      "write Port",
+    ],
+    ["interface Call { get(a: 1 | 2): void; }", "interface Call { get(a: 1): void; }", "read Call"],
+    ["interface Options { a?: 1 }", "interface Options { a?: 1; b: 1 }", "write Options"],
+    ["interface Open { a?: 1 }", "interface Open { a?: 1; b?: 1 }"],
+    ["interface Less { a?: 1; b?: 1 }", "interface Less { a?: 1 }", "read Less"],
+    ["interface Box<A = 1> { a: A }", "interface Box<A = 1 | 2> { a: A }", "read Box"],
+    ["interface Result { a: 1 }", "interface Result { a: 1; b: 1 }"],
+    ["type Code = 1 | 2;", "type Code = 1 | 2 | 3;"],
+    ["declare const list: readonly [1, 2];", "declare const list: readonly [1, 3];", "use list"],
+    ["interface Known { a: 1; b: 1 }", "interface Known { a: 2; b: 1 }"],
+  ];
+  const report = (side: number): string =>
+    cases.map((each) => `// quorate\n${each[side]}\n`).join("\n");
+  const found = await breaksOf(new Map([["1.0.0", report(0)]]), report(1), {
+    growing: ["Code", "list"],
+    results: ["Result"],
+    breaks: { "1.0.0": ["Known.a"] },
+  });
+  const named = found.flatMap((line) => /^1\.0\.0: ([^:]+)/.exec(line)?.[1] ?? []);
+  expect([...new Set(named)]).toEqual(cases.flatMap(([, , complaint]) => complaint ?? []));
+});

@@ -1,0 +1,212 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ESTree } from "rolldown/utils";
+import { runTool } from "../child.ts";
+import { root } from "../tree.ts";
+import { exportsIn } from "./releases.ts";
+import { childrenOf, type Edit, edited, idOf, parseDeclarations, referencesIn } from "./syntax.ts";
+
+// A program of a release names types, and gets today's. So each released declaration is compared with
+// today's after the published names in it have been led to today's as well. A change then shows once, at the
+// declaration that has changed. The compiler checks three things:
+// - read: a value of today's type fits where the released type was expected;
+// - write: what fitted the released type, an implementation or options, fits today's;
+// - use: today's function, class or constant fits where the released one was used.
+
+/** How declarations may differ from those of a release. Names are those in the report of that release. */
+export interface Exceptions {
+  /** Unions and lists that may gain members. They must keep those that they had. */
+  readonly growing: readonly string[];
+  /** Types whose values only Quorate makes. They may gain fields. */
+  readonly results: readonly string[];
+  /** By version, what does not fit: `Name`, or `Name.member`. */
+  readonly breaks: Readonly<Record<string, readonly string[]>>;
+}
+
+const config = {
+  compilerOptions: {
+    target: "es2023",
+    lib: ["es2023"],
+    types: ["node"],
+    module: "preserve",
+    strict: true,
+    exactOptionalPropertyTypes: true,
+    skipLibCheck: true,
+    noEmit: true,
+  },
+};
+
+/** What in the reports of `releases` does not fit the report `present`. */
+export async function breaksOf(
+  releases: ReadonlyMap<string, string>,
+  present: string,
+  exceptions: Exceptions,
+): Promise<readonly string[]> {
+  const comparisons = [...releases].map(([version, report]) =>
+    compare(version, report, present, exceptions),
+  );
+  const locals = new Set(exportsIn(present).map(({ local }) => local));
+  const files = new Map([
+    ["tsconfig.json", JSON.stringify(config)],
+    ["today.ts", `${comparable(present)}export { ${[...locals].join(", ")} };`],
+    ...comparisons.map(({ version, program }) => [`${version}.ts`, program] as const),
+  ]);
+  const breaks = [...comparisons.flatMap(({ missing }) => missing), ...(await compile(files))];
+  if (breaks.length === 0) return [];
+  return [...breaks, "Programs of a release would break. See scripts/api/exceptions.ts."];
+}
+
+interface Comparison {
+  readonly version: string;
+  readonly missing: readonly string[];
+  /** It compiles if the rest fits. Each check is a line, which ends with a comment that names it. */
+  readonly program: string;
+}
+
+function compare(
+  version: string,
+  report: string,
+  present: string,
+  exceptions: Exceptions,
+): Comparison {
+  const today = new Map(exportsIn(present).map((each) => [`${each.specifier} ${each.name}`, each]));
+  const missing: string[] = [];
+  const pairs = new Map<string, Pair>();
+  for (const { specifier, name, local, isValue } of exportsIn(report)) {
+    const now = today.get(`${specifier} ${name}`);
+    if (now === undefined || (isValue && !now.isValue)) {
+      missing.push(`${version}: ${specifier} no longer exports ${name}`);
+    } else {
+      pairs.set(`${local} ${now.local}`, { old: local, now: `today.${now.local}`, isValue });
+    }
+  }
+  const heirs = new Map([...pairs.values()].map(({ old, now }) => [old, now]));
+  const text = comparable(report).replaceAll("unique symbol", "symbol");
+  const { program } = parseDeclarations(text);
+  const edits = referencesIn(program).flatMap(({ name, start, end }) => {
+    const heir = heirs.get(name);
+    return heir === undefined ? [] : { start, end, text: heir };
+  });
+  const statements = new Map(program.body.map((each) => [idOf(each)?.name, each]));
+  const rules = { ...exceptions, breaks: exceptions.breaks[version] ?? [] };
+  const checks = [...pairs.values()].flatMap((pair) => {
+    const statement = statements.get(pair.old);
+    if (statement === undefined || rules.breaks.includes(pair.old)) return [];
+    return checksOf(pair, statement, rules, (node) => edited(text, node, edits));
+  });
+  const lines = [
+    'import * as today from "./today";',
+    "type Members<List> = List extends readonly (infer Member)[] ? Member : List;",
+    "type Lost<Old, Now> = Old extends unknown ? [Extract<Now, Old>] extends [never] ? Old : never : never;",
+    edited(text, { start: 0, end: text.length }, edits),
+    ...checks,
+  ];
+  return { version, missing, program: lines.join("\n") };
+}
+
+/** A released declaration, and how the comparison writes today's. */
+interface Pair {
+  readonly old: string;
+  readonly now: string;
+  readonly isValue: boolean;
+}
+
+function checksOf(
+  { old, now, isValue }: Pair,
+  statement: ESTree.Node,
+  rules: Omit<Exceptions, "breaks"> & { readonly breaks: readonly string[] },
+  textOf: (node: ESTree.Node) => string,
+): readonly string[] {
+  const broken = rules.breaks.filter((each) => each.startsWith(`${old}.`));
+  const omitted = broken.map((each) => `"${each.slice(old.length + 1)}"`).join(" | ");
+  const part = (type: string): string => (omitted === "" ? type : `Omit<${type}, ${omitted}>`);
+  const fits = (what: string, from: string, to: string, generic = ""): string =>
+    `void (${generic}(from: ${from}): ${to} => from); // ${what} ${old}`;
+  const read = (what: string, then: string, today: string, generic = ""): string =>
+    rules.growing.includes(old)
+      ? fits(what, `Lost<Members<${then}>, Members<${today}>>`, "never", generic)
+      : fits(what, part(today), part(then), generic);
+
+  if (statement.type === "VariableDeclaration" || statement.type === "TSDeclareFunction") {
+    return [read("use", `typeof ${old}`, `typeof ${now}`)];
+  }
+  const isClass = statement.type === "ClassDeclaration";
+  const all = ("typeParameters" in statement && statement.typeParameters?.params) || [];
+  const required = all.filter((parameter) => parameter.default === null);
+  const uses = required.length === all.length ? [all] : [all, required];
+  const checks = uses.flatMap((parameters) => {
+    const generic = angled(parameters.map(textOf));
+    const given = angled(parameters.map(({ name }) => name.name));
+    const reading = read("read", old + given, now + given, generic);
+    // A value without an optional field fits a type that has it, so the keys are compared too.
+    const keys = fits("read", `keyof ${part(old + given)}`, `keyof ${now + given}`, generic);
+    const writing = fits("write", part(old + given), part(now + given), generic);
+    return isClass || rules.results.includes(old) ? [reading, keys] : [reading, keys, writing];
+  });
+  if (!isClass || !isValue) return checks;
+  const maker = `new (...args: ConstructorParameters<typeof ${old}>) => unknown`;
+  return [
+    ...checks,
+    fits("use", `typeof ${now}`, `Omit<typeof ${old}, "prototype">`),
+    ...(broken.includes(`${old}.constructor`) ? [] : [fits("use", `typeof ${now}`, maker)]),
+  ];
+}
+
+function angled(items: readonly string[]): string {
+  return items.length === 0 ? "" : `<${items.join(", ")}>`;
+}
+
+/**
+ * A report in which classes are compared by their shapes, and methods as strictly as functions. Otherwise
+ * the compiler would let the parameter of a method become wider or narrower.
+ */
+function comparable(report: string): string {
+  const text = report.replaceAll("  #private;\n", "");
+  const edits = methodEdits(text, parseDeclarations(text).program);
+  return edited(text, { start: 0, end: text.length }, edits);
+}
+
+/** Turns `get(a): A; get(b): B;` into `get: { (a): A; (b): B; };`. */
+function methodEdits(text: string, node: ESTree.Node): readonly Edit[] {
+  const children = childrenOf(node).map(([, child]) => child);
+  const heads = children.map((child) => {
+    if (child.type !== "TSMethodSignature" && child.type !== "MethodDefinition") return undefined;
+    if (child.kind !== "method") return undefined;
+    const end = child.key.end + (child.computed ? 1 : 0) + (child.optional === true ? 1 : 0);
+    return text.slice(child.start, end);
+  });
+  return children.flatMap((child, at) => {
+    const head = heads[at];
+    const below = methodEdits(text, child);
+    if (head === undefined) return below;
+    const { start, end } = child;
+    return [
+      { start, end: start + head.length, text: heads[at - 1] === head ? "" : `${head}: {` },
+      ...below,
+      { start: end, end, text: heads[at + 1] === head ? "" : "};" },
+    ];
+  });
+}
+
+/** The complaints of the compiler, each with the name of the check that it is about. */
+async function compile(files: ReadonlyMap<string, string>): Promise<readonly string[]> {
+  // Inside the repository, so that the types of Node.js are found, and where git ignores it.
+  const builds = join(root, "scripts/dist");
+  mkdirSync(builds, { recursive: true });
+  const folder = mkdtempSync(join(builds, "api-"));
+  try {
+    for (const [name, text] of files) writeFileSync(join(folder, name), text);
+    const args = ["--project", ".", "--pretty", "false", "--singleThreaded"];
+    const { ok, how, output } = await runTool("tsc", args, { folder });
+    if (ok) return [];
+    const named = output
+      .replace(/import\("[^"]*"\)/g, "today")
+      .replace(/^(.+)\.ts\((\d+),\d+\): error TS\d+:/gm, (_, version: string, line: string) => {
+        const text = files.get(`${version}.ts`)?.split("\n")[Number(line) - 1] ?? "";
+        return `${version}: ${text.replace(/.*\/\/ /, "")}:`;
+      });
+    return (named.trim() || `tsc ${how}`).split("\n");
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,45 @@
+import type { Exceptions } from "./compatibility.ts";
+
+/** How today's declarations may differ from those of the releases. Anything else fails `npm run check`. */
+export const exceptions: Exceptions = {
+  // Programs are to expect codes and kinds that they do not know.
+  growing: [
+    "ApiErrorCode",
+    "DiskLack",
+    "ErrorCode",
+    "findingCodes",
+    "frameTypes",
+    "InvariantNumber",
+    "Message",
+    "WholeCoverageKind",
+  ],
+  // Programs read these, or pass them on.
+  results: [
+    "CompleteReplicaOptions",
+    "CompleteSnapshotOptions",
+    "HttpServer",
+    "Observations",
+    "Peer_2", // that of quorate/core
+    "ReplicaFigures",
+    "ReplicaStatus",
+  ],
+  // All of these changed in 0.2.0, whose programs need them as they are. The changelog names them.
+  breaks: {
+    "0.1.0": [
+      // They also take strings. Implementations for bytes alone still compile: see programs/0.1.0.
+      "Replica.propose",
+      "Session.propose",
+      // It has the old result where 0.1.0 had it, in `@quorate/server/testing`: see programs/0.1.0.
+      "decodeSession",
+      // What programs give for these still fits. To read one back, or to call it, needs the wider type.
+      "Audience.recorder",
+      "ClientCredentials.tls",
+      "HttpServerOptions.metrics",
+      "Vocabulary.readInput",
+      "Vocabulary.readOutput",
+      // Their results are unions without a published name, which have gained members.
+      "parseWholeScenario",
+      "resourceOf",
+    ],
+  },
+};
