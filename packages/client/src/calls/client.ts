@@ -20,8 +20,8 @@ import {
   indexIn,
 } from "./decode.ts";
 import type { Reply } from "./exchange.ts";
-import { type ClientRequest, ClientRequests } from "./requests.ts";
-import { ClientSession } from "./session.ts";
+import { type ClientRequest, jsonBody } from "./request.ts";
+import { ClientRequests } from "./requests.ts";
 
 /** Options of a client. */
 export interface ClientOptions extends ClientCredentials {
@@ -145,20 +145,10 @@ export interface Found {
  */
 export class Client {
   readonly #requests: ClientRequests;
-  readonly #session: ClientSession;
 
   /** Throws `invalid_argument` for unusable endpoints or credentials. Makes no connection yet. */
-  constructor({
-    endpoints,
-    timeoutMs = 10_000,
-    onRetry = () => {},
-    token,
-    user,
-    tls,
-  }: ClientOptions) {
-    const credentials = { token, user, tls };
-    this.#requests = new ClientRequests({ endpoints, timeoutMs, onRetry, credentials });
-    this.#session = new ClientSession(this.#requests);
+  constructor(options: ClientOptions) {
+    this.#requests = new ClientRequests(options);
   }
 
   /** Puts `value` at `key`. Resolves once this is committed. */
@@ -168,7 +158,7 @@ export class Client {
     options: ClientWriteOptions = {},
   ): Promise<Written> {
     const body = new Uint8Array(givenBytes("value", value));
-    const request = { method: "PUT", path: keyPath(key), body, need: "ready" } as const;
+    const request = { method: "PUT", path: keyPath(key), body } as const;
     return decodeWritten(await this.#write(request, options));
   }
 
@@ -177,7 +167,7 @@ export class Client {
     key: Uint8Array | string,
     options: ClientWriteOptions = {},
   ): Promise<Written | undefined> {
-    const request = { method: "DELETE", path: keyPath(key), need: "ready" } as const;
+    const request = { method: "DELETE", path: keyPath(key) } as const;
     const reply = await this.#write(request, options);
     return reply.status === 404 ? undefined : decodeWritten(reply);
   }
@@ -206,19 +196,19 @@ export class Client {
    * for the same change again.
    */
   async changeMembers(wish: MemberWish, options: ClientChangeOptions = {}): Promise<MembersAnswer> {
-    const body = jsonOf({ ...wish, ifIndex: options.ifIndex });
+    const body = jsonBody({ ...wish, ifIndex: options.ifIndex });
     return decodeMembers(await this.#post("/v1/members", body, options));
   }
 
   /** The plan for `wish`. Changes nothing. */
   async planMembers(wish: MemberWish, options: ClientChangeOptions = {}): Promise<PlanAnswer> {
-    const body = jsonOf({ ...wish, ifIndex: options.ifIndex, dryRun: true });
+    const body = jsonBody({ ...wish, ifIndex: options.ifIndex, dryRun: true });
     return decodePlan(await this.#post("/v1/members", body, options));
   }
 
   /** Transfers leadership to `to`, or to the most up-to-date voter. Resolves with the new leader. */
   async transferLeadership(to?: NodeId, options: ClientCallOptions = {}): Promise<NodeId> {
-    return decodeLeader(await this.#post("/v1/leader", jsonOf({ to }), options));
+    return decodeLeader(await this.#post("/v1/leader", jsonBody({ to }), options));
   }
 
   /**
@@ -234,7 +224,7 @@ export class Client {
   /** Takes a snapshot now on the node at `endpoint`. Tries no other endpoint. */
   async takeSnapshot(endpoint: string, options: ClientCallOptions = {}): Promise<SnapshotTaken> {
     const path = "/v1/snapshot";
-    const request = { method: "POST", path, body: jsonOf({}), need: "alive" } as const;
+    const request = { method: "POST", path, body: jsonBody({}), need: "alive" } as const;
     return decodeSnapshotTaken(await this.#requests.askOne(endpoint, request, options));
   }
 
@@ -257,7 +247,7 @@ export class Client {
       "content-type": "application/json",
       "x-quorate-timeout-ms": String(this.#requests.serverTimeoutMsOf(options)),
     };
-    const request = { method: "POST", headers, body: jsonOf({}) } as const;
+    const request = { method: "POST", headers, body: jsonBody({}) } as const;
     const save = { ...options, request, isWanted };
     const bytes = await this.#requests.download(endpoint, "/v1/snapshot", take, save);
     // Earlier versions take the snapshot, but only say so.
@@ -306,11 +296,7 @@ export class Client {
   /** One of the endpoints whose node knows a leader and accepts work. */
   async readyEndpoint(options: ClientCallOptions = {}): Promise<string> {
     const request = { method: "GET", path: "/readyz", need: "ready" } as const;
-    let found = "";
-    await this.#requests.call(request, options, (endpoint) => {
-      found = endpoint.origin;
-    });
-    return found;
+    return (await this.#requests.call(request, options)).endpoint.origin;
   }
 
   /**
@@ -328,11 +314,10 @@ export class Client {
     this.#requests.close();
   }
 
-  async #write(request: ClientRequest, options: ClientWriteOptions): Promise<Reply> {
-    const { idempotencyKey } = options;
-    if (idempotencyKey === undefined) return this.#session.write(request, options);
-    const headers = { "idempotency-key": checkKey(idempotencyKey) };
-    return this.#requests.call({ ...request, headers, isRepeatable: true }, options);
+  #write(request: Omit<ClientRequest, "need">, options: ClientWriteOptions): Promise<Reply> {
+    const { idempotencyKey: key } = options;
+    const name = key === undefined ? undefined : { "idempotency-key": checkKey(key) };
+    return this.#requests.write(request, options, name);
   }
 
   async #post(path: string, body: Uint8Array, options: ClientCallOptions): Promise<Reply> {
@@ -345,8 +330,4 @@ const fileType = "application/octet-stream";
 
 function keyPath(key: Uint8Array | string): string {
   return `/v1/kv/${encodeKey(givenBytes("key", key))}`;
-}
-
-function jsonOf(value: object): Uint8Array {
-  return Buffer.from(JSON.stringify(value));
 }

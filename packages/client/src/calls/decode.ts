@@ -2,6 +2,7 @@ import type { LogIndex, NodeId } from "@quorate/core";
 import type { SnapshotTaken } from "@quorate/runtime";
 import type { MembersAnswer, PlanAnswer } from "../api/admin-answer.ts";
 import { ApiError, type ApiErrorCode } from "../api/error.ts";
+import { JsonFields } from "../api/json-fields.ts";
 import type { NodeStatus } from "../api/node-status.ts";
 import type { Reply } from "./exchange.ts";
 
@@ -10,9 +11,10 @@ export function decodeWritten(reply: Reply): {
   readonly index: LogIndex;
   readonly previousIndex: LogIndex;
 } {
-  const { index, previousIndex } = decodeObject(reply);
-  if (isIndex(index) && isIndex(previousIndex)) return { index, previousIndex };
-  throw badAnswer(reply);
+  return fromFields(reply, (fields) => ({
+    index: fields.count("index"),
+    previousIndex: fields.count("previousIndex"),
+  }));
 }
 
 /** The log index in an answer. Throws `bad_answer`. */
@@ -133,9 +135,7 @@ export function decodePlan(reply: Reply): PlanAnswer {
 
 /** The leader after a transfer. Throws `bad_answer`. */
 export function decodeLeader(reply: Reply): NodeId {
-  const { leader } = decodeObject(reply);
-  if (isIndex(leader)) return leader;
-  throw badAnswer(reply);
+  return fromFields(reply, (fields) => fields.count("leader"));
 }
 
 /** The session that was opened. Throws `bad_answer`. */
@@ -149,16 +149,25 @@ export function decodeSession(reply: Reply): { readonly session: LogIndex; reado
 
 /** The leader that a node has forgotten. Throws `bad_answer`. */
 export function decodeForgotten(reply: Reply): NodeId {
-  const { forgotten } = decodeObject(reply);
-  if (isIndex(forgotten)) return forgotten;
-  throw badAnswer(reply);
+  return fromFields(reply, (fields) => fields.count("forgotten"));
 }
 
 /** The snapshot that was taken. Throws `bad_answer`. */
 export function decodeSnapshotTaken(reply: Reply): SnapshotTaken {
-  const { index, term, bytes } = decodeObject(reply);
-  if (isIndex(index) && isIndex(term) && isIndex(bytes)) return { index, term, bytes };
-  throw badAnswer(reply);
+  return fromFields(reply, (fields) => ({
+    index: fields.count("index"),
+    term: fields.count("term"),
+    bytes: fields.count("bytes"),
+  }));
+}
+
+/** What `take` makes of an answer. Fields that it leaves are ignored: a later version may add some. */
+export function fromFields<T>(reply: Reply, take: (fields: JsonFields) => T): T {
+  try {
+    return take(JsonFields.parse(reply.body));
+  } catch (error) {
+    throw error instanceof ApiError ? badAnswer(reply) : error;
+  }
 }
 
 function isFindings(value: unknown): boolean {

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { CallOptions } from "@quorate/runtime";
 import { isSignal } from "@quorate/runtime/clients";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
 import { ClientConnections } from "./connections.ts";
+import { Countdown } from "./countdown.ts";
 import type { ClientCredentials } from "./credentials.ts";
 import { decodeRefusal } from "./decode.ts";
-import { EndpointChoice, type Need, parseEndpoint } from "./endpoint-choice.ts";
+import { EndpointChoice, parseEndpoint } from "./endpoint-choice.ts";
 import {
   download,
   type DownloadOptions,
@@ -15,26 +15,14 @@ import {
   ExchangeError,
   type Reply,
 } from "./exchange.ts";
+import type { AttemptOptions, ClientRequest, Served } from "./request.ts";
+import { ClientSession } from "./session.ts";
 
-/** How to make requests. */
-export interface ClientRequestsOptions {
+/** The options of a client that concern its requests. */
+export interface ClientRequestsOptions extends ClientCredentials {
   readonly endpoints: readonly string[];
-  readonly timeoutMs: number;
-  readonly onRetry: (reason: string, leftMs: number) => void;
-  readonly credentials: ClientCredentials;
-  /**
-   * How long a node has to answer a repeatable request before another one is asked, in milliseconds. Further
-   * attempts get more time if the first was too short.
-   *
-   * @default 3_000
-   */
-  readonly attemptMs?: number;
-}
-
-/** Options for one call. */
-export interface AttemptOptions {
-  readonly signal?: CallOptions["signal"];
   readonly timeoutMs?: number | undefined;
+  readonly onRetry?: ((reason: string, leftMs: number) => void) | undefined;
 }
 
 /**
@@ -51,9 +39,9 @@ const pauseMsMax = 500;
 const timerMsMax = 21 * 24 * 60 * 60 * 1000;
 
 /**
- * Sends the requests of a client to any node that can serve them, or to a particular node. A request that
- * certainly had no effect is retried on another node until the deadline; one with an unknown outcome is
- * retried only if it is marked as repeatable.
+ * The path of every request, of `Client` and of the store alike: to any node that can serve it, or to a
+ * particular node. A request that certainly had no effect is retried on another node until the deadline; one
+ * with an unknown outcome is retried only if it is marked as repeatable.
  */
 export class ClientRequests {
   readonly #timeoutMs: number;
@@ -61,14 +49,19 @@ export class ClientRequests {
   readonly #onRetry: (reason: string, leftMs: number) => void;
   readonly #connections: ClientConnections;
   readonly #choice: EndpointChoice;
+  readonly #session = new ClientSession((request, options) => this.call(request, options));
 
-  /** Throws `invalid_argument` for unusable endpoints or credentials. Makes no connection yet. */
-  constructor(options: ClientRequestsOptions) {
-    const { endpoints, timeoutMs, onRetry, credentials, attemptMs = 3_000 } = options;
+  /**
+   * A node has `attemptMs` to answer a repeatable request before another one is asked. Further attempts get
+   * more time if the first was too short. Throws `invalid_argument` for unusable endpoints or credentials.
+   * Makes no connection yet.
+   */
+  constructor(options: ClientRequestsOptions, attemptMs = 3_000) {
+    const { endpoints, timeoutMs = 10_000, onRetry = () => {} } = options;
     if (!Array.isArray(endpoints)) {
       throw new ApiError("invalid_argument", "endpoints must be a list of URLs");
     }
-    this.#connections = new ClientConnections(credentials, idleMs);
+    this.#connections = new ClientConnections(options, idleMs);
     this.#choice = new EndpointChoice(endpoints.map(parseEndpoint), this.#connections);
     this.#timeoutMs = timeoutMs;
     this.#attemptMs = attemptMs;
@@ -84,6 +77,11 @@ export class ClientRequests {
       throw new ApiError("invalid_argument", "signal must be an AbortSignal");
     }
     return Math.min(timeoutMs, timerMsMax);
+  }
+
+  /** Starts the time of a call. Throws as `timeoutMsOf` does. */
+  countdown(options: AttemptOptions): Countdown {
+    return new Countdown(this.timeoutMsOf(options));
   }
 
   /** How long a server may take for a change in a call with `options`, in milliseconds. */
@@ -161,16 +159,24 @@ export class ClientRequests {
   }
 
   /**
-   * Tries until there is an answer, an error for which trying again is no use, or the deadline has passed.
-   * `onAnswer` is told which node answered.
+   * Makes a write that takes effect once, however often it has to be sent. The group recognizes it by the
+   * headers in `name`, or else by its number in a session of this client.
    */
-  async call(
-    request: ClientRequest,
+  async write(
+    write: Omit<ClientRequest, "need" | "headers">,
     options: AttemptOptions,
-    onAnswer: (endpoint: URL) => void = () => {},
+    name: ClientRequest["headers"],
   ): Promise<Reply> {
+    const request = { ...write, need: "ready", isRepeatable: true } as const;
+    return name === undefined
+      ? this.#session.write(request, options, this.countdown(options))
+      : this.call({ ...request, headers: name }, options);
+  }
+
+  /** Tries until there is an answer, an error for which trying again is no use, or the deadline has passed. */
+  async call(request: ClientRequest, options: AttemptOptions): Promise<Served> {
     const { signal } = options;
-    const deadline = performance.now() + this.timeoutMsOf(options);
+    const countdown = this.countdown(options);
     let failed: Failure | undefined;
     /** The error of the last attempt that may have had an effect. */
     let unknown: ApiError | undefined;
@@ -178,7 +184,7 @@ export class ClientRequests {
     let attemptMs = request.attemptMs ?? this.#attemptMs;
     for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
       const choice = await this.#choice.find(request.need, {
-        timeoutMs: leftMs(deadline),
+        timeoutMs: countdown.leftMs,
         avoid: failed?.endpoint,
         isLeaving: failed?.isLeaving ?? false,
         signal,
@@ -190,14 +196,11 @@ export class ClientRequests {
       } else {
         const { endpoint } = choice;
         const beganAt = performance.now();
-        const call = { ...request, endpoint, timeoutMs: leftMs(deadline), signal };
+        const call = { ...request, endpoint, timeoutMs: countdown.leftMs, signal };
         const reply = await this.#attempt(call, attemptMs);
         // Otherwise, what takes longer than one attempt would never succeed.
         attemptMs = Math.max(attemptMs, Math.ceil(2 * (performance.now() - beganAt)));
-        if (!(reply instanceof ApiError)) {
-          onAnswer(endpoint);
-          return reply;
-        }
+        if (!(reply instanceof ApiError)) return { ...reply, endpoint };
         this.#choice.forget(endpoint);
         if (!mayRepeat(reply, request)) {
           throw unknown === undefined ? reply : reply.withOutcome("unknown", unknown);
@@ -211,9 +214,9 @@ export class ClientRequests {
       }
       if (signal?.aborted === true) throw unknown ?? unavailable("aborted by the caller");
       if (this.#connections.isClosed) throw unknown ?? unavailable("the client was closed");
-      if (performance.now() + pauseMs >= deadline) throw unknown ?? unavailable(failed.reason);
+      if (countdown.isOver(pauseMs)) throw unknown ?? unavailable(failed.reason);
       if (isNews) {
-        this.#onRetry(failed.reason, leftMs(deadline));
+        this.#onRetry(failed.reason, countdown.leftMs);
         isTold = true;
       }
       await delay(pauseMs * (0.5 + Math.random() / 2));
@@ -261,33 +264,11 @@ function mayRepeat(error: ApiError, { isRepeatable = false }: ClientRequest): bo
 /** Another node may have room on its disk, or still be a member where this one was removed. */
 const mayPass: ReadonlySet<number> = new Set([410, 429, 503, 507]);
 
-/** A request that any suitable node can serve. */
-export interface ClientRequest extends Pick<Exchange, "lane" | "replyBytesMax"> {
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  readonly path: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array;
-  readonly need: Need;
-  /** Replaces `attemptMs` of the client. */
-  readonly attemptMs?: number;
-  /**
-   * Whether it may be repeated even if an attempt may have had an effect. A read always may.
-   *
-   * @default false
-   */
-  readonly isRepeatable?: boolean;
-}
-
 interface Failure {
   readonly endpoint: URL | undefined;
   readonly reason: string;
   /** Whether the node there is about to stop. */
   readonly isLeaving: boolean;
-}
-
-/** The time left until `deadline`, in whole milliseconds, at least 1. */
-function leftMs(deadline: number): number {
-  return Math.max(1, Math.ceil(deadline - performance.now()));
 }
 
 /** Slightly less than the client waits, so that the server's own verdict still arrives. */

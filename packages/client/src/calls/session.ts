@@ -3,9 +3,10 @@ import type { LogIndex } from "@quorate/core";
 import { SequenceWindow } from "@quorate/runtime/clients";
 import { ApiError } from "../api/error.ts";
 import { sealHeader, sessionHeader } from "../api/idempotency.ts";
+import type { Countdown } from "./countdown.ts";
 import { decodeSession } from "./decode.ts";
 import type { Reply } from "./exchange.ts";
-import type { AttemptOptions, ClientRequest, ClientRequests } from "./requests.ts";
+import { type AttemptOptions, type ClientRequest, jsonBody } from "./request.ts";
 import { resultWithin } from "./result-within.ts";
 
 /**
@@ -28,22 +29,27 @@ interface Identity {
   readonly window: SequenceWindow;
 }
 
+/** Sends a request until it is answered. */
+type Send = (request: ClientRequest, options: AttemptOptions) => Promise<Reply>;
+
 /** Makes the writes of one client, each of which takes effect once, however often it has to be repeated. */
 export class ClientSession {
-  readonly #requests: ClientRequests;
+  readonly #send: Send;
   #identity: Identity | undefined;
   #opening: Promise<unknown> | undefined;
 
-  constructor(requests: ClientRequests) {
-    this.#requests = requests;
+  constructor(send: Send) {
+    this.#send = send;
   }
 
   /** Makes `request` in a session, which is opened first if there is none. Rejects with an `ApiError`. */
-  async write(request: ClientRequest, options: AttemptOptions): Promise<Reply> {
-    const deadline = performance.now() + this.#requests.timeoutMsOf(options);
-    const leftMs = (): number => Math.max(1, deadline - performance.now());
+  async write(
+    request: ClientRequest,
+    options: AttemptOptions,
+    countdown: Countdown,
+  ): Promise<Reply> {
     for (;;) {
-      const identity = await this.#opened({ ...options, timeoutMs: leftMs() });
+      const identity = await this.#opened(options, countdown);
       const sequence = identity.window.begin();
       if (sequence === undefined) {
         // Too many writes are waiting for the oldest one, so the next ones get another session.
@@ -51,11 +57,11 @@ export class ClientSession {
         continue;
       }
       try {
-        return await this.#make(request, identity, sequence, { ...options, timeoutMs: leftMs() });
+        return await this.#make(request, identity, sequence, countdown.rest(options));
       } catch (error) {
         if (!isUnknownSession(error)) throw error;
         this.#leave(identity);
-        if (performance.now() >= deadline) {
+        if (countdown.isOver()) {
           throw new ApiError("unavailable", "the session had expired", { cause: error });
         }
       }
@@ -73,7 +79,7 @@ export class ClientSession {
       [sealHeader]: seal,
     };
     try {
-      return await this.#requests.call({ ...request, headers, isRepeatable: true }, options);
+      return await this.#send({ ...request, headers }, options);
     } finally {
       window.end(sequence);
     }
@@ -85,24 +91,22 @@ export class ClientSession {
   }
 
   /** The client's session. If several writes need one at the same time, only one of them opens it. */
-  async #opened(options: AttemptOptions & { readonly timeoutMs: number }): Promise<Identity> {
-    const deadline = performance.now() + options.timeoutMs;
+  async #opened(options: AttemptOptions, countdown: Countdown): Promise<Identity> {
     for (;;) {
       if (this.#identity !== undefined) return this.#identity;
-      const timeoutMs = deadline - performance.now();
-      if (this.#opening === undefined) return this.#open({ ...options, timeoutMs });
-      if (timeoutMs <= 0 || options.signal?.aborted === true) {
+      if (this.#opening === undefined) return this.#open(countdown.rest(options));
+      if (countdown.isOver() || options.signal?.aborted === true) {
         throw new ApiError("unavailable", "no session could be opened in time");
       }
-      await resultWithin(this.#opening, timeoutMs, options.signal);
+      await resultWithin(this.#opening, countdown.leftMs, options.signal);
     }
   }
 
   /** Opens a session. Whatever goes wrong, nothing has been written. */
   async #open(options: AttemptOptions): Promise<Identity> {
-    const body = Buffer.from(JSON.stringify({ ttlMs }));
+    const body = jsonBody({ ttlMs });
     const request = { method: "POST", path: "/v1/sessions", body, need: "ready" } as const;
-    const replying = this.#requests.call({ ...request, isRepeatable: true }, options);
+    const replying = this.#send({ ...request, isRepeatable: true }, options);
     this.#opening = replying;
     try {
       const opened = decodeSession(await replying);

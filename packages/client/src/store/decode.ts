@@ -1,13 +1,12 @@
 import type { LeaseId, LeaseState, OperationResult, RawPage, RawWritten } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
-import { bufferAt, JsonFields } from "../api/json-fields.ts";
+import { bufferAt, type JsonFields } from "../api/json-fields.ts";
 import { rangeResultIn, resultIn } from "../api/store/result-json.ts";
-import { badAnswer } from "../calls/decode.ts";
+import { fromFields } from "../calls/decode.ts";
 import type { Reply } from "../calls/exchange.ts";
 
 /** A page of keys. Throws `bad_answer`. */
 export function decodePage(reply: Reply): RawPage {
-  return taken(reply, (fields) => ({
+  return fromFields(reply, (fields) => ({
     ...rangeResultIn(fields),
     revision: fields.count("storeRevision"),
   }));
@@ -15,17 +14,17 @@ export function decodePage(reply: Reply): RawPage {
 
 /** A write to leases or history. Throws `bad_answer`. */
 export function decodeStoreWritten(reply: Reply): RawWritten {
-  return taken(reply, (fields) => writtenIn(fields, reply));
+  return fromFields(reply, (fields) => writtenIn(fields, reply));
 }
 
 /** A write to keys. Throws `bad_answer`. */
 export function decodeTransacted(reply: Reply): RawWritten & { readonly result: OperationResult } {
-  return taken(reply, (fields) => ({ ...writtenIn(fields, reply), result: resultIn(fields) }));
+  return fromFields(reply, (fields) => ({ ...writtenIn(fields, reply), result: resultIn(fields) }));
 }
 
 /** A lease. One that was just renewed has all its time left. Throws `bad_answer`. */
 export function decodeLease(reply: Reply): LeaseState {
-  return taken(reply, (fields) => {
+  return fromFields(reply, (fields) => {
     const ttlMs = fields.count("ttlMs");
     const keys = fields
       .list("keys")
@@ -39,7 +38,7 @@ export function decodeLeases(reply: Reply): {
   readonly ids: readonly LeaseId[];
   readonly more: boolean;
 } {
-  return taken(reply, (fields) => {
+  return fromFields(reply, (fields) => {
     const items = fields.require("leases", fields.list("leases"));
     const ids = items.map(({ value, path }) => bufferAt(value, path).toString());
     return { ids, more: fields.boolean("more") === true && ids.length > 0 };
@@ -49,13 +48,4 @@ export function decodeLeases(reply: Reply): {
 function writtenIn(fields: JsonFields, { headers }: Reply): RawWritten {
   const isReplay = headers["x-quorate-replayed"] === "true";
   return { revision: fields.count("revision"), index: fields.count("index"), isReplay };
-}
-
-/** Fields that `take` leaves are ignored: a later version may add some. */
-function taken<T>(reply: Reply, take: (fields: JsonFields) => T): T {
-  try {
-    return take(JsonFields.parse(reply.body));
-  } catch (error) {
-    throw error instanceof ApiError ? badAnswer(reply) : error;
-  }
 }

@@ -27,8 +27,8 @@ import { pageTarget, restOf } from "../api/store/key-range.ts";
 import { operationJson } from "../api/store/operation-json.ts";
 import { targetOf } from "../api/store/query-fields.ts";
 import type { Reply } from "../calls/exchange.ts";
-import { type ClientRequest, ClientRequests } from "../calls/requests.ts";
-import { ClientSession } from "../calls/session.ts";
+import { type ClientRequest, jsonBody } from "../calls/request.ts";
+import { ClientRequests } from "../calls/requests.ts";
 import {
   decodeLease,
   decodeLeases,
@@ -46,15 +46,8 @@ const replyBytesMax = 64 * 1024 * 1024;
 /** The store of the group at some endpoints. Throws `invalid_options`. Makes no connection yet. */
 export function httpStore(options: ConnectStoreOptions): Store {
   checkConnectOptions(options);
-  const { endpoints, timeoutMs = 10_000, onRetry = () => {}, token, user, tls } = options;
   try {
-    const requests = new ClientRequests({
-      endpoints,
-      timeoutMs,
-      onRetry,
-      credentials: { token, user, tls },
-    });
-    return storeOver(new HttpRawStore(requests, options.silenceMs ?? 3_000));
+    return storeOver(new HttpRawStore(new ClientRequests(options), options.silenceMs ?? 3_000));
   } catch (cause) {
     throw cause instanceof ApiError
       ? new RaftError("invalid_options", cause.message, { cause })
@@ -64,21 +57,19 @@ export function httpStore(options: ConnectStoreOptions): Store {
 
 class HttpRawStore implements RawStore {
   readonly #requests: ClientRequests;
-  readonly #session: ClientSession;
   readonly #silenceMs: number;
 
   constructor(requests: ClientRequests, silenceMs: number) {
     this.#requests = requests;
-    this.#session = new ClientSession(requests);
     this.#silenceMs = silenceMs;
   }
 
   range(request: RangeRequest, options: StoreReadOptions = {}): Promise<RawPage> {
     return this.#call(options, async () => {
-      const left = this.#countdown(options);
+      const countdown = this.#requests.countdown(options);
       const entries: KeyValue[] = [];
       let whole: RawPage = { entries, more: false, count: undefined, revision: 0 };
-      for await (const page of this.#pages(request, left)) {
+      for await (const page of this.#pages(request, () => countdown.rest(options))) {
         for (const entry of page.entries) entries.push(entry);
         whole = { ...page, entries, count: whole.count ?? page.count };
       }
@@ -92,7 +83,7 @@ class HttpRawStore implements RawStore {
 
   write(operation: Operation, options: RawWriteOptions = {}): ReturnType<RawStore["write"]> {
     return this.#call(options, async () => {
-      const body = jsonOf(operationJson(operation));
+      const body = jsonBody(operationJson(operation));
       return decodeTransacted(
         await this.#once({ method: "POST", path: "/v1/transaction", body }, options),
       );
@@ -114,13 +105,13 @@ class HttpRawStore implements RawStore {
     options: RawWriteOptions = {},
   ): Promise<RawWritten> {
     return this.#change(
-      { method: "PUT", path: "/v1/history", body: jsonOf({ countMax, bytesMax }) },
+      { method: "PUT", path: "/v1/history", body: jsonBody({ countMax, bytesMax }) },
       options,
     );
   }
 
   async grant(id: LeaseId, ttlMs: number, options: RawWriteOptions = {}): Promise<RawWritten> {
-    const body = jsonOf({ id: checked(id), ttlMs });
+    const body = jsonBody({ id: checked(id), ttlMs });
     return this.#change({ method: "POST", path: "/v1/leases", body }, options);
   }
 
@@ -154,11 +145,12 @@ class HttpRawStore implements RawStore {
 
   leases(after: LeaseId, limit: number, options: CallOptions = {}): Promise<readonly LeaseId[]> {
     return this.#call(options, async () => {
-      const left = this.#countdown(options);
+      const countdown = this.#requests.countdown(options);
       const ids: LeaseId[] = [];
       while (ids.length < limit) {
         const rest = { after: ids.at(-1) ?? after, limit: Math.min(limit - ids.length, 1000) };
-        const page = decodeLeases(await this.#get(targetOf("/v1/leases", rest), left()));
+        const path = targetOf("/v1/leases", rest);
+        const page = decodeLeases(await this.#get(path, countdown.rest(options)));
         for (const id of page.ids) ids.push(id);
         if (!page.more) break;
       }
@@ -201,22 +193,10 @@ class HttpRawStore implements RawStore {
     return this.#call(options, async () => decodeStoreWritten(await this.#once(request, options)));
   }
 
-  /** Makes a write that takes effect once, however often it has to be sent. */
   #once(write: Omit<ClientRequest, "need">, options: RawWriteOptions): Promise<Reply> {
-    const request = { ...write, need: "ready", isRepeatable: true, replyBytesMax } as const;
-    const { idempotency: name } = options;
-    if (name === undefined) return this.#session.write(request, options);
-    const headers: Record<string, string> =
-      name.kind === "once"
-        ? { "x-quorate-idempotency-hex": Buffer.from(name.key, "latin1").toString("hex") }
-        : { "x-quorate-session": sessionHeader(name.session, name.sequence, name.floor) };
-    return this.#requests.call({ ...request, headers }, options);
-  }
-
-  /** Tells what is left of `options` for each step of a call. */
-  #countdown(options: StoreReadOptions): () => StoreReadOptions {
-    const deadline = performance.now() + this.#requests.timeoutMsOf(options);
-    return () => ({ ...options, timeoutMs: Math.max(1, deadline - performance.now()) });
+    const { idempotency } = options;
+    const name = idempotency && headersOf(idempotency);
+    return this.#requests.write({ ...write, replyBytesMax }, options, name);
   }
 
   /** Checks the options of a call, and gives it the errors that it would have on a member. */
@@ -264,6 +244,13 @@ function requestAfter(request: RangeRequest, page: RawPage): RangeRequest | unde
   };
 }
 
+/** The headers by which the group recognizes a write that the caller has named. */
+function headersOf(name: NonNullable<RawWriteOptions["idempotency"]>): Record<string, string> {
+  return name.kind === "once"
+    ? { "x-quorate-idempotency-hex": Buffer.from(name.key, "latin1").toString("hex") }
+    : { "x-quorate-session": sessionHeader(name.session, name.sequence, name.floor) };
+}
+
 async function leaseIn(replying: Promise<Reply>): Promise<LeaseState | undefined> {
   try {
     return decodeLease(await replying);
@@ -279,8 +266,4 @@ function checked(id: LeaseId): LeaseId {
     "invalid_argument",
     "the id of a lease has 16 lowercase hexadecimal digits, not all 0",
   );
-}
-
-function jsonOf(value: object): Uint8Array {
-  return Buffer.from(JSON.stringify(value));
 }

@@ -7,7 +7,8 @@ import { keyRangeFields } from "../api/store/key-range.ts";
 import { targetOf } from "../api/store/query-fields.ts";
 import { eventIdOf, eventStreamType } from "../api/store/watch-events.ts";
 import { badAnswer } from "../calls/decode.ts";
-import type { AttemptOptions, ClientRequests } from "../calls/requests.ts";
+import type { AttemptOptions } from "../calls/request.ts";
+import type { ClientRequests } from "../calls/requests.ts";
 import { closedError, storeErrorOf } from "./errors.ts";
 import { EventReader, type WatchEvent } from "./event-reader.ts";
 
@@ -107,19 +108,11 @@ export class HttpWatch implements RawWatch {
       need: "ready",
       lane: "stream",
     } as const;
-    let endpoint: URL | undefined;
-    const reply = await this.#requests.call(request, options, (answered) => {
-      endpoint = answered;
-    });
-    const { stream } = reply;
+    const reply = await this.#requests.call(request, options);
+    const { stream, endpoint } = reply;
     const revision = Number(reply.headers["x-quorate-revision"]);
     const isWatch = reply.headers["content-type"]?.startsWith(eventStreamType) === true;
-    if (
-      !isWatch ||
-      !Number.isSafeInteger(revision) ||
-      stream === undefined ||
-      endpoint === undefined
-    ) {
+    if (!isWatch || !Number.isSafeInteger(revision) || stream === undefined) {
       stream?.destroy();
       throw badAnswer(reply);
     }
