@@ -2,8 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 
 const manifest = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
-const name = isPlain(process.argv.slice(2)) ? "key-value-main" : "main";
-const program = new URL(`../dist/${name}.js`, import.meta.url);
+const program = new URL("../dist/main.js", import.meta.url);
 if (isOlder(process.versions.node, manifest.engines.node.replace(">=", ""))) {
   refuse(`needs Node.js ${manifest.engines.node}, and this is ${process.versions.node}`);
 } else if (existsSync(program)) {
@@ -11,14 +10,6 @@ if (isOlder(process.versions.node, manifest.engines.node.replace(">=", ""))) {
   await main();
 } else {
   refuse("not built yet; run `npm run build` first");
-}
-
-/** Whether the small program will do, which starts faster and has only these commands and options. */
-function isPlain([command, ...words]) {
-  const known =
-    /^--(endpoints|timeout-ms|ca|cert|key|token-file|consistency|local|staleness-ms|at-least)(=|$)/;
-  const options = words.filter((word) => /^--?[a-z]/.test(word));
-  return ["put", "get", "delete"].includes(command) && options.every((word) => known.test(word));
 }
 
 /** Compares number by number. Comparing text in a language would take longer than all else in this file. */

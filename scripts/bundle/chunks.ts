@@ -4,28 +4,34 @@ import type { CodeSplittingOptions } from "rolldown";
 
 /** Code that is mostly loaded together. */
 export const codeChunks: CodeSplittingOptions = chunksOf({
+  // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
+  errors: /packages\/core\/src\/errors\./,
   core: /packages\/core\/src\//,
   // All that the dashboard's worker needs to start.
   "sim-stage": /packages\/sim\/src\/(engine|jury|judges|conduct|plan|stage|world|scenarios)\//,
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
+  calls: /runtime\/src\/\w+\/(abort-signal|names|sequence-window)\./,
   "runtime-clients": /packages\/runtime\/src\/(clients|internal)\./,
   runtime: /packages\/runtime\/src\/index\./,
+  keys: /store\/src\/model\/(keys|limits)\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front": /packages\/(store\/src\/(model|front)|coordinate\/src)\//,
   store: /packages\/(store|typed)\/src\//,
   // What a client needs of the adapters.
-  "node-clients":
-    /node\/src\/(addresses\/(?!free|reachability)|tls\/(pem|common-name)|platform\/(store|jobs))/,
+  "node-clients": /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|common-name))/,
+  address: /node\/src\/addresses\/address\./,
+  "node-store": /node\/src\/platform\/(store|jobs)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|logins\/password-worker)/,
   // The main entry point needs these, and must not load HTTP for them.
   connect: /client\/src\/(api\/(loopback|user)|store\/connect)\.|server\/src\/http\/\w+\/tokens\./,
-  client: /packages\/(client\/src\/(index|(calls|api)\/(?!store))|server\/src\/version)/,
+  client:
+    /packages\/(client\/src\/(index|(calls|api)\/(?!store\/(?!result)))|server\/src\/version)/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
   http: /packages\/server\/src\/http\//,
   shell:
-    /node_modules\/(commander|picocolors)\/|src\/(campaigns\/settings|shell\/(help|hangup|exit-status))\./,
-  "group-commands": /packages\/cli\/src\/(group|shell)\//,
+    /\/commander\/|cli\/src\/(shell\/(?!address|data|native)|keys\/(single|arguments|lines|with))/,
+  "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/|campaigns\/settings)/,
 });
 
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */

@@ -9,7 +9,7 @@ import { minified, withoutBlanks } from "./compact.ts";
 import { packDashboard } from "./dashboard.ts";
 import { noticesOf, withNotices } from "./notices.ts";
 import { type BuiltPage, builtPage } from "./page.ts";
-import { aliasOf, loneProgram, programs, stemOf, subpaths } from "./subpaths.ts";
+import { aliasOf, programs, stemOf, subpaths } from "./subpaths.ts";
 
 /** A path from the root of the repository, and what the file there contains. */
 export type BuiltFile = readonly [path: string, content: string | Uint8Array];
@@ -18,11 +18,7 @@ const sources = Object.fromEntries(subpaths.map((subpath) => [stemOf(subpath), s
 
 /** All files that users get and that nobody writes by hand. Rejects at any warning of the bundler. */
 export async function builtFiles(): Promise<readonly BuiltFile[]> {
-  const bundled = await Promise.all([
-    builtPage().then(code),
-    bundle({ input: loneProgram, plugins: [compact()], output: { comments: false } }),
-    declarations(),
-  ]);
+  const bundled = await Promise.all([builtPage().then(code), declarations()]);
   return [...bundled.flat(), ...forwardingFiles()];
 }
 

@@ -47,9 +47,6 @@ export const programs: Readonly<Record<string, string>> = {
   "dashboard-worker": "packages/dashboard/src/worker.ts",
 };
 
-/** A program that shares no chunks, since each file that it had to load would slow its start. */
-export const loneProgram = "packages/cli/src/key-value-main.ts";
-
 /** How users write a subpath: `quorate/wal/testing`. */
 export function specifierOf({ name }: Subpath): string {
   return name === "index" ? "quorate" : `quorate/${name}`;

@@ -156,10 +156,13 @@ describe("a project that installs the tarball of quorate", () => {
     expect(await node(folder, "lazy.cjs")).toBe("connectStore,false\n");
   });
 
-  test("starts put from one small file", () => {
-    const code = readFileSync(join(installed, "dist/key-value-main.js"), "utf8");
-    expect(code).not.toMatch(/\b(from ?|import ?\(?)"\./);
-    expect(code.length).toBeLessThan(160_000);
+  test("starts put from a few small files, without the core or the store", () => {
+    const dist = join(installed, "dist");
+    const main = readFileSync(join(dist, "main.js"), "utf8");
+    const [, chunk = ""] = /import\("\.\/([^"]+)"\)[^;\n]*addSingleKeyCommands/.exec(main) ?? [];
+    const texts = new Set([...loadedWith(dist, "main.js"), ...loadedWith(dist, chunk)]);
+    expect(texts.size).toBeLessThan(12);
+    expect([...texts].join("").length).toBeLessThan(160_000);
   });
 
   test("gets stack traces with names, and types with their comments", async () => {

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { loneProgram, programs, subpaths } from "../bundle/subpaths.ts";
+import { programs, subpaths } from "../bundle/subpaths.ts";
 import { importsOf, resolveRelative } from "./imports.ts";
 import { readManifest } from "./manifest.ts";
 import { type Finding, isTest, isTypeScript, type SourceText } from "./source.ts";
@@ -43,7 +43,7 @@ function doorsOf(file: SourceText, byPath: ReadonlyMap<string, SourceText>): rea
     ...manifest.sources.map((path) => posix.join(folder, path)),
     ...commands,
     ...(folder === "."
-      ? [loneProgram, ...Object.values(programs), ...subpaths.map(({ source }) => source)]
+      ? [...Object.values(programs), ...subpaths.map(({ source }) => source)]
       : []),
     ...scripts.map((path) => sourceOf(path, byPath)),
   ];

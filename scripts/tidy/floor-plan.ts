@@ -144,7 +144,6 @@ export const entryFiles: readonly string[] = [
   "internal.ts",
   "testing.ts",
   "main.ts",
-  "key-value-main.ts",
   "main.tsx",
   "worker.ts",
 ];

@@ -14,7 +14,11 @@ export const commandGroups: readonly CommandGroup[] = [
     run: async (argv) => (await import("./etcd/command.ts")).runEtcd(argv),
   },
   {
-    names: ["put", "get", "delete", "list", "watch", "txn", "compact"],
+    names: ["put", "get", "delete"],
+    load: async () => [(await import("./keys/single.ts")).addSingleKeyCommands],
+  },
+  {
+    names: ["list", "watch", "txn", "compact"],
     load: async () => [(await import("./keys/commands.ts")).addStoreCommands],
   },
   {

@@ -8,7 +8,7 @@ export {
 } from "./api/admin-answer.ts";
 export { apiErrorOf, errorJson } from "./api/error.ts";
 export { givenBytes } from "./api/given-bytes.ts";
-export { encodeOnce, idempotencyOf, sealHeader, stampNow } from "./api/idempotency.ts";
+export { idempotencyOf, sealHeader } from "./api/idempotency.ts";
 export { JsonFields } from "./api/json-fields.ts";
 export { decodeKey, encodeKey } from "./api/key-path.ts";
 export { keyBytesMax, valueBytesMax } from "./api/limits.ts";

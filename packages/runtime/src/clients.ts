@@ -7,4 +7,5 @@ export type { MemberOrNew } from "./api/member-wish.ts";
 export { Names } from "./network/names.ts";
 export { Attempts } from "./sessions/attempts.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
-export { encodeSessionCommand, onceKeyBytesMax } from "./sessions/command.ts";
+export { encodeSessionCommand } from "./sessions/command.ts";
+export { onceKeyBytesMax } from "./sessions/limits.ts";

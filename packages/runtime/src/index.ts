@@ -117,12 +117,12 @@ export type { Proposer } from "./sessions/attempts.ts";
 export {
   decodeSessionCommand,
   encodeSessionCommand,
-  onceKeyBytesMax,
   type CommandOfSession,
   type CommandOnce,
   type DecodedSessionCommand,
   type SessionCommand,
 } from "./sessions/command.ts";
+export { onceKeyBytesMax } from "./sessions/limits.ts";
 export { decodeSessionResult, encodeSessionResult, type SessionResult } from "./sessions/result.ts";
 export { readSessions, type ReadSessions } from "./sessions/snapshot.ts";
 export {

@@ -1,7 +1,7 @@
 import { open, rm } from "node:fs/promises";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
-import { withClient } from "../group/key-value-commands.ts";
+import { withClient } from "../shell/client.ts";
 import type { ClientOfOneSettings } from "../shell/options.ts";
 
 /** Copies the recent inputs of one node's core to the new file `path`. */

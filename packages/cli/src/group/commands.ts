@@ -13,7 +13,7 @@ import {
   type ClientTimeout,
   integer,
 } from "../shell/options.ts";
-import { type ClientSettings, withClient } from "./key-value-commands.ts";
+import { type ClientSettings, withClient } from "../shell/client.ts";
 import { type ChangeSettings, memberChangeCommand, memberListCommand } from "./member-command.ts";
 
 const priorityMax = 1000;

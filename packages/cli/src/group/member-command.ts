@@ -4,7 +4,7 @@ import type { GroupOrigin, MemberWish } from "@quorate/runtime";
 import Table from "cli-table3";
 import colors from "picocolors";
 import { exitStatus } from "../shell/exit-status.ts";
-import { type ClientSettings, withClient } from "./key-value-commands.ts";
+import { type ClientSettings, withClient } from "../shell/client.ts";
 
 /** The settings of every command that changes members. */
 export interface ChangeSettings extends ClientSettings {

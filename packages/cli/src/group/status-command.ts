@@ -6,7 +6,7 @@ import { readCredentials } from "../shell/credentials.ts";
 import { type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
 import { findingLines } from "./finding-lines.ts";
-import { callTimeoutMs, type ClientSettings } from "./key-value-commands.ts";
+import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { describeConfState } from "./member-command.ts";
 import type { NodeReport } from "./node-report.ts";
 import { storeLines } from "./store-lines.ts";

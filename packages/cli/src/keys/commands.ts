@@ -1,18 +1,17 @@
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
-import { callTimeoutMs } from "../group/key-value-commands.ts";
+import { callTimeoutMs } from "../shell/client.ts";
 import { type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
 import { report } from "./lines.ts";
 import { addList } from "./list.ts";
-import { addSingleKeyCommands } from "./single.ts";
 import { addTransaction } from "./transaction.ts";
 import { addWatch } from "./watch.ts";
 import { type StoreSettings, withStore } from "./with-store.ts";
 
-/** Adds all commands that read and write the store. */
+/** Adds the commands for many keys at once, and for their history. */
 export function addStoreCommands(program: Command, done: Done): void {
-  for (const add of [addSingleKeyCommands, addList, addWatch, addTransaction, addCompact]) {
+  for (const add of [addList, addWatch, addTransaction, addCompact]) {
     add(program, done);
   }
 }

@@ -1,6 +1,6 @@
 import type { JobAttempt, JobStatus } from "@quorate/coordinate";
 import type { Command } from "commander";
-import { callTimeoutMs } from "../group/key-value-commands.ts";
+import { callTimeoutMs } from "../shell/client.ts";
 import { type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions } from "../shell/options.ts";
 import { writeOutput } from "../shell/output.ts";

@@ -1,19 +1,8 @@
 import { bufferOf } from "@quorate/client/internal";
-import { type Bytes, type KeyRange, type KeyValue, prefixRange } from "@quorate/store";
-import { parseKey } from "../group/key-value-commands.ts";
+import type { Bytes, KeyValue } from "@quorate/store";
 import { writeOutput } from "../shell/output.ts";
 import { printable, printableJson } from "../shell/printable.ts";
 import type { StoreSettings } from "./with-store.ts";
-
-/** The key that was typed. Throws `CommandError`. */
-export function oneKey(text: string): KeyRange {
-  return { key: bufferOf(parseKey(text)).toString("latin1") };
-}
-
-/** The keys that begin with what was typed. Throws `CommandError`. */
-export function keysWith(prefix: string): KeyRange {
-  return prefixRange(prefix === "" ? "" : oneKey(prefix).key);
-}
 
 /** Fields with tabs between them. No field contains one. */
 export function lineOf(...fields: readonly Bytes[]): string {

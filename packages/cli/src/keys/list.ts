@@ -1,18 +1,19 @@
 import { entryJson } from "@quorate/client/internal";
 import type { KeyValue, RawStore } from "@quorate/store";
 import { type Command, Option } from "commander";
-import {
-  addFreshness,
-  callTimeoutMs,
-  freshnessOf,
-  type FreshnessSettings,
-} from "../group/key-value-commands.ts";
+import { callTimeoutMs } from "../shell/client.ts";
 import { type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
 import { Output } from "../shell/output.ts";
 import { printableJson } from "../shell/printable.ts";
-import { entryLine, keysWith, lineOf, report } from "./lines.ts";
-import { revisionOption } from "./single.ts";
+import {
+  addFreshness,
+  freshnessOf,
+  type FreshnessSettings,
+  keysWith,
+  revisionOption,
+} from "./arguments.ts";
+import { entryLine, lineOf, report } from "./lines.ts";
 import { type StoreSettings, withStore } from "./with-store.ts";
 
 interface ListSettings extends StoreSettings, FreshnessSettings {

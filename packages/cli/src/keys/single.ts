@@ -1,10 +1,21 @@
 import { randomUUID } from "node:crypto";
 import { bufferOf, entryJson } from "@quorate/client/internal";
 import { type Command, Option } from "commander";
-import * as plain from "../group/key-value-commands.ts";
+import { callTimeoutMs, withClient } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
-import { checked, integer } from "../shell/options.ts";
-import { keyCountText, oneKey, report } from "./lines.ts";
+import { addClientOptions, checked, integer } from "../shell/options.ts";
+import { writeOutput } from "../shell/output.ts";
+import { printableLines } from "../shell/printable.ts";
+import {
+  addFreshness,
+  freshnessOf,
+  type FreshnessSettings,
+  oneKey,
+  parseKey,
+  readValue,
+  revisionOption,
+} from "./arguments.ts";
+import { keyCountText, report } from "./lines.ts";
 import { type StoreSettings, withStore } from "./with-store.ts";
 
 interface PutSettings extends StoreSettings {
@@ -14,7 +25,8 @@ interface PutSettings extends StoreSettings {
   readonly ttl?: number;
 }
 
-interface GetSettings extends StoreSettings, plain.GetSettings {
+interface GetSettings extends StoreSettings, FreshnessSettings {
+  readonly atLeast?: number;
   readonly revision?: number;
 }
 
@@ -23,10 +35,13 @@ interface DeleteSettings extends StoreSettings {
   readonly ifRevision?: number;
 }
 
-/** Adds `put`, `get` and `delete` with the options that need revisions. Without these, any group will do. */
+/**
+ * Adds `put`, `get` and `delete`. They use the store only for the options that need revisions: without
+ * these, any group will do, also one of 0.1.0.
+ */
 export function addSingleKeyCommands(program: Command, done: Done): void {
-  const { put, get, remove } = plain.addKeyValueCommands(program, done);
-  put
+  addClientOptions(program.command("put <key> <value>"), callTimeoutMs)
+    .description("store a value; - reads it from standard input")
     .option("--if-absent", "only if the key does not exist")
     .addOption(ifRevisionOption().conflicts("ifAbsent"))
     .option("--ttl <seconds>", "delete the key after this time, or 5m, 2h, 1d", checked(parseTtl))
@@ -34,7 +49,13 @@ export function addSingleKeyCommands(program: Command, done: Done): void {
     .action(async (key: string, value: string, settings: PutSettings) =>
       done(await putCommand(key, value, settings)),
     );
-  get
+  addFreshness(addClientOptions(program.command("get <key>"), callTimeoutMs))
+    .description("print a value")
+    .option(
+      "--at-least <index>",
+      "reflect at least the write or read that returned this index",
+      integer(0, Number.MAX_SAFE_INTEGER),
+    )
     .addOption(revisionOption().conflicts("atLeast"))
     .addOption(
       new Option("--json", "print the value with its revisions, version and lease")
@@ -42,20 +63,14 @@ export function addSingleKeyCommands(program: Command, done: Done): void {
         .conflicts("atLeast"),
     )
     .action(async (key: string, settings: GetSettings) => done(await getCommand(key, settings)));
-  remove
+  addClientOptions(program.command("delete <key>"), callTimeoutMs)
+    .description("remove a value")
     .option("--prefix", "remove all keys that begin with <key>")
     .addOption(ifRevisionOption().conflicts("prefix"))
     .option("--json", "print the revision and the number of keys as JSON", false)
     .action(async (key: string, settings: DeleteSettings) =>
       done(await deleteCommand(key, settings)),
     );
-}
-
-/** The option for reading from the history. */
-export function revisionOption(): Option {
-  return new Option("--revision <revision>", "read the store as it was then").argParser(
-    integer(1, Number.MAX_SAFE_INTEGER),
-  );
 }
 
 function ifRevisionOption(): Option {
@@ -76,46 +91,76 @@ function parseTtl(text: string): number {
 
 async function putCommand(key: string, value: string, settings: PutSettings): Promise<number> {
   const { ifAbsent, ifRevision, ttl: ttlMs, json } = settings;
-  if (!json && (ifAbsent ?? ifRevision ?? ttlMs) === undefined) {
-    return plain.putCommand(key, value, settings);
+  const keyBytes = parseKey(key);
+  const valueBytes = await readValue(value);
+  const idempotencyKey = randomUUID();
+  if (json || (ifAbsent ?? ifRevision ?? ttlMs) !== undefined) {
+    const { revision } = await withStore(settings, (store) =>
+      store.put(keyBytes, valueBytes, { ifAbsent, ifRevision, ttlMs, idempotencyKey }),
+    );
+    await report(settings, `stored at revision ${revision}`, { revision });
+  } else {
+    const { index } = await withClient(settings, (client) =>
+      client.put(keyBytes, valueBytes, { idempotencyKey }),
+    );
+    process.stdout.write(`stored at index ${index}\n`);
   }
-  const keyBytes = plain.parseKey(key);
-  const valueBytes = await plain.readValue(value);
-  const options = { ifAbsent, ifRevision, ttlMs, idempotencyKey: randomUUID() };
-  const { revision } = await withStore(settings, (store) =>
-    store.put(keyBytes, valueBytes, options),
-  );
-  await report(settings, `stored at revision ${revision}`, { revision });
   return exitStatus.ok;
 }
 
 async function getCommand(key: string, settings: GetSettings): Promise<number> {
-  const { revision, json } = settings;
-  if (!json && revision === undefined) return plain.getCommand(key, settings);
-  const request = { ...oneKey(key), revision };
-  const options = plain.freshnessOf(settings);
-  const [entry] = (await withStore(settings, ({ raw }) => raw.range(request, options))).entries;
-  if (entry === undefined) return plain.notFound(key);
-  if (json) await report(settings, "", entryJson(entry));
-  else await plain.printValue(bufferOf(entry.value));
+  const { revision, atLeast, json } = settings;
+  const keyBytes = parseKey(key);
+  const options = freshnessOf(settings);
+  if (json || revision !== undefined) {
+    const request = { ...oneKey(key), revision };
+    const [entry] = (await withStore(settings, ({ raw }) => raw.range(request, options))).entries;
+    if (entry === undefined) return notFound(key);
+    if (json) await report(settings, "", entryJson(entry));
+    else await printValue(bufferOf(entry.value));
+  } else {
+    const { value } = await withClient(settings, (client) =>
+      client.get(keyBytes, { ...options, atLeast }),
+    );
+    if (value === undefined) return notFound(key);
+    await printValue(value);
+  }
   return exitStatus.ok;
 }
 
 async function deleteCommand(key: string, settings: DeleteSettings): Promise<number> {
   const { prefix = false, ifRevision, json } = settings;
-  if (!json && !prefix && ifRevision === undefined) return plain.deleteCommand(key, settings);
   if (prefix && key === "") {
     throw new CommandError(
       `the prefix is empty. To delete every key: echo '{"delete":{"prefix":""}}' | quorate txn`,
     );
   }
-  const keyBytes = plain.parseKey(key);
-  const options = { ifRevision, idempotencyKey: randomUUID() };
-  const { revision, count } = await withStore(settings, (store) =>
-    store.delete(prefix ? { prefix: keyBytes } : keyBytes, options),
-  );
-  if (count === 0 && !prefix) return plain.notFound(key);
-  const text = `deleted ${keyCountText(count)} at revision ${revision}`;
-  await report(settings, text, { revision, count });
+  const keyBytes = parseKey(key);
+  const idempotencyKey = randomUUID();
+  if (json || prefix || ifRevision !== undefined) {
+    const { revision, count } = await withStore(settings, (store) =>
+      store.delete(prefix ? { prefix: keyBytes } : keyBytes, { ifRevision, idempotencyKey }),
+    );
+    if (count === 0 && !prefix) return notFound(key);
+    const text = `deleted ${keyCountText(count)} at revision ${revision}`;
+    await report(settings, text, { revision, count });
+  } else {
+    const written = await withClient(settings, (client) =>
+      client.delete(keyBytes, { idempotencyKey }),
+    );
+    if (written === undefined) return notFound(key);
+    process.stdout.write(`deleted at index ${written.index}\n`);
+  }
   return exitStatus.ok;
+}
+
+/** Prints exactly the bytes of `value`; on a terminal, something that it can show, and a line end. */
+async function printValue(value: Uint8Array): Promise<void> {
+  await writeOutput(process.stdout.isTTY ? `${printableLines(Buffer.from(value))}\n` : value);
+}
+
+/** Says that `key` has no value, and returns the exit status for that. */
+function notFound(key: string): number {
+  process.stderr.write(`quorate: ${key}: not found\n`);
+  return exitStatus.notFound;
 }

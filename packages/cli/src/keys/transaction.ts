@@ -4,10 +4,11 @@ import { ApiError } from "@quorate/client";
 import { decodeOperation, encodingOf, resultJson } from "@quorate/client/internal";
 import type { Operation, OperationResult } from "@quorate/store";
 import type { Command } from "commander";
-import { callTimeoutMs, readAll } from "../group/key-value-commands.ts";
+import { callTimeoutMs } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions } from "../shell/options.ts";
 import { printable } from "../shell/printable.ts";
+import { readAll } from "./arguments.ts";
 import { entryLine, keyCountText, report } from "./lines.ts";
 import { type StoreSettings, withStore } from "./with-store.ts";
 

@@ -1,12 +1,13 @@
 import { bytesJson, entryJson } from "@quorate/client/internal";
 import type { KeyRange, RawChange, RawStore } from "@quorate/store";
 import { type Command, Option } from "commander";
-import { callTimeoutMs } from "../group/key-value-commands.ts";
+import { callTimeoutMs } from "../shell/client.ts";
 import { type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
 import { Output } from "../shell/output.ts";
 import { printableJson } from "../shell/printable.ts";
-import { keysWith, lineOf, oneKey } from "./lines.ts";
+import { keysWith, oneKey } from "./arguments.ts";
+import { lineOf } from "./lines.ts";
 import { type StoreSettings, withStore } from "./with-store.ts";
 
 interface WatchSettings extends StoreSettings {

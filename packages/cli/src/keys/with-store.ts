@@ -2,7 +2,7 @@ import { connectStore } from "@quorate/client";
 import { apiErrorOf } from "@quorate/client/internal";
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { clientOptionsOf, type ClientSettings } from "../group/key-value-commands.ts";
+import { clientOptionsOf, type ClientSettings } from "../shell/client.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 
 /** The settings of every command that uses the store. */

@@ -5,7 +5,7 @@ import { formatAddress } from "@quorate/node";
 import colors from "picocolors";
 import { fetchReports } from "../group/status-command.ts";
 import type { LogLevel } from "../logging/log.ts";
-import { defaultHttpPort } from "../shell/addresses.ts";
+import { defaultHttpPort } from "../shell/options.ts";
 import { exitStatus } from "../shell/exit-status.ts";
 import { LocalNode, type NodeExit, restartCommand } from "./node.ts";
 import { type LocalAddresses, otherPortsHint } from "./set-up.ts";

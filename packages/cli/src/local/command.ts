@@ -1,12 +1,11 @@
 import type { Command } from "commander";
-import { defaultHttpPort, defaultPeerPort } from "../shell/addresses.ts";
 import type { Done } from "../shell/exit-status.ts";
 import { localHelp } from "../shell/help.ts";
 import type { LocalOptions } from "./cluster.ts";
 import { nodeCountMax } from "./set-up.ts";
 import { local } from "./local.ts";
 import { logLevelOption } from "../logging/log.ts";
-import { integer } from "../shell/options.ts";
+import { integer, defaultHttpPort, defaultPeerPort } from "../shell/options.ts";
 
 const defaultEtcdPort = 2379;
 

@@ -1,7 +1,7 @@
 import type { Store, Tenure } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import type { Command } from "commander";
-import { callTimeoutMs, type ClientSettings } from "../group/key-value-commands.ts";
+import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { withStore } from "../keys/with-store.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";

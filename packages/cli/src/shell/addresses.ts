@@ -1,20 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { type Address, formatAddress, parseAddress } from "@quorate/node";
 import type { MemberOrNew } from "@quorate/runtime/clients";
-
-/** The default port on which node 1 listens for clients. */
-export const defaultHttpPort = 8001;
-
-/** The default port on which node 1 listens for peers. */
-export const defaultPeerPort = 7001;
-
-/** Splits a list at its commas. Spaces around the items do not matter, nor does a comma at the end. */
-export function splitList(text: string): readonly string[] {
-  return text
-    .replace(/,\s*$/, "")
-    .split(",")
-    .map((item) => item.trim());
-}
+import { splitList } from "./options.ts";
 
 /** Parses nodes in the form `1=host:port,2=host:port`. Throws a `RangeError` or an `invalid_options`. */
 export function parseCluster(text: string): ReadonlyMap<NodeId, Address> {

@@ -1,11 +1,16 @@
 import { parseEndpoint } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { defaultHttpPort, splitList } from "./addresses.ts";
 import { addCredentials, type CredentialSettings } from "./credentials.ts";
 import { clusterHelp } from "./help.ts";
 
 /** What the options of several commands have in common. */
+
+/** The default port on which node 1 listens for clients. */
+export const defaultHttpPort = 8001;
+
+/** The default port on which node 1 listens for peers. */
+export const defaultPeerPort = 7001;
 
 /** The default and the maximum timeout of a command, in milliseconds. */
 export interface ClientTimeout {
@@ -50,6 +55,14 @@ function timeoutOption({ usual, most }: ClientTimeout): Option {
   return new Option("--timeout-ms <ms>", "how long to try")
     .argParser(integer(1, most))
     .default(usual);
+}
+
+/** Splits a list at its commas. Spaces around the items do not matter, nor does a comma at the end. */
+export function splitList(text: string): readonly string[] {
+  return text
+    .replace(/,\s*$/, "")
+    .split(",")
+    .map((item) => item.trim());
 }
 
 /** Parses a list of URLs, and returns their origins. Throws `invalid_argument`. */

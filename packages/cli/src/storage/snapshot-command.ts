@@ -12,7 +12,7 @@ import {
 } from "@quorate/node";
 import { readSessions, type SnapshotTaken } from "@quorate/runtime";
 import { type SnapshotSummary, summarizeSnapshot } from "@quorate/store";
-import { type ClientSettings, withClient } from "../group/key-value-commands.ts";
+import { type ClientSettings, withClient } from "../shell/client.ts";
 import { describeConfState, describeOrigin } from "../group/member-command.ts";
 import { formatCluster } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";

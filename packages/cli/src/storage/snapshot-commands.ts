@@ -3,7 +3,7 @@ import { parseCluster, parseNodeId } from "../shell/addresses.ts";
 import { changeTimeoutMs } from "../group/commands.ts";
 import type { Done } from "../shell/exit-status.ts";
 import { restoreHelp } from "../shell/help.ts";
-import type { ClientSettings } from "../group/key-value-commands.ts";
+import type { ClientSettings } from "../shell/client.ts";
 import { checked, addClientOptions } from "../shell/options.ts";
 import {
   snapshotInspectCommand,

@@ -1,11 +1,8 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { LogIndex } from "@quorate/core";
-import { encodeSessionCommand, onceKeyBytesMax } from "@quorate/runtime/clients";
+import { onceKeyBytesMax } from "@quorate/runtime/clients";
 import type { Idempotency } from "@quorate/store";
 import { ApiError } from "./error.ts";
-
-/** How long a key is remembered after its last use, in milliseconds: a day. */
-const onceTtlMs = 24 * 60 * 60 * 1000;
 
 /** The header in which a user shows that a session is its own, while the store controls access. */
 export const sealHeader = "x-quorate-session-seal";
@@ -63,21 +60,6 @@ function placeIn(text: string): Idempotency {
   throw invalid(
     `x-quorate-session is "${text}", must be SESSION.SEQUENCE or SESSION.SEQUENCE.FLOOR`,
   );
-}
-
-/** Encodes `command` for proposing, so that it is applied only once for the same `idempotency`. */
-export function encodeOnce(command: Uint8Array, idempotency: Idempotency): Uint8Array {
-  const stamp = stampNow();
-  if (idempotency.kind === "command") {
-    return encodeSessionCommand({ ...idempotency, stamp, command });
-  }
-  const key = Buffer.from(idempotency.key, "latin1");
-  return encodeSessionCommand({ kind: "once", stamp, ttlMs: onceTtlMs, key, command });
-}
-
-/** The time of day for stamping session commands. */
-export function stampNow(): number {
-  return Math.max(0, Date.now());
 }
 
 function invalid(message: string): ApiError {

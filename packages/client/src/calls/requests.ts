@@ -173,7 +173,7 @@ export class ClientRequests {
       : this.call({ ...request, headers: name }, options);
   }
 
-  /** Tries until there is an answer, an error for which trying again is no use, or the deadline has passed. */
+  /** Tries until there is an answer, an error for which trying again is no use, or no time is left. */
   async call(request: ClientRequest, options: AttemptOptions): Promise<Served> {
     const { signal } = options;
     const countdown = this.countdown(options);

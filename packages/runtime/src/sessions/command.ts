@@ -1,5 +1,6 @@
 import { type LogIndex, RaftError } from "@quorate/core";
 import { bytesOf } from "../options/call.ts";
+import { onceKeyBytesMax } from "./limits.ts";
 import { sessionTraces } from "./traces.ts";
 import { isUint48, readUint48, uint48Bytes, uint48Max, writeUint48 } from "./uint48.ts";
 
@@ -47,9 +48,6 @@ const magic = [0xff, 0x71, 0x73] as const;
 const version = 1;
 const kinds = { plain: 1, open: 2, close: 3, command: 4, once: 5 } as const;
 const headBytes = magic.length + 2;
-
-/** The longest key of a command that is applied once, in bytes. The shortest has one byte. */
-export const onceKeyBytesMax = 64;
 
 /** A command of the inner machine that belongs to a session. */
 export interface CommandOfSession {

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { exactlyOnce } from "./exactly-once.ts";
 import { encodeSessionCommand, type SessionCommand } from "./command.ts";
 import { decodeSessionResult } from "./result.ts";
-import { resultBytesMax, resultOverheadBytes, sessionResultBytesMax } from "./table.ts";
+import { resultBytesMax, resultOverheadBytes, sessionResultBytesMax } from "./limits.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
 /** Remembers every command, as text. The result repeats the command as often as its first byte says. */

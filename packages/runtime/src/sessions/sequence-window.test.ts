@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { SequenceWindow } from "./sequence-window.ts";
-import { sessionResultCountMax } from "./table.ts";
+import { sessionResultCountMax } from "./limits.ts";
 
 test("the floor is the least number that has not ended", () => {
   const window = new SequenceWindow();

@@ -1,4 +1,4 @@
-import { sessionResultCountMax } from "./table.ts";
+import { sessionResultCountMax } from "./limits.ts";
 
 /**
  * Numbers the commands of one session and tracks the floor: all commands below it have ended. No number is

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { onceKeyBytesMax } from "./command.ts";
+import { onceKeyBytesMax } from "./limits.ts";
 import type { KeptResult, SessionName, SessionsView, SessionView } from "./table.ts";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";
 

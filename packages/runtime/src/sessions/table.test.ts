@@ -6,8 +6,8 @@ import {
   sessionCountMax,
   sessionResultBytesMax,
   sessionResultCountMax,
-  SessionTable,
-} from "./table.ts";
+} from "./limits.ts";
+import { SessionTable } from "./table.ts";
 
 const ok = Uint8Array.of(1);
 

@@ -1,29 +1,16 @@
 import { assert, type LogIndex } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { CommandOfSession, CommandOnce } from "./command.ts";
+import {
+  resultBytesMax,
+  resultOverheadBytes,
+  sessionCountMax,
+  sessionResultBytesMax,
+  sessionResultCountMax,
+} from "./limits.ts";
 import type { SessionResult } from "./result.ts";
 import { sessionTraces } from "./traces.ts";
 import { UseOrder } from "./use-order.ts";
-
-// These limits must be the same on every replica, since what they forget is part of the replicated state. So
-// they belong to the format, and are not options.
-
-/** How many sessions are remembered, including keys. Beyond that, the least recently used is forgotten. */
-export const sessionCountMax = 65_536;
-
-/** How many results are kept per session. Beyond that, the one with the lowest number is forgotten. */
-export const sessionResultCountMax = 1024;
-
-/**
- * How many bytes of results are kept per session. Beyond that, those with the lowest numbers are forgotten.
- */
-export const sessionResultBytesMax: number = 1024 * 1024;
-
-/** How many bytes of results are kept in total. Beyond that, the least recently used session is forgotten. */
-export const resultBytesMax: number = 64 * 1024 * 1024;
-
-/** What a kept result counts in addition to its own bytes. */
-export const resultOverheadBytes = 128;
 
 /** Identifies a session: the index at which it was opened, or the key of a command that is applied once. */
 export type SessionName = LogIndex | string;

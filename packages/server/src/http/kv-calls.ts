@@ -1,5 +1,4 @@
 import { ApiError } from "@quorate/client";
-import { encodeOnce } from "@quorate/client/internal";
 import { type LogIndex, none } from "@quorate/core";
 import { type CallOptions, decodeSessionResult, type Replica } from "@quorate/runtime";
 import {
@@ -15,6 +14,7 @@ import {
 } from "@quorate/store";
 import { errorAnswer, jsonAnswer, marked, type WholeAnswer } from "./answer.ts";
 import { type Conditions, entityTagOf, isMet } from "./conditions.ts";
+import { encodeOnce } from "./own-writes.ts";
 
 /** A replica of the key-value store. */
 export type KvReplica = Replica<KvQuery, KvAnswer>;

@@ -1,11 +1,11 @@
 import { ApiError } from "@quorate/client";
-import { JsonFields, stampNow } from "@quorate/client/internal";
+import { JsonFields } from "@quorate/client/internal";
 import type { LogIndex } from "@quorate/core";
 import { type CallOptions, decodeSessionResult, encodeSessionCommand } from "@quorate/runtime";
 import { checkCaller } from "@quorate/store";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { KvReplica } from "./kv-calls.ts";
-import { checkSeal, sealOf } from "./own-writes.ts";
+import { checkSeal, sealOf, stampNow } from "./own-writes.ts";
 import type { Asker } from "./users.ts";
 
 /** The default time for which a session is remembered after its last use, in milliseconds. */
