@@ -1,0 +1,63 @@
+import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { freePorts } from "@quorate/node";
+import { transformSync } from "rolldown/utils";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { type Child, startProgram, temporaryDirectory, until } from "../../node/test/processes.ts";
+
+const root = resolve(import.meta.dirname, "../../..");
+const readme = await readFile(join(root, "README.md"), "utf8");
+const programs = [...readme.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code = ""]) => code);
+const [job = "", store = "", typed = "", core = ""] = programs;
+
+/** Saves `code` in a project of its own, with free ports and its data there. Resolves with its path. */
+async function saved(code: string): Promise<string> {
+  const folder = await temporaryDirectory();
+  await mkdir(join(folder, "node_modules"));
+  await symlink(root, join(folder, "node_modules/quorate"), "junction");
+  const ports = [...(await freePorts(3))];
+  const path = join(folder, "program.mjs");
+  const moved = code.replaceAll(/(?<=127\.0\.0\.1:)\d+/g, () => String(ports.pop()));
+  await writeFile(path, `process.chdir(${JSON.stringify(folder)});\n${moved}`);
+  return path;
+}
+
+function said(child: Child, text: string): Promise<void> {
+  return until(`a program says "${text}"`, () => child.output().includes(text));
+}
+
+test("the README has no other programs than those that are run here", () => {
+  expect(programs).toHaveLength(4);
+});
+
+test("the job of the README waits for a second process, and then reports", async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("QUORATE_CLUSTER", (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join());
+  const path = await saved(job);
+  const first = startProgram(path);
+  expect(await first.firstLine).toMatch(/^waiting for a quorum/);
+  const second = startProgram(path);
+  await until("one reports", () => /^report for \d/m.test(first.output() + second.output()));
+});
+
+test("the store of the README waits for a second process, and counts both starts", async () => {
+  const path = await saved(store);
+  const first = startProgram(path, ["1"]);
+  expect(await first.firstLine).toMatch(/^waiting for a quorum/);
+  const both = [first, startProgram(path, ["2"])];
+  await Promise.all(both.map((child) => said(child, "start number")));
+  const numbers = both.map((child) => /start number (\d+)/.exec(child.output())?.[1]);
+  expect(new Set(numbers)).toEqual(new Set(["1", "2"]));
+});
+
+test("the typed state of the README says what is left, and ends", async () => {
+  const child = startProgram(await saved(transformSync("stock.ts", typed).code));
+  expect(await child.firstLine).toBe("98 left");
+  expect(await child.exit).toBe(0);
+});
+
+test("each RaftNode of the README applies the command", async () => {
+  const child = startProgram(await saved(core));
+  for (const id of [1, 2, 3]) await said(child, `${id} applies 42\n`);
+  expect(await child.exit).toBe(0);
+});
