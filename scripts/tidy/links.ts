@@ -9,14 +9,15 @@ export function linksResolve(
   exists: (path: string) => boolean = (path) => existsSync(join(root, path)),
 ): readonly Finding[] {
   const pages = files.filter(({ path }) => path.endsWith(".md"));
-  const anchors = new Map(pages.map(({ path, text }) => [path, anchorsIn(text)]));
+  const byPage = new Map(pages.map(({ path, text }) => [path, headingsIn(text)]));
   const problemWith = (from: string, target: string): string | undefined => {
     const [file = "", anchor] = target.split("#");
     const path = file === "" ? from : posix.join(posix.dirname(from), file);
     if (file.startsWith("/") || path.startsWith("../")) return "leaves the repository";
-    const headings = anchors.get(path);
+    const headings = byPage.get(path);
     if (headings === undefined && !exists(path)) return "leads to no file";
-    return anchor === undefined || headings?.has(anchor) ? undefined : "leads to no heading";
+    if (anchor === undefined || headings?.some((one) => one.anchor === anchor)) return undefined;
+    return "leads to no heading";
   };
   return pages.flatMap(({ path, text }) =>
     linksIn(text).flatMap(({ line, target }) => {
@@ -30,7 +31,8 @@ export function linksResolve(
 /** Finds `[text](target)`, `[name]: target`, and `href` and `src` of HTML. */
 const link = /\]\(([^)\s]+)[^)]*\)|^\[[^\]^]+\]: +(\S+)|<\w[^>]* (?:href|src)="([^"]+)"/g;
 
-function linksIn(text: string): readonly { line: number; target: string }[] {
+/** The relative links of a page, with their lines. */
+export function linksIn(text: string): readonly { line: number; target: string }[] {
   return proseOf(text).flatMap((prose, index) =>
     [...prose.replace(/(`+).*?\1/g, "code").matchAll(link)]
       .map((found) => ({ line: index + 1, target: found[1] ?? found[2] ?? found[3] ?? "" }))
@@ -38,21 +40,30 @@ function linksIn(text: string): readonly { line: number; target: string }[] {
   );
 }
 
-/** The anchors that GitHub gives to the headings of a page. */
-function anchorsIn(text: string): ReadonlySet<string> {
+/** A heading of a page. */
+export interface Heading {
+  /** Of its line, counted from 0. */
+  readonly index: number;
+  readonly title: string;
+  /** As GitHub makes it. */
+  readonly anchor: string;
+}
+
+/** The headings of a page, in order. */
+export function headingsIn(text: string): readonly Heading[] {
   const anchors = new Set<string>();
-  for (const line of proseOf(text)) {
-    const [, heading] = /^#{1,6} +(.*\S)/.exec(line) ?? [];
-    if (heading === undefined) continue;
-    const first = heading
+  return proseOf(text).flatMap((line, index) => {
+    const [, title] = /^#{1,6} +(.*\S)/.exec(line) ?? [];
+    if (title === undefined) return [];
+    const first = title
       .toLowerCase()
       .replace(/\]\([^)]*\)|[^\p{L}\p{N} _-]/gu, "")
       .replaceAll(" ", "-");
     let anchor = first;
     for (let count = 1; anchors.has(anchor); count++) anchor = `${first}-${count}`;
     anchors.add(anchor);
-  }
-  return anchors;
+    return [{ index, title, anchor }];
+  });
 }
 
 /** The lines of a page, with blocks of code and comments emptied. */
