@@ -1,3 +1,4 @@
+import { durationMsOf } from "@quorate/etcd/internal";
 import { CommandError } from "../shell/exit-status.ts";
 import { type FlagName, refusedFlags } from "./flags.ts";
 import { unusable } from "./given.ts";
@@ -55,27 +56,11 @@ export class Values {
   duration(name: FlagName, bareMs: number): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    let ms = 0;
-    const rest = text.replaceAll(term, (_, count: string, unit: string) => {
-      ms += Number(count) * (unitsMs[unit] ?? 0);
-      return "";
-    });
-    if (/^\d+$/.test(text)) ms = Number(text) * bareMs;
-    else if (rest !== "") throw invalid(name, text, "a time such as 90s or 1h30m");
+    const ms = /^\d+$/.test(text) ? Number(text) * bareMs : durationMsOf(text);
+    if (ms === undefined) throw invalid(name, text, "a time such as 90s or 1h30m");
     return Math.min(Math.ceil(ms), Number.MAX_SAFE_INTEGER);
   }
 }
-
-const term = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/gy;
-const unitsMs: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
 
 function truthOf(name: string, text: string): boolean {
   if (/^(1|t|true)$/i.test(text)) return true;

@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { durationMsOf } from "../api/duration.ts";
 import type { EtcdAuthOptions } from "../api/options.ts";
 
 /** How to sign and check JSON Web Tokens. */
@@ -53,15 +54,12 @@ export function parseTokenKind(text: string): JwtSettings | undefined {
   return { method, privateKeyFile, publicKeyFile, ttlMs: millisecondsIn(ttl) };
 }
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+/** The lifetime of a token is given in units from milliseconds up, and in numbers that stay exact. */
+const ttlPattern = /^(\d{1,9}(\.\d{1,9})?(ms|s|m|h))+$/;
 
 function millisecondsIn(ttl: string): number {
-  let total = 0;
-  const rest = ttl.replaceAll(/(\d{1,9}(?:\.\d{1,9})?)(ms|s|m|h)/gy, (_, count, unit: string) => {
-    total += Number(count) * (unitsMs[unit] ?? 0);
-    return "";
-  });
-  if (rest === "" && total > 0) return total;
+  const ms = durationMsOf(ttl) ?? 0;
+  if (ms > 0 && ttlPattern.test(ttl)) return ms;
   throw invalid(`the ttl of jwt is "${ttl}", must be a time such as 90s or 1h30m`);
 }
 
