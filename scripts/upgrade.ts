@@ -5,7 +5,7 @@ import { outputOf, runTool } from "./child.ts";
 import { root } from "./tree.ts";
 import { packedProgram } from "./upgrade/program.ts";
 
-const tests = join(root, "packages/server/test");
+const tests = join(root, "packages/cli/test");
 
 /**
  * `npm run upgrade -- REVISION [--keep]`: packs the command of an earlier revision into one file, and runs
