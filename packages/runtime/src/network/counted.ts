@@ -1,10 +1,9 @@
 import { at, type NodeId } from "@quorate/core";
-import type { UsedCertificate } from "../api/certificate.ts";
-import type { Origin } from "@quorate/wire";
-import type { Network, Peer, Receiver } from "../api/ports.ts";
+import type { Network, Receiver } from "../api/ports.ts";
+import { WrappedNetwork } from "./wrapped.ts";
 
 /** A network that counts what passes through it. */
-export class CountedNetwork implements Network {
+export class CountedNetwork extends WrappedNetwork {
   /** Since the start. Frames that were dropped are not counted as sent. */
   readonly sent: { frames: number; bytes: number; droppedFrames: number } = {
     frames: 0,
@@ -16,6 +15,7 @@ export class CountedNetwork implements Network {
   readonly #network: Network;
 
   constructor(network: Network) {
+    super(network);
     this.#network = network;
   }
 
@@ -47,37 +47,5 @@ export class CountedNetwork implements Network {
     sent.frames++;
     for (let offset = 0; offset < chunks.length; offset++) sent.bytes += at(chunks, offset).length;
     return true;
-  }
-
-  answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
-    return this.#network.answers?.(peer, timeoutMs) ?? Promise.resolve(true);
-  }
-
-  queuedBytes(peer: NodeId): number {
-    return this.#network.queuedBytes?.(peer) ?? 0;
-  }
-
-  certificates(): readonly UsedCertificate[] {
-    return this.#network.certificates?.() ?? [];
-  }
-
-  isNarrow(peer: NodeId): boolean {
-    return this.#network.isNarrow?.(peer) ?? false;
-  }
-
-  setPeers(peers: readonly Peer[]): void {
-    this.#network.setPeers(peers);
-  }
-
-  setRemoved(ids: readonly NodeId[]): void {
-    this.#network.setRemoved(ids);
-  }
-
-  setOrigin(origin: Origin): void {
-    this.#network.setOrigin?.(origin);
-  }
-
-  close(): Promise<void> {
-    return this.#network.close();
   }
 }

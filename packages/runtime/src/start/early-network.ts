@@ -1,15 +1,15 @@
 import { assert, type NodeId } from "@quorate/core";
-import type { Frame, Origin } from "@quorate/wire";
-import type { UsedCertificate } from "../api/certificate.ts";
+import type { Frame } from "@quorate/wire";
 import { newsCountMax } from "../members/recorder.ts";
-import type { Introduction, Network, Peer, Receiver } from "../api/ports.ts";
+import type { Introduction, Network, Receiver } from "../api/ports.ts";
+import { WrappedNetwork } from "../network/wrapped.ts";
 
 /**
  * A network that is opened before the replica exists, to make requests that are necessary before it can
  * start. When the replica opens it in turn, the replica takes over, and is told which nodes are connected
  * and which were seen.
  */
-export class EarlyNetwork implements Network {
+export class EarlyNetwork extends WrappedNetwork {
   readonly #network: Network;
   #receiver: Receiver;
   readonly #connected = new Map<NodeId, Uint8Array | undefined>();
@@ -23,6 +23,7 @@ export class EarlyNetwork implements Network {
 
   /** `receiver` is told everything until the replica takes over. */
   constructor(network: Network, receiver: Receiver) {
+    super(network);
     this.#network = network;
     this.#receiver = receiver;
   }
@@ -68,38 +69,6 @@ export class EarlyNetwork implements Network {
 
   send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
     return this.#network.send(to, chunks);
-  }
-
-  answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
-    return this.#network.answers?.(peer, timeoutMs) ?? Promise.resolve(true);
-  }
-
-  queuedBytes(peer: NodeId): number {
-    return this.#network.queuedBytes?.(peer) ?? 0;
-  }
-
-  certificates(): readonly UsedCertificate[] {
-    return this.#network.certificates?.() ?? [];
-  }
-
-  isNarrow(peer: NodeId): boolean {
-    return this.#network.isNarrow?.(peer) ?? false;
-  }
-
-  setPeers(peers: readonly Peer[]): void {
-    this.#network.setPeers(peers);
-  }
-
-  setRemoved(ids: readonly NodeId[]): void {
-    this.#network.setRemoved(ids);
-  }
-
-  setOrigin(origin: Origin): void {
-    this.#network.setOrigin?.(origin);
-  }
-
-  close(): Promise<void> {
-    return this.#network.close();
   }
 
   #remember(node: Introduction): void {

@@ -1,0 +1,49 @@
+import type { NodeId } from "@quorate/core";
+import type { Origin } from "@quorate/wire";
+import type { UsedCertificate } from "../api/certificate.ts";
+import type { Network, Peer, Receiver } from "../api/ports.ts";
+
+/** A network around another. It passes on all but opening and sending, with defaults for what is optional. */
+export abstract class WrappedNetwork implements Network {
+  readonly #network: Network;
+
+  constructor(network: Network) {
+    this.#network = network;
+  }
+
+  abstract open(receiver: Receiver, incarnation?: Uint8Array): Promise<void>;
+
+  abstract send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
+
+  answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
+    return this.#network.answers?.(peer, timeoutMs) ?? Promise.resolve(true);
+  }
+
+  queuedBytes(peer: NodeId): number {
+    return this.#network.queuedBytes?.(peer) ?? 0;
+  }
+
+  certificates(): readonly UsedCertificate[] {
+    return this.#network.certificates?.() ?? [];
+  }
+
+  isNarrow(peer: NodeId): boolean {
+    return this.#network.isNarrow?.(peer) ?? false;
+  }
+
+  setPeers(peers: readonly Peer[]): void {
+    this.#network.setPeers(peers);
+  }
+
+  setRemoved(ids: readonly NodeId[]): void {
+    this.#network.setRemoved(ids);
+  }
+
+  setOrigin(origin: Origin): void {
+    this.#network.setOrigin?.(origin);
+  }
+
+  close(): Promise<void> {
+    return this.#network.close();
+  }
+}
