@@ -86,9 +86,9 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: receiver,
-        find: "if (isSameId(incoming.reception.metadata.id, offer.snapshotId)) {",
+        find: "if (sameBytes(incoming.reception.metadata.id, offer.snapshotId)) {",
         replace:
-          "if (isSameId(incoming.reception.metadata.id.slice(16), offer.snapshotId.slice(16))) {",
+          "if (sameBytes(incoming.reception.metadata.id.slice(16), offer.snapshotId.slice(16))) {",
       },
     ],
     why: "The beginning of one snapshot is gone on with by the rest of another.",

@@ -13,7 +13,7 @@ export interface Row {
  * above, and what must happen after any of them is done by their parent, `raft-node.ts`.
  */
 export const coreRows: readonly Row[] = [
-  { name: "ground", files: ["ids.ts", "assert.ts"] },
+  { name: "ground", files: ["ids.ts", "assert.ts", "bytes.ts"] },
   {
     name: "values",
     files: ["errors.ts", "entry.ts", "hard-state.ts", "inflights.ts", "random.ts", "quorum.ts"],
@@ -49,5 +49,5 @@ export const coreRows: readonly Row[] = [
   },
   { name: "a state as a value", files: ["image.ts"] },
   { name: "node", files: ["raft-node.ts"] },
-  { name: "front door", files: ["index.ts"] },
+  { name: "front door", files: ["index.ts", "internal.ts"] },
 ];

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connectStore } from "@quorate/client";
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
+import { hasCode } from "@quorate/core/internal";
 import { parseAddress, type RefusedConnection } from "@quorate/node";
 import { parseTokens } from "@quorate/server/internal";
 import { contentOf, planOf, type Seat, type StorePlan } from "./environment.ts";
@@ -24,7 +25,7 @@ export async function defaultStore(): Promise<Store> {
     try {
       return await tryDefaultStore();
     } catch (error) {
-      if (!isLocked(error) || performance.now() > endMs) throw error;
+      if (!hasCode(error, "locked") || performance.now() > endMs) throw error;
     }
   }
 }
@@ -51,11 +52,6 @@ export function tryDefaultStore(): Promise<Store> {
   return opening;
 }
 
-/** Whether `error` says that another process has the directory. */
-export function isLocked(error: unknown): boolean {
-  return error instanceof RaftError && error.code === "locked";
-}
-
 async function open(plan: StorePlan): Promise<Store> {
   const { tokenFile } = plan;
   if ("client" in plan) {
@@ -68,7 +64,7 @@ async function open(plan: StorePlan): Promise<Store> {
     try {
       return await served(await take(seat), seat, tokenFile);
     } catch (error) {
-      if (!isLocked(error)) throw error;
+      if (!hasCode(error, "locked")) throw error;
     }
   }
   const directories = plan.seats.map(({ options }) => options.dataDir).join(", ");

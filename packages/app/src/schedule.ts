@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Job, type JobOptions, jobSettingsOf, type JobWork } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
+import { hasCode } from "@quorate/core/internal";
 import { jobPlatform } from "@quorate/node";
-import { isLocked, tryDefaultStore } from "./default-store.ts";
+import { tryDefaultStore } from "./default-store.ts";
 
 const names = new Set<string>();
 
@@ -35,9 +36,9 @@ export function schedule(cron: string, name: string, work: JobWork, options: Job
       } catch (error) {
         if (error instanceof RaftError && error.code === "closed") break;
         // A process too many stands by, which is in order.
-        if (!isLocked(error) && String(error) !== reported) report(error);
+        if (!hasCode(error, "locked") && String(error) !== reported) report(error);
         reported = String(error);
-        await sleep(isLocked(error) ? 500 : 5000, undefined, { signal }).catch(() => {});
+        await sleep(hasCode(error, "locked") ? 500 : 5000, undefined, { signal }).catch(() => {});
       }
     }
     return undefined;

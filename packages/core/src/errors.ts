@@ -217,3 +217,18 @@ export class RaftError extends Error {
     return this.message.slice(this.code.length + 2);
   }
 }
+
+/** Whether `error` is a `RaftError` with `code`. */
+export function hasCode(error: unknown, code: ErrorCode): boolean {
+  return error instanceof RaftError && error.code === code;
+}
+
+/** Whether `error` says that there is no space on the disk, which may pass. */
+export function isDiskFull(error: unknown): error is RaftError {
+  return hasCode(error, "disk_full");
+}
+
+/** The message of whatever was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

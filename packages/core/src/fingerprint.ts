@@ -1,4 +1,5 @@
 import { unreachable } from "./assert.ts";
+import { hexOf } from "./bytes.ts";
 import type { ConfState } from "./conf-state.ts";
 import type { Entry, EntryId, EntryKind } from "./entry.ts";
 import type { HardState } from "./hard-state.ts";
@@ -57,7 +58,7 @@ export function fingerprintOf(
   options: FingerprintOptions = {},
 ): string {
   const name = namer(options);
-  const data = options.commandsByLength === true ? lengthOrHex : hex;
+  const data = options.commandsByLength === true ? lengthOrHex : hexOf;
   const { id, term, vote, log, outbox } = state;
   return [
     `${name(id)} ${confText(state.confState, name)} ${state.confIndex}`,
@@ -79,7 +80,7 @@ export function fingerprintOf(
 
 /** One message as a line that leaves nothing out, so that only equal messages have equal lines. */
 export function fingerprintMessage(message: Message, nameOf?: (id: NodeId) => NodeId): string {
-  return messageText(message, namer(nameOf === undefined ? {} : { nameOf }), hex);
+  return messageText(message, namer(nameOf === undefined ? {} : { nameOf }), hexOf);
 }
 
 type Namer = (id: NodeId) => NodeId;
@@ -308,17 +309,11 @@ function pair({ term, index }: EntryId): string {
 
 /** Bytes of other implementations, if there are any. */
 function contextText(context: Uint8Array | undefined): string {
-  return context === undefined ? "" : `=${hex(context)}`;
+  return context === undefined ? "" : `=${hexOf(context)}`;
 }
 
 function lengthOrHex(data: Uint8Array, kind: EntryKind): string {
-  return kind === "command" ? `${data.length}` : hex(data);
-}
-
-function hex(data: Uint8Array): string {
-  let text = "";
-  for (const byte of data) text += byte.toString(16).padStart(2, "0");
-  return text;
+  return kind === "command" ? `${data.length}` : hexOf(data);
 }
 
 function ascending(a: number, b: number): number {

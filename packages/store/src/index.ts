@@ -25,7 +25,6 @@ export {
   checkFields,
   checkInteger,
   type Fields,
-  hasCode,
   invalid,
   readFields,
   writeFields,

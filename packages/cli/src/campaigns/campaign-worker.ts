@@ -1,6 +1,7 @@
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
+import { messageOf } from "@quorate/core/internal";
 import { type RunReport, runSeed, shrinkSeed } from "./level.ts";
 import type { Subject } from "./settings.ts";
 
@@ -56,7 +57,7 @@ async function work(task: WorkerTask, tell: (news: WorkerNews) => void): Promise
         news.coverage.set(kind, (news.coverage.get(kind) ?? 0) + count);
       }
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       news.failures.push({ seed, message });
       // What follows takes a long time.
       tellAll();

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/core/internal";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 
 /** Does `work` with the file at `path`. Errors of the system become usage errors that name the file. */
@@ -5,7 +6,6 @@ export function onFile<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new CommandError(`${path}: ${reason}`, exitStatus.usage);
+    throw new CommandError(`${path}: ${messageOf(error)}`, exitStatus.usage);
   }
 }

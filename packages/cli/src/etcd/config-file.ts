@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { decodeText } from "@quorate/client/internal";
+import { messageOf } from "@quorate/core/internal";
 import { parseDocument } from "yaml";
 import { kindOf, presentName } from "./flags.ts";
 import { type Given, unusable } from "./given.ts";
@@ -13,8 +14,7 @@ export function withConfigFile(flags: ReadonlyMap<string, string>, path: string)
   try {
     bytes = readFileSync(path);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw unusable(`cannot read the configuration file ${path}: ${reason}`);
+    throw unusable(`cannot read the configuration file ${path}: ${messageOf(error)}`);
   }
   const { values, unknown } = parseConfig(bytes, path);
   const own = [...flags].filter(([name]) => name === "import" || name === "http");

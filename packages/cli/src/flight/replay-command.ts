@@ -5,6 +5,7 @@ import { RaftError } from "@quorate/core";
 import { FlightReplay, type FlightStep } from "@quorate/runtime";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
+import { print } from "../shell/output.ts";
 
 /** The settings of `replay`. */
 export interface ReplaySettings {
@@ -169,8 +170,4 @@ function goTo(replay: FlightReplay, position: number): true {
   if (position === 0) print("0 the beginning");
   else showNext(replay);
   return true;
-}
-
-function print(text: string): void {
-  process.stdout.write(`${text}\n`);
 }

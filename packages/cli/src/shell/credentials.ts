@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { ApiError, type ClientCredentials, type ClientUser } from "@quorate/client";
 import { checkToken, decodeText, loginHeader, UsableTls, userIn } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import { parseTokens } from "@quorate/server/internal";
 import { type Command, Option } from "commander";
 import { CommandError } from "./exit-status.ts";
@@ -91,7 +92,6 @@ function read(path: string | undefined): Buffer | undefined {
   try {
     return readFileSync(path);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new CommandError(`cannot read ${path}: ${reason}`);
+    throw new CommandError(`cannot read ${path}: ${messageOf(error)}`);
   }
 }

@@ -1,5 +1,6 @@
 import { parseEndpoint } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { addCredentials, type CredentialSettings } from "./credentials.ts";
 import { clusterHelp } from "./help.ts";
@@ -84,7 +85,7 @@ export function checked<T>(parse: (text: string) => T): (text: string) => T {
       return parse(text);
     } catch (error) {
       if (error instanceof RaftError) throw new InvalidArgumentError(error.reason);
-      throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
+      throw new InvalidArgumentError(messageOf(error));
     }
   };
 }

@@ -43,3 +43,8 @@ export function writeOutput(data: string | Uint8Array): Promise<boolean> {
     });
   });
 }
+
+/** Writes a short text and a line end to standard output. */
+export function print(text: string): void {
+  process.stdout.write(`${text}\n`);
+}

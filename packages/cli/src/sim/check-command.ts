@@ -3,6 +3,7 @@ import process from "node:process";
 import type { Readable } from "node:stream";
 import { TextDecoder } from "node:util";
 import { encodingOf } from "@quorate/client/internal";
+import { messageOf } from "@quorate/core/internal";
 import {
   checkHistoryText,
   describeReport,
@@ -63,7 +64,7 @@ async function readText(path: string): Promise<string> {
     return text + (decoder?.decode() ?? "");
   } catch (error) {
     if (error instanceof CommandError) throw error;
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw new CommandError(
       isEncoding(error) ? `${path}: is neither UTF-8 nor UTF-16` : `cannot read ${path}: ${why}`,
     );

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { decodeText } from "@quorate/client/internal";
+import { messageOf } from "@quorate/core/internal";
 import { ScenarioError } from "@quorate/sim";
 import { runCampaign, type Tally } from "../campaigns/campaign.ts";
 import { FailureList, isSameRun } from "../campaigns/failure-list.ts";
@@ -19,6 +20,7 @@ import type { SimSettings, Subject } from "../campaigns/settings.ts";
 import { TraceFiles } from "../campaigns/trace-files.ts";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
+import { print } from "../shell/output.ts";
 
 /** Runs one seed, a scenario, or a campaign, and reports the result. */
 export async function simCommand(settings: SimSettings): Promise<number> {
@@ -210,12 +212,4 @@ class Progress {
 
 function rate(count: number, per: number): string {
   return Math.round(count / Math.max(per, 1e-9)).toLocaleString("en");
-}
-
-function print(text: string): void {
-  process.stdout.write(`${text}\n`);
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

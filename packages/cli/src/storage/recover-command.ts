@@ -14,6 +14,7 @@ import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { recoverHelp } from "../shell/help.ts";
 import { useNativeCrc32c } from "../shell/native-crc32c.ts";
 import { checked, integer } from "../shell/options.ts";
+import { print } from "../shell/output.ts";
 import { dataDirJson } from "./log-text.ts";
 import { renderNextSteps, renderPlan, renderSurvivor, rule } from "./recovery-text.ts";
 
@@ -158,8 +159,4 @@ function parseOther(text: string): SurvivorElsewhere {
     return { term: Number(term), index: Number(index) };
   });
   return { id: parseNodeId(id), trail, isDamaged: damaged !== undefined };
-}
-
-function print(text: string): void {
-  process.stdout.write(`${text}\n`);
 }

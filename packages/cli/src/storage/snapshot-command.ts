@@ -17,6 +17,7 @@ import { describeConfState, describeOrigin } from "../group/member-command.ts";
 import { formatCluster } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
+import { print } from "../shell/output.ts";
 
 /** The settings of `snapshot restore`. */
 export interface RestoreSettings {
@@ -225,8 +226,4 @@ async function refuseExisting(path: string): Promise<void> {
     () => false,
   );
   if (exists) throw new CommandError(`${path} already exists; give another name`);
-}
-
-function print(text: string): void {
-  process.stdout.write(`${text}\n`);
 }

@@ -1,6 +1,7 @@
 import { validateHeaderValue } from "node:http";
 import { createSecureContext } from "node:tls";
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import { certificatesOf, type Pem, privateKeyOf } from "@quorate/node";
 import { ApiError } from "../api/error.ts";
 import type { ClientUser } from "../api/user.ts";
@@ -83,8 +84,7 @@ export class UsableTls implements ClientTls {
     try {
       if (cert !== undefined) createSecureContext({ cert, key });
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      throw invalid(`the certificate cannot be used with its key: ${reason}`, cause);
+      throw invalid(`the certificate cannot be used with its key: ${messageOf(cause)}`, cause);
     }
   }
 }

@@ -1,15 +1,15 @@
 import { assert, RaftError } from "@quorate/core";
-import {
-  type Aborter,
-  type Bytes,
-  type ByteString,
-  type Comparison,
-  type Connection,
-  hasCode,
-  type Operation,
-  type OperationResult,
-  type PlatformSignal,
-  type Revision,
+import { hasCode } from "@quorate/core/internal";
+import type {
+  Aborter,
+  Bytes,
+  ByteString,
+  Comparison,
+  Connection,
+  Operation,
+  OperationResult,
+  PlatformSignal,
+  Revision,
 } from "@quorate/store";
 import type { SharedLease } from "./shared-leases.ts";
 import {

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/core/internal";
 import type { Edit, Moment, Origin, Outline, Run } from "./run.ts";
 
 /** What the page asks of the worker that holds its run. Each request gets one reply. */
@@ -48,7 +49,7 @@ export class Session {
       this.#outline = outline;
       return { moment, outline: isNew ? outline : undefined };
     } catch (error) {
-      return { error: error instanceof Error ? error.message : String(error) };
+      return { error: messageOf(error) };
     }
   }
 

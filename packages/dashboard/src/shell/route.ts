@@ -1,4 +1,5 @@
 import { type Signal, signal } from "@preact/signals";
+import { messageOf } from "@quorate/core/internal";
 import type { Place } from "../player/player.ts";
 import type { Origin } from "../runs/run.ts";
 import { placeOf } from "./address.ts";
@@ -47,7 +48,7 @@ export class Router {
   async #show(find: () => Promise<Route>): Promise<void> {
     const turn = ++this.#turn;
     const route = await find().catch((error: unknown): Route => {
-      return { kind: "unopened", error: error instanceof Error ? error.message : String(error) };
+      return { kind: "unopened", error: messageOf(error) };
     });
     if (turn === this.#turn) this.route.value = route;
   }

@@ -1,4 +1,5 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import { AccessError, type AccessFlaw } from "@quorate/store";
 import { Code, EtcdError, etcdError, type EtcdErrorName } from "./errors.ts";
 
@@ -59,7 +60,7 @@ export function statusOf(thrown: unknown): EtcdError {
   if (thrown instanceof EtcdError) return thrown;
   if (thrown instanceof AccessError) return etcdError(byFlaw[thrown.flaw]);
   if (!(thrown instanceof RaftError)) {
-    return new EtcdError(Code.internal, thrown instanceof Error ? thrown.message : String(thrown));
+    return new EtcdError(Code.internal, messageOf(thrown));
   }
   const name = byCode[thrown.code];
   if (name !== undefined) return etcdError(name);

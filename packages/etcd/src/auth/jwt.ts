@@ -1,6 +1,7 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import { errors, jwtVerify, SignJWT } from "jose";
 import { Code, EtcdError } from "../api/errors.ts";
 import type { JwtSettings } from "./options.ts";
@@ -76,7 +77,7 @@ export async function openJwts(settings: JwtSettings): Promise<Jwts> {
     });
     return new Jwts(settings, signing, checking);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const message = `the keys for jwt with ${method} cannot be used: ${reason}`;
     throw new RaftError("invalid_options", message, { cause });
   }

@@ -6,6 +6,7 @@ import {
   type Message,
   toJson,
 } from "@bufbuild/protobuf";
+import { messageOf } from "@quorate/core/internal";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { Notation } from "../calls/long-answer.ts";
 import { type Answer, fieldCountMax } from "../calls/methods.ts";
@@ -83,7 +84,7 @@ export function parseRequest(schema: DescMessage, json: string): Message {
     );
     return fromJsonString(schema, exact, { ignoreUnknownFields: true });
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw new EtcdError(Code.invalidArgument, reason.slice(0, 1024));
   }
 }

@@ -7,6 +7,7 @@ import {
   ScalarType,
 } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { messageOf } from "@quorate/core/internal";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import { fieldCountMax } from "../calls/methods.ts";
 
@@ -90,8 +91,7 @@ export function decodeRequest(
     return { request, memoryBytes: bytes.length + fieldCount * fieldOverheadBytes };
   } catch (error) {
     if (error instanceof EtcdError) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new EtcdError(Code.internal, `grpc: error unmarshalling request: ${reason}`);
+    throw new EtcdError(Code.internal, `grpc: error unmarshalling request: ${messageOf(error)}`);
   }
 }
 

@@ -1,4 +1,5 @@
 import { hostname } from "node:os";
+import { messageOf } from "@quorate/core/internal";
 import { Cron } from "croner";
 import { RaftError, shown } from "@quorate/core";
 import type { JobPlatform } from "@quorate/store";
@@ -22,7 +23,7 @@ function slotsOf(cron: string, timezone: string): ReturnType<JobPlatform["slotsO
     if (slots.nextRun(new Date(0)) === null) throw new Error("there is no such day");
     return (time) => slots.nextRun(new Date(time))?.getTime();
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const message = `cannot schedule ${shown(cron)} in the time zone ${shown(timezone)}: ${reason}`;
     throw new RaftError("invalid_argument", message, { cause });
   }

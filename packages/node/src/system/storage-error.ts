@@ -1,5 +1,6 @@
 import { constants } from "node:os";
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 
 /** The code of an error of the operating system, such as `ENOENT`; empty for any other error. */
 export function systemCode(error: unknown): string {
@@ -15,9 +16,8 @@ export function systemCode(error: unknown): string {
 export function storageError(doing: string, cause: unknown): RaftError {
   const code = systemCode(cause);
   const full = code === "ENOSPC" || code === "EDQUOT" || isUnnamedQuotaError(cause);
-  return new RaftError(full ? "disk_full" : "storage_failed", `cannot ${doing}: ${reason(cause)}`, {
-    cause,
-  });
+  const message = `cannot ${doing}: ${messageOf(cause)}`;
+  return new RaftError(full ? "disk_full" : "storage_failed", message, { cause });
 }
 
 /**
@@ -25,14 +25,10 @@ export function storageError(doing: string, cause: unknown): RaftError {
  * dropped the pages that it could not write, and freeing space does not bring them back.
  */
 export function syncError(path: string, cause: unknown): RaftError {
-  return new RaftError("storage_failed", `cannot sync ${path}: ${reason(cause)}`, { cause });
+  return new RaftError("storage_failed", `cannot sync ${path}: ${messageOf(cause)}`, { cause });
 }
 
 /** Node.js has no name for `EDQUOT`: its code is "Unknown system error" and the number. */
 function isUnnamedQuotaError(error: unknown): boolean {
   return error instanceof Error && "errno" in error && error.errno === -constants.errno.EDQUOT;
-}
-
-function reason(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 
 /** A value that is read from files which may change while the process runs. */
 export interface WatchedFilesOptions<Value> {
@@ -160,12 +161,11 @@ async function readBounded(path: string): Promise<Buffer> {
 }
 
 function unreadable(path: string, cause: unknown): RaftError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return new RaftError("invalid_options", `cannot read ${path}: ${reason}`, { cause });
+  return new RaftError("invalid_options", `cannot read ${path}: ${messageOf(cause)}`, { cause });
 }
 
 function asFlaw(error: unknown): RaftError {
   if (error instanceof RaftError) return error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   return new RaftError("invalid_options", reason, { cause: error });
 }

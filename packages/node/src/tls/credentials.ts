@@ -1,6 +1,7 @@
 import { constants, createPrivateKey, type X509Certificate } from "node:crypto";
 import tls from "node:tls";
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import type { UsedCertificate } from "@quorate/runtime";
 import { certificatesOf, type Pem, privateKeyOf } from "./pem.ts";
 import { WatchedFiles } from "../system/watched-files.ts";
@@ -169,7 +170,7 @@ function materialOf(
     ];
     return { options, context, certificate, used: [...new Map(used).values()] };
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw flaw(
       `the certificate of ${certificate.subject} cannot be used with this key: ${reason}`,
       error,

@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 
 /** The coded error for a failure of a disk, a state machine or a snapshot. */
 export function failureOf(
@@ -6,7 +7,7 @@ export function failureOf(
   error: unknown,
 ): RaftError {
   if (error instanceof RaftError && error.code === code) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   return new RaftError(code, message, { cause: error });
 }
 

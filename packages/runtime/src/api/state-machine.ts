@@ -116,3 +116,13 @@ export interface PinnedState {
   /** Releases the state. Called once, when nothing reads it any more. */
   release(): Promise<void>;
 }
+
+/** Whether `value` is a promise. */
+export function isPromiseLike<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return (
+    typeof value === "object" &&
+    value !== null &&
+    "then" in value &&
+    typeof value.then === "function"
+  );
+}

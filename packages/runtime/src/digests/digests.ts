@@ -7,6 +7,7 @@ import {
   type RaftNode,
   type Term,
 } from "@quorate/core";
+import { hexOf } from "@quorate/core/internal";
 import { type Disk, markDiverged } from "@quorate/wal";
 import {
   decodeDigests,
@@ -275,8 +276,4 @@ export class Digests {
 /** Whether `told` is of the same entry as `own`, so that both states should be equal. */
 function isOf(told: Told, own: StateDigest): boolean {
   return told.index === own.index && told.term === own.term;
-}
-
-function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

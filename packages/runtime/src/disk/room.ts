@@ -1,4 +1,5 @@
 import { RaftError, type Ticks } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
 import type { Append, AppendOptions, Reserve, Wal } from "@quorate/wal";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
@@ -304,8 +305,4 @@ export class DiskRoom {
     timer?.cancel();
     return hasFreed && !this.#isStopped;
   }
-}
-
-function isDiskFull(error: unknown): boolean {
-  return error instanceof RaftError && error.code === "disk_full";
 }

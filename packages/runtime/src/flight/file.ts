@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { crc32c, decodeUtf8, encodeUtf8 } from "@quorate/wire";
 import { malformed } from "./tape-reader.ts";
 
@@ -105,7 +106,7 @@ function checkHead(bytes: Uint8Array): void {
 function* readSections(
   bytes: Uint8Array,
 ): Generator<{ readonly kind: number; readonly piece: Uint8Array }, void, undefined> {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   for (let offset = headBytes; offset < bytes.length;) {
     const leftBytes = bytes.length - offset - sectionBytes;
     if (leftBytes < 0) throw malformed("a section is cut short");

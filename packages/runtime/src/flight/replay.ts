@@ -11,6 +11,7 @@ import {
   type Status,
   type Term,
 } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import { decodeFlight, failureText, type FlightFile } from "./file.ts";
 import { describeInput, type FlightInput } from "./input.ts";
 import { FlightSteps, type FlightTask } from "./steps.ts";
@@ -246,7 +247,7 @@ export class FlightReplay {
   /** Whether the node is in the state that `image` describes. */
   #isAs(image: Uint8Array): boolean {
     const own = encodeImage(this.#node.image(fromOf(image)), imageBytes);
-    return own.length === image.length && own.every((byte, offset) => byte === image[offset]);
+    return sameBytes(own, image);
   }
 
   /** A log longer than that of any real replica would use up all memory. */

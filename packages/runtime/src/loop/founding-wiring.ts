@@ -1,4 +1,5 @@
-import { assert, RaftError } from "@quorate/core";
+import { assert } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
 import type { SnapshotStore } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
@@ -34,7 +35,7 @@ export function newFounding({ node, store }: Opened, door: LoopDoor, parts: Neig
       door.wake();
     },
     onFailed: (error) => {
-      if (!isFull(error)) door.fail(failureOf("storage_failed", error));
+      if (!isDiskFull(error)) door.fail(failureOf("storage_failed", error));
     },
     resume: (work) => door.resume(work),
   });
@@ -54,13 +55,9 @@ async function replaceStart(store: SnapshotStore, members: Uint8Array): Promise<
     for await (const chunk of reader?.chunks() ?? []) await writer.write(chunk);
     await writer.commit();
   } catch (error) {
-    if (reader === undefined || !isFull(error)) throw error;
+    if (reader === undefined || !isDiskFull(error)) throw error;
   } finally {
     await reader?.close();
   }
   await store.prune();
-}
-
-function isFull(error: unknown): boolean {
-  return error instanceof RaftError && error.code === "disk_full";
 }

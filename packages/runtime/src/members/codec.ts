@@ -7,6 +7,7 @@ import {
   none,
   RaftError,
 } from "@quorate/core";
+import { joinChunks } from "@quorate/core/internal";
 import {
   decodeMembers,
   encodeMembers,
@@ -108,7 +109,7 @@ export function encodeChangeMembers({ wish, ifIndex }: ChangeMembers): Uint8Arra
     .map((member) => newMember(member.id, member.address, member.priority))
     .sort((a, b) => a.id - b.id);
   const table = encodeMembersDelta({ set: members, removed: [] });
-  return join(encodeRecord([kinds.indexOf(wish.kind) + 1, id, flags, table, ifIndex, set]));
+  return joinChunks(encodeRecord([kinds.indexOf(wish.kind) + 1, id, flags, table, ifIndex, set]));
 }
 
 /** Decodes a `ChangeMembers`, whose wish still has to be validated. Throws `malformed`. */
@@ -211,7 +212,7 @@ export interface Changed {
 /** Encodes the answer: the membership after the change. */
 export function encodeChanged({ membership, index }: Changed): Uint8Array {
   const { confState, table } = membership;
-  return join(encodeRecord([index, encodeConfState(confState), encodeMembers(table)]));
+  return joinChunks(encodeRecord([index, encodeConfState(confState), encodeMembers(table)]));
 }
 
 /** Decodes a `Changed`. Throws `malformed`. */
@@ -237,14 +238,4 @@ export function decodeChanged(bytes: Uint8Array): Changed {
     }
   }
   return { membership: { confState, table }, index };
-}
-
-function join(chunks: readonly Uint8Array[]): Uint8Array {
-  const joined = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-  let offset = 0;
-  for (const chunk of chunks) {
-    joined.set(chunk, offset);
-    offset += chunk.length;
-  }
-  return joined;
 }

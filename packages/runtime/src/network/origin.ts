@@ -1,9 +1,8 @@
 import type { NodeId } from "@quorate/core";
+import { hexOf } from "@quorate/core/internal";
 import { founderCountMax, type Origin, originIdBytes } from "@quorate/wire";
 import type { GroupOrigin } from "../api/observations.ts";
 import type { Random } from "../api/ports.ts";
-
-const hexOfByte = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 /** Draws an origin for a group that begins with these voters. */
 export function newOrigin(random: Random, founders: readonly NodeId[]): Origin {
@@ -19,9 +18,7 @@ export function isSameOrigin(a: Origin, b: Origin): boolean {
 
 /** The same origin for people, and for JSON. */
 export function readableOrigin({ id, founders }: Origin): GroupOrigin {
-  let digits = "";
-  for (const byte of id) digits += hexOfByte[byte] ?? "";
-  return { id: digits, founders };
+  return { id: hexOf(id), founders };
 }
 
 /**

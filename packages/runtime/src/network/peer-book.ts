@@ -1,4 +1,5 @@
 import { type NodeId, RaftError } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import type { Origin } from "@quorate/wire";
 import { isForeign } from "./incarnation.ts";
 import { isSameOrigin, readableOrigin, tellApart } from "./origin.ts";
@@ -240,8 +241,4 @@ export class PeerBook {
   #isPeer(id: NodeId): boolean {
     return this.#peers === undefined || this.#peers.has(id);
   }
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, offset) => byte === b[offset]);
 }

@@ -1,12 +1,11 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
-import { isPromiseLike } from "../state/results.ts";
 import { CommitWatch } from "./commit-watch.ts";
 import type { Append } from "../disk/queue.ts";
 import type { ReplicaObserver } from "../api/replica-observer.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Proposal } from "../calls/proposal.ts";
 import { ProposalWatch } from "../calls/proposal-watch.ts";
-import type { StateMachine } from "../api/state-machine.ts";
+import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
 /** Takes the measurements for a replica's observer. */
 export class Measuring {

@@ -1,10 +1,10 @@
 import { type Entry, RaftError } from "@quorate/core";
 import { ExactlyOnce } from "./exactly-once.ts";
-import { checked, type Given, inTurn, isPromiseLike } from "../state/results.ts";
+import { checked, type Given, inTurn } from "../state/results.ts";
 import { decodeHeaded, hasSessionHead } from "./command.ts";
 import { encodeSessionResult } from "./result.ts";
 import { sessionTraces } from "./traces.ts";
-import type { StateMachine } from "../api/state-machine.ts";
+import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
 /** What a replica uses of a state machine to apply, query and restore it. */
 type Used<Query, Answer> = Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">;

@@ -1,4 +1,5 @@
 import { type LogIndex, RaftError } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { bytesOf } from "../options/call.ts";
 import { onceKeyBytesMax } from "./limits.ts";
 import { sessionTraces } from "./traces.ts";
@@ -194,7 +195,7 @@ export function decodeHeaded(bytes: Uint8Array): DecodedSessionCommand {
   if (found !== version) return malformed(`version is ${found}, must be ${version}`);
   if (kind === kinds.plain) return { kind: "plain", command: bytes.subarray(headBytes) };
 
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const view = viewOf(bytes);
   const needed = neededBytes[kind];
   if (needed === undefined) return malformed(`kind is ${kind}`);
   if (bytes.length < needed) return malformed("it is cut short");

@@ -1,12 +1,12 @@
 import { type Entry, newEntry, RaftError } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
-import { checked, type Given, inTurn, isPromiseLike } from "../state/results.ts";
+import { checked, type Given, inTurn } from "../state/results.ts";
 import { type CommandOfSession, type CommandOnce, decodeSessionCommand } from "./command.ts";
 import { encodeSessionResult } from "./result.ts";
 import { encodeSessions, readSessions } from "./snapshot.ts";
 import { SessionTable } from "./table.ts";
 import { sessionTraces } from "./traces.ts";
-import type { MemorySnapshots, StateMachine } from "../api/state-machine.ts";
+import { isPromiseLike, type MemorySnapshots, type StateMachine } from "../api/state-machine.ts";
 
 /**
  * Wraps the state machine `inner` so that its commands may belong to a session (thesis §6.3). When a

@@ -1,4 +1,5 @@
 import type { LogIndex } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";
 
 /**
@@ -72,7 +73,7 @@ export function decodeSessionResult(bytes: Uint8Array): SessionResult | undefine
       return { kind: "applied", result: bytes.subarray(headBytes) };
     case codes.replayed: {
       if (bytes.length < headBytes + uint48Bytes) return undefined;
-      const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+      const view = viewOf(bytes);
       const index = readUint48(view, headBytes);
       return { kind: "replayed", index, result: bytes.subarray(headBytes + uint48Bytes) };
     }

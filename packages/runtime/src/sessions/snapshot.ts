@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { onceKeyBytesMax } from "./limits.ts";
 import type { KeptResult, SessionName, SessionsView, SessionView } from "./table.ts";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";
@@ -277,10 +278,6 @@ class TableReader {
     this.#offset += bytes;
     return start;
   }
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 function malformed(detail: string): RaftError {

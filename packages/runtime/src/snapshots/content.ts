@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 
 /** The forms in which a state machine can provide its state. */
 export type SnapshotChunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
@@ -82,6 +83,7 @@ export async function orFailed<T>(work: () => T | PromiseLike<T>): Promise<T> {
 
 /** The error for a snapshot that the state machine could not provide. */
 export function snapshotFailed(error: unknown): RaftError {
-  const message = error instanceof Error ? error.message : String(error);
-  return new RaftError("snapshot_failed", `the state machine: ${message}`, { cause: error });
+  return new RaftError("snapshot_failed", `the state machine: ${messageOf(error)}`, {
+    cause: error,
+  });
 }

@@ -8,6 +8,7 @@ import {
   type Snapshot,
   type Term,
 } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import type { SnapshotStore, StoredSnapshot } from "@quorate/wal";
 import {
   encodeFrame,
@@ -187,7 +188,7 @@ export class SnapshotReceiver {
   #receive(stream: Stream, offer: SnapshotOffer): void {
     const incoming = this.#incoming;
     if (incoming !== undefined) {
-      if (isSameId(incoming.reception.metadata.id, offer.snapshotId)) {
+      if (sameBytes(incoming.reception.metadata.id, offer.snapshotId)) {
         incoming.stream = stream;
         // Its sender has not given up, however slow it is.
         incoming.progressAt = this.#host.clock.now();
@@ -347,8 +348,4 @@ const harmlessCodes: ReadonlySet<string> = new Set([
 
 function deposed(term: Term): RaftError {
   return new RaftError("not_leader", `the leader of term ${term} was deposed`);
-}
-
-function isSameId(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, offset) => byte === b[offset]);
 }

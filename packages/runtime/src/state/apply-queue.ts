@@ -8,8 +8,8 @@ import {
   type Snapshot,
 } from "@quorate/core";
 import { nextDigestIndex } from "../options/digests.ts";
-import { checked, isPromiseLike, settle } from "./results.ts";
-import type { StateMachine } from "../api/state-machine.ts";
+import { checked, settle } from "./results.ts";
+import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
 /** A query that waits for the state machine. */
 export interface Asker<Query, Answer> {

@@ -1,3 +1,4 @@
+import { isPromiseLike } from "../api/state-machine.ts";
 import { bytesOf } from "../options/call.ts";
 
 /** Results of a state machine, available now or later. */
@@ -46,16 +47,6 @@ export function checked(given: readonly Uint8Array[], count: number): readonly U
   const results = Array.isArray(given) ? Array.from(given, (one) => bytesOf("a result", one)) : [];
   if (isResults(results, count)) return results;
   throw new TypeError(`apply must return ${count} results, one per entry, each a Uint8Array`);
-}
-
-/** Whether `value` is a promise. */
-export function isPromiseLike<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "then" in value &&
-    typeof value.then === "function"
-  );
 }
 
 /** Reports how `work` ended, even if it is a foreign promise whose `then` throws. */

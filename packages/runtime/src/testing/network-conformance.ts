@@ -1,14 +1,8 @@
 import { assert, at } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import { encodeFrame } from "@quorate/wire";
 import type { TestFunction } from "./conformance.ts";
-import {
-  bytesOf,
-  frameOf,
-  Group,
-  type NetworkHarness,
-  sameBytes,
-  type WithGroup,
-} from "./network-group.ts";
+import { bytesOf, frameOf, Group, type NetworkHarness, type WithGroup } from "./network-group.ts";
 import { peerCases } from "./peer-conformance.ts";
 
 /** Registers the cases that every `Network` must pass, over groups of three from `newHarness`. */

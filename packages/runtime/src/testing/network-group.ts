@@ -131,8 +131,3 @@ export function frameOf(payload: Uint8Array): Uint8Array[] {
 export function bytesOf(length: number, seed: number): Uint8Array {
   return Uint8Array.from({ length }, (_, offset) => (offset * 31 + seed * 17) & 0xff);
 }
-
-/** Whether two byte arrays have the same contents. */
-export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, offset) => byte === b[offset]);
-}

@@ -1,11 +1,11 @@
 import { assert, at } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import {
   bytesOf,
   frameOf,
   type Group,
   incarnationOf,
   type Member,
-  sameBytes,
   type WithGroup,
 } from "./network-group.ts";
 

@@ -1,3 +1,5 @@
+import { viewOf } from "@quorate/core/internal";
+
 /** Numbers the commands of a run, so that each is unique. */
 
 /** The command with this number, padded to `bytes` bytes, of which there must be at least 4. */
@@ -10,8 +12,4 @@ export function newCommand(number: number, bytes: number): Uint8Array {
 /** The number of a command that `newCommand` created. */
 export function commandNumber(data: Uint8Array): number {
   return viewOf(data).getUint32(0);
-}
-
-function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, byteLength);
 }

@@ -1,13 +1,5 @@
-import type {
-  Entry,
-  EntryId,
-  LogIndex,
-  Message,
-  NodeId,
-  Ready,
-  Snapshot,
-  Status,
-} from "@quorate/core";
+import type { Entry, LogIndex, Message, NodeId, Ready, Snapshot, Status } from "@quorate/core";
+import { hexOf, idOf } from "@quorate/core/internal";
 import type { Observer } from "../jury/judge.ts";
 
 /** The version of the format. It increases if a line changes its meaning, but not for new kinds or fields. */
@@ -144,20 +136,12 @@ function messageOf(message: Message): object {
     case "append-entries":
       return { ...message, entries: message.entries.map(entryOf) };
     case "propose":
-      return { ...message, commands: message.commands.map(hex) };
+      return { ...message, commands: message.commands.map(hexOf) };
     default:
       return message;
   }
 }
 
 function entryOf({ term, index, kind, data }: Entry): object {
-  return { term, index, kind, data: hex(data) };
-}
-
-function idOf({ term, index }: EntryId): EntryId {
-  return { term, index };
-}
-
-function hex(data: Uint8Array): string {
-  return Array.from(data, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  return { term, index, kind, data: hexOf(data) };
 }

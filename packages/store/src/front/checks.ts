@@ -5,11 +5,6 @@ export function invalid(message: string): RaftError {
   return new RaftError("invalid_argument", message);
 }
 
-/** Whether `error` is a `RaftError` with `code`. */
-export function hasCode(error: unknown, code: RaftError["code"]): boolean {
-  return error instanceof RaftError && error.code === code;
-}
-
 /** The fields that an object may have, and what to check of each. A `whole` number is at least 0. */
 export type Fields = Readonly<Record<string, "boolean" | "whole" | "positive" | "other">>;
 

@@ -1,8 +1,9 @@
 import { RaftError, shown } from "@quorate/core";
+import { hasCode } from "@quorate/core/internal";
 import type { CallOptions, Clock, Timer } from "@quorate/runtime";
 import { type LeaseId, noLease } from "../model/keys.ts";
 import { isLeaseId, newLeaseId } from "../model/lease-id.ts";
-import { callFields, checkFields, hasCode, invalid } from "./checks.ts";
+import { callFields, checkFields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./platform.ts";
 

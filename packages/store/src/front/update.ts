@@ -1,5 +1,6 @@
 import { assert, RaftError } from "@quorate/core";
 import type { CallOptions, Timer } from "@quorate/runtime";
+import { isPromiseLike } from "@quorate/runtime/internal";
 import type { ByteString } from "../model/bytes.ts";
 import { noLease } from "../model/keys.ts";
 import { callFields, checkFields, invalid } from "./checks.ts";
@@ -59,7 +60,7 @@ async function compareAndSet(
   let [current] = (await raw.range({ key }, steps.next)).entries;
   for (let attempt = 1; ; attempt++) {
     let changed = change(current && entries.decode(current));
-    if (isThenable(changed)) {
+    if (isPromiseLike(changed)) {
       changed = await whileOpen(connection, steps, "the function of update", changed);
     }
     if (changed === undefined) {
@@ -97,15 +98,6 @@ async function compareAndSet(
     await pause(connection, steps, Math.min(writeMs * attempt, pauseMsMax));
     [current] = (await raw.range({ key }, steps.next)).entries;
   }
-}
-
-function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "then" in value &&
-    typeof value.then === "function"
-  );
 }
 
 /** Waits for a random part of `boundMs`. */

@@ -1,4 +1,5 @@
 import { assert, RaftError } from "@quorate/core";
+import { hasCode } from "@quorate/core/internal";
 import type { ByteString } from "../model/bytes.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
 import { newLeaseId } from "../model/lease-id.ts";
@@ -8,7 +9,7 @@ import type {
   PutOperation,
   TransactionOperation,
 } from "../model/operations.ts";
-import { checkFields, type Fields, hasCode, invalid, writeFields } from "./checks.ts";
+import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
 import { type Connection, Steps, type StoreWriteOptions } from "./connection.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "./keys.ts";

@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import { type ArgumentSchema, issuesText } from "@quorate/runtime/internal";
 import { copyOf } from "../values/plain.ts";
-import { messageOf } from "./definition.ts";
 
 /** A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`. */
 export function ownArguments(name: string, args: readonly unknown[]): unknown[] {

@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { messageOf } from "@quorate/core/internal";
 import type { Clock } from "@quorate/runtime";
 import type { ArgumentSchema } from "@quorate/runtime/internal";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
@@ -184,11 +185,6 @@ function functionsOf(option: string, functions: unknown): ReadonlyMap<string, St
 
 function isSchema(value: unknown): value is ArgumentSchema {
   return (isObject(value) || typeof value === "function") && "~standard" in value;
-}
-
-/** The message of something that was thrown. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function refuse(message: string): never {

@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { joinChunks } from "@quorate/core/internal";
 import { DataDecoder } from "../values/decoder.ts";
 import { isObject, itemsOf, kindOf } from "../values/plain.ts";
 import { checkHead, head } from "./command.ts";
@@ -31,7 +32,7 @@ export async function readImage(
   let pieces: Uint8Array[] = [];
   for await (let chunk of chunks) {
     while (chunk.length >= lackCount) {
-      const bytes = joined([...pieces, chunk.subarray(0, lackCount)]);
+      const bytes = joinChunks([...pieces, chunk.subarray(0, lackCount)]);
       chunk = chunk.subarray(lackCount);
       pieces = [];
       if (part === "head") checkHead("snapshot", bytes);
@@ -48,14 +49,4 @@ export async function readImage(
   const [known, state] = itemsOf(decoder.end());
   if (known instanceof Set && isObject(state) && kindOf(state) === "object") return [known, state];
   throw new RaftError("malformed", "the snapshot has no state");
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-  let offset = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, offset);
-    offset += piece.length;
-  }
-  return bytes;
 }

@@ -1,3 +1,5 @@
+import { sameBytes } from "@quorate/core/internal";
+
 /** The kinds of object that plain data consists of. A `dictionary` is an object without a prototype. */
 export type Kind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
 
@@ -155,14 +157,10 @@ export function isSame(first: unknown, second: unknown): boolean {
     if (partners.has(a) || kind !== kindOf(b)) return false;
     partners.set(a, b);
     if (isDate(a) && isDate(b) && !Object.is(a.getTime(), b.getTime())) return false;
-    if (a instanceof Uint8Array && b instanceof Uint8Array && !isSameBytes(a, b)) return false;
+    if (a instanceof Uint8Array && b instanceof Uint8Array && !sameBytes(a, b)) return false;
     const [these, those] = [contentsOf(a, kind), contentsOf(b, kind)];
     if (these.length !== those.length) return false;
     these.forEach((item, at) => waiting.push([item, those[at]]));
   }
   return true;
-}
-
-function isSameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

@@ -1,3 +1,5 @@
+import { sameBytes, viewOf } from "@quorate/core/internal";
+
 /** Numbers in files are little-endian. Those of 64 bits hold safe integers; readers check with `isSafe`. */
 
 const two32 = 0x1_0000_0000;
@@ -14,19 +16,9 @@ export function getUint64(view: DataView, offset: number): number {
   return view.getUint32(offset + 4, true) * two32 + view.getUint32(offset, true);
 }
 
-/** A view of exactly `bytes`. */
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
 /** The bytes of `text`, which must be ASCII. */
 export function ascii(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
-}
-
-/** Whether `a` and `b` hold the same bytes. */
-export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, offset) => byte === b[offset]);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { isSafe, type NodeId, RaftError } from "@quorate/core";
+import { sameBytes, viewOf } from "@quorate/core/internal";
 import { crc32c } from "@quorate/wire";
-import { getUint64, sameBytes, setUint64, viewOf } from "./bytes.ts";
+import { getUint64, setUint64 } from "./bytes.ts";
 import { corrupt } from "./damage.ts";
 
 /** Whose log this is. All files of a log agree on it. */

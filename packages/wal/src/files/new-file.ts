@@ -34,11 +34,6 @@ export async function makeFile(
   return file;
 }
 
-/** Whether `error` says that the disk has no room. */
-export function isDiskFull(error: unknown): error is RaftError {
-  return error instanceof RaftError && error.code === "disk_full";
-}
-
 /** Frees what an attempt took. An error here is not a full disk, and replaces the original one. */
 async function discard(disk: Disk, file: DiskFile | undefined, name: string): Promise<void> {
   if (file === undefined) return;

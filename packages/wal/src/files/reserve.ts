@@ -1,8 +1,8 @@
 import { RaftError, SeededRandom } from "@quorate/core";
-import { viewOf } from "./bytes.ts";
+import { isDiskFull, viewOf } from "@quorate/core/internal";
 import type { Disk, DiskFile } from "./disk.ts";
 import { temporaryName } from "./name.ts";
-import { isDiskFull, makeFile } from "./new-file.ts";
+import { makeFile } from "./new-file.ts";
 import { Turns } from "./turns.ts";
 
 /** The file that holds the reserve. */

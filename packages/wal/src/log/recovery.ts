@@ -1,6 +1,6 @@
 import { assert, RaftError } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import { type Batch, encodeTrailer, trailerBytes } from "../segments/batch.ts";
-import { sameBytes } from "../files/bytes.ts";
 import { corrupt } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { type Covered, Replay } from "./replay.ts";

@@ -8,13 +8,13 @@ import {
   type LogIndex,
   none,
 } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
 import { type Batch, batchBytes, encodeBatch, payloadBytesOf } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import { Life } from "../files/life.ts";
 import { contradiction, type LogShape } from "./shape.ts";
 import { NextSegment, type OpenSegment } from "../segments/next.ts";
-import { isDiskFull } from "../files/new-file.ts";
 import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { finishSegment, lowestOf, noteBatch, type Segment } from "../segments/file.ts";

@@ -1,4 +1,5 @@
 import { type Entry, type LogIndex, none, type Term } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import {
   batchBytes,
   batchHeaderBytes,
@@ -9,7 +10,6 @@ import {
   recordBytesOf,
   trailerBytes,
 } from "../segments/batch.ts";
-import { sameBytes } from "../files/bytes.ts";
 import type { Disk } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import { patchSegment } from "./rewrite-segment.ts";

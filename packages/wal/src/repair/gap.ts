@@ -1,4 +1,5 @@
 import { at, type Entry, type EntryId, type HardState, type LogIndex, none } from "@quorate/core";
+import { sameBytes } from "@quorate/core/internal";
 import {
   type Batch,
   batchBytes,
@@ -9,7 +10,6 @@ import {
   recordBytesOf,
   trailerBytes,
 } from "../segments/batch.ts";
-import { sameBytes } from "../files/bytes.ts";
 import type { Damage, MissingEntries, Place } from "./damage-kinds.ts";
 import type { Disk } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";

@@ -7,9 +7,10 @@ import {
   type EntryId,
   type HardState,
 } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { crc32c, decodeEntry, encodedEntryBytes, writeEntry } from "@quorate/wire";
 import { alignmentBytes } from "./segment.ts";
-import { getUint64, roundUp, setUint64, viewOf } from "../files/bytes.ts";
+import { getUint64, roundUp, setUint64 } from "../files/bytes.ts";
 
 /**
  * What one append wrote and one sync made durable. Each batch records the hard state and its own

@@ -1,8 +1,8 @@
 import { AssertionError } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Life } from "../files/life.ts";
-import { isDiskFull } from "../files/new-file.ts";
 import { createSegment, type Segment } from "./file.ts";
 import { newSegmentHeader, segmentHeaderBytes, segmentName } from "./segment.ts";
 

@@ -1,5 +1,6 @@
+import { viewOf } from "@quorate/core/internal";
 import { crc32c } from "@quorate/wire";
-import { ascii, viewOf } from "../files/bytes.ts";
+import { ascii } from "../files/bytes.ts";
 import {
   decodeFileHeader,
   encodeFileHeader,

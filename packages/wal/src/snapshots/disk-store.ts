@@ -1,11 +1,11 @@
 import { at, RaftError } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
 import { logRemedy } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { divergenceMarkName } from "../files/divergence-mark.ts";
 import { checkFileHeader, type WalIdentity } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
 import { Life } from "../files/life.ts";
-import { isDiskFull } from "../files/new-file.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { metadataFlaw, readSnapshotFile, type SnapshotFile, snapshotKind } from "./file.ts";
 import { FileSnapshotReader } from "./reader.ts";

@@ -5,8 +5,9 @@ import {
   type Snapshot,
   snapshotFlaw,
 } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { crc32c } from "@quorate/wire";
-import { ascii, getUint64, setUint64, viewOf } from "../files/bytes.ts";
+import { ascii, getUint64, setUint64 } from "../files/bytes.ts";
 import { corrupt } from "../files/damage.ts";
 import type { DiskFile } from "../files/disk.ts";
 import {

@@ -1,6 +1,6 @@
 import { assert, RaftError } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { crc32c } from "@quorate/wire";
-import { viewOf } from "../files/bytes.ts";
 import { corrupt, remedied } from "../files/damage.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import {

@@ -1,10 +1,9 @@
 import { assert, RaftError } from "@quorate/core";
+import { isDiskFull, viewOf } from "@quorate/core/internal";
 import { crc32c } from "@quorate/wire";
-import { viewOf } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { FileHeader } from "../files/header.ts";
 import { temporaryName } from "../files/name.ts";
-import { isDiskFull } from "../files/new-file.ts";
 import {
   blockBytes,
   blockHeadBytes,

@@ -1,4 +1,5 @@
 import { assert, RaftError } from "@quorate/core";
+import { joinChunks } from "@quorate/core/internal";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { MemoryFile, type SurvivesSector } from "./memory-file.ts";
 
@@ -191,7 +192,7 @@ export class MemoryDisk implements Disk {
     };
     const write: DiskFile["write"] = async (offset, chunks) => {
       check();
-      const bytes = joined(chunks);
+      const bytes = joinChunks(chunks);
       const put = (length: number): void => {
         this.#checkRoom(this.copiesOnWrite ? length : offset + length - file.size);
         file.write(offset, bytes.subarray(0, length));
@@ -289,16 +290,6 @@ function applyTo(names: Map<string, MemoryFile>, change: NameChange): void {
     if (names.get(change.name) === change.file) names.delete(change.name);
     if (change.kind === "rename") names.set(change.to, change.file);
   }
-}
-
-function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));
-  let offset = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, offset);
-    offset += chunk.length;
-  }
-  return bytes;
 }
 
 function failed(detail: string): RaftError {

@@ -1,4 +1,5 @@
 import { assert, at, type Entry } from "@quorate/core";
+import { viewOf } from "@quorate/core/internal";
 import { exactlyOnce, type MemorySnapshots, type StateMachine } from "@quorate/runtime";
 import { crc32c } from "@quorate/wire";
 import type { Draw } from "../../engine/draw.ts";
@@ -189,7 +190,7 @@ function encodeCommand({ kind, key, expected, value }: KvCommand, padding: numbe
 
 /** Decodes a command. */
 export function decodeCommand(bytes: Uint8Array): KvCommand {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const view = viewOf(bytes);
   return {
     kind: view.getUint8(0) === 1 ? "put" : "swap",
     key: view.getUint8(1),
@@ -206,7 +207,7 @@ function encodeNumber(value: number): Uint8Array {
 
 /** Decodes the number in a result. */
 export function decodeNumber(bytes: Uint8Array): number {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(0);
+  return viewOf(bytes).getUint32(0);
 }
 
 /** A client's request for one key. */

@@ -1,3 +1,5 @@
+import { hexOf, sameBytes } from "@quorate/core/internal";
+
 /**
  * Whether two plain values are equal: numbers, strings and the like, byte arrays, lists, maps, sets, and
  * objects that consist of these, compared by their contents.
@@ -6,9 +8,7 @@ export function sameValue(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
   if (Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
-  if (a instanceof Uint8Array && b instanceof Uint8Array) {
-    return a.length === b.length && a.every((byte, offset) => byte === b[offset]);
-  }
+  if (a instanceof Uint8Array && b instanceof Uint8Array) return sameBytes(a, b);
   if (a instanceof Map && b instanceof Map) return sameValue([...a], [...b]);
   if (a instanceof Set && b instanceof Set) return sameValue([...a], [...b]);
   const left = Object.entries(a);
@@ -21,9 +21,7 @@ export function sameValue(a: unknown, b: unknown): boolean {
 
 /** A plain value as a short string. */
 export function valueText(value: unknown): string {
-  if (value instanceof Uint8Array) {
-    return [...value].map((byte) => byte.toString(16).padStart(2, "0")).join("");
-  }
+  if (value instanceof Uint8Array) return hexOf(value);
   if (value instanceof Map || value instanceof Set) return valueText([...value]);
   return JSON.stringify(value) ?? String(value);
 }

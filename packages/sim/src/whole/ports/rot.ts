@@ -1,3 +1,4 @@
+import { viewOf } from "@quorate/core/internal";
 import type { MemoryDisk } from "@quorate/wal/testing";
 
 /** Which part of a disk is damaged. */
@@ -115,7 +116,7 @@ interface BatchRanges {
 
 /** The batches of a segment that can be recognized by their heads. */
 function batchesIn(name: string, bytes: Uint8Array): readonly BatchRanges[] {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const view = viewOf(bytes);
   const batches: BatchRanges[] = [];
   for (let from = segmentHeaderBytes; from + batchHeadBytes + trailerBytes <= bytes.length;) {
     const marker = String.fromCharCode(...bytes.subarray(from, from + batchMarker.length));
