@@ -61,12 +61,19 @@ export class Build {
   }
 }
 
-/** A vitest configuration with a single project, which contains everything below the folder. */
+/** A vitest configuration that runs everything below the folder, at its long size. */
 const configuration = `const conditions = ["@quorate/source"];
 export default {
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
-  test: { isolate: false, pool: "threads", maxWorkers: 1, testTimeout: 300000, bail: 1 },
+  test: {
+    env: { LONG: "1" },
+    isolate: false,
+    pool: "threads",
+    maxWorkers: 1,
+    testTimeout: 300000,
+    bail: 1,
+  },
 };
 `;
 
@@ -86,7 +93,9 @@ export function writeTests(folder: string, replaced: ReadonlyMap<string, string>
     symlinkSync(to, join(installed, "@quorate", name));
   }
   for (const [path, text] of replaced) writeFileSync(join(folder, path), text);
-  cpSync(join(root, "tsconfig.base.json"), join(folder, "tsconfig.base.json"));
+  for (const path of ["tsconfig.base.json", "scripts/suite/effort.ts"]) {
+    cpSync(join(root, path), join(folder, path));
+  }
   writeFileSync(join(folder, "vitest.config.mjs"), configuration);
   writeFileSync(join(folder, "package.json"), '{ "private": true, "type": "module" }\n');
 }

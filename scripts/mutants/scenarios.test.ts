@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { sampled } from "../suite/effort.ts";
 import { root } from "../tree.ts";
 import { catalogue } from "./catalogue.ts";
 import type { Patch } from "./mutant.ts";
@@ -76,7 +77,7 @@ function patchesOf(defect: string | Patch): readonly Patch[] {
 
 let build: Build | undefined;
 
-test.each(defects)(
+test.each(sampled(defects, 1))(
   "%s ends in %s with its defect put back",
   { timeout: 120_000 },
   async (path, failure, defect) => {
