@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { MemoryDisk, type UnsyncedPart } from "../src/testing.ts";
 import {
   coin,
@@ -8,7 +9,6 @@ import {
   segmentNames,
   type Step,
   storeSnapshot,
-  stride,
   workload,
 } from "./harness.ts";
 
@@ -65,7 +65,7 @@ for (const fault of faults) {
   test(`Wal survives a crash at any operation (${fault})`, async () => {
     const count = await operationCountOf(workload);
     expect(count).toBeGreaterThan(60);
-    for (let number = 1; number <= count; number += stride(2)) {
+    for (let number = 1; number <= count; number += sized(13, 2, 1)) {
       const crashed = await runUntil(workload, number, fault);
       expect(crashed.disk.isDead).toBe(true);
       for (const disk of aftermaths(crashed.disk, 2)) await crashed.fork(disk).survive();
@@ -75,7 +75,7 @@ for (const fault of faults) {
 
 test("Wal survives a second crash at any operation of the recovery from the first", async () => {
   const count = await operationCountOf(workload);
-  for (let number = 1; number <= count; number += stride(13)) {
+  for (let number = 1; number <= count; number += sized(83, 13, 1)) {
     const crashed = await runUntil(workload, number, "kill-after");
     for (const disk of aftermaths(crashed.disk, 3)) {
       for (let again = 1; ; again++) {
@@ -92,7 +92,7 @@ test("Wal survives a second crash at any operation of the recovery from the firs
 
 test("openWal reports the same to each process that opens it, whatever is lost in between", async () => {
   const count = await operationCountOf(workload);
-  for (let number = 1; number <= count; number += stride(4)) {
+  for (let number = 1; number <= count; number += sized(47, 4, 1)) {
     const crashed = await runUntil(workload, number, "kill-after");
     for (const disk of aftermaths(crashed.disk, 4)) {
       const first = crashed.fork(disk);
@@ -109,7 +109,7 @@ test("openWal reports the same to each process that opens it, whatever is lost i
 
 test("Wal takes a torn batch for torn, whichever of its sectors are written", async () => {
   // The head of the batch under test starts at aligned places within a sector.
-  for (let before = 0; before < 512; before += 16 * stride(5)) {
+  for (let before = 0; before < 512; before += 16 * sized(32, 5, 1)) {
     for (const length of [0, 30, 700, 1500]) {
       const harness = new Harness(new MemoryDisk());
       await harness.open();
@@ -199,14 +199,15 @@ for (const kind of ["write", "sync", "rename", "create", "remove", "sync-directo
   test(`Wal keeps what it reported when a ${kind} fails`, async () => {
     const kinds = await operationKindsOf(workload);
     expect(kinds).toContain(kind);
-    for (const [before, each] of kinds.entries()) {
-      if (each !== kind) continue;
-      const number = before + 1;
+    const numbers = kinds.flatMap((each, before) => (each === kind ? [before + 1] : []));
+    for (const number of sampled(numbers, 3)) {
       const disk = new MemoryDisk();
       let failed: string | undefined;
       disk.intercept = (operation) => {
         // A segment made ahead may fail beside an append, which then still ends; but not on its file.
-        if (operation.kind !== "remove") expect(operation.name).not.toBe(failed);
+        if (operation.kind !== "remove" && operation.name === failed) {
+          expect.fail(`${operation.kind} of ${failed}, which has failed`);
+        }
         if (operation.number !== number) return undefined;
         expect(operation.kind).toBe(kind);
         failed = operation.name;
@@ -225,7 +226,7 @@ for (const kind of ["write", "sync", "rename", "create", "remove", "sync-directo
 }
 
 test("Wal rejects with disk_full at every place where a segment is made, and goes on after", async () => {
-  for (let capacityBytes = 2048; capacityBytes < 22_000; capacityBytes += 512) {
+  for (let capacityBytes = 2048; capacityBytes < 22_000; capacityBytes += sized(4608, 512)) {
     const disk = new MemoryDisk({ capacityBytes });
     const harness = new Harness(disk);
     await harness.open();
@@ -265,8 +266,8 @@ const beside: readonly Step[] = [
 
 for (const fault of ["kill-after", "fail"] as const) {
   test(`Wal survives what befalls it while it compacts beside appends (${fault})`, async () => {
-    for (let delay = 0; delay < 12; delay += stride(6)) {
-      for (let number = 1; ; number++) {
+    for (let delay = 0; delay < 12; delay += sized(12, 6, 1)) {
+      for (let number = 1; ; number += sized(5, 1)) {
         const harness = new Harness(new MemoryDisk());
         await harness.open();
         await harness.run(before);

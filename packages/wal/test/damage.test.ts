@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { openWal } from "../src/index.ts";
 import { segmentName } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
@@ -12,7 +13,6 @@ import {
   newRandom,
   segmentNames,
   type Step,
-  stride,
   walOptions,
   workload,
 } from "./harness.ts";
@@ -80,7 +80,8 @@ for (const [ending, steps] of endings.entries()) {
       const bytes = disk.readFile(name);
       // More of them where the batches of the last segment are short.
       const isDense = (bit: number): boolean => name === last && bit > 8 * 1016 && bit < 8 * 1320;
-      for (let bit = 0; bit < 8 * bytes.length; bit += isDense(bit) ? stride(5) : stride(35)) {
+      const [dense, sparse] = [sized(101, 5, 1), sized(709, 35, 1)];
+      for (let bit = 0; bit < 8 * bytes.length; bit += isDense(bit) ? dense : sparse) {
         const flipped = bytes.slice();
         flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
         counts[await holdsOrRefuses(harness, name, flipped)]++;
@@ -92,7 +93,7 @@ for (const [ending, steps] of endings.entries()) {
 }
 
 test("no sector that is lost after its sync goes unnoticed", async () => {
-  for (const steps of endings) {
+  for (const steps of sampled(endings, 1)) {
     const harness = await logOf([...history, ...steps]);
     for (const name of await harness.disk.list()) {
       const bytes = harness.disk.readFile(name);
@@ -186,7 +187,7 @@ for (const [ending, steps] of endings.slice(1).entries()) {
       const old = changed === name ? before : new Uint8Array(0);
       const start = after.findIndex((byte, offset) => offset >= 1024 && byte !== old[offset]);
       expect(start).toBeGreaterThanOrEqual(1024);
-      for (let cut = start; cut <= after.length; cut += stride(5)) {
+      for (let cut = start; cut <= after.length; cut += sized(97, 5, 1)) {
         const cutShort = rest === "fill" ? filledFrom(after, cut) : after.slice(0, cut);
         // From the disk as it was before: what was made since was made after the sync.
         const next = harness.fork(harness.disk.afterKill());
@@ -231,7 +232,8 @@ test("a log cut anywhere in its last file holds every batch before the cut", asy
   const bytes = harness.disk.readFile(name);
   let lastIndex = 0;
   let refused = 0;
-  for (let cut = 0; cut <= bytes.length; cut += stride(4)) {
+  const step = sized(64, 4, 1);
+  for (let cut = 0; cut <= bytes.length; cut += step) {
     for (const rest of [bytes.slice(0, cut), filledFrom(bytes, cut)]) {
       const disk = harness.disk.afterKill();
       disk.writeFile(name, rest);
@@ -247,7 +249,7 @@ test("a log cut anywhere in its last file holds every batch before the cut", asy
       }
     }
   }
-  expect(refused).toBeGreaterThan(1024 / stride(4));
+  expect(refused).toBeGreaterThan(1024 / step);
   expect(lastIndex).toBe(harness.durable.entries.length);
 });
 
@@ -255,7 +257,7 @@ test("two damaged places are as bad as one", async () => {
   const harness = await logOf([...history, { append: [300] }]);
   const name = lastWithBatch(harness.disk, await segmentNames(harness.disk));
   const bytes = harness.disk.readFile(name);
-  for (let first = 1024; first < bytes.length; first += 61) {
+  for (let first = 1024; first < bytes.length; first += sized(305, 61)) {
     for (let second = first + 1; second < bytes.length; second += 67) {
       const damaged = bytes.slice();
       damaged[first] = (damaged[first] ?? 0) ^ 0x10;
@@ -268,7 +270,7 @@ test("two damaged places are as bad as one", async () => {
 test("no rot of a few bytes loses what was synced before a crash", async () => {
   const random = newRandom(1);
   const counts = { held: 0, refused: 0 };
-  for (let crash = 1; crash <= 120; crash++) {
+  for (let crash = 1; crash <= 120; crash += sized(7, 1)) {
     const disk = new MemoryDisk();
     disk.intercept = ({ number }) => (number === crash ? "kill-after" : undefined);
     const harness = new Harness(disk);
@@ -287,8 +289,8 @@ test("no rot of a few bytes loses what was synced before a crash", async () => {
       counts[await holdsOrRefuses(left, name, rotten)]++;
     }
   }
-  expect(counts.held).toBeGreaterThan(50);
-  expect(counts.refused).toBeGreaterThan(50);
+  expect(counts.held).toBeGreaterThan(sized(5, 50));
+  expect(counts.refused).toBeGreaterThan(sized(5, 50));
 });
 
 test("a batch whose trailer alone was lost is kept, and its trailer restored", async () => {

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import { Harness, losesAll, type Step, stride } from "./harness.ts";
+import { Harness, losesAll, type Step } from "./harness.ts";
 
 /** What a process does once it has opened the log, from what the log then holds. */
 type Choice = (log: Harness) => Step;
@@ -97,7 +98,7 @@ async function* endsOf(log: Harness, choices: readonly Choice[]): AsyncGenerator
   }
 }
 
-for (const [number, life] of lives.entries()) {
+for (const [number, life] of sampled([...lives.entries()], 2)) {
   test(`Wal holds what it must after every end of every process, life ${number}`, async () => {
     const seen = new Set<string>();
     let states = [new Harness(new MemoryDisk())];
@@ -112,10 +113,10 @@ for (const [number, life] of lives.entries()) {
         }
       }
       // Where few are enough, no two of them side by side, which differ the least.
-      const step = stride(generation === 0 ? 5 : 4);
+      const step = generation === 0 ? sized(13, 5, 1) : sized(11, 4, 1);
       states = next.filter((_, position) => position % step === 0);
     }
     for (const state of states) await state.survive();
-    expect(states.length).toBeGreaterThan(10);
+    expect(states.length).toBeGreaterThan(sized(0, 10));
   });
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { type DiskFile, openWal } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { coin, Harness, snapshotAt, storeSnapshot, walOptions, workload } from "./harness.ts";
@@ -23,7 +24,7 @@ function openCounter(disk: MemoryDisk): () => number {
 
 for (const fault of ["fail", "full"] as const) {
   test(`no file stays open when the disk is to blame (${fault})`, async () => {
-    for (let number = 1; ; number++) {
+    for (let number = 1; ; number += sized(11, 1)) {
       const disk = new MemoryDisk();
       const openCount = openCounter(disk);
       let isHit = false;

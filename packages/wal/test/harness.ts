@@ -57,11 +57,6 @@ export const walOptions = {
   segmentBytes: 2048,
 };
 
-/** How many cases to advance at a time: `usual`, or one with `THOROUGH=1`, which tries them all. */
-export function stride(usual: number): number {
-  return process.env["THOROUGH"] === "1" ? 1 : usual;
-}
-
 export const losesAll = (): boolean => false;
 export const keepsAll = (): boolean => true;
 

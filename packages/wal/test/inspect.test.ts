@@ -1,8 +1,9 @@
 import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { type FoundBatch, inspectLog, markDiverged, openWal } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import { coin, Harness, newRandom, stride, walOptions, workload } from "./harness.ts";
+import { coin, Harness, newRandom, walOptions, workload } from "./harness.ts";
 
 /** A log after the workload, left as a crash at operation `crash` leaves it; whole without one. */
 async function diskAfter(crash = Number.POSITIVE_INFINITY): Promise<MemoryDisk> {
@@ -52,7 +53,7 @@ async function inspectedOn(disk: MemoryDisk): Promise<object> {
 test("inspectLog finds what openWal finds, wherever a crash came, and changes nothing", async () => {
   const whole = await diskAfter();
   expect(await inspectedOn(whole)).toEqual(await openedOn(whole));
-  for (let crash = 1; crash <= 150; crash += stride(4)) {
+  for (let crash = 1; crash <= 150; crash += sized(17, 4, 1)) {
     const disk = await diskAfter(crash);
     const before = await bytesOf(disk);
     const count = disk.operationCount;
@@ -63,10 +64,10 @@ test("inspectLog finds what openWal finds, wherever a crash came, and changes no
   }
 });
 
-test("inspectLog refuses what openWal refuses, in hundreds of damaged logs", async () => {
+test("inspectLog refuses what openWal refuses, in damaged logs", async () => {
   const random = newRandom(7);
   const counts = { held: 0, refused: 0 };
-  for (let crash = 3; crash <= 150; crash += 3) {
+  for (let crash = 3; crash <= 150; crash += sized(33, 3)) {
     const left = await diskAfter(crash);
     for (let damage = 0; damage < 15; damage++) {
       const disk = left.afterKill();
@@ -94,8 +95,8 @@ test("inspectLog refuses what openWal refuses, in hundreds of damaged logs", asy
       counts["entries" in opened ? "held" : "refused"]++;
     }
   }
-  expect(counts.held).toBeGreaterThan(100);
-  expect(counts.refused).toBeGreaterThan(100);
+  expect(counts.held).toBeGreaterThan(sized(5, 100));
+  expect(counts.refused).toBeGreaterThan(sized(5, 100));
 });
 
 test("inspectLog says whose log it is, and tells of segments and batches in order", async () => {
@@ -158,7 +159,7 @@ test("the content of every snapshot is verified if that is asked for", async () 
   const [snapshot] = snapshots;
   if (snapshot === undefined) throw new Error("there is no snapshot");
   const { name, bytes: length, stored } = snapshot;
-  expect(stored.contentBytes).toBeGreaterThan(100);
+  expect(stored.contentBytes).toBeGreaterThan(sized(5, 100));
   const bytes = disk.readFile(name);
   bytes[length - 50] = (bytes[length - 50] ?? 0) ^ 1;
   disk.writeFile(name, bytes);
@@ -189,7 +190,7 @@ test("an empty disk holds no log, and nothing is wrong with it", async () => {
 
 test("an install that a crash cut short is told as a start would complete it", async () => {
   let resets = 0;
-  for (let crash = 1; crash <= 150; crash += stride(4)) {
+  for (let crash = 1; crash <= 150; crash += sized(4, 4, 1)) {
     const log = await inspectLog(await diskAfter(crash));
     if (!log.isReset) continue;
     resets++;

@@ -1,17 +1,10 @@
 import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { openWal } from "../src/index.ts";
 import { sectorBytes, segmentHeaderBytes, segmentName } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import {
-  entryAt,
-  Harness,
-  type Model,
-  segmentNames,
-  type Step,
-  stride,
-  walOptions,
-} from "./harness.ts";
+import { entryAt, Harness, type Model, segmentNames, type Step, walOptions } from "./harness.ts";
 import { mend } from "./mending.ts";
 
 /** One synced batch: where it lies, and what the log held once it was there. */
@@ -121,8 +114,8 @@ async function countNoticed(steps: readonly Step[], segmentBytes?: number): Prom
 
 test("a sector of a synced batch that goes back to what it was is noticed if more follows", async () => {
   let noticed = 0;
-  for (let shift = 0; shift < sectorBytes; shift += 16 * stride(9)) {
-    for (const a of lengths) {
+  for (let shift = 0; shift < sectorBytes; shift += 16 * sized(32, 9, 1)) {
+    for (const a of sampled(lengths, 2)) {
       for (const b of lengths) {
         const steps = [{ term: 1, vote: 3 }, { append: [shift] }, { append: [a] }, { append: [b] }];
         noticed += await countNoticed(steps);
@@ -134,7 +127,7 @@ test("a sector of a synced batch that goes back to what it was is noticed if mor
 
 test("a lost sector is noticed, and not forgotten by mending, wherever a batch begins in it", async () => {
   let noticed = 0;
-  for (let shift = 0; shift < sectorBytes; shift += 16 * stride(9)) {
+  for (let shift = 0; shift < sectorBytes; shift += 16 * sized(32, 9, 1)) {
     for (const a of [0, 300, 420, 600]) {
       const steps = [{ append: [shift], term: 1 }, { append: [600] }, { append: [a] }];
       noticed += await countNoticed([...steps, { append: [900] }], 8192);
@@ -263,7 +256,7 @@ test("a later batch is found wherever it lies in a long segment", async () => {
   const options = { ...walOptions, segmentBytes: 2 * window };
   // The head or the trailer of the last batch lies around the place up to which is read at once.
   for (const part of ["head", "trailer"]) {
-    for (let shift = -96; shift <= 32; shift += 16 * stride(2)) {
+    for (let shift = -96; shift <= 32; shift += 16 * sized(6, 2, 1)) {
       const disk = new MemoryDisk();
       const { wal } = await openWal(disk, options);
       const hardState = { term: 1, vote: 1, commitIndex: 0 };

@@ -1,5 +1,6 @@
 import { type Entry, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { findDamage, openWal } from "../src/index.ts";
 import { fileSeed } from "../src/files/header.ts";
 import { batchBytes, decodeBatchHeader } from "../src/segments/batch.ts";
@@ -123,7 +124,7 @@ test("whatever bit went bad, a log that ends with a torn batch keeps all that wa
     { append: [2500] },
     { append: [300, 10], after: 2, term: 7 },
   ] satisfies Step[]) {
-    for (const left of [[], [2], [3], [4], [2, 4], [2, 3, 5], [3, 4], [5]]) {
+    for (const left of sampled([[2, 4], [], [2], [3], [4], [2, 3, 5], [3, 4], [5]], 1)) {
       const log = await torn(steps, last, left);
       const random = newRandom(left.length);
       for (const name of await segmentNames(log.disk)) {
@@ -138,7 +139,7 @@ test("whatever bit went bad, a log that ends with a torn batch keeps all that wa
       }
     }
   }
-  expect(counts.mended).toBeGreaterThan(300);
+  expect(counts.mended).toBeGreaterThan(sized(20, 300));
 });
 
 test("a log is mended whose batches know less of what is committed than its beginning tells", async () => {

@@ -1,5 +1,6 @@
 import { type Entry, newEntry, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { findDamage } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import {
@@ -8,7 +9,6 @@ import {
   newRandom,
   segmentNames,
   type Step,
-  stride,
   walOptions,
   workload,
 } from "./harness.ts";
@@ -56,7 +56,7 @@ test("a log with one flipped bit is mended, and holds all that it must", async (
   const counts = { held: 0, mended: 0, refused: 0 };
   for (const name of await segmentNames(harness.disk)) {
     const bytes = harness.disk.readFile(name);
-    for (let bit = 0; bit < 8 * bytes.length; bit += stride(91)) {
+    for (let bit = 0; bit < 8 * bytes.length; bit += sized(1709, 91, 1)) {
       counts[await damaged(harness, name, flipped(bytes, bit))]++;
     }
   }
@@ -65,12 +65,12 @@ test("a log with one flipped bit is mended, and holds all that it must", async (
 });
 
 test("a log that was compacted and reset is mended where others still have the entries", async () => {
-  for (let length = 12; length <= workload.length; length++) {
+  for (let length = 12; length <= workload.length; length += sized(7, 1)) {
     const harness = await logOf(workload.slice(0, length));
     const random = newRandom(length);
     for (const name of await segmentNames(harness.disk)) {
       const bytes = harness.disk.readFile(name);
-      for (let tries = 0; tries < 10; tries++) {
+      for (let tries = 0; tries < sized(3, 10); tries++) {
         await damaged(harness, name, flipped(bytes, Math.floor(random() * 8 * bytes.length)));
       }
     }
@@ -82,7 +82,7 @@ test("a sector that went bad is mended, whatever it holds now", async () => {
   const counts = { held: 0, mended: 0, refused: 0 };
   for (const name of await segmentNames(harness.disk)) {
     const bytes = harness.disk.readFile(name);
-    for (let offset = 0; offset < bytes.length; offset += 512) {
+    for (let offset = 0; offset < bytes.length; offset += sized(1536, 512)) {
       for (const byte of [0, 0xff, 0x42]) {
         counts[await damaged(harness, name, bytes.slice().fill(byte, offset, offset + 512))]++;
       }
@@ -96,7 +96,7 @@ test("two places that went bad are mended one after the other, or refused", asyn
   const names = await segmentNames(harness.disk);
   const random = newRandom(5);
   const counts = { held: 0, mended: 0, refused: 0 };
-  for (let tries = 0; tries < 150; tries++) {
+  for (let tries = 0; tries < sized(20, 150); tries++) {
     const next = harness.fork(harness.disk.afterKill());
     for (let place = 0; place < 2; place++) {
       const name = names[Math.floor(random() * names.length)] ?? "";
@@ -107,7 +107,7 @@ test("two places that went bad are mended one after the other, or refused", asyn
     counts[outcome]++;
     if (outcome !== "refused") await next.survive();
   }
-  expect(counts.mended).toBeGreaterThan(50);
+  expect(counts.mended).toBeGreaterThan(sized(5, 50));
 });
 
 test("a crash while a log is mended leaves one that can be mended", async () => {
@@ -115,7 +115,7 @@ test("a crash while a log is mended leaves one that can be mended", async () => 
   const random = newRandom(9);
   const names = await segmentNames(harness.disk);
   let crashes = 0;
-  for (let tries = 0; tries < 40; tries++) {
+  for (let tries = 0; tries < sized(5, 40); tries++) {
     const name = names[Math.floor(random() * names.length)] ?? "";
     const bytes = harness.disk.readFile(name);
     const bit = Math.floor(random() * 8 * bytes.length);
@@ -136,7 +136,7 @@ test("a crash while a log is mended leaves one that can be mended", async () => 
       await next.survive();
     }
   }
-  expect(crashes).toBeGreaterThan(30);
+  expect(crashes).toBeGreaterThan(sized(3, 30));
 });
 
 test("entries that were not here are not taken", async () => {
@@ -145,7 +145,7 @@ test("entries that were not here are not taken", async () => {
   let refusals = 0;
   for (const name of await segmentNames(harness.disk)) {
     const bytes = harness.disk.readFile(name);
-    for (let tries = 0; tries < 50; tries++) {
+    for (let tries = 0; tries < sized(10, 50); tries++) {
       const next = harness.fork(harness.disk.afterKill());
       next.disk.writeFile(name, flipped(bytes, Math.floor(random() * 8 * bytes.length)));
       const found = await findDamage(next.disk, identity);
@@ -160,7 +160,7 @@ test("entries that were not here are not taken", async () => {
       expect(Buffer.compare(next.disk.readFile(name), before)).toBe(0);
     }
   }
-  expect(refusals).toBeGreaterThan(75);
+  expect(refusals).toBeGreaterThan(sized(10, 75));
 });
 
 /** Entries like `entries` that a peer of another history would give. */

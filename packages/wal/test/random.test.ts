@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { coin, Harness, losesAll, type Step } from "./harness.ts";
 
@@ -111,6 +112,6 @@ test("Wal holds what the naive model holds, through any workload and any crashes
       await last.open();
       expect(last.durable.entries).toEqual(before.entries);
     }),
-    { numRuns: 300 },
+    { numRuns: sized(25, 300) },
   );
 });

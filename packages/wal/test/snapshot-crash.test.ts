@@ -1,16 +1,9 @@
 import { type EntryId, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import type { OpenedWal } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import {
-  contentOf,
-  Harness,
-  losesAll,
-  type Step,
-  snapshotAt,
-  storeSnapshot,
-  stride,
-} from "./harness.ts";
+import { contentOf, Harness, losesAll, type Step, snapshotAt, storeSnapshot } from "./harness.ts";
 
 /** Ten entries in several segments, the first six committed, and a snapshot of 1/2. */
 const history: readonly Step[] = [
@@ -79,8 +72,9 @@ test.each<[string, Step, readonly string[]]>([
 ])("a snapshot %s survives a crash around each of its operations", async (_, step, operations) => {
   expect(await operationsOf(step)).toEqual(operations);
   const named = making.length;
-  for (const fault of ["kill-before", "kill-after", "fail"] as const) {
-    for (let number = 1; number <= operations.length; number++) {
+  for (const [turn, fault] of (["kill-before", "kill-after", "fail"] as const).entries()) {
+    // At the quick size the faults take turns, so that each operation meets one of them.
+    for (let number = sized(1 + turn, 1); number <= operations.length; number += sized(3, 1)) {
       const log = await logWith(history);
       const start = log.disk.operationCount;
       log.disk.intercept = (operation) => {
@@ -110,7 +104,7 @@ function* aftermaths(disk: MemoryDisk): Generator<MemoryDisk> {
   disk.afterPowerLoss((part) => parts.add(JSON.stringify(part)).size > 0);
   const names = [...parts];
   expect(names.length).toBeLessThan(12);
-  for (let set = 0; set < 2 ** names.length; set += stride(3)) {
+  for (let set = 0; set < 2 ** names.length; set += sized(43, 3, 1)) {
     yield disk.afterPowerLoss((part) => ((set >> names.indexOf(JSON.stringify(part))) & 1) === 1);
   }
 }

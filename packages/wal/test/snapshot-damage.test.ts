@@ -1,10 +1,11 @@
 import { RaftError } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { fileHeaderBytes } from "../src/files/header.ts";
 import { blockBytes, snapshotName, snapshotTrailerBytes } from "../src/snapshots/file.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import { contentOf, Harness, newRandom, type Step, snapshotAt, stride } from "./harness.ts";
+import { contentOf, Harness, newRandom, type Step, snapshotAt } from "./harness.ts";
 
 /** A log, and a snapshot of its seventh entry, which has 7 members and 1,477 bytes of content. */
 const history: readonly Step[] = [
@@ -75,7 +76,7 @@ test("no flipped bit of a snapshot goes unnoticed", async () => {
   const log = await logOf(history);
   const bytes = log.disk.readFile(name);
   expect(bytes.length).toBeLessThan(2800);
-  for (let bit = 0; bit < 8 * bytes.length; bit += stride(11)) {
+  for (let bit = 0; bit < 8 * bytes.length; bit += sized(211, 11, 1)) {
     const flipped = bytes.slice();
     flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
     await expectRefused(log, flipped);
@@ -85,7 +86,7 @@ test("no flipped bit of a snapshot goes unnoticed", async () => {
 test("a snapshot that is cut or lengthened anywhere is refused", async () => {
   const log = await logOf(history);
   const bytes = log.disk.readFile(name);
-  for (let cut = 0; cut < bytes.length; cut += stride(5)) {
+  for (let cut = 0; cut < bytes.length; cut += sized(83, 5, 1)) {
     await expectRefused(log, bytes.slice(0, cut));
     await expectRefused(
       log,
@@ -102,7 +103,7 @@ test("a half-made snapshot that is cut anywhere is removed, and the log is as it
   const log = await logOf(history);
   const bytes = log.disk.readFile(name);
   const temporary = `${snapshotName(2)}.tmp`;
-  for (let cut = 0; cut <= bytes.length; cut += stride(13)) {
+  for (let cut = 0; cut <= bytes.length; cut += sized(131, 13, 1)) {
     const next = log.fork(log.disk.afterKill());
     next.disk.writeFile(temporary, bytes.slice(0, cut));
     await next.open();
@@ -122,7 +123,7 @@ test("damage in any block of a long content is noticed, and named by its block",
   const start = blocksOffsetOf(bytes);
   expect(start).toBe(fileHeaderBytes + 6 + 7 + 4);
   const random = newRandom(5);
-  for (let round = 0; round < 200; round++) {
+  for (let round = 0; round < sized(15, 200); round++) {
     const place = Math.floor(random() * (bytes.length - start - snapshotTrailerBytes));
     const rotten = bytes.slice();
     rotten[start + place] = (rotten[start + place] ?? 0) ^ (1 + Math.floor(random() * 255));
@@ -221,7 +222,7 @@ test("a forged snapshot is read or refused, whatever its numbers say", async () 
   const log = await logOf(history);
   const random = newRandom(3);
   const counts = { read: 0, refused: 0 };
-  for (let round = 0; round < 1500; round++) {
+  for (let round = 0; round < sized(150, 1500); round++) {
     const bytes = log.disk.readFile(name);
     forge(bytes, random);
     const error = await refusal(log, bytes);
@@ -229,6 +230,6 @@ test("a forged snapshot is read or refused, whatever its numbers say", async () 
     else counts.refused++;
     expect(error?.code ?? "corrupt").toBe("corrupt");
   }
-  expect(counts.read).toBeGreaterThan(20);
-  expect(counts.refused).toBeGreaterThan(500);
+  expect(counts.read).toBeGreaterThan(sized(2, 20));
+  expect(counts.refused).toBeGreaterThan(sized(50, 500));
 });

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import type { SnapshotStore, StoredSnapshot } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { contentOf, Harness, losesAll, type Step, snapshotAt, storeSnapshot } from "./harness.ts";
@@ -50,7 +51,7 @@ async function goesOn(log: Harness, files: readonly string[]): Promise<void> {
 
 test("a snapshot that finds no room leaves nothing behind, wherever the room ends", async () => {
   let refusals = 0;
-  for (let room = 0; room < 600_000; room += room < 3000 ? 250 : 20_000) {
+  for (let room = 0; room < 600_000; room += (room < 3000 ? 250 : 20_000) * sized(6, 1)) {
     const log = await logWith(new MemoryDisk());
     const files = (await log.disk.list()).toSorted();
     log.disk.capacityBytes = log.disk.bytes + room;
@@ -63,7 +64,7 @@ test("a snapshot that finds no room leaves nothing behind, wherever the room end
     refusals++;
     await goesOn(log, files);
   }
-  expect(refusals).toBeGreaterThan(20);
+  expect(refusals).toBeGreaterThan(sized(3, 20));
 });
 
 test("a disk that is full at any operation before the name is durable leaves nothing behind", async () => {
