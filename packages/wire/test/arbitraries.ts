@@ -373,5 +373,5 @@ export function withoutEncoded(message: Message): Message {
 
 /** Chunks in one piece. */
 export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  return Uint8Array.from(chunks.flatMap((chunk) => [...chunk]));
+  return new Uint8Array(Buffer.concat(chunks));
 }

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { decoders, fieldOffsets, outcomeOf } from "./decoders.ts";
 
 /** Fields of every wire type with a number that no message has. All have tags of two bytes. */
@@ -17,12 +18,11 @@ for (const [name, decoder] of Object.entries(decoders)) {
         const whole = new Set(fieldOffsets(bytes));
         for (let length = 0; length < Math.min(bytes.length, 300); length++) {
           const outcome = outcomeOf(decoder, bytes.subarray(0, length));
-          expect(whole.has(length) ? ["decoded", ...decoder.codes] : ["malformed"]).toContain(
-            outcome,
-          );
+          const allowed = whole.has(length) ? ["decoded", ...decoder.codes] : ["malformed"];
+          if (!allowed.includes(outcome)) expect.fail(`cut after ${length} bytes: ${outcome}`);
         }
       }),
-      { numRuns: 50 },
+      { numRuns: sized(4, 50) },
     );
   });
 }
@@ -38,7 +38,7 @@ for (const [name, decoder] of Object.entries(decoders)) {
           expect(decoder.decode(Uint8Array.from(extended))).toEqual(decoded);
         }
       }),
-      { numRuns: 50 },
+      { numRuns: sized(4, 50) },
     );
   });
 }

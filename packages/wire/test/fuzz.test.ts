@@ -1,10 +1,11 @@
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { decodeFrame, encodeFrame, FrameReader } from "@quorate/wire";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { joined } from "./arbitraries.ts";
 import { type Decoder, decoders, outcomeOf } from "./decoders.ts";
 
-const inputCount = 20_000;
+const inputCount = sized(500, 20_000);
 /** For a slow machine; the inputs take a few seconds at most. */
 const timeoutMs = 120_000;
 
@@ -78,7 +79,7 @@ for (const [name, target] of Object.entries(targets)) {
   test(
     `${name} throws nothing but a coded error, on any bytes`,
     () => {
-      const valid = fc.sample(target.valid, { numRuns: 200, seed: 1 });
+      const valid = fc.sample(target.valid, { numRuns: sized(10, 200), seed: 1 });
       for (const bytes of valid) target.decode(bytes);
       const random = newRandom(0x5eed);
       const outcomes = new Map<string, number>();

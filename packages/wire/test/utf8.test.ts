@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { decodeUtf8, encodeUtf8 } from "../src/utf8.ts";
 
 const unlimited = Number.POSITIVE_INFINITY;
@@ -22,7 +23,7 @@ test("encodeUtf8 agrees with the platform, also on halves of surrogate pairs", (
 });
 
 test("decodeUtf8 reads every scalar value, and no surrogate", () => {
-  for (let scalar = 0; scalar <= 0x10_ffff; scalar++) {
+  for (let scalar = 0; scalar <= 0x10_ffff; scalar += scalar < 0x1_0100 ? 1 : sized(257, 1)) {
     if (scalar >= 0xd800 && scalar <= 0xdfff) continue;
     const text = String.fromCodePoint(scalar);
     if (decodeUtf8(encodeUtf8(text, unlimited)) !== text) expect.fail(`U+${scalar.toString(16)}`);
@@ -70,7 +71,7 @@ test("decodeUtf8 agrees with the platform on any bytes", () => {
       const input = Uint8Array.from(list);
       expect(ownDecode(input)).toBe(platformDecode(input));
     }),
-    { numRuns: 20_000 },
+    { numRuns: sized(1000, 20_000) },
   );
 });
 
