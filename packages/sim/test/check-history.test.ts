@@ -1,6 +1,7 @@
 import { SeededRandom } from "@quorate/core";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import {
   checkHistory,
   type CounterInput,
@@ -40,13 +41,13 @@ function agree<State, Input, Output>(
 }
 
 test("the verdict on registers is that of the definition", () => {
-  const seen = agree(registerModel, registerHistories(16), 2_000);
-  expect(Math.min(seen.ok, seen.illegal)).toBeGreaterThan(150);
+  const seen = agree(registerModel, registerHistories(16), sized(200, 2_000));
+  expect(Math.min(seen.ok, seen.illegal)).toBeGreaterThan(sized(0, 150));
 });
 
 test("the verdict on key-value stores is that of the definition", () => {
-  const seen = agree(kvModel(), kvHistories(14), 1_500);
-  expect(Math.min(seen.ok, seen.illegal)).toBeGreaterThan(100);
+  const seen = agree(kvModel(), kvHistories(14), sized(200, 1_500));
+  expect(Math.min(seen.ok, seen.illegal)).toBeGreaterThan(sized(0, 100));
 });
 
 test("the verdict is the same without the knowledge of what only reads", () => {
@@ -55,7 +56,7 @@ test("the verdict is the same without the knowledge of what only reads", () => {
     fc.property(registerHistories(30), (history) => {
       expect(checkHistory(blind, history).kind).toBe(checkHistory(registerModel, history).kind);
     }),
-    { numRuns: 700 },
+    { numRuns: sized(70, 700) },
   );
 });
 
@@ -94,14 +95,14 @@ function checkWindow<State, Input, Output>(
 test("the window of a register ends with the shortest illegal prefix, and needs all it shows", () => {
   fc.assert(
     fc.property(registerHistories(14), (history) => checkWindow(registerModel, history)),
-    { numRuns: 500 },
+    { numRuns: sized(50, 500) },
   );
 });
 
 test("the window of a key-value store ends with the shortest illegal prefix, and needs all it shows", () => {
   fc.assert(
     fc.property(kvHistories(13), (history) => checkWindow(kvModel(), history)),
-    { numRuns: 400 },
+    { numRuns: sized(40, 400) },
   );
 });
 
@@ -174,7 +175,7 @@ test.each<[string, Traffic, number]>([
   ["100 clients on one key", { operations: 10_000, clients: 100, keys: 1 }, 400_000],
   ["20 clients and few values", { operations: 10_000, clients: 20, keys: 10, values: 4 }, 400_000],
 ])("what %s see of a true register is linearizable, in few steps", (_, traffic, stepsMax) => {
-  for (let seed = 1; seed <= 5; seed++) {
+  for (let seed = 1; seed <= sized(1, 5); seed++) {
     const verdict = checkHistory(registerModel, trueHistory(seed, traffic), { stepsMax });
     expect([seed, verdict.kind]).toEqual([seed, "ok"]);
   }
@@ -222,9 +223,9 @@ test("a budget of steps that runs out is no verdict", () => {
 });
 
 test("a budget of memory that runs out is no verdict, and more memory brings one", () => {
-  const verdict = checkHistory(counterModel, hard(14), { cacheBytesMax: 65_536 });
+  const verdict = checkHistory(counterModel, hard(sized(12, 14)), { cacheBytesMax: 65_536 });
   expect(verdict).toMatchObject({ kind: "unknown", undecided: [{ key: "k", resource: "memory" }] });
-  expect(checkHistory(counterModel, hard(14)).kind).toBe("illegal");
+  expect(checkHistory(counterModel, hard(sized(12, 14))).kind).toBe("illegal");
 });
 
 test("a key that is decided is decided, whatever others cost", () => {
@@ -278,7 +279,7 @@ test("the same history gives the same verdict, to the last detail", () => {
     fc.property(registerHistories(40), (history) => {
       expect(checkHistory(registerModel, history)).toEqual(checkHistory(registerModel, history));
     }),
-    { numRuns: 200 },
+    { numRuns: sized(20, 200) },
   );
 });
 

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type * as core from "@quorate/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import {
   Counterexample,
   type CreateNode,
@@ -111,23 +112,26 @@ const mutants: readonly Mutant[] = [
   },
 ];
 
-test.each(mutants)("explore finds $name", async ({ name, by, file, from, to, found }) => {
-  const copy = join(folder, name.replaceAll(/\W+/g, "-"));
-  await cp(source, copy, { recursive: true, filter: (path) => !path.endsWith(".test.ts") });
-  const text = await readFile(join(copy, file), "utf8");
-  expect(text.split(from)).toHaveLength(2);
-  await writeFile(join(copy, file), text.replace(from, to));
-  const { RaftNode } = (await import(pathToFileURL(join(copy, "index.ts")).href)) as typeof core;
-  const createNode: CreateNode = (id, voters, storage) =>
-    new RaftNode(id, voters, { ...modelOptions, storage });
-  if (by === undefined) throw new Error("there is such an exploration");
-  const explorations = [{ bound: by.bound, options: { ...by.options, createNode } }];
-  let message = "nothing was found";
-  try {
-    exploreStandard(explorations);
-  } catch (error) {
-    if (!(error instanceof Counterexample)) throw error;
-    ({ message } = error);
-  }
-  expect(message).toMatch(found);
-});
+test.each(sampled(mutants, 1))(
+  "explore finds $name",
+  async ({ name, by, file, from, to, found }) => {
+    const copy = join(folder, name.replaceAll(/\W+/g, "-"));
+    await cp(source, copy, { recursive: true, filter: (path) => !path.endsWith(".test.ts") });
+    const text = await readFile(join(copy, file), "utf8");
+    expect(text.split(from)).toHaveLength(2);
+    await writeFile(join(copy, file), text.replace(from, to));
+    const { RaftNode } = (await import(pathToFileURL(join(copy, "index.ts")).href)) as typeof core;
+    const createNode: CreateNode = (id, voters, storage) =>
+      new RaftNode(id, voters, { ...modelOptions, storage });
+    if (by === undefined) throw new Error("there is such an exploration");
+    const explorations = [{ bound: by.bound, options: { ...by.options, createNode } }];
+    let message = "nothing was found";
+    try {
+      exploreStandard(explorations);
+    } catch (error) {
+      if (!(error instanceof Counterexample)) throw error;
+      ({ message } = error);
+    }
+    expect(message).toMatch(found);
+  },
+);

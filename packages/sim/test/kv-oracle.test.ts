@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import {
   type History,
   HistoryRecorder,
@@ -105,7 +106,7 @@ test("with a value for each write, the oracle refuses exactly what is not linear
       seen[isRefused ? "refused" : "fine"] += 1;
       expect(isRefused).toBe(!isLinearizable(kvModel(), history));
     }),
-    { numRuns: 6_000 },
+    { numRuns: sized(600, 6_000) },
   );
-  expect(Math.min(seen.fine, seen.refused)).toBeGreaterThan(300);
+  expect(Math.min(seen.fine, seen.refused)).toBeGreaterThan(sized(0, 300));
 });

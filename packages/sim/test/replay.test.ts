@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { parseScenario } from "../src/scenarios/parse.ts";
 import { drawPlan } from "../src/plan/plan.ts";
 import { type Line, lineOf, printScenario, type Scenario } from "../src/scenarios/scenario.ts";
 import { play } from "../src/scenarios/script.ts";
 import { World } from "../src/world/world.ts";
-import { sampleSize } from "./seeds.ts";
 
 /** The phase with faults of the run that `seed` draws, as a scenario. */
 function record(seed: number): { readonly world: World; readonly scenario: Scenario } {
@@ -17,7 +17,7 @@ function record(seed: number): { readonly world: World; readonly scenario: Scena
 }
 
 test("the steps of a run, written down and read again, are the same run", { timeout: 0 }, () => {
-  for (let seed = 1; seed <= sampleSize(4, 12); seed++) {
+  for (let seed = 1; seed <= sized(1, 4, 12); seed++) {
     const { world, scenario } = record(seed);
     const read = parseScenario(printScenario(scenario));
     expect(read).toEqual(scenario);

@@ -18,13 +18,8 @@ export function* seedsFor(
   { varied, thoroughCount, seedMax }: SeedChoice,
 ): Generator<number> {
   yield* varied;
-  const countMin = sampleSize(0, thoroughCount);
+  const countMin = sized(0, 0, thoroughCount);
   for (let seed = 1; seed <= countMin || (unseen.size > 0 && seed <= seedMax); seed++) {
     if (!varied.includes(seed)) yield seed;
   }
-}
-
-/** How large a sample is: `usual`, or `thorough` with `THOROUGH=1`. */
-export function sampleSize(usual: number, thorough: number): number {
-  return sized(usual, usual, thorough);
 }

@@ -1,8 +1,8 @@
 import { type AppDefect, AppFailure, simulateApp, type SimulateAppOptions } from "@quorate/sim";
 import type { StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { BoxOffice, HastyBoxOffice } from "./box-office.ts";
-import { sampleSize } from "./seeds.ts";
 
 const boxOffice: SimulateAppOptions<number, number> = {
   stateMachine: () => new BoxOffice(),
@@ -18,7 +18,7 @@ const boxOffice: SimulateAppOptions<number, number> = {
 const hasty = { ...boxOffice, stateMachine: () => new HastyBoxOffice() };
 
 /** For tests that ask what is found, and not how far it shrinks. */
-const shrinkRunsMax = sampleSize(5, 50);
+const shrinkRunsMax = sized(1, 5, 50);
 
 /** The failure of a simulation that must have one. */
 async function failureOf(options: SimulateAppOptions<number, number>): Promise<AppFailure> {

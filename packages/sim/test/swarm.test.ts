@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { coverageKinds, simulate } from "../src/index.ts";
-import { sampleSize, seedsFor } from "./seeds.ts";
+import { seedsFor } from "./seeds.ts";
 
 // One seed draws everything. Every step is judged; then the healed cluster must converge.
 // Run one again with SEED=<n>, and more of them with `npm run sim -- --seeds FROM-TO`.
@@ -23,7 +24,7 @@ if (chosen !== undefined) {
 
   test("a seed gives the same run each time, and another seed another run", () => {
     const hashes = new Set<string>();
-    const seedCount = sampleSize(3, 8);
+    const seedCount = sized(2, 3, 8);
     for (let seed = 1; seed <= seedCount; seed++) {
       const { hash } = simulate(seed);
       expect(simulate(seed).hash).toBe(hash);

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { simulateWhole, wholeCoverageKinds } from "@quorate/sim";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { seedsFor } from "./seeds.ts";
 
 // Production code over simulated disks, network, clocks and randomness; one seed draws everything.
@@ -8,7 +9,7 @@ const chosen = process.env["SEED"];
 const varied = [
   38, 53, 54, 74, 78, 87, 92, 112, 116, 118, 129, 140, 171, 178, 182, 186, 192, 214, 235, 257,
 ];
-const choice = { varied, thoroughCount: 100, seedMax: 500 };
+const choice = { varied: sampled(varied, 2), thoroughCount: 100, seedMax: 500 };
 /** What takes hundreds of seeds now and then. A campaign tells what it has not seen. */
 const rare = ["connection-refused", "ended-disk-full", "rot-of-majority", "wipe"];
 
@@ -18,10 +19,11 @@ if (chosen !== undefined) {
   });
 } else {
   test(
-    "the whole swarm goes on until it has seen every fault and every event but rare ones",
+    "the whole swarm holds, and at its long size sees every fault and every event but rare ones",
     { timeout: 0 },
     async () => {
-      const unseen = new Set<string>(wholeCoverageKinds.filter((kind) => !rare.includes(kind)));
+      const unseen = new Set<string>(sized([], wholeCoverageKinds));
+      for (const kind of rare) unseen.delete(kind);
       for (const seed of seedsFor(unseen, choice)) {
         const { coverage } = await simulateWhole(seed);
         for (const kind of coverage.keys()) unseen.delete(kind);

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { type Message, RaftNode } from "@quorate/core";
+import { sampled } from "../../../../scripts/suite/effort.ts";
 import { Violation } from "../jury/judge.ts";
 import type { Bound } from "./bound.ts";
 import { Counterexample } from "./counterexample.ts";
@@ -27,21 +28,23 @@ function find(bound: Bound, options: ExploreOptions): Counterexample {
   throw new Error("nothing was found");
 }
 
-test("every standard exploration is complete, finds nothing, and reports on its way", () => {
+test("the standard explorations are complete, find nothing, and report on their way", () => {
+  const explorations = sampled(standardExplorations, 1);
+  // The number of states is the same every time, on every platform. Changes to the core alter it.
+  const stateCounts = sampled([29_903, 31_532, 36_198, 929_269], 1);
   let progressCount = 0;
   const onProgress = (): void => void (progressCount += 1);
   const reports = exploreStandard(
-    standardExplorations.map(({ bound, options }) => ({
+    explorations.map(({ bound, options }) => ({
       bound,
       options: { ...options, onProgress },
     })),
   );
   expect(reports.map(({ complete, bound }) => [complete, bound])).toEqual(
-    standardExplorations.map(({ bound }) => [true, bound]),
+    explorations.map(({ bound }) => [true, bound]),
   );
-  // The number of states is the same every time, on every platform. Changes to the core alter it.
-  expect(reports.map(({ states }) => states)).toEqual([29_903, 31_532, 36_198, 929_269]);
-  expect(progressCount).toBe(Math.floor(929_269 / 65_536));
+  expect(reports.map(({ states }) => states)).toEqual(stateCounts);
+  expect(progressCount).toBe(Math.floor(Math.max(...stateCounts) / 65_536));
 });
 
 test("explore covers less when the states run out, and says so", () => {

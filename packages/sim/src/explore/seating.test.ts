@@ -8,6 +8,7 @@ import {
   RaftNode,
   SeededRandom,
 } from "@quorate/core";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { renamings } from "./catalogue.ts";
 import { modelOptions } from "./explore.ts";
 import { newSeat, type Seat, seatText } from "./seat.ts";
@@ -54,7 +55,8 @@ test.each([
 ])("what is looked up is what the nodes do (gatherMax %i, set %s)", (gatherMax, isSet) => {
   const own = rules(gatherMax, isSet);
   const seating = new Seating(own, names, 4);
-  for (let seed = 0; seed < 30; seed++) {
+  const seedCount = sized(3, 30);
+  for (let seed = 0; seed < seedCount; seed++) {
     const random = new SeededRandom(seed);
     // The same run three times: by lookup, with nodes that run independently, and with renamed nodes.
     const ids = [...seating.first()];
@@ -89,8 +91,8 @@ test.each([
     }
   }
   // The runs diverged, and met again.
-  expect(seating.seats.count).toBeGreaterThan(200);
-  expect(seating.seats.count).toBeLessThan(30 * 120);
+  expect(seating.seats.count).toBeGreaterThan(sized(20, 200));
+  expect(seating.seats.count).toBeLessThan(seedCount * 120);
 });
 
 function text(message: Message): string {

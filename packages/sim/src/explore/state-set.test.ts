@@ -9,13 +9,12 @@ test("a StateSet holds what was added, through every growth, and knows the way",
   const random = new SeededRandom(1);
   const set = new StateSet(1_000_000);
   const hashes = Array.from({ length: 30_000 }, () => {
-    // Only a few different low halves, so that slots collide.
-    return { low: random.below(64) - 32, high: random.uint32() | 0 };
+    // Dozens share each low half, so that slots collide: also the last one, from which a search wraps around.
+    return { low: 61 * (random.below(1024) - 512) - 1, high: random.uint32() | 0 };
   });
-  for (const [offset, { low, high }] of hashes.entries()) {
-    expect(set.add(low, high, offset - 1)).toBe(offset);
-  }
-  for (const { low, high } of hashes) expect(set.add(low, high, 0)).toBe(nowhere);
+  const added = hashes.map(({ low, high }, offset) => set.add(low, high, offset - 1));
+  expect(added.filter((state, offset) => state !== offset)).toEqual([]);
+  expect(hashes.filter(({ low, high }) => set.add(low, high, 0) !== nowhere)).toEqual([]);
   expect(set.count).toBe(hashes.length);
   expect(set.pathTo(500)).toEqual(hashes.slice(1, 501));
   expect(set.pathTo(0)).toEqual([]);
@@ -36,7 +35,7 @@ test("a Frontier gives back what was pushed, first in, first out", () => {
   const state = new Int32Array(3000);
   for (let turn = 0; turn < 3000; turn++) {
     if (waiting.length === 0 || random.below(5) < 3) {
-      const row = Int32Array.from({ length: 1 + random.below(1000) }, () => random.below(9));
+      const row = new Int32Array(1 + random.below(1000)).map(() => random.below(9));
       waiting.push(row);
       state.set(row);
       frontier.push(state, row.length);

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { Arrangement, nil } from "./arrangement.ts";
 import type { Operation } from "./history.ts";
 import type { Partition } from "./partition.ts";
@@ -82,7 +83,7 @@ test("however it came about, an arrangement is what is in it", () => {
         expect(arrangement.operation(number).id).toBe(number + count);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: sized(30, 300) },
   );
 });
 

@@ -57,7 +57,7 @@ test("thousands are told apart, also where their hashes are the same", () => {
   const show = (count: number, answer: string): void => {
     for (let bits = 0; bits < count; bits++) {
       const one = configuration([bits, 1], [1], { hash: bits >> 2, state: bits % 3 });
-      expect(seen.show(one)).toBe(answer);
+      if (seen.show(one) !== answer) expect.fail(`${bits} is not ${answer}`);
     }
   };
   show(20_000, "new");

@@ -115,7 +115,7 @@ test("runs under faults are told with every kind of line, in the order of time",
     let now = 0;
     for (const { kind, time } of trace(drawPlan(seed), 1500).slice(1)) {
       seen.add(kind);
-      expect(time).toBeGreaterThanOrEqual(now);
+      if (!(time >= now)) expect.fail(`seed ${seed}: ${kind} at ${time}, after ${now}`);
       now = time;
     }
   }

@@ -1,12 +1,12 @@
 import { FlightReplay } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { sampleSize } from "../../test/seeds.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { kvApp } from "./apps/kv-app.ts";
 import { drawMischief, drawWholePlan } from "./plan/plan.ts";
 import { runWhole } from "./run.ts";
 
 /** How many seeds are run. */
-const seedCount = sampleSize(3, 8);
+const seedCount = sized(1, 3, 8);
 
 test(
   "what every replica kept leads to the very state that its core is in",

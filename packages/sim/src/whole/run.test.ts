@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sampleSize } from "../../test/seeds.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { kvApp, type KvQuery } from "./apps/kv-app.ts";
 import { shrinkWhole } from "./simulate-whole.ts";
 import { drawMischief, drawWholePlan } from "./plan/plan.ts";
@@ -17,7 +17,7 @@ async function runOf(seed: number, trouble: Trouble) {
 }
 
 test("a run comes again from its decisions alone, as they are written down", async () => {
-  for (let seed = 1; seed <= sampleSize(2, 4); seed++) {
+  for (let seed = 1; seed <= sized(1, 2, 4); seed++) {
     const plan = drawWholePlan(seed);
     const recorded = await runOf(seed, { kind: "draw", mischief: drawMischief(plan) });
     const { decisions } = recorded.run;

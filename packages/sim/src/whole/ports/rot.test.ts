@@ -2,6 +2,7 @@ import { newEntry } from "@quorate/core";
 import { openWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { sized } from "../../../../../scripts/suite/effort.ts";
 import { type RotPart, rotParts, turnBits } from "./rot.ts";
 
 /** A disk with a log of five batches, with one entry each. */
@@ -29,7 +30,7 @@ async function damagedBy(part: RotPart, bytes: number): Promise<ReadonlySet<numb
   const places = new Set<number>();
   const sound = await diskOfLog();
   const before = sound.readFile(segment);
-  for (let perMillion = 0; perMillion < 1_000_000; perMillion += 1000) {
+  for (let perMillion = 0; perMillion < 1_000_000; perMillion += sized(20_000, 1000)) {
     const disk = sound.afterKill();
     if (!(await turnBits(disk, { part, perMillion, bit: 2, bytes }))) return places;
     const after = disk.readFile(segment);

@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import { afterEach, expect, test, vi } from "vitest";
+import { sampled, sized } from "../../../../../scripts/suite/effort.ts";
 import { seedsFor } from "../../../test/seeds.ts";
 import type { Decision } from "../decisions/decision.ts";
 import { parseWholeScenario, printWholeScenario } from "../decisions/scenario.ts";
@@ -27,14 +28,13 @@ const decisions = Array.from({ length: 30 }, (_, number): Decision => {
 afterEach(() => vi.restoreAllMocks());
 
 test(
-  "seeds of the store go on until its clients have met with everything",
+  "seeds of the store hold, and at the long size its clients meet with everything",
   { timeout: 0 },
   async () => {
-    const unseen = new Set(
-      storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock|job)-/.test(kind)),
-    );
+    const kinds = storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock|job)-/.test(kind));
+    const unseen = new Set(sized([], kinds));
     unseen.delete("store-expire-in-vain");
-    const varied = [2, 19, 32, 35, 37, 38, 40];
+    const varied = sampled([2, 19, 32, 35, 37, 38, 40], 1);
     for (const seed of seedsFor(unseen, { varied, thoroughCount: 10, seedMax: 200 })) {
       const { coverage } = await simulateWhole(seed, { service: "store" });
       for (const kind of coverage.keys()) unseen.delete(kind);
@@ -44,7 +44,7 @@ test(
 );
 
 test("the decisions of a run of the store, written down and played, give the same run", async () => {
-  const drawn = { ...drawStorePlan(2), lengthMs: 2000 };
+  const drawn = { ...drawStorePlan(2), lengthMs: sized(700, 2000) };
   const run = await runWhole({
     ...setup,
     plan: drawn,
