@@ -1,20 +1,25 @@
 import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../scripts/suite/effort.ts";
 import { tryDecoders } from "../src/decoders.ts";
 import { newDraw } from "../src/mutation.ts";
 import { Broken, target, tryTarget } from "../src/target.ts";
 
-test("everything that reads bytes stands hostile ones: it reads them, or says what is wrong", async () => {
-  const reports = await tryDecoders({ inputCount: 33_000 }, 10);
-  expect(reports.length).toBeGreaterThan(70);
-  for (const { name, inputCount, outcomes } of reports) {
-    expect(inputCount, name).toBeGreaterThanOrEqual(100);
-    // Never to refuse is right for what has no codes; never to read would mean that nothing is tried.
-    expect(outcomes.get("read") ?? 0, name).toBeGreaterThan(0);
-  }
-});
+// In `npm test`, `completeness.test.ts` tries every target, with fewer inputs.
+longTest(
+  "everything that reads bytes stands hostile ones: it reads them, or says what is wrong",
+  async () => {
+    const reports = await tryDecoders({ inputCount: 33_000 }, 10);
+    expect(reports.length).toBeGreaterThan(70);
+    for (const { name, inputCount, outcomes } of reports) {
+      expect(inputCount, name).toBeGreaterThanOrEqual(100);
+      // Never to refuse is right for what has no codes; never to read would mean that nothing is tried.
+      expect(outcomes.get("read") ?? 0, name).toBeGreaterThan(0);
+    }
+  },
+);
 
-test("the same seed tries the same inputs", async () => {
+longTest("the same seed tries the same inputs", async () => {
   const outcomes = async (seed: number): Promise<string> =>
     JSON.stringify((await tryDecoders({ inputCount: 5_000 }, seed)).map((it) => [...it.outcomes]));
   const first = await outcomes(11);

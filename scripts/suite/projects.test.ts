@@ -25,11 +25,11 @@ test.each([
 });
 
 test("partOf cuts a package that has tests of two kinds, and keeps smaller paths", () => {
-  const paths = ["packages/dashboard", "packages/wal/src", "fuzz/test/live.test.ts"];
+  const paths = ["packages/dashboard", "packages/wal/src", "fuzz/test/noise.test.ts"];
   expect(partOf(paths, ["pure"])).toEqual(["packages/dashboard/src", "packages/wal/src"]);
   expect(partOf(paths, ["real", "alone"])).toEqual([
     "packages/dashboard/test",
-    "fuzz/test/live.test.ts",
+    "fuzz/test/noise.test.ts",
   ]);
 });
 
