@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { longTest, sampled } from "../../scripts/suite/effort.ts";
 import { coreAllocations } from "../src/counts/core-allocations.ts";
 import { countLoneHeap } from "../src/counts/heap-counts.ts";
 import { launchUncollected } from "../src/counts/replica-counts.ts";
@@ -16,14 +17,19 @@ import { LocalGroup } from "./local-group.ts";
  */
 
 describe("the core", () => {
-  test.each([
+  const bounds = [
     { perReady: 1, objectsMax: 102, bytesMax: 5250 },
     { perReady: 64, objectsMax: 4.2, bytesMax: 470 },
-  ])("allocates little for an entry, $perReady per Ready", ({ perReady, objectsMax, bytesMax }) => {
-    const { objects, bytes } = coreAllocations({ voters: 3, perReady });
-    expect(objects).toBeLessThan(objectsMax);
-    expect(bytes).toBeLessThan(bytesMax);
-  });
+  ];
+
+  test.each(sampled(bounds, 1))(
+    "allocates little for an entry, $perReady per Ready",
+    ({ perReady, objectsMax, bytesMax }) => {
+      const { objects, bytes } = coreAllocations({ voters: 3, perReady });
+      expect(objects).toBeLessThan(objectsMax);
+      expect(bytes).toBeLessThan(bytesMax);
+    },
+  );
 
   test("sends as few messages as can be", () => {
     for (const { name, value, floor } of measureMessages()) {
@@ -32,17 +38,15 @@ describe("the core", () => {
   });
 });
 
-describe("a replica in a process of its own", () => {
-  test("allocates little for a lone write", async () => {
-    const dir = mkdtempSync(join(tmpdir(), "quorate-counts-"));
-    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-    const group = await ProcessGroup.launch(launchUncollected, 3, dir);
-    onTestFinished(() => group.close());
-    const { leader, follower } = await countLoneHeap(group);
-    expect(Math.min(leader, follower)).toBeGreaterThan(0);
-    expect(leader).toBeLessThan(19_000);
-    expect(follower).toBeLessThan(12_500);
-  });
+longTest("a replica in a process of its own allocates little for a lone write", async () => {
+  const dir = mkdtempSync(join(tmpdir(), "quorate-counts-"));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const group = await ProcessGroup.launch(launchUncollected, 3, dir);
+  onTestFinished(() => group.close());
+  const { leader, follower } = await countLoneHeap(group);
+  expect(Math.min(leader, follower)).toBeGreaterThan(0);
+  expect(leader).toBeLessThan(19_000);
+  expect(follower).toBeLessThan(12_500);
 });
 
 describe("a group of replicas", () => {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../scripts/suite/effort.ts";
 import { quorateProgram } from "../src/etcd-compare/group.ts";
 import { loadRecording, recordedSeeds, replay } from "../src/etcd-compare/recording.ts";
 
@@ -9,11 +10,15 @@ test("the recording has the episodes that would be recorded today, and groups of
   expect(new Set(transcripts.map(({ setting }) => setting.size))).toEqual(new Set([1, 3]));
 });
 
-test.for(transcripts)(
+// The quick size is the beginning of an episode of the smallest group.
+const bySize = transcripts.toSorted((a, b) => a.setting.size - b.setting.size);
+
+test.for(sampled(bySize, 1))(
   "`quorate etcd` answers as etcd 3.6 did in the episode of seed $seed",
   { timeout: 300_000 },
   async (transcript) => {
     expect(transcript.steps.length).toBeGreaterThan(300);
-    expect(await replay(transcript, quorateProgram)).toBeUndefined();
+    const steps = transcript.steps.slice(0, sized(100, Infinity));
+    expect(await replay({ ...transcript, steps }, quorateProgram)).toBeUndefined();
   },
 );
