@@ -1,6 +1,7 @@
 import { at, RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
 import { storeOn } from "../src/facade/view.ts";
@@ -85,10 +86,10 @@ test("take and release are two writes, and the lease goes when it is idle", asyn
   expect(await done(a.raw.leases("", 10))).toEqual([]);
 });
 
-test("a release wakes one waiter of a thousand", async () => {
+test("a release wakes one waiter of many", async () => {
   const { members, a, b, c, done } = await group();
   const lock = await done(a.lock("x"));
-  for (let count = 0; count < 1000; count++) void at([a, b, c], count % 3).lock("x");
+  for (let count = 0; count < sized(60, 1000); count++) void at([a, b, c], count % 3).lock("x");
   await members.run(500);
   const reads = [a, b, c].map(({ raw }) => vi.spyOn(raw, "range"));
   await done(lock.release());

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import {
   applyConfChange,
   type ConfChange,
@@ -212,7 +213,7 @@ function rolesAfter(before: ConfState, changes: readonly MemberChange[]): ConfSt
 }
 
 test("every change of four nodes ends where the plain rules say, and only valid ones are accepted", () => {
-  for (const before of allConfStates()) {
+  for (const before of sampled([...allConfStates()], 6)) {
     for (const changes of allChanges()) {
       const expected = rolesAfter(before, changes);
       for (const transition of ["auto", "implicit", "explicit"] as const) {

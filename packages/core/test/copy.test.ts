@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import {
   type MemberChange,
   type Message,
@@ -120,7 +121,8 @@ function copyOf({ node, inbox, writing }: Driven): Driven {
 
 test("copy gives a node that answers every call alike, and calls on it never show on the original", () => {
   const roles = new Set<string>();
-  for (let seed = 0; seed < 12; seed++) {
+  // Few seeds get as far as a leader; 5 does.
+  for (const seed of sized([5], [...Array(12).keys()])) {
     const random = new SeededRandom(seed);
     const group = newGroup(seed);
     for (let turn = 0; turn < 250; turn++) {

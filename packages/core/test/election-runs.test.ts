@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import {
   emptyStorage,
   joiningSnapshot,
@@ -159,7 +160,7 @@ function attempt(act: () => void): void {
 
 test("whoever hears whom while the configuration changes, no two lead a term, and nothing is lost", () => {
   const seen = new Set<string>();
-  const seedCount = Number(process.env["SEEDS"] ?? 150);
+  const seedCount = Number(process.env["SEEDS"] ?? sized(20, 150));
   for (let seed = 1; seed <= seedCount; seed++) {
     const world = new ElectionWorld(seed);
     try {

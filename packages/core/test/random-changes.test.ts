@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import type { RaftOptions } from "../src/index.ts";
 import { RandomCluster } from "./random-cluster.ts";
 
@@ -12,7 +13,7 @@ const variants: readonly RaftOptions[] = [
 ];
 
 /** More runs than are needed every day: `SEEDS=1000 npx vitest run random-changes`. */
-const seedCount = Number(process.env["SEEDS"] ?? 60);
+const seedCount = Number(process.env["SEEDS"] ?? sized(6, 60));
 
 /** Whatever happened, after a while without trouble there is a leader, whom all members follow. */
 function expectCalm(cluster: RandomCluster): void {
@@ -49,5 +50,5 @@ test("a cluster whose members come and go keeps its promises, and converges in t
     ...["change_pending", "leader_not_ready", "invalid_change", "transferring", "snapshot_failed"],
     ...["newer-term", "removed", "asked", "thrown away"],
   ];
-  expect(wanted.filter((each) => !seen.has(each))).toEqual([]);
+  expect(sampled(wanted, 1).filter((each) => !seen.has(each))).toEqual([]);
 });

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import {
   checkStep,
   type Message,
@@ -226,7 +227,7 @@ test("step throws nothing but RaftError on any message, and then has changed not
         if (node.hasReady) node.advance(node.ready());
       }
     }),
-    { numRuns: 500 },
+    { numRuns: sized(50, 500) },
   );
 });
 

@@ -1,5 +1,6 @@
 import { RaftError, RaftNode, SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { decodeFlight, encodeFlight, type FlightFile } from "../src/flight/file.ts";
 import { FlightReplay } from "../src/flight/replay.ts";
 import { encodeImage } from "../src/flight/image-code.ts";
@@ -63,12 +64,12 @@ test("a damaged record is refused, or played to some end, but never breaks anyth
   const file = decodeFlight(newRecord());
   const random = new SeededRandom(1);
   let playedCount = 0;
-  const roundCount = 300;
+  const roundCount = sized(30, 300);
   for (let round = 0; round < roundCount; round++) {
     if (survives(damaged(file, random))) playedCount += 1;
   }
-  expect(playedCount).toBeGreaterThan(30);
-  expect(playedCount).toBeLessThan(roundCount - 100);
+  expect(playedCount).toBeGreaterThan(sized(3, 30));
+  expect(playedCount).toBeLessThan(roundCount - sized(3, 100));
 });
 
 test("a record of a node with options that no node has is refused", () => {
@@ -101,7 +102,7 @@ test("the fingerprint of a replay is short, however long the commands are", () =
 
 test("a record in which any byte is changed, or that is cut short, is refused", () => {
   const record = newRecord();
-  for (let offset = 0; offset < record.length; offset += 3) {
+  for (let offset = 0; offset < record.length; offset += sized(31, 3)) {
     const changed = Uint8Array.from(record);
     changed[offset] = (changed[offset] ?? 0) ^ 0x10;
     expect(() => new FlightReplay(changed), `byte ${offset}`).toThrow(RaftError);

@@ -8,6 +8,7 @@ import {
   SeededRandom,
 } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { FlightReplay } from "../src/flight/replay.ts";
 import { RecordedNode } from "../src/flight/recorded-node.ts";
 
@@ -143,7 +144,7 @@ function play(node: RecordedNode): number | undefined {
 test("a replay of random calls ends as the node, whatever room there was, and however long its log", () => {
   let longest = 0;
   const lookCounts = new Map<number | undefined, number>();
-  const seedCount = process.env["THOROUGH"] === "1" ? 30 : 12;
+  const seedCount = sized(2, 12, 30);
   for (let seed = 1; seed <= seedCount; seed++) {
     const random = new SeededRandom(seed);
     const bytes = [2048, 4096, 16_384][seed % 3] ?? 0;
@@ -172,7 +173,7 @@ test("a replay of random calls ends as the node, whatever room there was, and ho
       lookCounts.set(lookCount, (lookCounts.get(lookCount) ?? 0) + 1);
     }
   }
-  expect(longest).toBeGreaterThan(300);
-  expect(lookCounts.get(2)).toBeGreaterThan(30);
-  expect(lookCounts.get(undefined)).toBeGreaterThan(3);
+  expect(longest).toBeGreaterThan(sized(0, 300));
+  expect(lookCounts.get(2)).toBeGreaterThan(sized(3, 30));
+  expect(lookCounts.get(undefined) ?? 0).toBeGreaterThanOrEqual(sized(0, 4));
 });

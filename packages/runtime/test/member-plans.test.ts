@@ -14,6 +14,7 @@ import {
 } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import type { MemberPlan } from "../src/api/member-plan.ts";
 import { planMembers } from "../src/members/plan.ts";
 import {
@@ -162,8 +163,8 @@ test("every plan leads to what is wanted, by steps that the core takes and that 
       }
       expect(rest.steps.length).toBeLessThanOrEqual(2);
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(200, 2000) },
   );
   // Most wishes make sense, so that most of the property is about plans.
-  expect(planned).toBeGreaterThan(500);
+  expect(planned).toBeGreaterThan(sized(20, 500));
 });

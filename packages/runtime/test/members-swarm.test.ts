@@ -1,6 +1,7 @@
 import { at, isMember, type LogIndex, type NodeId, sameConfState } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { goneOf } from "../src/members/table.ts";
 import type { MemberWish } from "../src/api/member-wish.ts";
 import type { MembersView } from "../src/api/members-view.ts";
@@ -141,7 +142,7 @@ function newcomerOf(wish: MemberWish): NodeId | undefined {
 // Rerun one failure with SEED=<n>.
 const seeds = process.env["SEED"]
   ? [Number(process.env["SEED"])]
-  : Array.from({ length: 8 }, (_, offset) => offset + 1);
+  : Array.from({ length: sized(2, 8) }, (_, offset) => offset + 1);
 
 test.each(seeds)("members change under faults, and all is as was told, seed %d", async (seed) => {
   const swarm = new Swarm(seed);

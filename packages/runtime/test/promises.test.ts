@@ -4,6 +4,7 @@ import { openWal } from "@quorate/wal";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { decodeBatch, type Frame } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 import { bytesOf } from "./journal.ts";
 
@@ -192,7 +193,7 @@ async function checkPromise({ message, disk }: Promised): Promise<void> {
   }
 }
 
-const seeds = Array.from({ length: 10 }, (_, seed) => seed);
+const seeds = Array.from({ length: sized(2, 10) }, (_, seed) => seed);
 
 test.each(seeds)("no promise leaves before its disk can keep it, seed %i", async (seed) => {
   const times = new HardTimes(seed);

@@ -1,6 +1,7 @@
 import { type NodeId, none, RaftError, SeededRandom } from "@quorate/core";
 import type { Answered, ReadOptions } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import type { Watched } from "./cluster.ts";
 import { TimedGroup, type TimedNode, withLearners } from "./timed-group.ts";
 
@@ -198,7 +199,7 @@ class Swarm {
 
 const seeds = process.env["SEED"]
   ? [Number(process.env["SEED"])]
-  : Array.from({ length: 12 }, (_, seed) => seed);
+  : Array.from({ length: sized(2, 12) }, (_, seed) => seed);
 
 for (const seed of seeds) {
   test(`no read is older than it may be, and each ends, seed ${seed}`, async () => {
@@ -211,7 +212,7 @@ for (const seed of seeds) {
   });
 }
 
-test("the swarm of reads sees what it is for", () => {
+longTest("the swarm of reads sees what it is for", () => {
   expect(seen.answered).toBeGreaterThan(1000);
   expect(seen.byLease).toBeGreaterThan(1000);
   expect(seen.refused).toBeGreaterThan(0);

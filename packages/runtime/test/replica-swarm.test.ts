@@ -3,6 +3,7 @@ import type { Clock, MemberWish, ReadOptions, ReplicaEvent } from "@quorate/runt
 import { SeededRandom } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
 
@@ -311,7 +312,7 @@ function isLed({ replica }: Member, present: readonly Member[]): boolean {
 }
 
 // SEEDS=500 FIRST=1000 looks further.
-const { SEEDS = "10", FIRST = "0" } = process.env;
+const { SEEDS = sized(2, 10), FIRST = "0" } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, offset) => Number(FIRST) + offset);
 /** The events and outcomes of all seeds. */
 const seen = new Set<string>();
@@ -363,7 +364,7 @@ test.each(seeds)("every outcome is true while a group changes, seed %i", async (
   await cluster.close();
 });
 
-test("the swarm sees what it is for", () => {
+longTest("the swarm sees what it is for", () => {
   const wanted = [
     "snapshot-taken",
     "snapshot-sent",

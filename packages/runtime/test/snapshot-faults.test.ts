@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
 import type { Machine } from "./outpost.ts";
 import { Trio, Wiretap } from "./trio.ts";
@@ -106,7 +107,7 @@ test("a follower that lost what it received gets all of it again", async () => {
 });
 
 test("a crash of the follower at any moment of an install loses nothing", async () => {
-  for (let at = 1; ; at++) {
+  for (let at = 1; ; at += sized(5, 1)) {
     const trio = await Trio.lagging(() => new Ledger());
     const { memory } = trio.post(3);
     const before = memory.operationCount;
@@ -137,7 +138,7 @@ test("a crash of the follower at any moment of an install loses nothing", async 
 test("closing either end in the midst of a stream leaves nothing running", async () => {
   for (const id of [1, 3]) {
     for (const newMachine of [() => new Ledger(), () => new DurableLedger()]) {
-      for (let steps = 1; steps < 10; steps++) {
+      for (let steps = 1; steps < 10; steps += sized(9, 1)) {
         const trio = await Trio.lagging<Machine>(newMachine, { snapshotBytesPerSecond: 400 });
         trio.land.hub.rejoin(3);
         await trio.land.until(() => trio.post(1).sender.sending.length === 1);

@@ -1,5 +1,6 @@
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
 import type { Machine, Outpost } from "./outpost.ts";
 import { Trio, voters } from "./trio.ts";
@@ -134,7 +135,7 @@ class Swarm {
   }
 }
 
-const seeds = Array.from({ length: 10 }, (_, offset) => offset + 1);
+const seeds = Array.from({ length: sized(2, 10) }, (_, offset) => offset + 1);
 
 test("nodes that fail in any way and moment end up with the same state", async () => {
   let installCount = 0;
@@ -146,5 +147,5 @@ test("nodes that fail in any way and moment end up with the same state", async (
     }
   }
   // Snapshots were what most of it was about.
-  expect(installCount).toBeGreaterThan(4);
+  expect(installCount).toBeGreaterThan(sized(0, 4));
 });

@@ -2,6 +2,7 @@ import type { NodeId } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member, type Watched } from "./cluster.ts";
 
 interface Write {
@@ -107,7 +108,7 @@ class Swarm {
   }
 }
 
-const seeds = Array.from({ length: 15 }, (_, seed) => seed);
+const seeds = Array.from({ length: sized(2, 15) }, (_, seed) => seed);
 /** The outcomes of all seeds. */
 const codes = new Set<string>();
 
@@ -135,7 +136,7 @@ test.each(seeds)("every outcome is true, whatever befalls the cluster, seed %i",
   await cluster.close();
 });
 
-test("the swarm sees every kind of outcome", () => {
+longTest("the swarm sees every kind of outcome", () => {
   expect([...codes].sort()).toEqual(
     expect.arrayContaining(["deadline_exceeded", "leadership_lost", "resolved", "unavailable"]),
   );

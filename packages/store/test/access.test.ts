@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { refusalOfPlain } from "../src/format/result.ts";
@@ -169,7 +170,7 @@ describe("a caller", () => {
         permits(all, "write", keys),
       );
     });
-    fc.assert(property, { numRuns: 300 });
+    fc.assert(property, { numRuns: sized(30, 300) });
   });
 
   test("may revoke a lease if it may write all its keys", () => {
@@ -181,7 +182,7 @@ describe("a caller", () => {
       const verdict = verdictOn(store, { kind: "revoke", id: lease, caller: ann });
       expect(verdict).toBe(permits(all, "write", keys));
     });
-    fc.assert(property, { numRuns: 200 });
+    fc.assert(property, { numRuns: sized(20, 200) });
   });
 
   const compares = { key: "w", target: "version", is: "=", operand: 0 } as const;

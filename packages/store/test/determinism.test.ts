@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { type Step, writeStep } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { Writer } from "../src/format/writer.ts";
@@ -146,7 +147,7 @@ test("results, digests and snapshots depend neither on restores nor on slices", 
     }
     for (const [unread, text] of saved) expect(await textOf(unread)).toBe(text);
   });
-  await fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: sized(10, 60) });
 });
 
 test("a snapshot is restored whose records are as long as they can be", async () => {

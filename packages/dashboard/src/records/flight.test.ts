@@ -2,6 +2,7 @@ import { assert, at, type Message, RaftNode, SeededRandom } from "@quorate/core"
 import { FlightReplay, type FlightStep, RecordedNode } from "@quorate/runtime";
 import { decodeFlight, encodeFlight } from "@quorate/runtime/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import type { Moment, Run } from "../runs/run.ts";
 import type { SceneNode } from "../scene/scene.ts";
 import { flightRun } from "./flight.ts";
@@ -126,7 +127,7 @@ test("beside passes over ticks, but not over one that begins a campaign", () => 
   ]);
 });
 
-test("flightRun replays few steps to move about in a long record with a long log", () => {
+longTest("flightRun replays few steps to move about in a long record with a long log", () => {
   const node = new RecordedNode(1, [1], {}, 2 ** 22);
   node.campaign();
   settle([node]);

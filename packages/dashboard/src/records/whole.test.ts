@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { RaftNode } from "@quorate/core";
 import { playWhole, ScenarioError, wholeServiceOf } from "@quorate/sim";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { sampled } from "../../../../scripts/suite/effort.ts";
 import type { Moment, Run } from "../runs/run.ts";
 import type { SceneNode } from "../scene/scene.ts";
 import { wholeScenarioRun, wholeSeedRun } from "./whole.ts";
@@ -39,15 +40,19 @@ function hasAllTerms({ status, terms }: SceneNode): boolean {
   return isGapless && term === status.last.term && index === status.last.index;
 }
 
-test.each(readdirSync(folder))("wholeScenarioRun shows %s", { timeout: 0 }, async (name) => {
-  const run = await wholeScenarioRun(readFileSync(new URL(name, folder), "utf8"));
-  expect(momentsOf(run).flatMap(flawsOf)).toEqual([]);
-  expect(run.outline().marks.map(({ kind }) => kind)).toContain("elected");
-  expect(run.outline().ending).toEqual({
-    text: "The run ends, and no judge objects.",
-    failure: undefined,
-  });
-});
+test.each(sampled(readdirSync(folder), 1))(
+  "wholeScenarioRun shows %s",
+  { timeout: 0 },
+  async (name) => {
+    const run = await wholeScenarioRun(readFileSync(new URL(name, folder), "utf8"));
+    expect(momentsOf(run).flatMap(flawsOf)).toEqual([]);
+    expect(run.outline().marks.map(({ kind }) => kind)).toContain("elected");
+    expect(run.outline().ending).toEqual({
+      text: "The run ends, and no judge objects.",
+      failure: undefined,
+    });
+  },
+);
 
 test.each([
   [20, undefined],

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describeStatus, SeededRandom } from "@quorate/core";
 import { parseScenario, SimFailure, simulate } from "@quorate/sim";
 import { describe, expect, test } from "vitest";
+import { longTest, sampled, sized } from "../../../../scripts/suite/effort.ts";
 import { type Edit, messageActs, type Moment, nodeActs, type Run } from "../runs/run.ts";
 import { leaderIn } from "../scene/facts.ts";
 import { storyText } from "../stories/texts.ts";
@@ -36,13 +37,16 @@ function agree(count: number): (moment: Moment) => boolean {
 }
 
 describe("a simulated group", () => {
-  test.each([3, 4, 5, 6, 7])("of %i elects a leader by a majority, and keeps it", (size) => {
-    const run = group(size);
-    const { scene, node } = first(run, 0, hasLeader);
-    expect(scene.nodes[node - 1]?.votes).toHaveLength(Math.floor(size / 2) + 1);
-    run.momentAt(3000);
-    expect(run.outline().marks.map(({ kind }) => kind)).toEqual(["elected"]);
-  });
+  test.each(sampled([3, 4, 5, 6, 7], 2))(
+    "of %i elects a leader by a majority, and keeps it",
+    (size) => {
+      const run = group(size);
+      const { scene, node } = first(run, 0, hasLeader);
+      expect(scene.nodes[node - 1]?.votes).toHaveLength(Math.floor(size / 2) + 1);
+      run.momentAt(3000);
+      expect(run.outline().marks.map(({ kind }) => kind)).toEqual(["elected"]);
+    },
+  );
 
   test("has another election if the votes are dropped, and keeps its past", () => {
     const run = group();
@@ -116,7 +120,7 @@ describe("a simulated group", () => {
     expect(run.beside(run.beside(3, 1), -1)).toBe(3);
   });
 
-  test("ends when it is as long as it can be, and can still be changed before that", () => {
+  longTest("ends when it is as long as it can be, and can still be changed before that", () => {
     const run = group();
     expect(run.momentAt(2 ** 32).position).toBe(addedCountMax + 3);
     expect(run.outline().ending?.text).toMatch(/as long as it can be/);
@@ -135,11 +139,11 @@ describe("the edits of a run, made anew", () => {
   };
 
   test.each(Object.entries(origins))("give the same run, which holds: a %s", (_, open) => {
-    for (let seed = 1; seed <= (process.env["THOROUGH"] === "1" ? 2 : 1); seed++) {
+    for (let seed = 1; seed <= sized(1, 1, 2); seed++) {
       const [run, random] = [open(seed), new SeededRandom(seed)];
       let edits: Edit[] = [];
       let at = random.below(Math.min(1500, run.outline().length));
-      for (let count = 0; count < 25; count++) {
+      for (let count = 0; count < sized(5, 25); count++) {
         // Mostly onwards, and sometimes back to before earlier edits.
         const { position, scene } = run.momentAt(Math.max(0, at + random.below(60) - 15));
         const acts = [...messageActs, ...nodeActs, "client"] as const;
@@ -151,7 +155,7 @@ describe("the edits of a run, made anew", () => {
       }
       const again = open(seed);
       again.edit?.(edits);
-      for (let position = Math.max(0, at - 400); position < at + 200; position += 7) {
+      for (let position = Math.max(0, at - 400); position < at + 200; position += sized(67, 7)) {
         const [one, other] = [run, again].map((each) => ({
           ...each.momentAt(position),
           nextTime: 0,
@@ -164,7 +168,7 @@ describe("the edits of a run, made anew", () => {
 });
 
 describe("a seed", () => {
-  test.each([1, 2, 3])("goes through the states of the simulator: %i", (seed) => {
+  test.each(sampled([1, 2, 3], 1))("goes through the states of the simulator: %i", (seed) => {
     const lines: string[] = [];
     simulate(seed, { writer: (line) => lines.push(line) });
     const run = seedRun(seed, "none");

@@ -10,6 +10,7 @@ import {
   encodeRecord,
 } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Borrower } from "./borrowing.ts";
 import { ManualClock, SeededRandom } from "../testing.ts";
 
@@ -125,7 +126,7 @@ test("an answer counts if it comes from who was asked", async () => {
   expect(taken).toEqual([command(1)]);
 });
 
-test("an answer may hold any number of entries", async () => {
+longTest("an answer may hold any number of entries", async () => {
   const { borrower, asked, answer } = borrowing();
   const { lost, taken } = missing(500_000);
   borrower.receiver.onConnected(2);

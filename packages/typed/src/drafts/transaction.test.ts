@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { encodeData } from "../values/encoder.ts";
 import { isObject } from "../values/plain.ts";
 import { Transaction } from "./transaction.ts";
@@ -97,7 +98,7 @@ test("a Transaction behaves like the state itself, which changes only at commit"
         expect(text(structuredClone(state))).toBe(text(model));
       }
     }),
-    { numRuns: process.env["THOROUGH"] === "1" ? 20_000 : 500 },
+    { numRuns: sized(50, 500, 20_000) },
   );
 });
 
