@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "./figure.ts";
-import { ProcessGroup } from "./process-group.ts";
+import { ProcessGroup, withGroup } from "./process-group.ts";
 import { Samples } from "./samples.ts";
 
 /** How a group loses its leader. */
@@ -30,18 +28,14 @@ export async function measureFailover(dir: string, count: number): Promise<Figur
     [3, ["killed", "vanished", "closed"]],
     [5, ["killed"]],
   ] as const) {
-    const groupDir = mkdtempSync(join(dir, "group-"));
-    const group = await ProcessGroup.start(voters, groupDir, tickMs);
-    try {
+const start = (groupDir: string): Promise<ProcessGroup> => ProcessGroup.start(voters, groupDir, tickMs);
+await withGroup(dir, start, async (group) => {
       for (const loss of losses) {
         const times: number[] = [];
         while (times.length < count) times.push(await failOver(group, loss));
         figures.push(figureOf(loss, voters, new Samples(times)));
       }
-    } finally {
-      await group.close();
-      rmSync(groupDir, { recursive: true, force: true });
-    }
+});
   }
   return figures;
 }

@@ -12,8 +12,6 @@ import { measureFailover } from "./failover.ts";
 import { type Figure, formatFigures, formatPeers } from "./figure.ts";
 import { measureCoreRecorder, measureWholeOverheads } from "./overheads.ts";
 import { fullGrowth, measureGrowth, quickGrowth } from "./growth/measure-growth.ts";
-import { countWorse, formatHistory } from "./history.ts";
-import { readLandings, recordLanding } from "./landing.ts";
 import { measureMessages } from "./messages.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
 import { measureDoorPeers } from "./peers/door-peers.ts";
@@ -30,9 +28,8 @@ import { type Effort, measureWhole } from "./whole-figures.ts";
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
                             [--growth] [--store] [--locks] [--typed]
                             [--peers [--door] [--only NAME,...]]
-                            [--minutes N] [--record] [--json FILE] [--dir DIR]
+                            [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
-       npm run bench -- --history
        npm run bench -- --charts [--json FILE]...
 
   --quick      fewer rounds and less of everything: a look, not a measurement
@@ -52,28 +49,23 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --door       with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
-  --record     adds a line with the ratios and counts to bench/history/landings.jsonl
-  --history    only shows the counts of the last lines there side by side, and marks what got worse
   --charts     only draws the charts of docs/charts from the JSON file, or from several
   --json FILE  where the figures go for machines (bench/results/latest.json)
   --dir DIR    the disk to measure on (bench/results)`;
 
 const chartsPath = "docs/charts";
-const historyPath = "bench/history/landings.jsonl";
 
 const full: Effort = {
   rounds: 5,
   secondsPerLoad: 2,
   loneWrites: 500,
   elections: 15,
-  catchUpEntries: 200_000,
 };
 const quick: Effort = {
   rounds: 2,
   secondsPerLoad: 0.5,
   loneWrites: 100,
   elections: 3,
-  catchUpEntries: 20_000,
 };
 
 /** What to measure, according to the command line. */
@@ -115,9 +107,7 @@ async function main(): Promise<void> {
       door: { type: "boolean", default: false },
       etcd: { type: "boolean", default: false },
       only: { type: "string" },
-      record: { type: "boolean", default: false },
       charts: { type: "boolean", default: false },
-      history: { type: "boolean", default: false },
       json: { type: "string", multiple: true, default: ["bench/results/latest.json"] },
       dir: { type: "string", default: "bench/results" },
       help: { type: "boolean", default: false },
@@ -125,10 +115,6 @@ async function main(): Promise<void> {
   });
   if (values.help) {
     console.log(usage);
-    return;
-  }
-  if (values.history) {
-    showHistory();
     return;
   }
   if (values.charts) {
@@ -146,10 +132,6 @@ async function main(): Promise<void> {
   const { processor = "?", cores, node } = report.machine;
   console.log(`\n${processor}, ${cores} cores, Node.js ${node}`);
   console.log(`For machines: ${path}`);
-  if (values.record) {
-    recordLanding(historyPath, figures);
-    console.log(`Recorded: ${historyPath}`);
-  }
 }
 
 /** A table for each part, and one for the figures that also have a floor. */
@@ -159,12 +141,6 @@ function formatBeside(parts: readonly PeerFigures[]): string {
   return [...tables.map(formatPeers), ...(floored.length > 0 ? [formatFigures(floored)] : [])].join(
     "\n\n",
   );
-}
-
-function showHistory(): void {
-  const landings = readLandings(historyPath);
-  console.log(formatHistory(landings, 4));
-  console.log(`\n${countWorse(landings)} counts are more than a tenth worse than the time before`);
 }
 
 /** The values from the command line. */

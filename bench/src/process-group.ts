@@ -1,4 +1,5 @@
 import type { ChildProcess } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "@quorate/app/testing";
@@ -200,6 +201,22 @@ export class ProcessGroup {
 
   async close(): Promise<void> {
     await Promise.all(this.running.map((id) => this.kill(id)));
+  }
+}
+
+/** Calls `work` with a group in a new directory below `parent`. Both are gone afterwards. */
+export async function withGroup<T>(
+  parent: string,
+  start: (dir: string) => Promise<ProcessGroup>,
+  work: (group: ProcessGroup) => Promise<T>,
+): Promise<T> {
+  const dir = mkdtempSync(join(parent, "group-"));
+  const group = await start(dir);
+  try {
+    return await work(group);
+  } finally {
+    await group.close();
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 

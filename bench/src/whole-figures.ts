@@ -1,17 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "./figure.ts";
 import { firstWrites, firstWritesName } from "./first-writes.ts";
-import {
-  loneWriteFloorOf,
-  measureDataSync,
-  measureDiskBandwidth,
-  measureLoneWriteFloor,
-  measureLoopbackBandwidth,
-  measureRoundTrip,
-} from "./floors.ts";
-import { ProcessGroup } from "./process-group.ts";
+import { loneWriteFloorOf, measureDataSync, measureLoneWriteFloor, measureRoundTrip } from "./floors.ts";
+import { ProcessGroup, withGroup } from "./process-group.ts";
 import type { LoadResult } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
 
@@ -21,7 +11,6 @@ export interface Effort {
   readonly secondsPerLoad: number;
   readonly loneWrites: number;
   readonly elections: number;
-  readonly catchUpEntries: number;
 }
 
 const tickMs = 20;
@@ -32,17 +21,12 @@ const defaultTickMs = 100;
 export async function measureWhole(dir: string, effort: Effort): Promise<Figure[]> {
   const figures = await measureFirstWrites(dir, effort);
   for (const voters of [3, 5, 7]) {
-    const groupDir = mkdtempSync(join(dir, `group-${voters}-`));
-    const group = await ProcessGroup.start(voters, groupDir, tickMs);
-    try {
+const start = (groupDir: string): Promise<ProcessGroup> => ProcessGroup.start(voters, groupDir, tickMs);
+await withGroup(dir, start, async (group) => {
       figures.push(...(await measureLoneWrite(group, voters, dir, effort)));
       figures.push(...(await measureSaturated(group, voters, dir, effort)));
-    } finally {
-      await group.close();
-      rmSync(groupDir, { recursive: true, force: true });
-    }
+});
   }
-  figures.push(await measureCatchUp(dir, effort));
   return figures;
 }
 
@@ -73,15 +57,11 @@ async function measureFirstWrites(dir: string, effort: Effort): Promise<Figure[]
   const loads: LoadResult[] = [];
   const floors: number[] = [];
   for (let round = 0; round < effort.rounds; round++) {
-    const groupDir = mkdtempSync(join(dir, "first-"));
-    const group = await ProcessGroup.start(voters, groupDir, defaultTickMs);
-    try {
+const start = (groupDir: string): Promise<ProcessGroup> => ProcessGroup.start(voters, groupDir, defaultTickMs);
+await withGroup(dir, start, async (group) => {
       loads.push(await firstWrites(group));
       floors.push(await measureLoneWriteFloor(dir));
-    } finally {
-      await group.close();
-      rmSync(groupDir, { recursive: true, force: true });
-    }
+});
   }
   return latencyFigures(firstWritesName(voters), loads, floors);
 }
@@ -154,45 +134,6 @@ async function measureSaturated(
     });
   }
   return figures;
-}
-
-/** A follower that was away while `catchUpEntries` entries of 256 B were written. */
-async function measureCatchUp(dir: string, effort: Effort): Promise<Figure> {
-  const groupDir = mkdtempSync(join(dir, "group-"));
-  const group = await ProcessGroup.start(3, groupDir, tickMs, { keepsLog: true });
-  try {
-    return await catchUpFigure(group, dir, effort);
-  } finally {
-    await group.close();
-    rmSync(groupDir, { recursive: true, force: true });
-  }
-}
-
-async function catchUpFigure(group: ProcessGroup, dir: string, effort: Effort): Promise<Figure> {
-  const bytes = 256;
-  const leader = await group.leader();
-  const follower = group.running.find((id) => id !== leader) ?? leader;
-  await group.kill(follower);
-  const writes = effort.catchUpEntries;
-  await loadOnce(group, leader, { clients: 1024, bytes, writes, seconds: 60 });
-  const { commitIndex } = await group.status(leader);
-  await group.startReplica(follower);
-  const before = (await group.status(follower)).appliedIndex;
-  const start = Date.now();
-  await group.applied(follower, commitIndex);
-  const seconds = (Date.now() - start) / 1000;
-  const caughtUp = commitIndex - Math.max(before, commitIndex - writes);
-  await delay(100);
-  const loopback = await measureLoopbackBandwidth(64 << 20);
-  const disk = measureDiskBandwidth(dir, 256 << 20);
-  return {
-    group: "catch-up",
-    name: `whole, a follower ${writes} entries of ${bytes} B behind`,
-    value: (caughtUp * (bytes + 16)) / seconds / 1e6,
-    unit: "MB/s",
-    floor: { name: "the slower of disk and loopback", value: Math.min(loopback, disk) / 1e6 },
-    better: "more",
-  };
 }
 
 /** Runs a load on `leader`, a member of `group`. */

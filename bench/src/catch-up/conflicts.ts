@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import type { Figure } from "../figure.ts";
 import { measureRoundTrip } from "../floors.ts";
 import { extendLogs } from "../prepared-group.ts";
-import { ProcessGroup } from "../process-group.ts";
+import { ProcessGroup, withGroup } from "../process-group.ts";
 import { heardMsOf } from "./latecomer.ts";
 
 const tickMs = 100;
@@ -15,9 +13,8 @@ const bytes = 16;
  * None of these entries matches, and no hint rules out more than one term.
  */
 export async function measureConflicts(parent: string, terms: number): Promise<Figure> {
-  const dir = mkdtempSync(join(parent, "conflict-"));
-  const group = await ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
-  try {
+const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
+return withGroup(parent, start, async (group) => {
     const seconds = await agree(group, terms);
     const roundTrip = await measureRoundTrip(200);
     return {
@@ -31,10 +28,7 @@ export async function measureConflicts(parent: string, terms: number): Promise<F
       },
       better: "less",
     };
-  } finally {
-    await group.close();
-    rmSync(dir, { recursive: true, force: true });
-  }
+});
 }
 
 /** The time from the leader's first message to the follower until their logs agree, in seconds. */

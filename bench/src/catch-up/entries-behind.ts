@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import { type Figure, short } from "../figure.ts";
 import { measureDiskBandwidth, measureLoopbackBandwidth } from "../floors.ts";
 import { extendLogs } from "../prepared-group.ts";
 import { logBytesOf, type Stretch } from "../prepared-log.ts";
-import { ProcessGroup } from "../process-group.ts";
+import { ProcessGroup, withGroup } from "../process-group.ts";
 import { Samples } from "../samples.ts";
 import { measureCodec } from "./codec-floor.ts";
 import { type CatchUp, catchUp } from "./latecomer.ts";
@@ -37,15 +35,11 @@ const warmUpWrites = 5000;
 
 /** Three replicas in separate processes: one was away while `gap` was written, and comes back. */
 export async function measureGap(parent: string, gap: Gap): Promise<readonly Figure[]> {
-  const dir = mkdtempSync(join(parent, "gap-"));
-  const group = await ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
-  try {
+const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
+return withGroup(parent, start, async (group) => {
     const results = gap.prepared ? [await prepared(group, gap)] : await proposed(group, gap);
     return await figuresOf(parent, gap, results);
-  } finally {
-    await group.close();
-    rmSync(dir, { recursive: true, force: true });
-  }
+});
 }
 
 /** A catch-up, and the size of the missing entries in the log. */

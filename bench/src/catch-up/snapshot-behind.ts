@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import type { Figure } from "../figure.ts";
 import { measureDiskBandwidth, measureLoopbackBandwidth, measureReadBandwidth } from "../floors.ts";
 import { forgetPeak, peakBytesOf, residentBytesOf } from "../process-memory.ts";
-import { ProcessGroup } from "../process-group.ts";
+import { ProcessGroup, withGroup } from "../process-group.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import { lastMsOf } from "./latecomer.ts";
 
@@ -43,8 +41,7 @@ interface Stream {
 /** A follower that needs a snapshot, because the others compacted their logs while it was away. */
 export async function measureSnapshotGap(parent: string, gap: SnapshotGap): Promise<Figure[]> {
   const { bytes, kind, bytesPerSecond } = gap;
-  const dir = mkdtempSync(join(parent, "snapshot-"));
-  const group = await ProcessGroup.start(3, dir, tickMs, {
+const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, {
     state: { kind, bytes },
     snapshots: {
       snapshotTailCount: 0,
@@ -54,13 +51,7 @@ export async function measureSnapshotGap(parent: string, gap: SnapshotGap): Prom
       ...(bytesPerSecond === undefined ? {} : { snapshotBytesPerSecond: bytesPerSecond }),
     },
   });
-  let stream: Stream;
-  try {
-    stream = await watchStream(group);
-  } finally {
-    await group.close();
-    rmSync(dir, { recursive: true, force: true });
-  }
+const stream = await withGroup(parent, start, watchStream);
   return figuresOf(parent, gap, stream);
 }
 

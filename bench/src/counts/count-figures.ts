@@ -1,8 +1,6 @@
 import { fork } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import type { Figure } from "../figure.ts";
-import type { ProcessGroup } from "../process-group.ts";
+import { type ProcessGroup, withGroup } from "../process-group.ts";
 import type { Allocations } from "./allocation-meter.ts";
 import type { CoreSetting } from "./core-allocations.ts";
 import type { Counted } from "./counted.ts";
@@ -27,33 +25,18 @@ export async function measureCounts(dir: string, isQuick: boolean): Promise<Figu
   const figures: Figure[] = [];
   for (const perReady of [1, 64]) figures.push(...(await coreFigures({ voters, perReady })));
   figures.push(
-    ...(await withGroup(dir, startForAllocations, async (group) => [
+    ...(await withGroup(dir, (at) => startForAllocations(voters, at), async (group) => [
       ...allocationFigures(await countAllocations(group, load(1, 16, 500)), "a lone client"),
       ...allocationFigures(await countAllocations(group, load(64, 16, 6400)), "64 clients"),
     ])),
-    ...(await withGroup(dir, startKeepingLog, memoryFigures)),
-    ...(await withGroup(dir, startCounted, (group) => loadFigures(group, isQuick ? 3 : 7))),
+    ...(await withGroup(dir, (at) => startKeepingLog(voters, at), memoryFigures)),
+    ...(await withGroup(dir, (at) => startCounted(voters, at), (group) => loadFigures(group, isQuick ? 3 : 7))),
   );
   return figures;
 }
 
 function load(clients: number, bytes: number, writes: number): CountedLoad {
   return { clients, bytes, writes };
-}
-
-async function withGroup(
-  dir: string,
-  start: (size: number, dir: string) => Promise<ProcessGroup>,
-  work: (group: ProcessGroup) => Promise<readonly Figure[]>,
-): Promise<readonly Figure[]> {
-  const groupDir = mkdtempSync(join(dir, "counts-"));
-  const group = await start(voters, groupDir);
-  try {
-    return await work(group);
-  } finally {
-    await group.close();
-    rmSync(groupDir, { recursive: true, force: true });
-  }
 }
 
 async function memoryFigures(group: ProcessGroup): Promise<readonly Figure[]> {

@@ -1,8 +1,8 @@
-import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "../figure.ts";
-import { ProcessGroup } from "../process-group.ts";
+import { ProcessGroup, withGroup } from "../process-group.ts";
 import { Samples } from "../samples.ts";
 import { thirdsOf } from "./thirds.ts";
 
@@ -29,11 +29,10 @@ interface Look {
  * median of the last third of the time with that of the first.
  */
 export async function measureMemory(parent: string, minutes: number): Promise<Figure[]> {
-  const dir = mkdtempSync(join(parent, "memory-"));
-  const group = await ProcessGroup.start(3, dir, tickMs, {
+const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, {
     state: { kind: "memory", bytes: stateBytes },
   });
-  try {
+return withGroup(parent, start, async (group) => {
     const leader = await group.leader();
     const end = Date.now() + minutes * 60_000;
     const writing = writeUntil(group, leader, end);
@@ -47,10 +46,7 @@ export async function measureMemory(parent: string, minutes: number): Promise<Fi
     return [...looks].flatMap(([id, seen]) => {
       return figuresOf(`${name}, ${id === leader ? "the leader" : "a follower"}`, seen);
     });
-  } finally {
-    await group.close();
-    rmSync(dir, { recursive: true, force: true });
-  }
+});
 }
 
 /** Keeps the clients writing until `endMs`. Returns the number of entries written. */

@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import { type Figure, short } from "../figure.ts";
 import { extendLogs } from "../prepared-group.ts";
-import { ProcessGroup } from "../process-group.ts";
+import { ProcessGroup, withGroup } from "../process-group.ts";
 import { Samples } from "../samples.ts";
 
 const tickMs = 100;
@@ -75,9 +73,8 @@ async function costs(
   length: number,
   { rounds, secondsPerLoad, warmUpSeconds }: GrowthLoad,
 ): Promise<Samples> {
-  const dir = mkdtempSync(join(parent, "growth-"));
-  const group = await ProcessGroup.start(size, dir, tickMs, { keepsLog: true });
-  try {
+const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(size, dir, tickMs, { keepsLog: true });
+return withGroup(parent, start, async (group) => {
     if (length > 0) {
       await extendLogs(group, (_, term) => {
         return { stretches: [{ term, count: length, bytes }], isCommitted: true };
@@ -92,10 +89,7 @@ async function costs(
       results.push(await loadCost(group, leader, secondsPerLoad));
     }
     return new Samples(results);
-  } finally {
-    await group.close();
-    rmSync(dir, { recursive: true, force: true });
-  }
+});
 }
 
 async function loadCost(group: ProcessGroup, leader: number, seconds: number): Promise<number> {
