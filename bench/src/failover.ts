@@ -28,14 +28,15 @@ export async function measureFailover(dir: string, count: number): Promise<Figur
     [3, ["killed", "vanished", "closed"]],
     [5, ["killed"]],
   ] as const) {
-const start = (groupDir: string): Promise<ProcessGroup> => ProcessGroup.start(voters, groupDir, tickMs);
-await withGroup(dir, start, async (group) => {
+    const start = (groupDir: string): Promise<ProcessGroup> =>
+      ProcessGroup.start(voters, groupDir, tickMs);
+    await withGroup(dir, start, async (group) => {
       for (const loss of losses) {
         const times: number[] = [];
         while (times.length < count) times.push(await failOver(group, loss));
         figures.push(figureOf(loss, voters, new Samples(times)));
       }
-});
+    });
   }
   return figures;
 }

@@ -1,6 +1,11 @@
 import type { Figure } from "./figure.ts";
 import { firstWrites, firstWritesName } from "./first-writes.ts";
-import { loneWriteFloorOf, measureDataSync, measureLoneWriteFloor, measureRoundTrip } from "./floors.ts";
+import {
+  loneWriteFloorOf,
+  measureDataSync,
+  measureLoneWriteFloor,
+  measureRoundTrip,
+} from "./floors.ts";
 import { ProcessGroup, withGroup } from "./process-group.ts";
 import type { LoadResult } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
@@ -21,11 +26,12 @@ const defaultTickMs = 100;
 export async function measureWhole(dir: string, effort: Effort): Promise<Figure[]> {
   const figures = await measureFirstWrites(dir, effort);
   for (const voters of [3, 5, 7]) {
-const start = (groupDir: string): Promise<ProcessGroup> => ProcessGroup.start(voters, groupDir, tickMs);
-await withGroup(dir, start, async (group) => {
+    const start = (groupDir: string): Promise<ProcessGroup> =>
+      ProcessGroup.start(voters, groupDir, tickMs);
+    await withGroup(dir, start, async (group) => {
       figures.push(...(await measureLoneWrite(group, voters, dir, effort)));
       figures.push(...(await measureSaturated(group, voters, dir, effort)));
-});
+    });
   }
   return figures;
 }
@@ -57,11 +63,12 @@ async function measureFirstWrites(dir: string, effort: Effort): Promise<Figure[]
   const loads: LoadResult[] = [];
   const floors: number[] = [];
   for (let round = 0; round < effort.rounds; round++) {
-const start = (groupDir: string): Promise<ProcessGroup> => ProcessGroup.start(voters, groupDir, defaultTickMs);
-await withGroup(dir, start, async (group) => {
+    const start = (groupDir: string): Promise<ProcessGroup> =>
+      ProcessGroup.start(voters, groupDir, defaultTickMs);
+    await withGroup(dir, start, async (group) => {
       loads.push(await firstWrites(group));
       floors.push(await measureLoneWriteFloor(dir));
-});
+    });
   }
   return latencyFigures(firstWritesName(voters), loads, floors);
 }

@@ -4,7 +4,7 @@ const receiver = "packages/runtime/src/snapshots/receiver.ts";
 const reception = "packages/runtime/src/snapshots/reception.ts";
 const sender = "packages/runtime/src/snapshots/sender.ts";
 const keeper = "packages/runtime/src/snapshots/keeper.ts";
-const parts = "packages/runtime/src/loop/snapshot-wiring.ts";
+const parts = "packages/runtime/src/loop/parts.ts";
 const whole = { level: "whole", explored: false } as const;
 
 /** Bugs in how snapshots are taken, sent and received, chunk by chunk. */
@@ -209,7 +209,7 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: parts,
-        find: '      if (failure.code === "corrupt") parts.keeper.need();\n',
+        find: '        if (failure.code === "corrupt") this.keeper.need();\n',
         replace: "",
       },
     ],

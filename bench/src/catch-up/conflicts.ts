@@ -13,8 +13,9 @@ const bytes = 16;
  * None of these entries matches, and no hint rules out more than one term.
  */
 export async function measureConflicts(parent: string, terms: number): Promise<Figure> {
-const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
-return withGroup(parent, start, async (group) => {
+  const start = (dir: string): Promise<ProcessGroup> =>
+    ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
+  return withGroup(parent, start, async (group) => {
     const seconds = await agree(group, terms);
     const roundTrip = await measureRoundTrip(200);
     return {
@@ -28,7 +29,7 @@ return withGroup(parent, start, async (group) => {
       },
       better: "less",
     };
-});
+  });
 }
 
 /** The time from the leader's first message to the follower until their logs agree, in seconds. */

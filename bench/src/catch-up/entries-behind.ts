@@ -35,11 +35,12 @@ const warmUpWrites = 5000;
 
 /** Three replicas in separate processes: one was away while `gap` was written, and comes back. */
 export async function measureGap(parent: string, gap: Gap): Promise<readonly Figure[]> {
-const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
-return withGroup(parent, start, async (group) => {
+  const start = (dir: string): Promise<ProcessGroup> =>
+    ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
+  return withGroup(parent, start, async (group) => {
     const results = gap.prepared ? [await prepared(group, gap)] : await proposed(group, gap);
     return await figuresOf(parent, gap, results);
-});
+  });
 }
 
 /** A catch-up, and the size of the missing entries in the log. */

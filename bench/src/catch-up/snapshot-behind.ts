@@ -41,17 +41,18 @@ interface Stream {
 /** A follower that needs a snapshot, because the others compacted their logs while it was away. */
 export async function measureSnapshotGap(parent: string, gap: SnapshotGap): Promise<Figure[]> {
   const { bytes, kind, bytesPerSecond } = gap;
-const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, {
-    state: { kind, bytes },
-    snapshots: {
-      snapshotTailCount: 0,
-      snapshotTailBytes: 0,
-      // Otherwise entries would be kept for a follower that was lost only recently.
-      snapshotKeepBytesMax: 0,
-      ...(bytesPerSecond === undefined ? {} : { snapshotBytesPerSecond: bytesPerSecond }),
-    },
-  });
-const stream = await withGroup(parent, start, watchStream);
+  const start = (dir: string): Promise<ProcessGroup> =>
+    ProcessGroup.start(3, dir, tickMs, {
+      state: { kind, bytes },
+      snapshots: {
+        snapshotTailCount: 0,
+        snapshotTailBytes: 0,
+        // Otherwise entries would be kept for a follower that was lost only recently.
+        snapshotKeepBytesMax: 0,
+        ...(bytesPerSecond === undefined ? {} : { snapshotBytesPerSecond: bytesPerSecond }),
+      },
+    });
+  const stream = await withGroup(parent, start, watchStream);
   return figuresOf(parent, gap, stream);
 }
 

@@ -25,12 +25,20 @@ export async function measureCounts(dir: string, isQuick: boolean): Promise<Figu
   const figures: Figure[] = [];
   for (const perReady of [1, 64]) figures.push(...(await coreFigures({ voters, perReady })));
   figures.push(
-    ...(await withGroup(dir, (at) => startForAllocations(voters, at), async (group) => [
-      ...allocationFigures(await countAllocations(group, load(1, 16, 500)), "a lone client"),
-      ...allocationFigures(await countAllocations(group, load(64, 16, 6400)), "64 clients"),
-    ])),
+    ...(await withGroup(
+      dir,
+      (at) => startForAllocations(voters, at),
+      async (group) => [
+        ...allocationFigures(await countAllocations(group, load(1, 16, 500)), "a lone client"),
+        ...allocationFigures(await countAllocations(group, load(64, 16, 6400)), "64 clients"),
+      ],
+    )),
     ...(await withGroup(dir, (at) => startKeepingLog(voters, at), memoryFigures)),
-    ...(await withGroup(dir, (at) => startCounted(voters, at), (group) => loadFigures(group, isQuick ? 3 : 7))),
+    ...(await withGroup(
+      dir,
+      (at) => startCounted(voters, at),
+      (group) => loadFigures(group, isQuick ? 3 : 7),
+    )),
   );
   return figures;
 }

@@ -29,10 +29,11 @@ interface Look {
  * median of the last third of the time with that of the first.
  */
 export async function measureMemory(parent: string, minutes: number): Promise<Figure[]> {
-const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(3, dir, tickMs, {
-    state: { kind: "memory", bytes: stateBytes },
-  });
-return withGroup(parent, start, async (group) => {
+  const start = (dir: string): Promise<ProcessGroup> =>
+    ProcessGroup.start(3, dir, tickMs, {
+      state: { kind: "memory", bytes: stateBytes },
+    });
+  return withGroup(parent, start, async (group) => {
     const leader = await group.leader();
     const end = Date.now() + minutes * 60_000;
     const writing = writeUntil(group, leader, end);
@@ -46,7 +47,7 @@ return withGroup(parent, start, async (group) => {
     return [...looks].flatMap(([id, seen]) => {
       return figuresOf(`${name}, ${id === leader ? "the leader" : "a follower"}`, seen);
     });
-});
+  });
 }
 
 /** Keeps the clients writing until `endMs`. Returns the number of entries written. */

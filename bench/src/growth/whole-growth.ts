@@ -73,8 +73,9 @@ async function costs(
   length: number,
   { rounds, secondsPerLoad, warmUpSeconds }: GrowthLoad,
 ): Promise<Samples> {
-const start = (dir: string): Promise<ProcessGroup> => ProcessGroup.start(size, dir, tickMs, { keepsLog: true });
-return withGroup(parent, start, async (group) => {
+  const start = (dir: string): Promise<ProcessGroup> =>
+    ProcessGroup.start(size, dir, tickMs, { keepsLog: true });
+  return withGroup(parent, start, async (group) => {
     if (length > 0) {
       await extendLogs(group, (_, term) => {
         return { stretches: [{ term, count: length, bytes }], isCommitted: true };
@@ -89,7 +90,7 @@ return withGroup(parent, start, async (group) => {
       results.push(await loadCost(group, leader, secondsPerLoad));
     }
     return new Samples(results);
-});
+  });
 }
 
 async function loadCost(group: ProcessGroup, leader: number, seconds: number): Promise<number> {

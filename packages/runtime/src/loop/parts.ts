@@ -1,6 +1,16 @@
-import { isMember, type LogIndex, type NodeId, type RaftError } from "@quorate/core";
+import { isMember, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
+import { encodeMembers } from "@quorate/wire";
+import { failureOf } from "../api/failure.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { DiskRoom } from "../disk/room.ts";
 import { Announcer } from "../leadership/announcer.ts";
+import { LeaderWatch } from "../leadership/leader-watch.ts";
+import { Succession } from "../leadership/succession.ts";
+import { Founding, replaceStart } from "../members/founding.ts";
+import { SnapshotKeeper } from "../snapshots/keeper.ts";
+import { SnapshotReceiver } from "../snapshots/receiver.ts";
+import { SnapshotSender } from "../snapshots/sender.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
 import { ApplyQueue, type Interlude, type Restorable } from "../state/apply-queue.ts";
 import { Calls, type CallsHost, methods } from "../calls/calls.ts";
@@ -8,18 +18,12 @@ import { CompanionLink } from "../calls/companion-link.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
 import { DiskQueue } from "../disk/queue.ts";
-import type { DiskRoom } from "../disk/room.ts";
-import { newDiskRoom } from "./disk-room-wiring.ts";
 import { Events } from "../observe/events.ts";
-import { failureOf } from "../api/failure.ts";
 import { Farewell } from "../leadership/farewell.ts";
 import { Forwarding } from "../calls/forwarding.ts";
-import type { Founding } from "../members/founding.ts";
 import type { LoopDoor } from "./door.ts";
-import { newFounding } from "./founding-wiring.ts";
 import { Inbox } from "./inbox.ts";
 import { Leadership } from "../leadership/leadership.ts";
-import type { LeaderWatch } from "../leadership/leader-watch.ts";
 import { transferMethod } from "../leadership/calls.ts";
 import { lendMethod } from "../start/lending.ts";
 import { foldMembership, memberOf, restoredMembership } from "../members/table.ts";
@@ -34,13 +38,7 @@ import { Reads } from "../calls/reads.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 import { digestEveryCountOf } from "../options/digests.ts";
 import { SessionAwareness } from "../sessions/awareness.ts";
-import type { SnapshotKeeper } from "../snapshots/keeper.ts";
-import type { SnapshotReceiver } from "../snapshots/receiver.ts";
-import type { SnapshotSender } from "../snapshots/sender.ts";
 import type { Entries, Opened } from "./opened.ts";
-import { newKeeper, newReceiver, newSender } from "./snapshot-wiring.ts";
-import type { Succession } from "../leadership/succession.ts";
-import { newLeaderWatch, newSuccession } from "./succession-wiring.ts";
 
 /**
  * The parts of a replica, connected to one another: each part knows only what it may ask of the others. The
@@ -109,10 +107,10 @@ export class ReplicaParts<Query, Answer> {
       (message) => this.members.isVain(message),
     );
     this.leadership = this.#newLeadership();
-    this.succession = newSuccession(options, opened, door, this);
-    this.leaderWatch = newLeaderWatch(options, opened, door, this);
+    this.succession = this.#newSuccession();
+    this.leaderWatch = this.#newLeaderWatch();
     this.farewell = this.#newFarewell();
-    this.diskRoom = newDiskRoom(options, opened, door, this);
+    this.diskRoom = this.#newDiskRoom();
     this.diskQueue = this.#newDiskQueue();
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
@@ -120,22 +118,19 @@ export class ReplicaParts<Query, Answer> {
     this.calls = new Calls(this.#callsHost());
     this.companion = new CompanionLink(options.companion, this.#callsHost());
     this.members = this.#newMembers(read);
-    this.founding = newFounding(opened, door, this);
+    this.founding = this.#newFounding();
     this.membersCalls = new MembersCalls(this.members, this.calls, options.memberTimeoutMs);
     this.#defineMethods();
     this.proposals = this.#newProposals();
     this.reads = this.#newReads();
-    const interrupt = (interlude: Interlude): void => {
-      this.applyQueue.interrupt(interlude);
-      door.wake();
-    };
+    const interrupt = (interlude: Interlude): void => this.#interrupt(interlude);
     const { events } = this;
     const forwarding = this.#forwarding;
     this.digests = new Digests(options, { node: opened.node, events, forwarding, door, interrupt });
-    this.keeper = newKeeper(options, opened, read, door, this);
+    this.keeper = this.#newKeeper(read);
     this.memory = new MemoryRoom(options, opened, this);
-    this.sender = newSender(options, opened, door, this);
-    this.receiver = newReceiver(options, opened, door, this);
+    this.sender = this.#newSender();
+    this.receiver = this.#newReceiver();
     this.inbox = this.#newInbox();
   }
 
@@ -366,6 +361,154 @@ export class ReplicaParts<Query, Answer> {
       wake: () => this.#door.wake(),
       resume: (work) => this.#door.resume(work),
     });
+  }
+
+  #newSuccession(): Succession {
+    const { node } = this.#opened;
+    return new Succession(this.#options, {
+      node,
+      clock: this.#options.clock,
+      random: this.#options.random,
+      isFrozen: () => this.leadership.isFrozen || this.diskRoom.isAtRest,
+      wake: () => this.#door.wake(),
+      resume: (work) => this.#door.resume(work),
+    });
+  }
+
+  #newLeaderWatch(): LeaderWatch {
+    const { node, network } = this.#opened;
+    return new LeaderWatch(this.#options, {
+      node,
+      network,
+      onGone: (leader) => this.succession.onPeerGone(leader),
+      resume: (work) => this.#door.resume(work),
+    });
+  }
+
+  #newDiskRoom(): DiskRoom {
+    const { node, log, store, reserve } = this.#opened;
+    const room = new DiskRoom(this.#options, {
+      log,
+      reserve,
+      append: (append, how) => this.leadership.duringWrite(log.append(append, how)),
+      compact: (extent) => this.keeper.makeRoom(extent),
+      isAlone: () => node.status().voters.length < 2,
+      isLoyal: () => {
+        const { role, leader, electionElapsedTicks } = node.status();
+        const isFollowing = role === "follower" && leader !== none;
+        return isFollowing && electionElapsedTicks < this.#options.electionTimeoutTicks;
+      },
+      unfinishedBytes: () => store.unfinishedBytes,
+      isStoring: () => this.keeper.isBusy || this.receiver.receiving !== undefined,
+      isFeeding: () => this.sender.sending.some(({ ackedBytes }) => ackedBytes > 0),
+      isOutOfFiles: async () => (await this.#options.disk.isOutOfFiles?.()) ?? false,
+      onFull: () => this.#door.onFull(),
+      onRecovered: () => this.#door.onRecovered(),
+      onStorageFailed: (error) => this.#door.fail(failureOf("storage_failed", error)),
+      resume: (work) => this.#door.resume(work),
+    });
+    this.events.subscribe((event) => room.observe(event));
+    return room;
+  }
+
+  #newFounding(): Founding {
+    const { node, store } = this.#opened;
+    const start = store.newest;
+    /** Whether neither the log nor a later snapshot says more about the members than the first snapshot. */
+    const isAtStart = (): boolean =>
+      node.confIndex === start?.snapshot.index && store.newest?.snapshot.index === node.confIndex;
+    return new Founding(this.members.isFirst, {
+      write: async () => {
+        if (!isAtStart()) return;
+        const founders = this.members.founders();
+        await replaceStart(store, encodeMembers(founders));
+        this.#door.resume(() => {
+          if (isAtStart()) this.members.onFounded(founders);
+        });
+      },
+      send: (messages) => {
+        this.outbox.add(messages);
+        this.#door.wake();
+      },
+      onFailed: (error) => {
+        if (!isDiskFull(error)) this.#door.fail(failureOf("storage_failed", error));
+      },
+      resume: (work) => this.#door.resume(work),
+    });
+  }
+
+  #newKeeper(read: Entries): SnapshotKeeper {
+    const { clock, random, stateMachine } = this.#options;
+    const { node, log, store } = this.#opened;
+    return new SnapshotKeeper(
+      this.#options,
+      {
+        node,
+        clock,
+        random,
+        stateMachine,
+        store,
+        log,
+        members: () => encodeMembers(this.members.membership.table),
+        interrupt: (interlude) => this.#interrupt(interlude),
+        neededIndex: () => this.sender.neededIndex,
+        onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) =>
+          this.events.emit({ kind: "snapshot-taken", index, bytes, ms }),
+        onFailed: (error) => this.events.emit({ kind: "snapshot-failed", error }),
+        onStorageFailed: (error) => this.#door.fail(failureOf("storage_failed", error)),
+        resume: (work) => this.#door.resume(work),
+      },
+      read,
+    );
+  }
+
+  #newSender(): SnapshotSender {
+    const { clock, random, network, stateMachine } = this.#options;
+    const { node, store } = this.#opened;
+    return new SnapshotSender(this.#options, {
+      node,
+      clock,
+      random,
+      network,
+      store,
+      stateMachine,
+      members: () => encodeMembers(this.members.membership.table),
+      interrupt: (interlude) => this.#interrupt(interlude),
+      onSent: (peer, index, ms) => this.events.emit({ kind: "snapshot-sent", peer, index, ms }),
+      onGivenUp: (peer, error) => {
+        const failure = error instanceof RaftError ? error : failureOf("snapshot_failed", error);
+        // A damaged snapshot is of no use to anybody: a new one replaces it.
+        if (failure.code === "corrupt") this.keeper.need();
+        this.events.emit({ kind: "snapshot-given-up", peer, error: failure });
+      },
+      onReleased: () => this.keeper.compact(),
+      wake: () => this.#door.wake(),
+      resume: (work) => this.#door.resume(work),
+    });
+  }
+
+  #newReceiver(): SnapshotReceiver {
+    const { clock, network, stateMachine } = this.#options;
+    const { node, store } = this.#opened;
+    return new SnapshotReceiver(this.#options, {
+      node,
+      clock,
+      network,
+      store,
+      canRestore: stateMachine.snapshots !== undefined,
+      onReceived: ({ snapshot: { index }, contentBytes: bytes }, peer, ms) =>
+        this.events.emit({ kind: "snapshot-received", peer, index, bytes, ms }),
+      onRestored: (index, ms) => this.events.emit({ kind: "snapshot-restored", index, ms }),
+      onRefused: (from, error) => this.events.refuse(from, error),
+      onStorageFailed: (error) => this.#door.fail(failureOf("storage_failed", error)),
+      wake: () => this.#door.wake(),
+      resume: (work) => this.#door.resume(work),
+    });
+  }
+
+  #interrupt(interlude: Interlude): void {
+    this.applyQueue.interrupt(interlude);
+    this.#door.wake();
   }
 
   #newInbox(): Inbox {

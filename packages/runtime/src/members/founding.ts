@@ -1,4 +1,6 @@
-import type { Message } from "@quorate/core";
+import { assert, type Message } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
+import type { SnapshotStore } from "@quorate/wal";
 
 /** What the founding of a group works with. */
 export interface FoundingHost {
@@ -68,4 +70,25 @@ export class Founding {
     this.#writing = undefined;
     this.#host.onFailed(error);
   }
+}
+
+/**
+ * Replaces the snapshot that the log starts from, which names the founders, but not their logs. It has a
+ * state if the group begins with a backup. Without room for a copy of that, the group must begin all the
+ * same: this node then remembers the others only while it runs, until its log names them.
+ */
+export async function replaceStart(store: SnapshotStore, members: Uint8Array): Promise<void> {
+  const start = store.newest;
+  assert(start !== undefined, "a log that was opened has a snapshot to start from");
+  const reader = start.contentBytes > 0 ? await store.read(start) : undefined;
+  try {
+    const writer = await store.create({ ...start, members });
+    for await (const chunk of reader?.chunks() ?? []) await writer.write(chunk);
+    await writer.commit();
+  } catch (error) {
+    if (reader === undefined || !isDiskFull(error)) throw error;
+  } finally {
+    await reader?.close();
+  }
+  await store.prune();
 }
