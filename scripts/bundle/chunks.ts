@@ -8,7 +8,8 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   errors: /packages\/core\/src\/errors\./,
   core: /packages\/core\/src\//,
   // All that the dashboard's worker needs to start.
-  "sim-stage": /packages\/sim\/src\/(engine|jury|judges|conduct|plan|stage|world|scenarios)\//,
+  "sim-stage":
+    /packages\/sim\/src\/(engine|checking|checkers|behaviour|plan|stage|world|scenarios)\//,
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   calls: /runtime\/src\/\w+\/(abort-signal|names|sequence-window)\./,

@@ -4,7 +4,7 @@ import type { MutantResult, UnmutatedResult } from "./result.ts";
 import { type Level, type Range, runSeeds, runTests, tryMutant } from "./trial.ts";
 import { isClean, type Verdict } from "./verdict.ts";
 
-/** Runs the unmodified code through everything that judges any of `mutants`: none of it may find anything. */
+/** Runs the unmodified code through everything that checks any of `mutants`: none of it may find anything. */
 export async function tryUnmutated(
   build: Build,
   mutants: readonly Mutant[],

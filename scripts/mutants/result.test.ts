@@ -59,7 +59,7 @@ test("a mutant that does not run is an alarm, and one without a level is none", 
   expect(isAlarming(other({ kind: "absent" }))).toBe(false);
 });
 
-test("lineOf tells fate, seeds and judges", () => {
+test("lineOf tells fate, seeds and detectors", () => {
   expect(lineOf(result([found, found])).split(/ {2,}/)).toEqual([
     "caught",
     "E1-early",

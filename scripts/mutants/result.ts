@@ -1,6 +1,6 @@
 import { isSafetyMutant, type Mutant } from "./mutant.ts";
 import type { StartReport } from "./seeds-process.ts";
-import { isCaught, isClean, judgesOf, medianSeedCount, type Verdict } from "./verdict.ts";
+import { detectorsOf, isCaught, isClean, medianSeedCount, type Verdict } from "./verdict.ts";
 
 /** The result of one mutant. */
 export interface MutantResult {
@@ -50,8 +50,8 @@ export function catchersOf({ verdict, exploration }: MutantResult): string {
 function describe(verdict: Verdict): string {
   switch (verdict.kind) {
     case "seeds": {
-      const judges = judgesOf(verdict.starts);
-      return judges.length === 0 ? "nobody" : judges.join(", ");
+      const detectors = detectorsOf(verdict.starts);
+      return detectors.length === 0 ? "nobody" : detectors.join(", ");
     }
     case "tests":
       return verdict.failed === undefined ? "no test" : `test “${verdict.failed}”`;

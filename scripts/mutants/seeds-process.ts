@@ -37,9 +37,9 @@ async function main(): Promise<void> {
   }
   for (const start of starts.map(Number)) {
     const explore = (): unknown => simulate();
-    const judge =
+    const runSeed =
       name === "exploreStandard" ? explore : (seed?: number) => simulate(seed, { service });
-    const report = await runStart(judge, start, Number(most));
+    const report = await runStart(runSeed, start, Number(most));
     process.stdout.write(`${JSON.stringify(report)}\n`);
   }
 }

@@ -1,6 +1,13 @@
 import { expect, test } from "vitest";
 import type { FailureReport, StartReport } from "./seeds-process.ts";
-import { isCaught, isClean, isDeliberate, judgeOf, judgesOf, medianSeedCount } from "./verdict.ts";
+import {
+  detectorOf,
+  detectorsOf,
+  isCaught,
+  isClean,
+  isDeliberate,
+  medianSeedCount,
+} from "./verdict.ts";
 
 const failure = (name: string, message = "", label?: string): FailureReport => ({
   name,
@@ -14,7 +21,7 @@ const found = (seedCount: number, invariant = "I7"): StartReport => ({
 });
 const nothing: StartReport = { start: 1, seedCount: 200, failure: undefined };
 
-test("judgeOf names who saw a failure", () => {
+test("detectorOf names who saw a failure", () => {
   const cases: readonly (readonly [FailureReport, string])[] = [
     [failure("Violation", "I7: two votes", "I7"), "I7"],
     [failure("Violation", "contract: rude", "contract"), "contract"],
@@ -25,8 +32,8 @@ test("judgeOf names who saw a failure", () => {
     [failure("AppDefect", "the answer was 1"), "clients"],
     [failure("RaftError", "", "stale_ready"), "refusal stale_ready"],
   ];
-  for (const [report, judge] of cases) {
-    expect(judgeOf(report)).toBe(judge);
+  for (const [report, detector] of cases) {
+    expect(detectorOf(report)).toBe(detector);
     expect(isDeliberate(report)).toBe(true);
   }
 });
@@ -57,6 +64,6 @@ test("medianSeedCount is of the starts that found something", () => {
   expect(medianSeedCount([nothing])).toBeUndefined();
 });
 
-test("judgesOf names each judge once, the most frequent first", () => {
-  expect(judgesOf([found(1, "I4"), found(1), nothing, found(2)])).toEqual(["I7", "I4"]);
+test("detectorsOf names each detector once, the most frequent first", () => {
+  expect(detectorsOf([found(1, "I4"), found(1), nothing, found(2)])).toEqual(["I7", "I4"]);
 });

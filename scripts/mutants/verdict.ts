@@ -27,7 +27,7 @@ export function isDeliberate({ name }: FailureReport): boolean {
 }
 
 /** What detected a failure, in short: `I7`, `assertion I10`, `liveness no-leader`, `refusal stale_ready`. */
-export function judgeOf({ name, message, label }: FailureReport): string {
+export function detectorOf({ name, message, label }: FailureReport): string {
   switch (name) {
     case "Violation":
       return label ?? "contract";
@@ -78,13 +78,13 @@ export function medianSeedCount(starts: readonly StartReport[]): number | undefi
   return sorted[Math.floor((sorted.length - 1) / 2)];
 }
 
-/** What detected the failures: each judge once, most frequent first. */
-export function judgesOf(starts: readonly StartReport[]): readonly string[] {
+/** What detected the failures: each detector once, most frequent first. */
+export function detectorsOf(starts: readonly StartReport[]): readonly string[] {
   const counts = new Map<string, number>();
   for (const { failure } of starts) {
     if (failure === undefined) continue;
-    const judge = judgeOf(failure);
-    counts.set(judge, (counts.get(judge) ?? 0) + 1);
+    const detector = detectorOf(failure);
+    counts.set(detector, (counts.get(detector) ?? 0) + 1);
   }
-  return [...counts].sort((a, b) => b[1] - a[1]).map(([judge]) => judge);
+  return [...counts].sort((a, b) => b[1] - a[1]).map(([detector]) => detector);
 }

@@ -68,7 +68,7 @@ class LeaseWorld {
       else if (this.#random.below(6) === 0) host.restart();
     }
     for (const host of this.#hosts.values()) this.#attempt(() => this.#read(host));
-    this.#attempt(() => this.#mischief());
+    this.#attempt(() => this.#injectFault());
     for (let pass = 0; pass < 4; pass++) {
       for (const host of this.#hosts.values()) this.#perform(host);
       const due = this.#messages.filter(({ at }) => at <= this.#now);
@@ -114,7 +114,7 @@ class LeaseWorld {
     this.#reads.set(nameOf(node.id, node.readIndex()), { term: node.term, since: this.#now });
   }
 
-  #mischief(): void {
+  #injectFault(): void {
     const id = 1 + this.#random.below(this.#hosts.size);
     const host = this.#hosts.get(id);
     if (host === undefined || !host.isUp) return;

@@ -42,9 +42,9 @@ export {
   Violation,
   type Disks,
   type InvariantNumber,
-  type Judge,
+  type Checker as Judge,
   type Observer,
-} from "./jury/judge.ts";
+} from "./checking/checker.ts";
 export { type CallEnd, type History, HistoryRecorder, type Operation } from "./history/history.ts";
 export { illegal, type Model } from "./history/model.ts";
 export { checkHistory, type CheckOptions, type HistoryVerdict } from "./history/check-history.ts";
@@ -73,7 +73,7 @@ export {
   type WholeReport,
 } from "./whole/simulate-whole.ts";
 export { nameWholeFailure } from "./whole/failure.ts";
-export type { WholeObserver, WholeSight } from "./whole/world/lookout.ts";
+export type { WholeObserver, WholeSight } from "./whole/world/observer-feed.ts";
 export { parseWholeScenario } from "./whole/decisions/scenario.ts";
 export {
   storeCoverageKinds,
@@ -102,7 +102,7 @@ export {
   type SimulateAppOptions,
 } from "./whole/simulate-app.ts";
 export type { App } from "./whole/apps/app.ts";
-export { AppDefect, type Committed } from "./whole/judges/one-log.ts";
+export { AppDefect, type Committed } from "./whole/checkers/one-log.ts";
 export type { AppCall, CallEnding, CallRecord } from "./whole/apps/call.ts";
 export type { Draw } from "./engine/draw.ts";
 export { describeBound, type Bound } from "./explore/bound.ts";
@@ -114,7 +114,7 @@ export {
   type ExploreReport,
 } from "./explore/explore.ts";
 export type { CreateNode, ModelNode } from "./explore/model-node.ts";
-export type { HostFlaw } from "./explore/seat-step.ts";
+export type { HostFlaw } from "./explore/host-step.ts";
 export {
   exploreStandard,
   standardExplorations,

@@ -41,7 +41,7 @@ function play(acts: readonly Act[]): {
   const open = new Map<number, { readonly id: number; readonly act: Act }>();
   const written = new Map<string, string[]>();
   let isRefused = false;
-  const judge = (look: () => void): void => {
+  const check = (look: () => void): void => {
     if (isRefused) return;
     try {
       look();
@@ -62,7 +62,7 @@ function play(acts: readonly Act[]): {
       const id = recorder.invoke(client, key, isRead ? { kind: "get" } : { kind: "put", value });
       open.set(client, { id, act });
       if (!isRead) written.set(key, [...(written.get(key) ?? []), value]);
-      judge(() =>
+      check(() =>
         oracle.invoked(id, isRead ? { kind: "read", key } : { kind: "write", key, value }),
       );
       continue;
@@ -71,17 +71,17 @@ function play(acts: readonly Act[]): {
     open.delete(act.client);
     if (act.end === "fail") {
       recorder.fail(id);
-      judge(() => oracle.ended(id, { kind: "failed" }));
+      check(() => oracle.ended(id, { kind: "failed" }));
     } else if (act.end === "unknown") {
       recorder.unknown(id);
-      judge(() => oracle.ended(id, { kind: "unknown" }));
+      check(() => oracle.ended(id, { kind: "unknown" }));
     } else if (begun.isRead) {
       const value = anyValue({ ...begun, choice: act.choice });
       recorder.ok(id, { kind: "found", value: value ?? null, modifiedIndex: undefined });
-      judge(() => oracle.ended(id, { kind: "found", value }));
+      check(() => oracle.ended(id, { kind: "found", value }));
     } else {
       recorder.ok(id, { kind: "written", index: undefined, previousIndex: undefined });
-      judge(() => oracle.ended(id, { kind: "done" }));
+      check(() => oracle.ended(id, { kind: "done" }));
     }
   }
   // The final state is what a last read of each key shows.
@@ -94,7 +94,7 @@ function play(acts: readonly Act[]): {
     recorder.ok(id, { kind: "found", value: value ?? null, modifiedIndex: undefined });
     if (value !== undefined) final.set(key, value);
   }
-  judge(() => oracle.finish(final));
+  check(() => oracle.finish(final));
   return { history: recorder.history(), isRefused };
 }
 

@@ -64,11 +64,11 @@ test("what depends on how commands are batched is found, with a scenario that re
   expect(steps.length).toBeGreaterThan(0);
   expect(failure.scenario).toContain("# buy");
 
-  // The scenario fails again, and holds once the defect is mended.
+  // The scenario fails again, and holds once the defect is fixed.
   const again = await failureOf({ ...hasty, seeds: [], scenarios: [failure.scenario] });
   expect(again.scenario).toBe(failure.scenario);
-  const mended = await simulateApp({ ...boxOffice, seeds: [], scenarios: [failure.scenario] });
-  expect(mended.runCount).toBe(1);
+  const repaired = await simulateApp({ ...boxOffice, seeds: [], scenarios: [failure.scenario] });
+  expect(repaired.runCount).toBe(1);
 });
 
 test("what differs from the model is found", async () => {

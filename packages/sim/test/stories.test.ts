@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { cluster, type Cluster, type CoverageKind } from "@quorate/sim";
 
-// Stories told by hand. Every judge watches every step, so most of them need few words at the end.
+// Stories told by hand. Every checker watches every step, so most of them need few words at the end.
 
 const role = (t: Cluster, id: number) => t.node(id).status?.role;
 const term = (t: Cluster, id: number) => t.node(id).status?.term ?? 0;
@@ -67,7 +67,7 @@ test("a leader that reaches only a bridge does not hold up the majority behind i
 test("a node that comes back from a partition deposes nobody, with pre-vote", () => {
   const t = cluster();
   t.elect(1);
-  const reign = term(t, 1);
+  const leaderTerm = term(t, 1);
   t.partition([1, 2], [3]);
   t.ticks(100);
 
@@ -75,7 +75,7 @@ test("a node that comes back from a partition deposes nobody, with pre-vote", ()
   t.ticks(50);
 
   expect(role(t, 1)).toBe("leader");
-  expect([term(t, 1), term(t, 3)]).toEqual([reign, reign]);
+  expect([term(t, 1), term(t, 3)]).toEqual([leaderTerm, leaderTerm]);
 });
 
 test("a node that comes back with a newer term is taken in, without pre-vote", () => {
@@ -229,7 +229,7 @@ test("a full window recovers when every acknowledgement was lost", () => {
   t.until("all commit", () => t.isCommitted(index + 1), 20);
 });
 
-test("a late acknowledgement of an earlier reign does not count", () => {
+test("a late acknowledgement of an earlier term does not count", () => {
   const t = cluster({ voters: 5, raft: { preVote: false, checkQuorum: false } });
   t.elect(1);
   t.ticks(3);

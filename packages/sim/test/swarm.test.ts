@@ -3,7 +3,7 @@ import { sized } from "../../../scripts/suite/effort.ts";
 import { coverageKinds, simulate } from "../src/index.ts";
 import { seedsFor } from "./seeds.ts";
 
-// One seed draws everything. Every step is judged; then the healed cluster must converge.
+// One seed draws everything. Every step is checked; then the healed cluster must converge.
 // Run one again with SEED=<n>, and more of them with `npm run sim -- --seeds FROM-TO`.
 const chosen = process.env["SEED"];
 const choice = { varied: [21, 28, 63, 70, 82], thoroughCount: 100, seedMax: 3000 };

@@ -33,13 +33,13 @@ interface Server {
   match: Map<string, number>;
   durable: Durable;
   /** What it wants to send, until its next Ready. */
-  pending: Mail[];
+  pending: SpecMessage[];
   isBooting: boolean;
   last: TlaEvent | undefined;
 }
 
 /** A message as the specification has it: with the terms of its entries, which the trace does not tell. */
-interface Mail {
+interface SpecMessage {
   readonly message: TlaMessage;
   readonly terms: readonly number[];
 }
@@ -53,7 +53,7 @@ const bootNames: ReadonlySet<TlaEventName> = new Set([
 /** Takes the events of a trace, one by one, and throws `RuleBroken` for the first that may not be. */
 export class TlaRules {
   readonly #servers = new Map<string, Server>();
-  readonly #network: Mail[] = [];
+  readonly #network: SpecMessage[] = [];
 
   take(event: TlaEvent): void {
     const server = this.#server(event);
@@ -327,7 +327,7 @@ function answerVote(server: Server, message: TlaMessage): void {
   answer(server, message.from, { type: "MsgVoteResp", reject: !isGranted });
 }
 
-function answerAppend(server: Server, { message, terms }: Mail, event: TlaEvent): void {
+function answerAppend(server: Server, { message, terms }: SpecMessage, event: TlaEvent): void {
   if (message.term < server.term) {
     answer(server, message.from, { reject: true });
     return;

@@ -47,7 +47,7 @@ export class Autopilot {
     camera.onSent = (message) => this.#send(message);
   }
 
-  /** Films the next thing that happens. Throws what a judge throws. */
+  /** Films the next thing that happens. Throws what a checker throws. */
   advance(): void {
     const { now, hasClient } = this.#reel;
     const { ids } = this.#stage;

@@ -7,7 +7,7 @@ import { unpacked } from "./packing.ts";
 export const groupSizes: readonly number[] = [3, 4, 5, 6, 7];
 /** The largest seed, as for `quorate sim`. */
 export const seedMax: number = 2 ** 48;
-/** The defects that the hosts of a seed can be given, to see a judge at work. */
+/** The defects that the hosts of a seed can be given, to see a checker at work. */
 export const flaws: readonly Flaw[] = ["none", "lying-disk", "forgets-vote", "sends-early"];
 /** What whole replicas can run. */
 export const services: readonly WholeService[] = ["registers", "store"];

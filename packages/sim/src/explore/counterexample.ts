@@ -1,4 +1,4 @@
-import type { Violation } from "../jury/judge.ts";
+import type { Violation } from "../checking/checker.ts";
 import { type Bound, describeBound } from "./bound.ts";
 
 /** A schedule that violates an invariant, and no longer does if any single step is left out. */

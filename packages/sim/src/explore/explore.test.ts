@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type Message, RaftNode } from "@quorate/core";
 import { sampled } from "../../../../scripts/suite/effort.ts";
-import { Violation } from "../jury/judge.ts";
+import { Violation } from "../checking/checker.ts";
 import type { Bound } from "./bound.ts";
 import { Counterexample } from "./counterexample.ts";
 import { explore, type ExploreOptions, modelOptions } from "./explore.ts";

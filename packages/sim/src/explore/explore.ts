@@ -1,11 +1,11 @@
 import { type NodeId, RaftNode, type RaftOptions } from "@quorate/core";
-import { Violation } from "../jury/judge.ts";
+import { Violation } from "../checking/checker.ts";
 import { type Bound, validateBound } from "./bound.ts";
 import { Counterexample } from "./counterexample.ts";
 import { Frontier } from "./frontier.ts";
+import type { HostFlaw } from "./host-step.ts";
 import type { CreateNode } from "./model-node.ts";
 import { type GroupStep, replay, type Replayed } from "./replay.ts";
-import type { HostFlaw } from "./seat-step.ts";
 import { Space, stateLengthMax } from "./space.ts";
 import { nowhere, StateSet } from "./state-set.ts";
 import type { Hash } from "./text-hash.ts";
@@ -85,7 +85,7 @@ export const modelOptions: RaftOptions = {
 const progressInterval = 65_536;
 
 /**
- * Searches all schedules of a small group of real nodes, breadth first, and judges every step. Within the
+ * Searches all schedules of a small group of real nodes, breadth first, and checks every step. Within the
  * bound, messages are lost, delayed and reordered without limit, nodes campaign and send heartbeats at any
  * moment, and disks complete their writes at any moment, or lose them in a crash. Throws a `Counterexample`
  * with the shortest schedule that violates an invariant.
@@ -176,8 +176,8 @@ class Exploration {
       states: this.#seen.count,
       transitions: this.#transitions,
       waiting: this.#frontier.count,
-      seats: this.#space.seating.seats.count,
-      messages: this.#space.seating.messages.count,
+      seats: this.#space.hostTable.hosts.count,
+      messages: this.#space.hostTable.messages.count,
     };
   }
 
@@ -198,7 +198,7 @@ class Exploration {
       steps.push(this.#space.step);
     }
     const play = (part: readonly GroupStep[]): Replayed | undefined => {
-      return replay(this.#space.seating, this.#voters, part);
+      return replay(this.#space.hostTable, this.#voters, part);
     };
     const fails = (part: readonly GroupStep[]): boolean => {
       return play(part)?.violation?.invariant === violation.invariant;

@@ -1,6 +1,6 @@
 import type { Entry, EntryId, LogIndex, Term } from "@quorate/core";
 
-/** What a step of one node means for the whole group, and cannot be judged by looking at this node alone. */
+/** What a step of one node means for the whole group, and cannot be checked by looking at this node alone. */
 export type Fact =
   /** The node won `term`, with `log`. */
   | { readonly kind: "elected"; readonly term: Term; readonly log: readonly Entry[] }

@@ -1,14 +1,14 @@
 import { at, describeMessage, type NodeId } from "@quorate/core";
-import { Violation } from "../jury/judge.ts";
-import { emptyChronicle, judge } from "./chronicle.ts";
-import type { Seat } from "./seat.ts";
-import type { SeatInput } from "./seat-step.ts";
-import type { Seating } from "./seating.ts";
+import { Violation } from "../checking/checker.ts";
+import { check, emptyGhostState } from "./ghost-state.ts";
+import type { HostState } from "./host-state.ts";
+import type { HostInput } from "./host-step.ts";
+import type { HostTable } from "./host-table.ts";
 
-/** One step of the group: the seat at `slot`, which belongs to node `slot + 1`, received `input`. */
+/** One step of the group: the host at `slot`, which belongs to node `slot + 1`, received `input`. */
 export interface GroupStep {
   readonly slot: number;
-  readonly input: SeatInput;
+  readonly input: HostInput;
 }
 
 /** The result of a schedule. */
@@ -25,25 +25,25 @@ export interface Replayed {
  * do that. A message may be delivered any number of times.
  */
 export function replay(
-  seating: Seating,
+  hostTable: HostTable,
   voters: readonly NodeId[],
   steps: readonly GroupStep[],
 ): Replayed | undefined {
-  const seats = [...seating.first()];
+  const hosts = [...hostTable.first()];
   const sent = new Set<number>();
   const lines: string[] = [];
-  let chronicle = emptyChronicle;
+  let ghostState = emptyGhostState;
   for (const step of steps) {
     const { slot, input } = step;
-    const seat = at(seats, slot);
-    lines.push(...describeStep(step, seating.seats.at(seat)));
+    const host = at(hosts, slot);
+    lines.push(...describeStep(step, hostTable.hosts.at(host)));
     try {
-      const transition = seating.take(seat, input, sent);
+      const transition = hostTable.take(host, input, sent);
       if (transition === undefined) return undefined;
-      seats[slot] = transition.seat;
+      hosts[slot] = transition.host;
       for (const id of transition.sent) sent.add(id);
-      const after = seats.map((id) => seating.seats.at(id));
-      chronicle = judge(chronicle, at(voters, slot), transition.facts, after);
+      const after = hosts.map((id) => hostTable.hosts.at(id));
+      ghostState = check(ghostState, at(voters, slot), transition.facts, after);
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
       return { violation: error, lines };
@@ -56,13 +56,13 @@ export function replay(
  * A step as readable lines: `campaign n1`, `persist n1`, `deliver n1 -> n2 heartbeat …`. A crash says how
  * many of the uncertain writes survive, and the start that follows it has its own line.
  */
-function describeStep({ slot, input }: GroupStep, seat: Seat): readonly string[] {
+function describeStep({ slot, input }: GroupStep, host: HostState): readonly string[] {
   const node = `n${slot + 1}`;
   switch (input.kind) {
     case "deliver":
       return [`deliver ${describeMessage(input.message)}`];
     case "crash": {
-      const { length } = seat.writes;
+      const { length } = host.writes;
       const kept = length === 0 ? "" : ` keep=${input.keep}/${length}`;
       return [`crash ${node}${kept}`, `start ${node}`];
     }

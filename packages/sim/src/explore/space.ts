@@ -1,28 +1,28 @@
 import { assert } from "@quorate/core";
-import { Violation } from "../jury/judge.ts";
+import { Violation } from "../checking/checker.ts";
 import { type Bound, type Budget, spend, wholeBudget } from "./bound.ts";
 import { Catalogue, renamings } from "./catalogue.ts";
-import { type Chronicle, chronicleText, emptyChronicle, isKnown, judge } from "./chronicle.ts";
+import { type GhostState, ghostStateText, emptyGhostState, isKnown, check } from "./ghost-state.ts";
 import type { Fact } from "./fact.ts";
-import type { HostRules, SeatInput } from "./seat-step.ts";
-import { Seating, type Transition } from "./seating.ts";
+import type { HostRules, HostInput } from "./host-step.ts";
+import { HostTable, type Transition } from "./host-table.ts";
 import type { GroupStep } from "./replay.ts";
 import { type Hash, mix } from "./text-hash.ts";
 
 /** The maximum number of integers that a state may consist of. */
 export const stateLengthMax = 4096;
 
-/** The positions of the parts of a state; the messages follow the seats. */
+/** The positions of the parts of a state; the messages follow the hosts. */
 const budgetOffset = 1;
-const chronicleOffset = 2;
-const seatsOffset = 3;
+const ghostStateOffset = 2;
+const hostsOffset = 3;
 
 /** Called with the hash of a state that a step leads to. */
 export type Visit = (low: number, high: number) => void;
 
 /**
  * All states of a bounded group, and the steps between them. A state is a list of numbers: its own, the
- * budget, the chronicle, a seat for each node, and the messages in flight.
+ * budget, the ghost state, a host for each node, and the messages in flight.
  *
  * The hash of a state is a sum over its parts, so updating it costs only as much as a step changes. There is
  * one sum for each renaming of the nodes, and the smallest one represents the state: groups that differ only
@@ -33,8 +33,8 @@ export class Space {
   readonly #budget: Budget;
   /** Whether messages are a set that only grows, since each of them may arrive again. */
   readonly #isSet: boolean;
-  readonly #seating: Seating;
-  readonly #chronicles: Catalogue<Chronicle>;
+  readonly #hostTable: HostTable;
+  readonly #ghostStates: Catalogue<GhostState>;
   readonly #messagesOffset: number;
   /** The hashes of the state that is being expanded, without its budget; two halves for each renaming. */
   readonly #sums: Int32Array;
@@ -42,10 +42,10 @@ export class Space {
   #length = 0;
   // The current step, and what it changes.
   #slot = 0;
-  #input: SeatInput = { kind: "campaign" };
+  #input: HostInput = { kind: "campaign" };
   #nextBudget: Budget = 0;
-  #nextSeat = 0;
-  #nextChronicle = 0;
+  #nextHost = 0;
+  #nextGhostState = 0;
   /** The position in the state of the message that the step consumes, or 0. */
   #used = 0;
   /** The messages that the step adds, and the positions in the state of those that can be forgotten. */
@@ -69,15 +69,15 @@ export class Space {
     this.#rules = rules;
     this.#budget = wholeBudget(bound);
     this.#isSet = rules.isSet;
-    this.#seating = new Seating(rules, names, bound.terms);
-    this.#chronicles = new Catalogue(names, chronicleText);
-    this.#messagesOffset = seatsOffset + bound.nodes;
+    this.#hostTable = new HostTable(rules, names, bound.terms);
+    this.#ghostStates = new Catalogue(names, ghostStateText);
+    this.#messagesOffset = hostsOffset + bound.nodes;
     this.#sums = new Int32Array(2 * names.length);
   }
 
-  /** The seats and messages that states consist of. */
-  get seating(): Seating {
-    return this.#seating;
+  /** The hosts and messages that states consist of. */
+  get hostTable(): HostTable {
+    return this.#hostTable;
   }
 
   /** The current step, or the one that just violated an invariant. */
@@ -87,7 +87,7 @@ export class Space {
 
   /**
    * The silent steps after `step`: if all messages may arrive any number of times, these are the steps that
-   * change no seat and only add messages. Additional messages only make more things possible, so these steps
+   * change no host and only add messages. Additional messages only make more things possible, so these steps
    * are taken immediately, and the states without them need not be explored.
    */
   get silentSteps(): readonly GroupStep[] {
@@ -96,7 +96,12 @@ export class Space {
 
   /** Writes the first state, with number 0, to `state`, and returns its length. */
   writeFirst(state: Int32Array): number {
-    const row = [0, this.#budget, this.#chronicles.idOf(emptyChronicle), ...this.#seating.first()];
+    const row = [
+      0,
+      this.#budget,
+      this.#ghostStates.idOf(emptyGhostState),
+      ...this.#hostTable.first(),
+    ];
     state.set(row);
     return row.length;
   }
@@ -122,13 +127,13 @@ export class Space {
     for (let slot = 0; slot < this.#rules.voters.length; slot++) {
       this.#slot = slot;
       this.#used = 0;
-      const seat = this.#seatAt(slot);
-      for (const move of this.#seating.movesOf(seat)) {
+      const host = this.#hostAt(slot);
+      for (const move of this.#hostTable.movesOf(host)) {
         const left = move.cost === undefined ? budget : spend(budget, move.cost);
         if (left === undefined) continue;
         this.#input = move.input;
         this.#nextBudget = left;
-        this.#look(this.#seating.follow(seat, move), visit);
+        this.#look(this.#hostTable.follow(host, move), visit);
       }
     }
     for (let offset = this.#messagesOffset; offset < length; offset++) {
@@ -140,11 +145,11 @@ export class Space {
   writeNext(next: Int32Array, number: number): number {
     next[0] = number;
     next[budgetOffset] = this.#nextBudget;
-    next[chronicleOffset] = this.#nextChronicle;
+    next[ghostStateOffset] = this.#nextGhostState;
     for (let slot = 0; slot < this.#rules.voters.length; slot++) {
-      next[seatsOffset + slot] = this.#seatAt(slot);
+      next[hostsOffset + slot] = this.#hostAt(slot);
     }
-    next[seatsOffset + this.#slot] = this.#nextSeat;
+    next[hostsOffset + this.#slot] = this.#nextHost;
     let length = this.#messagesOffset;
     for (let offset = this.#messagesOffset; offset < this.#length; offset++) {
       if (offset === this.#used || this.#isDropped(offset)) continue;
@@ -159,8 +164,8 @@ export class Space {
     return length;
   }
 
-  #seatAt(slot: number): number {
-    return this.#state[seatsOffset + slot] ?? 0;
+  #hostAt(slot: number): number {
+    return this.#state[hostsOffset + slot] ?? 0;
   }
 
   #messageAt(offset: number): number {
@@ -171,10 +176,10 @@ export class Space {
     this.#state = state;
     this.#length = length;
     this.#sums.fill(0);
-    this.#add(this.#chronicles.hashes, state[chronicleOffset] ?? 0, 1);
-    const { seats, messages } = this.#seating;
+    this.#add(this.#ghostStates.hashes, state[ghostStateOffset] ?? 0, 1);
+    const { hosts, messages } = this.#hostTable;
     for (let slot = 0; slot < this.#rules.voters.length; slot++) {
-      this.#add(seats.hashes, this.#seatAt(slot), 1);
+      this.#add(hosts.hashes, this.#hostAt(slot), 1);
     }
     this.#round += 1;
     if (messages.count > this.#rounds.length) this.#rounds = new Int32Array(2 * messages.count);
@@ -189,10 +194,10 @@ export class Space {
     const id = this.#messageAt(offset);
     // If two messages are equal, it is enough to try one of them.
     if (!this.#isSet && this.#isAmong(id, offset)) return;
-    const { to, input } = this.#seating.letterOf(id);
+    const { to, input } = this.#hostTable.messageInfoOf(id);
     this.#slot = to;
     this.#input = input;
-    const transition = this.#seating.deliver(this.#seatAt(to), id);
+    const transition = this.#hostTable.deliver(this.#hostAt(to), id);
     // A message without any effect may as well stay: additional messages only make more things possible.
     if (transition.isIdle) return;
     this.#nextBudget = budget;
@@ -207,13 +212,13 @@ export class Space {
 
   /** Visits the result of `transition` in the state that is being expanded. */
   #look(transition: Transition, visit: Visit): void {
-    this.#nextSeat = transition.seat;
-    this.#nextChronicle = this.#judge(transition);
+    this.#nextHost = transition.host;
+    this.#nextGhostState = this.#check(transition);
     this.#sort(transition);
     const isNothing = this.#addedCount === 0 && this.#droppedCount === 0 && this.#used === 0;
-    if (isNothing && transition.seat === this.#seatAt(this.#slot)) {
-      // Mostly repeated heartbeats. A proposal or a crash always changes the seat.
-      if (this.#nextChronicle === this.#state[chronicleOffset]) return;
+    if (isNothing && transition.host === this.#hostAt(this.#slot)) {
+      // Mostly repeated heartbeats. A proposal or a crash always changes the host.
+      if (this.#nextGhostState === this.#state[ghostStateOffset]) return;
     }
     this.#change(1);
     this.#visitLeast(visit);
@@ -222,16 +227,16 @@ export class Space {
 
   /** Updates the sums from this state to the next one, or back if `sign` is -1. */
   #change(sign: 1 | -1): void {
-    const { seats, messages } = this.#seating;
-    const seat = this.#seatAt(this.#slot);
-    if (seat !== this.#nextSeat) {
-      this.#add(seats.hashes, seat, -sign);
-      this.#add(seats.hashes, this.#nextSeat, sign);
+    const { hosts, messages } = this.#hostTable;
+    const host = this.#hostAt(this.#slot);
+    if (host !== this.#nextHost) {
+      this.#add(hosts.hashes, host, -sign);
+      this.#add(hosts.hashes, this.#nextHost, sign);
     }
-    const chronicle = this.#state[chronicleOffset] ?? 0;
-    if (chronicle !== this.#nextChronicle) {
-      this.#add(this.#chronicles.hashes, chronicle, -sign);
-      this.#add(this.#chronicles.hashes, this.#nextChronicle, sign);
+    const ghostState = this.#state[ghostStateOffset] ?? 0;
+    if (ghostState !== this.#nextGhostState) {
+      this.#add(this.#ghostStates.hashes, ghostState, -sign);
+      this.#add(this.#ghostStates.hashes, this.#nextGhostState, sign);
     }
     for (let offset = 0; offset < this.#addedCount; offset++) {
       this.#add(messages.hashes, this.#added[offset] ?? 0, sign);
@@ -266,28 +271,28 @@ export class Space {
     visit((low + salt) | 0, (high + mix(salt)) | 0);
   }
 
-  #judge({ facts }: Transition): number {
-    const number = this.#state[chronicleOffset] ?? 0;
+  #check({ facts }: Transition): number {
+    const number = this.#state[ghostStateOffset] ?? 0;
     if (facts.length === 0 || this.#areKnown(number, this.#slot, facts)) return number;
-    const { seats } = this.#seating;
-    const after = this.#rules.voters.map((_, slot) => seats.at(this.#nextSeatAt(slot)));
-    const chronicle = this.#chronicles.at(number);
-    const next = judge(chronicle, this.#slot + 1, facts, after);
-    return next === chronicle ? number : this.#chronicles.idOf(next);
+    const { hosts } = this.#hostTable;
+    const after = this.#rules.voters.map((_, slot) => hosts.at(this.#nextHostAt(slot)));
+    const ghostState = this.#ghostStates.at(number);
+    const next = check(ghostState, this.#slot + 1, facts, after);
+    return next === ghostState ? number : this.#ghostStates.idOf(next);
   }
 
   /** Determines which messages a step adds to those in flight, and which can be forgotten. */
-  #sort({ seat, sent }: Transition): void {
-    const seating = this.#seating;
+  #sort({ host, sent }: Transition): void {
+    const hostTable = this.#hostTable;
     this.#addedCount = 0;
     this.#droppedCount = 0;
     if (this.keepsSilent) this.#silent.length = 0;
     this.#addSent(sent);
-    if (seat !== this.#seatAt(this.#slot)) {
+    if (host !== this.#hostAt(this.#slot)) {
       for (let offset = this.#messagesOffset; offset < this.#length; offset++) {
         const id = this.#messageAt(offset);
-        if (offset === this.#used || seating.letterOf(id).to !== this.#slot) continue;
-        if (seating.isStale(seat, id)) {
+        if (offset === this.#used || hostTable.messageInfoOf(id).to !== this.#slot) continue;
+        if (hostTable.isStale(host, id)) {
           this.#dropped[this.#droppedCount] = offset;
           this.#droppedCount += 1;
         } else if (this.#isSet) this.#deliverSilently(id);
@@ -304,18 +309,18 @@ export class Space {
   #addSent(sent: readonly number[]): void {
     for (const id of sent) {
       if (this.#isSet && (this.#rounds[id] === this.#round || this.#isAdded(id))) continue;
-      const { to } = this.#seating.letterOf(id);
-      if (this.#seating.isStale(this.#nextSeatAt(to), id)) continue;
+      const { to } = this.#hostTable.messageInfoOf(id);
+      if (this.#hostTable.isStale(this.#nextHostAt(to), id)) continue;
       this.#added[this.#addedCount] = id;
       this.#addedCount += 1;
     }
   }
 
   #deliverSilently(id: number): void {
-    const { to, input } = this.#seating.letterOf(id);
+    const { to, input } = this.#hostTable.messageInfoOf(id);
     let transition: Transition;
     try {
-      transition = this.#seating.deliver(this.#nextSeatAt(to), id);
+      transition = this.#hostTable.deliver(this.#nextHostAt(to), id);
     } catch (error) {
       // The violation will be found when the message is delivered in a step of its own.
       if (error instanceof Violation) return;
@@ -327,29 +332,29 @@ export class Space {
   /** Sends heartbeats, if their number is unlimited. */
   #moveSilently(): void {
     if (spend(this.#nextBudget, "heartbeats") !== this.#nextBudget) return;
-    for (const move of this.#seating.movesOf(this.#nextSeat)) {
+    for (const move of this.#hostTable.movesOf(this.#nextHost)) {
       if (move.cost !== "heartbeats") continue;
-      this.#takeSilently(this.#slot, move.input, this.#seating.follow(this.#nextSeat, move));
+      this.#takeSilently(this.#slot, move.input, this.#hostTable.follow(this.#nextHost, move));
     }
   }
 
-  #takeSilently(slot: number, input: SeatInput, { seat, sent, facts }: Transition): void {
-    if (seat !== this.#nextSeatAt(slot) || sent.length === 0) return;
-    if (facts.length > 0 && !this.#areKnown(this.#nextChronicle, slot, facts)) return;
+  #takeSilently(slot: number, input: HostInput, { host, sent, facts }: Transition): void {
+    if (host !== this.#nextHostAt(slot) || sent.length === 0) return;
+    if (facts.length > 0 && !this.#areKnown(this.#nextGhostState, slot, facts)) return;
     const count = this.#addedCount;
     this.#addSent(sent);
     if (this.keepsSilent && this.#addedCount > count) this.#silent.push({ slot, input });
   }
 
-  /** Whether all `facts` about a seat neither add to the chronicle nor contradict it. */
+  /** Whether all `facts` about a host neither add to the ghost state nor contradict it. */
   #areKnown(number: number, slot: number, facts: readonly Fact[]): boolean {
-    const chronicle = this.#chronicles.at(number);
-    for (const fact of facts) if (!isKnown(chronicle, slot + 1, fact)) return false;
+    const ghostState = this.#ghostStates.at(number);
+    for (const fact of facts) if (!isKnown(ghostState, slot + 1, fact)) return false;
     return true;
   }
 
-  #nextSeatAt(slot: number): number {
-    return slot === this.#slot ? this.#nextSeat : this.#seatAt(slot);
+  #nextHostAt(slot: number): number {
+    return slot === this.#slot ? this.#nextHost : this.#hostAt(slot);
   }
 
   #isAmong(id: number, end: number): boolean {

@@ -3,7 +3,7 @@ import type { History } from "./history.ts";
 import type { Model } from "./model.ts";
 import { type Partition, partitionByKey, prefixOf, relax } from "./partition.ts";
 import { type Budget, type Exhausted, search, type SearchResult } from "./search.ts";
-import { smallContradiction, Trials } from "./trials.ts";
+import { smallContradiction, PartialSearches } from "./partial-searches.ts";
 import { offendingWindow, type OffendingWindow } from "./window.ts";
 
 /** The result of `checkHistory`. */
@@ -108,19 +108,19 @@ function decide<State, Input, Output>(
   if (first.kind === "illegal") return { ...first, part, found: first };
   if (first.kind === "linearizable") return first;
 
-  const trials = new Trials(model, few);
+  const searches = new PartialSearches(model, few);
   const { blocked } = first;
   if (blocked?.end.kind === "ok") {
     const prefix = prefixOf(model, part, blocked.end.order);
-    const some = smallContradiction(model, prefix, blocked, trials);
+    const some = smallContradiction(model, prefix, blocked, searches);
     if (some !== undefined) {
       const relaxed = relax(model, prefix, (one) => !some.includes(one));
-      const found = trials.run(relaxed);
-      const stepCount = first.stepCount + trials.stepCount;
+      const found = searches.run(relaxed);
+      const stepCount = first.stepCount + searches.stepCount;
       if (found.kind === "illegal") return { kind: "illegal", stepCount, part: relaxed, found };
     }
   }
-  const before = first.stepCount + trials.stepCount;
+  const before = first.stepCount + searches.stepCount;
   const rest = search(model, part, { stepsMax: Math.max(1, stepsMax - before), cacheBytesMax });
   const stepCount = before + rest.stepCount;
   if (rest.kind === "illegal") return { kind: "illegal", stepCount, part, found: rest };

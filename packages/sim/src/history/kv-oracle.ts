@@ -1,5 +1,5 @@
 import { assert, type LogIndex, none } from "@quorate/core";
-import { type InvariantNumber, Violation } from "../jury/judge.ts";
+import { type InvariantNumber, Violation } from "../checking/checker.ts";
 import { RangeMax } from "./range-max.ts";
 
 /** A call to a key-value store. Each write of a key must have a different value, over the whole run. */
@@ -65,7 +65,7 @@ interface Open {
 }
 
 /**
- * Judges what clients of a key-value store are told, as it happens. It takes logarithmic time per call, so it
+ * Checks what clients of a key-value store are told, as it happens. It takes logarithmic time per call, so it
  * can watch every run. No read may return a value that was never written, or whose write failed; no read may
  * return anything older than what any client knew before the read began; and at the end, nothing that was
  * acknowledged may be lost. If the service reports indexes of the log, they must increase over time, and must

@@ -1,10 +1,10 @@
 import { assert, at } from "@quorate/core";
-import { Arrangement, nil } from "./arrangement.ts";
 import type { Operation } from "./history.ts";
+import { Linearization, nil } from "./linearization.ts";
 import { illegal, type Model } from "./model.ts";
 import type { Partition } from "./partition.ts";
 import { rankChanges } from "./ranking.ts";
-import { Seen, type Sighting } from "./seen.ts";
+import { type CacheResult, Seen } from "./seen.ts";
 
 /** How much a search may cost. */
 export interface Budget {
@@ -106,7 +106,7 @@ class Search<State, Input, Output> {
   /** Those of `#unshown` that are not blind. */
   readonly #unshownSighted: readonly number[];
 
-  readonly #order: Arrangement<Input, Output>;
+  readonly #order: Linearization<Input, Output>;
   readonly #levels: Level<State>[] = [];
   #state: State;
   /** The rank of the last change that was tried in this configuration. */
@@ -142,7 +142,7 @@ class Search<State, Input, Output> {
     const byRank = unknown.sort((a, b) => this.#rank(a) - this.#rank(b));
     this.#shown = byRank.filter((number) => !this.#isUnshown(number));
     this.#unshown = byRank.filter((number) => this.#isUnshown(number));
-    this.#order = new Arrangement(part);
+    this.#order = new Linearization(part);
     this.#unshownSighted = this.#unshown.filter((number) => {
       return model.isBlind?.(this.#order.operation(number).input) !== true;
     });
@@ -318,7 +318,7 @@ class Search<State, Input, Output> {
   }
 
   /** Remembers the current configuration. */
-  #show(): Sighting {
+  #show(): CacheResult {
     const name = this.#model.nameOf(this.#state);
     let id = this.#stateIds.get(name);
     if (id === undefined) {
@@ -326,10 +326,10 @@ class Search<State, Input, Output> {
       this.#stateIds.set(name, id);
       this.#otherBytes += nameBytes + (typeof name === "string" ? 2 * name.length : 0);
     }
-    const sighting = this.#order.showTo(this.#seen, id);
+    const cached = this.#order.showTo(this.#seen, id);
     const bytes = this.#seen.bytes + this.#otherBytes;
-    if (sighting === "full" || bytes > this.#budget.cacheBytesMax) this.#isFull = true;
-    return sighting;
+    if (cached === "full" || bytes > this.#budget.cacheBytesMax) this.#isFull = true;
+    return cached;
   }
 
   /** Nothing fits here. Records the dead ends that got furthest. */

@@ -28,7 +28,7 @@ export interface Configuration {
  * The result of showing a configuration: it is new; or it was seen, so it cannot lead to anything new; or
  * there is no more room.
  */
-export type Sighting = "new" | "seen" | "full";
+export type CacheResult = "new" | "seen" | "full";
 
 /**
  * The configurations that a search has been in: which operations were linearized, and the resulting state.
@@ -58,7 +58,7 @@ export class Seen {
   }
 
   /** Shows a configuration. Its contents are copied. */
-  show(configuration: Configuration): Sighting {
+  show(configuration: Configuration): CacheResult {
     const { window, low, hash, unknownWords, state } = configuration;
     const mixed = mixWords(hash, state);
     if (this.#holds(configuration, mixed)) return "seen";

@@ -1,9 +1,9 @@
 import { at } from "@quorate/core";
 import type { Operation } from "./history.ts";
 import type { Model } from "./model.ts";
+import { PartialSearches, smallContradiction } from "./partial-searches.ts";
 import { type Completed, type Partition, prefixOf, relax } from "./partition.ts";
 import type { Budget, SearchResult } from "./search.ts";
-import { smallContradiction, Trials } from "./trials.ts";
 
 /** Where and how a history contradicts its model. */
 export interface OffendingWindow<State, Input, Output> {
@@ -45,10 +45,10 @@ export function offendingWindow<State, Input, Output>(
   found: Illegal<State, Input, Output>,
   budget: Budget,
 ): OffendingWindow<State, Input, Output> {
-  const trials = new Trials(model, budget);
-  const { prefix, result, last } = shortestPrefix(model, part, found, trials);
-  const wasCut = trials.cutCount > 0;
-  const { kept, isSmallest } = smallestSet(model, prefix, last, trials);
+  const searches = new PartialSearches(model, budget);
+  const { prefix, result, last } = shortestPrefix(model, part, found, searches);
+  const wasCut = searches.cutCount > 0;
+  const { kept, isSmallest } = smallestSet(model, prefix, last, searches);
   const operations = kept.map(({ operation }) => operation).sort((a, b) => a.order - b.order);
   return {
     key: part.key,
@@ -59,7 +59,7 @@ export function offendingWindow<State, Input, Output>(
     last,
     longest: result.longest,
     reachable: result.reachable,
-    suspects: suspectsOf(prefix, trials),
+    suspects: suspectsOf(prefix, searches),
   };
 }
 
@@ -72,7 +72,7 @@ function shortestPrefix<State, Input, Output>(
   model: Model<State, Input, Output>,
   part: Partition<Input, Output>,
   found: Illegal<State, Input, Output>,
-  trials: Trials<State, Input, Output>,
+  searches: PartialSearches<State, Input, Output>,
 ): {
   readonly prefix: Partition<Input, Output>;
   readonly result: Illegal<State, Input, Output>;
@@ -87,7 +87,7 @@ function shortestPrefix<State, Input, Output>(
   let middle = low;
   while (low < high) {
     const trial = prefixOf(model, part, at(orders, middle));
-    const outcome = trials.run(trial);
+    const outcome = searches.run(trial);
     if (outcome.kind === "illegal") {
       high = middle;
       prefix = trial;
@@ -110,32 +110,32 @@ function smallestSet<State, Input, Output>(
   model: Model<State, Input, Output>,
   part: Partition<Input, Output>,
   last: Operation<Input, Output>,
-  trials: Trials<State, Input, Output>,
+  searches: PartialSearches<State, Input, Output>,
 ): { readonly kept: readonly Completed<Input, Output>[]; readonly isSmallest: boolean } {
   const isIllegal = (demanded: readonly Completed<Input, Output>[]): boolean =>
-    trials.isIllegal(part, demanded);
+    searches.isIllegal(part, demanded);
   const ended = [...part.completed].sort((a, b) => a.endOrder - b.endOrder);
-  let kept = smallContradiction(model, part, last, trials) ?? ended;
+  let kept = smallContradiction(model, part, last, searches) ?? ended;
   for (let size = Math.ceil(kept.length / 2); ; size = Math.ceil(size / 2)) {
-    const cutBefore = trials.cutCount;
+    const cutBefore = searches.cutCount;
     let start = 0;
     while (start < kept.length) {
       const rest = [...kept.slice(0, start), ...kept.slice(start + size)];
       if (rest.length > 0 && isIllegal(rest)) kept = rest;
       else start += size;
     }
-    if (size === 1) return { kept, isSmallest: trials.cutCount === cutBefore };
+    if (size === 1) return { kept, isSmallest: searches.cutCount === cutBefore };
   }
 }
 
 /** The failed operations that would explain everything if they had taken effect. */
 function suspectsOf<State, Input, Output>(
   part: Partition<Input, Output>,
-  trials: Trials<State, Input, Output>,
+  searches: PartialSearches<State, Input, Output>,
 ): readonly Operation<Input, Output>[] {
   if (part.failed.length === 0) return [];
   const unknown = [...part.unknown, ...part.failed].sort((a, b) => a.order - b.order);
-  const result = trials.run({ ...part, unknown });
+  const result = searches.run({ ...part, unknown });
   if (result.kind !== "linearizable") return [];
   const failed = new Set(part.failed);
   return result.order.filter((operation) => failed.has(operation));

@@ -8,9 +8,9 @@ import {
   type Term,
 } from "@quorate/core";
 import { type FaultKind, faultKinds } from "./fault-kind.ts";
-import type { Observer } from "../jury/judge.ts";
+import type { Observer } from "../checking/checker.ts";
 
-const happenings = [
+const eventKinds = [
   "heal",
   "restart",
   "restart-applied-behind",
@@ -72,12 +72,12 @@ const happenings = [
 ] as const;
 
 /** Something that must have occurred in a range of runs. */
-export type CoverageKind = FaultKind | (typeof happenings)[number];
+export type CoverageKind = FaultKind | (typeof eventKinds)[number];
 
 /**
  * The faults, and their consequences, that must have occurred in a range of runs for it to prove anything.
  */
-export const coverageKinds: readonly CoverageKind[] = [...faultKinds, ...happenings];
+export const coverageKinds: readonly CoverageKind[] = [...faultKinds, ...eventKinds];
 
 /** Counts what occurs in a run, based on messages and statuses alone. */
 export class Coverage implements Observer {

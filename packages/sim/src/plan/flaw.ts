@@ -1,4 +1,4 @@
-/** Deliberate defects in every host of a run, to show that the judges detect them. */
+/** Deliberate defects in every host of a run, to show that the checkers detect them. */
 export const flaws = ["none", "lying-disk", "forgets-vote", "sends-early"] as const;
 
 /**

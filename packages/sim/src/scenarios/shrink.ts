@@ -2,7 +2,7 @@ import { AssertionError, RaftError } from "@quorate/core";
 import { drawCast } from "../stage/cast.ts";
 import { Draw } from "../engine/draw.ts";
 import type { Flaw } from "../plan/flaw.ts";
-import { Violation } from "../jury/judge.ts";
+import { Violation } from "../checking/checker.ts";
 import { demandLiveness, drawHealing, LivenessFailure } from "../world/liveness.ts";
 import { minimize } from "../engine/minimize.ts";
 import { drawPlan } from "../plan/plan.ts";

@@ -10,7 +10,7 @@ export interface Cast {
   readonly hosts: readonly Host[];
   /** The options of all nodes. */
   readonly raft: RaftOptions;
-  /** A defect that all hosts share, to show that the judges detect it. */
+  /** A defect that all hosts share, to show that the checkers detect it. */
   readonly flaw: Flaw;
 }
 

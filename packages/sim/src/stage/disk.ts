@@ -137,11 +137,11 @@ export class SimDisk {
     for (let offset = 0; offset < survivorCount; offset++) this.#write(at(this.#waiting, offset));
     this.#waiting = [];
     this.#reportedCount = 0;
-    this.#mend();
+    this.#repair();
   }
 
   /** The node continues from what it finds when it starts, so an interrupted installation is completed. */
-  #mend(): void {
+  #repair(): void {
     const { hardState, base, entries } = this.storage;
     this.#hardState = hardState;
     this.#base = base;
@@ -159,12 +159,12 @@ export class SimDisk {
     return unreported.some(({ entries }) => entries.includes(entry));
   }
 
-  /** Loses the stored vote, which no disk may do. For tests of the judges. */
+  /** Loses the stored vote, which no disk may do. For tests of the checkers. */
   forgetVote(): void {
     this.#hardState = { ...this.#hardState, vote: 0 };
   }
 
-  /** Reports writes as done without a sync, even if they require one. For tests of the judges. */
+  /** Reports writes as done without a sync, even if they require one. For tests of the checkers. */
   lie(count: number): void {
     assert(count <= this.pendingCount, "only what was submitted completes");
     this.#reportedCount += count;

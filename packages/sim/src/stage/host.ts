@@ -1,15 +1,15 @@
 import type { Message, RaftOptions } from "@quorate/core";
 import type { Coverage } from "../plan/coverage.ts";
 import type { Flaw } from "../plan/flaw.ts";
-import type { Jury } from "../jury/jury.ts";
+import type { Checkers } from "../checking/checkers.ts";
 import type { Door, MachineKind } from "../plan/plan.ts";
 import type { Trace } from "../engine/trace.ts";
 
 /** What a node's host needs from the world around it. */
-export interface Surroundings {
+export interface HostEnvironment {
   /** The options of all nodes. */
   readonly raft: RaftOptions;
-  readonly jury: Jury;
+  readonly jury: Checkers;
   readonly coverage: Coverage;
   readonly trace: Trace;
   readonly flaw: Flaw;

@@ -18,9 +18,9 @@ import {
   type Term,
 } from "@quorate/core";
 import { type Answer, answerOf, attempt } from "./answer.ts";
-import type { Host, Surroundings } from "./host.ts";
-import { Violation } from "../jury/judge.ts";
-import { checkManners } from "../conduct/manners.ts";
+import type { Host, HostEnvironment } from "./host.ts";
+import { Violation } from "../checking/checker.ts";
+import { checkResponses } from "../behaviour/responses.ts";
 import { SimDisk } from "./disk.ts";
 import { isEmpty, type Work, workOf } from "./work.ts";
 
@@ -45,13 +45,13 @@ export class SimNode {
   readonly id: NodeId;
   readonly disk: SimDisk;
   readonly host: Host;
-  readonly #world: Surroundings;
+  readonly #world: HostEnvironment;
   /** How far the state machine had applied the log, as far as that survives a crash. */
   #durableAppliedIndex: LogIndex = 0;
   #incarnation = 0;
   #run: Run | undefined;
 
-  constructor(id: NodeId, host: Host, world: Surroundings) {
+  constructor(id: NodeId, host: Host, world: HostEnvironment) {
     this.id = id;
     this.host = host;
     this.#world = world;
@@ -207,7 +207,7 @@ export class SimNode {
     const after = this.#run?.status;
     if (before !== undefined && after !== undefined) {
       this.#world.jury.received(before, after, message);
-      checkManners(before, after, message, this.#world.raft);
+      checkResponses(before, after, message, this.#world.raft);
     }
   }
 
@@ -381,7 +381,7 @@ export class SimNode {
     this.#look(run);
   }
 
-  /** Shows the judges the result of a step, and lets the host act on it. */
+  /** Shows the checkers the result of a step, and lets the host act on it. */
   #look(run: Run): void {
     const { raft, status: before } = run;
     const { trace, jury } = this.#world;

@@ -10,20 +10,20 @@ import {
 import type { Answer } from "./answer.ts";
 import type { Cast } from "./cast.ts";
 import { newCommand } from "./command.ts";
-import { Answers } from "../conduct/answers.ts";
-import { Campaigns } from "../conduct/campaigns.ts";
+import { Answers } from "../behaviour/answers.ts";
+import { Campaigns } from "../behaviour/campaigns.ts";
 import { Coverage } from "../plan/coverage.ts";
 import type { Flaw } from "../plan/flaw.ts";
-import { type Disks, type Observer, Violation } from "../jury/judge.ts";
-import { newJudges } from "../judges/all.ts";
-import { Jury } from "../jury/jury.ts";
-import { LeasePromise } from "../conduct/lease-promise.ts";
+import { type Disks, type Observer, Violation } from "../checking/checker.ts";
+import { newCheckers } from "../checkers/all.ts";
+import { Checkers } from "../checking/checkers.ts";
+import { LeasePromise } from "../behaviour/lease-promise.ts";
 import { messageKinds } from "../engine/message-kind.ts";
-import type { Surroundings } from "./host.ts";
+import type { HostEnvironment } from "./host.ts";
 import { SimNode } from "./node.ts";
-import { QuorumCheck } from "../conduct/quorum-check.ts";
+import { QuorumCheck } from "../behaviour/quorum-check.ts";
 import { describeStep, type Step, stepKinds } from "./step.ts";
-import { Transfers } from "../conduct/transfers.ts";
+import { Transfers } from "../behaviour/transfers.ts";
 import { Trace } from "../engine/trace.ts";
 
 /** The maximum number of tasks of a host at once: after a start, it applies the log entry by entry. */
@@ -33,23 +33,23 @@ const workCountMax = 100_000;
 export interface Audience {
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
-  /** These are told everything that the judges are told. */
+  /** These are told everything that the checkers are told. */
   readonly observers?: readonly Observer[] | undefined;
   /** Receives every step that is taken, and the stage as it is before that step. */
   readonly recorder?: ((step: Step, stage: Stage) => void) | undefined;
 }
 
 /**
- * Nodes, with their hosts and disks, which take the steps that they are told to, while all judges are
+ * Nodes, with their hosts and disks, which take the steps that they are told to, while all checkers are
  * watching. Something else decides what happens next, and what happens to messages: a world drawn from a
  * seed, or a script.
  */
-export class Stage implements Surroundings, Disks {
+export class Stage implements HostEnvironment, Disks {
   readonly cast: Cast;
   readonly raft: RaftOptions;
   readonly flaw: Flaw;
   readonly coverage: Coverage;
-  readonly jury: Jury;
+  readonly jury: Checkers;
   readonly trace: Trace;
   readonly nodes: readonly SimNode[];
   readonly ids: readonly NodeId[];
@@ -65,15 +65,15 @@ export class Stage implements Surroundings, Disks {
     this.trace = new Trace(writer);
     this.#recorder = recorder;
     this.coverage = new Coverage((node, entry) => this.node(node).disk.isWriting(entry));
-    const judges = newJudges(this, cast.raft);
-    const manners = [
+    const checkers = newCheckers(this, cast.raft);
+    const behaviour = [
       new Answers(),
       new Campaigns(),
       new QuorumCheck(cast.raft),
       new Transfers(cast.raft),
       new LeasePromise(cast.raft),
     ];
-    this.jury = new Jury([...judges, ...manners, this.coverage, ...observers]);
+    this.jury = new Checkers([...checkers, ...behaviour, this.coverage, ...observers]);
     this.nodes = cast.hosts.map((host, offset) => new SimNode(offset + 1, host, this));
     this.ids = this.nodes.map(({ id }) => id);
   }

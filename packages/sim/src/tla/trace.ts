@@ -11,11 +11,11 @@ import {
   type Ready,
   type Status,
 } from "@quorate/core";
-import type { Observer } from "../jury/judge.ts";
+import type { Observer } from "../checking/checker.ts";
+import { MessageBag } from "./message-bag.ts";
 import { isSpoken, Numbering, type TlaSpoken } from "./numbering.ts";
-import { Page } from "./page.ts";
-import { Post } from "./post.ts";
-import { Scribe } from "./scribe.ts";
+import { TraceBuffer } from "./trace-buffer.ts";
+import { TraceWriter } from "./trace-writer.ts";
 import { TracedNode } from "./traced-node.ts";
 
 /** The options for a TLC trace. */
@@ -40,10 +40,10 @@ const firstLine = 1_000_000_001;
  */
 export class TlaTrace implements Observer {
   readonly #write: (line: string) => void;
-  readonly #page = new Page();
-  readonly #post = new Post();
+  readonly #buffer = new TraceBuffer();
+  readonly #bag = new MessageBag();
   readonly #nodes = new Map<NodeId, TracedNode>();
-  #scribe: Scribe | undefined;
+  #writer: TraceWriter | undefined;
   /** A step whose cause is not known yet. */
   #step: { readonly before: Status; readonly after: Status } | undefined;
   #stopped: string | undefined;
@@ -72,7 +72,7 @@ export class TlaTrace implements Observer {
     if (node === undefined) {
       this.#begin(status, log);
     } else if (node.restart(status, log)) {
-      this.#scribe?.writeRestart(status);
+      this.#writer?.writeRestart(status);
     } else {
       this.#stop(`node ${status.id} lost in a crash what others had heard of`);
     }
@@ -83,8 +83,8 @@ export class TlaTrace implements Observer {
       this.#stop(`node ${status.id} ran before the trace began`);
       return;
     }
-    this.#scribe ??= new Scribe(new Numbering(status.voters), this.#page, this.#post);
-    this.#scribe.writeBootstrap(status.id);
+    this.#writer ??= new TraceWriter(new Numbering(status.voters), this.#buffer, this.#bag);
+    this.#writer.writeBootstrap(status.id);
     this.#nodes.set(status.id, new TracedNode(status, log));
   }
 
@@ -116,25 +116,25 @@ export class TlaTrace implements Observer {
     if (message.kind === "request-vote-response" && before.commitIndex < after.commitIndex) {
       this.#stop(`node ${after.id} learned what is committed from a refusal`);
     }
-    this.#tell(after.id, (node, scribe) => {
+    this.#tell(after.id, (node, writer) => {
       const isHeard = isSpoken(message) && !isLost(before, after, message);
-      const copy = isHeard ? this.#post.take(message) : undefined;
+      const copy = isHeard ? this.#bag.take(message) : undefined;
       if (isHeard && copy !== undefined) {
-        scribe.writeReceived(node, { before, after }, message, copy);
+        writer.writeReceived(node, { before, after }, message, copy);
       } else if (message.kind === "propose" || isQuiet(before, after)) {
-        scribe.writeStep(node, before, after);
+        writer.writeStep(node, before, after);
       } else {
         this.#stop(`node ${node.id} was moved by a ${message.kind} that the specification lacks`);
       }
       node.status = after;
-      scribe.keepMoment(node);
+      writer.keepMoment(node);
     });
   }
 
   readied(status: Status, ready: Ready): void {
     this.#settle();
-    this.#tell(status.id, (node, scribe) => {
-      const reason = scribe.writeReady(node, ready);
+    this.#tell(status.id, (node, writer) => {
+      const reason = writer.writeReady(node, ready);
       if (reason !== undefined) this.#stop(reason);
     });
   }
@@ -146,8 +146,8 @@ export class TlaTrace implements Observer {
     }
     // A vote request waits for the disk, and so does the candidate's vote for itself.
     if (message.kind !== "request-vote") return;
-    this.#tell(message.from, (node, scribe) => {
-      if (node.status.term === message.term) scribe.writeOwnVote(node);
+    this.#tell(message.from, (node, writer) => {
+      if (node.status.term === message.term) writer.writeOwnVote(node);
     });
   }
 
@@ -161,7 +161,7 @@ export class TlaTrace implements Observer {
     this.#isFinished = true;
     for (const node of this.#nodes.values()) node.finish();
     let line = firstLine;
-    for (const event of this.#page.events()) {
+    for (const event of this.#buffer.events()) {
       const { message, prop, ...rest } = event;
       this.#write(JSON.stringify({ tag: "trace", line, event: { ...rest, msg: message, prop } }));
       line += 1;
@@ -177,18 +177,18 @@ export class TlaTrace implements Observer {
     if (step === undefined) return;
     this.#step = undefined;
     const { before, after } = step;
-    this.#tell(after.id, (node, scribe) => {
-      scribe.writeStep(node, before, after);
+    this.#tell(after.id, (node, writer) => {
+      writer.writeStep(node, before, after);
       node.status = after;
-      scribe.keepMoment(node);
+      writer.keepMoment(node);
     });
   }
 
   /** Calls `act` to write about a node, unless the trace was stopped. */
-  #tell(id: NodeId, act: (node: TracedNode, scribe: Scribe) => void): void {
+  #tell(id: NodeId, act: (node: TracedNode, writer: TraceWriter) => void): void {
     const node = this.#nodes.get(id);
-    if (this.#stopped !== undefined || node === undefined || this.#scribe === undefined) return;
-    act(node, this.#scribe);
+    if (this.#stopped !== undefined || node === undefined || this.#writer === undefined) return;
+    act(node, this.#writer);
   }
 
   #stop(reason: string): void {

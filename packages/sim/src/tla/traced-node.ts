@@ -7,8 +7,8 @@ import {
   type Term,
 } from "@quorate/core";
 import type { TlaSpoken } from "./numbering.ts";
-import type { Place } from "./page.ts";
-import type { Durable, ReadyMark } from "./post.ts";
+import type { Place } from "./trace-buffer.ts";
+import type { Durable, ReadyMark } from "./message-bag.ts";
 import type { TlaMessage } from "./event.ts";
 
 /** A moment at which a leader could have created a heartbeat, and its place in the trace. */
@@ -20,7 +20,7 @@ export interface Moment {
 }
 
 /** A message from a node to itself. */
-export interface Note {
+export interface SelfMessage {
   readonly message: TlaSpoken;
   readonly told: TlaMessage;
 }
@@ -36,7 +36,7 @@ export class TracedNode {
   /** The moments at which it could have created the heartbeats of its next Ready, oldest first. */
   moments: Moment[] = [];
   /** Its messages to itself that are not in a Ready yet. */
-  notes: Note[] = [];
+  selfMessages: SelfMessage[] = [];
   /** Whether its vote for itself in its latest candidacy has been counted. */
   hasOwnVote = false;
   /** The nodes that have acknowledged anything to it in its term. */
@@ -119,14 +119,14 @@ export class TracedNode {
   takeReady(mark: ReadyMark): void {
     this.#readys.push(mark);
     this.moments = [];
-    this.notes = [];
+    this.selfMessages = [];
   }
 
   /** The memory is lost, with everything that was not in a Ready yet. */
   crash(): void {
     this.#isUp = false;
     this.moments = [];
-    this.notes = [];
+    this.selfMessages = [];
     this.#voteRequests.clear();
     this.#owed.clear();
   }

@@ -1,6 +1,6 @@
 import type { Entry, LogIndex, Message, NodeId, Ready, Snapshot, Status } from "@quorate/core";
 import { hexOf, idOf } from "@quorate/core/internal";
-import type { Observer } from "../jury/judge.ts";
+import type { Observer } from "../checking/checker.ts";
 
 /** The version of the format. It increases if a line changes its meaning, but not for new kinds or fields. */
 const formatVersion = 1;

@@ -1,5 +1,5 @@
 import { nameFailure } from "../scenarios/shrink.ts";
-import { AppDefect } from "./judges/one-log.ts";
+import { AppDefect } from "./checkers/one-log.ts";
 import { WholeLivenessFailure } from "./checks/liveness.ts";
 
 /** Names a failure, to recognize another run that fails in the same way. */

@@ -2,7 +2,7 @@ import { FlightReplay } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { kvApp } from "./apps/kv-app.ts";
-import { drawMischief, drawWholePlan } from "./plan/plan.ts";
+import { drawFaultRates, drawWholePlan } from "./plan/plan.ts";
 import { runWhole } from "./run.ts";
 
 /** How many seeds are run. */
@@ -19,8 +19,8 @@ test(
       const { failure } = await runWhole({
         plan,
         app: kvApp,
-        trouble: { kind: "draw", mischief: drawMischief(plan) },
-        judge: ({ hosts }) => {
+        trouble: { kind: "draw", faultRates: drawFaultRates(plan) },
+        check: ({ hosts }) => {
           for (const { id, replica } of hosts) {
             const bytes = replica?.flightRecord();
             if (bytes === undefined) continue;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { kvApp, type KvQuery } from "./apps/kv-app.ts";
 import { shrinkWhole } from "./simulate-whole.ts";
-import { drawMischief, drawWholePlan } from "./plan/plan.ts";
+import { drawFaultRates, drawWholePlan } from "./plan/plan.ts";
 import { runWhole, type WholeRunOptions } from "./run.ts";
 import { parseWholeScenario, printWholeScenario } from "./decisions/scenario.ts";
 
@@ -19,7 +19,7 @@ async function runOf(seed: number, trouble: Trouble) {
 test("a run comes again from its decisions alone, as they are written down", async () => {
   for (let seed = 1; seed <= sized(1, 2, 4); seed++) {
     const plan = drawWholePlan(seed);
-    const recorded = await runOf(seed, { kind: "draw", mischief: drawMischief(plan) });
+    const recorded = await runOf(seed, { kind: "draw", faultRates: drawFaultRates(plan) });
     const { decisions } = recorded.run;
     const text = printWholeScenario({ comments: [], plan, expect: "holds", decisions });
     const replayed = await runOf(seed, {
@@ -34,13 +34,13 @@ test("a run comes again from its decisions alone, as they are written down", asy
   }
 });
 
-test("what a judge throws is the failure of a run, and a run without one is not shrunk", async () => {
+test("what a checker throws is the failure of a run, and a run without one is not shrunk", async () => {
   const plan = drawWholePlan(1);
   const { failure } = await runWhole({
     plan,
     app: kvApp,
-    trouble: { kind: "draw", mischief: drawMischief(plan) },
-    judge: () => {
+    trouble: { kind: "draw", faultRates: drawFaultRates(plan) },
+    check: () => {
       throw new RangeError("too good");
     },
   });

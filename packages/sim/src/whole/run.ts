@@ -3,13 +3,13 @@ import { checkApart } from "./checks/apart.ts";
 import { checkDisks } from "./checks/point.ts";
 import type { Decision } from "./decisions/decision.ts";
 import { checkExplanations } from "./checks/explanations.ts";
-import { MischiefMaker } from "./faults/mischief-maker.ts";
-import { judgeOperations } from "./checks/operations-verdict.ts";
+import { Nemesis } from "./faults/nemesis.ts";
+import { checkOperations } from "./checks/operations-verdict.ts";
 import { usPerMs } from "./ports/timeline.ts";
-import { judgeCalls } from "./judges/verdict.ts";
+import { checkCalls } from "./checkers/verdict.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { demandWholeLiveness } from "./checks/liveness.ts";
-import type { Mischief, WholePlan } from "./plan/plan.ts";
+import type { FaultRates, WholePlan } from "./plan/plan.ts";
 import { WholeWorld, type WholeWorldOptions } from "./world/world.ts";
 
 /** The options of one run. */
@@ -19,13 +19,13 @@ export interface WholeRunOptions<Query, Answer> {
   readonly service?: WholeWorldOptions<Query, Answer>["service"];
   /** What goes wrong: drawn and recorded, or a list to replay. */
   readonly trouble:
-    | { readonly kind: "draw"; readonly mischief: Mischief }
+    | { readonly kind: "draw"; readonly faultRates: FaultRates }
     | { readonly kind: "replay"; readonly decisions: readonly Decision[] };
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
   readonly observer?: WholeWorldOptions<Query, Answer>["observer"];
-  /** An additional judge of the finished run. Throws if anything is wrong. */
-  readonly judge?: ((world: WholeWorld<Query, Answer>) => void | Promise<void>) | undefined;
+  /** An additional check of the finished run. Throws if anything is wrong. */
+  readonly check?: ((world: WholeWorld<Query, Answer>) => void | Promise<void>) | undefined;
 }
 
 /** The result of one run. */
@@ -52,7 +52,7 @@ export async function runWhole<Query, Answer>(
   const world = new WholeWorld(plan, app, { script, writer, service, observer });
   let failure: Error | undefined;
   try {
-    await play(world, options).finally(() => world.lookout?.report());
+    await play(world, options).finally(() => world.observerFeed?.report());
   } catch (error) {
     failure = error instanceof Error ? error : new Error(String(error));
   }
@@ -68,9 +68,9 @@ export async function runWhole<Query, Answer>(
 
 async function play<Query, Answer>(
   world: WholeWorld<Query, Answer>,
-  { plan, app, trouble, judge }: WholeRunOptions<Query, Answer>,
+  { plan, app, trouble, check }: WholeRunOptions<Query, Answer>,
 ): Promise<void> {
-  const maker = trouble.kind === "draw" ? new MischiefMaker(world, trouble.mischief) : undefined;
+  const maker = trouble.kind === "draw" ? new Nemesis(world, trouble.faultRates) : undefined;
   maker?.begin();
   const endUs = plan.lengthMs * usPerMs;
   for (let part = 1; part <= checkPointCount; part++) {
@@ -87,8 +87,8 @@ async function play<Query, Answer>(
   checkApart(world);
   await checkDisks(world);
   checkExplanations(world);
-  if (world.service === undefined) await judgeCalls(app, world.log.commands, world.callers.records);
-  else world.service.judge();
-  judgeOperations(world.founders, world.ids, world.group, world.operators.records);
-  await judge?.(world);
+  if (world.service === undefined) await checkCalls(app, world.log.commands, world.callers.records);
+  else world.service.check();
+  checkOperations(world.founders, world.ids, world.group, world.operators.records);
+  await check?.(world);
 }

@@ -11,7 +11,7 @@ import type { WholeScenario } from "./decisions/scenario.ts";
 /** The setup in which scenarios are run. */
 export type Setup<Query, Answer> = Pick<
   WholeRunOptions<Query, Answer>,
-  "app" | "service" | "judge" | "writer" | "observer"
+  "app" | "service" | "check" | "writer" | "observer"
 >;
 
 /** Runs the world of a scenario, with exactly its decisions. */

@@ -1,10 +1,10 @@
 import { isSafe, RaftError } from "@quorate/core";
 import type { App } from "./apps/app.ts";
 import type { CallRecord } from "./apps/call.ts";
-import type { Committed } from "./judges/one-log.ts";
+import type { Committed } from "./checkers/one-log.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { nameWholeFailure } from "./failure.ts";
-import { drawMischief, drawWholePlan } from "./plan/plan.ts";
+import { drawFaultRates, drawWholePlan } from "./plan/plan.ts";
 import { runWhole } from "./run.ts";
 import {
   labelsOf,
@@ -149,7 +149,7 @@ function setupOf<Query, Answer>(options: SimulateAppOptions<Query, Answer>): Set
   const { check } = options;
   return {
     app: options,
-    judge: ({ log, callers }) => check?.({ commands: log.commands, calls: callers.records }),
+    check: ({ log, callers }) => check?.({ commands: log.commands, calls: callers.records }),
   };
 }
 
@@ -169,10 +169,10 @@ async function runSeed<Query, Answer>(
 ): Promise<AppRun> {
   // The size of the service's state is unknown.
   const plan = { ...drawWholePlan(seed), diskBytes: 0 };
-  const mischief = drawMischief(plan);
+  const faultRates = drawFaultRates(plan);
   const { writer, shrinkRunsMax = 1000 } = options;
   const setup = setupOf(options);
-  const run = await runWhole({ ...setup, plan, writer, trouble: { kind: "draw", mischief } });
+  const run = await runWhole({ ...setup, plan, writer, trouble: { kind: "draw", faultRates } });
   const { failure, decisions } = run;
   if (failure === undefined) return { ...run, seed };
   const expect = nameWholeFailure(failure);

@@ -1,17 +1,17 @@
 import { SimFailure } from "../world/simulate.ts";
-import { kvApp, judgeKvHistory } from "./apps/kv-app.ts";
+import { kvApp, checkKvHistory } from "./apps/kv-app.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { nameWholeFailure } from "./failure.ts";
-import { drawMischief, drawWholePlan, type WholePlan } from "./plan/plan.ts";
+import { drawFaultRates, drawWholePlan, type WholePlan } from "./plan/plan.ts";
 import { runWhole, type WholeRun } from "./run.ts";
 import { labelsOf, parseWholeScenario, printWholeScenario } from "./decisions/scenario.ts";
 import { replay, shrinkDecisions, type Setup } from "./shrink.ts";
 import { Draw } from "../engine/draw.ts";
 import { storeApp } from "./store/app.ts";
-import { errandLabelOf } from "./store/clients/errands.ts";
-import { drawStoreMischief, drawStorePlan } from "./store/plan.ts";
+import { workloadLabelOf } from "./store/clients/workloads.ts";
+import { drawStoreFaultRates, drawStorePlan } from "./store/plan.ts";
 import { StoreService } from "./store/service.ts";
-import type { WholeObserver } from "./world/lookout.ts";
+import type { WholeObserver } from "./world/observer-feed.ts";
 
 /** What whole replicas run: a few registers, or the store with its transactions, watches and leases. */
 export type WholeService = "registers" | "store";
@@ -44,7 +44,7 @@ export interface WholeReport {
 /** A few registers, which are also checked for linearizability. */
 const registers = {
   app: kvApp,
-  judge: ({ callers }) => judgeKvHistory(callers.records),
+  check: ({ callers }) => checkKvHistory(callers.records),
 } satisfies Setup<{ readonly key: number }, number>;
 
 /** Calls `use` with what the replicas of a plan run. */
@@ -64,7 +64,7 @@ export function wholeServiceOf(seed: number): WholeService {
 
 /**
  * Runs whole replicas of a service in the world that `seed` draws: first with faults, while all
- * judges are watching, and then with a majority healed, until that has converged. Throws `SimFailure`.
+ * checkers are watching, and then with a majority healed, until that has converged. Throws `SimFailure`.
  *
  * Everything happens within promise jobs: nothing else in the program runs until it is over. An unhandled
  * rejection in a replica is reported as usual, once the caller returns to its event loop.
@@ -102,7 +102,7 @@ export async function shrinkWhole(
   const labelOf = withSetup(plan, ({ app }) => labelsOf(app, seed));
   return printWholeScenario(
     { ...shrunk, comments: [what, `Found with seed ${seed}.`] },
-    (decision) => errandLabelOf(seed, decision) ?? labelOf(decision),
+    (decision) => workloadLabelOf(seed, decision) ?? labelOf(decision),
   );
 }
 
@@ -124,9 +124,9 @@ export async function playWhole(
 }
 
 function record(plan: WholePlan, viewers: Viewers = {}): Promise<WholeRun> {
-  const mischief = plan.store === 0 ? drawMischief(plan) : drawStoreMischief(plan);
+  const faultRates = plan.store === 0 ? drawFaultRates(plan) : drawStoreFaultRates(plan);
   return withSetup(plan, (setup) =>
-    runWhole({ ...setup, ...viewers, plan, trouble: { kind: "draw", mischief } }),
+    runWhole({ ...setup, ...viewers, plan, trouble: { kind: "draw", faultRates } }),
   );
 }
 

@@ -20,7 +20,7 @@ export interface ClusterOptions {
 /** Selects a node by its id, or by its current role. */
 export type Selector = NodeId | "leader" | "follower";
 
-/** A new cluster in a calm world, for stories written by hand. All judges are watching. */
+/** A new cluster in a calm world, for stories written by hand. All checkers are watching. */
 export function cluster(options: ClusterOptions = {}): Cluster {
   return new Cluster(options);
 }

@@ -1,7 +1,7 @@
 import type { RaftOptions } from "@quorate/core";
 import type { CoverageKind } from "../plan/coverage.ts";
 import { demandLiveness, drawHealing } from "./liveness.ts";
-import type { Observer } from "../jury/judge.ts";
+import type { Observer } from "../checking/checker.ts";
 import { drawPlan, type Plan, unitsPerTick } from "../plan/plan.ts";
 import { World, type WorldOptions } from "./world.ts";
 
@@ -35,12 +35,12 @@ const tailLineCount = 40;
 export interface SimOptions extends Pick<WorldOptions, "flaw" | "writer"> {
   /** Options of all nodes that override the drawn ones. */
   readonly raft?: RaftOptions | undefined;
-  /** Returns observers, which are told everything that the judges are told. */
+  /** Returns observers, which are told everything that the checkers are told. */
   readonly observe?: ((plan: Plan) => readonly Observer[]) | undefined;
 }
 
 /**
- * Runs the cluster that `seed` draws: first with faults, while every invariant is judged at every step, and
+ * Runs the cluster that `seed` draws: first with faults, while every invariant is checked at every step, and
  * then healed, until it has converged. Throws `SimFailure`.
  */
 export function simulate(seed: number, options: SimOptions = {}): SimReport {

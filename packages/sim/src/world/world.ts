@@ -1,15 +1,15 @@
 import { at, type Message, type NodeId, none, unreachable } from "@quorate/core";
-import { Agenda } from "../engine/agenda.ts";
+import { EventQueue } from "../engine/event-queue.ts";
 import type { Answer } from "../stage/answer.ts";
 import { drawCast } from "../stage/cast.ts";
 import { Clients } from "./clients.ts";
 import type { Coverage } from "../plan/coverage.ts";
 import { Draw } from "../engine/draw.ts";
 import { type Event, receiverOf } from "./event.ts";
-import { type Fate, newFate } from "./fate.ts";
+import { type NodeCondition, newCondition } from "./condition.ts";
 import { Faults } from "./faults.ts";
 import type { Flaw } from "../plan/flaw.ts";
-import type { Jury } from "../jury/jury.ts";
+import type { Checkers } from "../checking/checkers.ts";
 import { Operator } from "./operator.ts";
 import {
   calmHost,
@@ -27,7 +27,7 @@ import type { Step } from "../stage/step.ts";
 
 /** How a world may differ from its plan, and who watches it. */
 export interface WorldOptions extends Audience {
-  /** A defect that all hosts share, to show that the judges detect it. */
+  /** A defect that all hosts share, to show that the checkers detect it. */
   readonly flaw?: Flaw | undefined;
   /** Nodes that have already run, but without a world; messages in flight are lost. */
   readonly stage?: Stage | undefined;
@@ -45,8 +45,8 @@ export class World {
   /** How messages travel and hosts behave at the moment. */
   travel: NetworkPlan;
   host: HostPlan;
-  readonly #agenda = new Agenda<Event>();
-  readonly #fates: readonly Fate[];
+  readonly #eventQueue = new EventQueue<Event>();
+  readonly #conditions: readonly NodeCondition[];
   readonly #clients: Clients;
   readonly #faults: Faults;
   readonly #operator: Operator;
@@ -63,12 +63,12 @@ export class World {
     this.stage =
       options.stage ?? new Stage(drawCast(plan, this.draw, options.flaw ?? "none"), options);
     this.stage.onSent = (message) => this.#send(message);
-    this.#fates = this.stage.ids.map(() => newFate());
+    this.#conditions = this.stage.ids.map(() => newCondition());
     this.#clients = new Clients(this);
     this.#faults = new Faults(this);
     this.#operator = new Operator(this);
     for (const id of this.ids) {
-      this.#agenda.add(this.draw.below(unitsPerTick), { kind: "tick", node: id });
+      this.#eventQueue.add(this.draw.below(unitsPerTick), { kind: "tick", node: id });
       if (options.stage === undefined) this.start(id);
       else this.#plan(this.node(id));
     }
@@ -81,7 +81,7 @@ export class World {
     return this.stage.coverage;
   }
 
-  get jury(): Jury {
+  get jury(): Checkers {
     return this.stage.jury;
   }
 
@@ -95,7 +95,7 @@ export class World {
 
   /** Simulated time since the start, in units. */
   get now(): number {
-    return this.#agenda.now;
+    return this.#eventQueue.now;
   }
 
   /** How many events have happened. */
@@ -114,8 +114,8 @@ export class World {
   }
 
   /** The current condition of one node. */
-  fate(id: NodeId): Fate {
-    return at(this.#fates, id - 1);
+  fate(id: NodeId): NodeCondition {
+    return at(this.#conditions, id - 1);
   }
 
   /** Whether a node is running and not paused. */
@@ -125,7 +125,7 @@ export class World {
 
   /** Makes the next event happen. */
   advance(): void {
-    const event = this.#agenda.take();
+    const event = this.#eventQueue.take();
     this.#eventCount += 1;
     this.jury.advanced(this.now);
     this.#happen(event);
@@ -177,7 +177,7 @@ export class World {
   }
 
   schedule(delay: number, event: Event): void {
-    this.#agenda.add(delay, event);
+    this.#eventQueue.add(delay, event);
   }
 
   /** Starts a node. A durable state machine may have lost some of its state. */
@@ -221,9 +221,9 @@ export class World {
 
   /** Resumes time for a node: everything that arrived meanwhile is delivered at once. */
   resume(id: NodeId): void {
-    const fate = this.fate(id);
-    if (!fate.isPaused) return;
-    fate.isPaused = false;
+    const condition = this.fate(id);
+    if (!condition.isPaused) return;
+    condition.isPaused = false;
     const backlog = this.#backlog;
     this.#backlog = [];
     for (const event of backlog) {
@@ -320,7 +320,7 @@ export class World {
   }
 
   #tickAgain(node: NodeId): void {
-    this.#agenda.add(this.fate(node).tickUnits, { kind: "tick", node });
+    this.#eventQueue.add(this.fate(node).tickUnits, { kind: "tick", node });
   }
 
   /** A host continues its work. */
@@ -389,7 +389,7 @@ export class World {
     if (due.has(kind)) return;
     due.add(kind);
     const delay = delayMax > 0 ? this.draw.below(delayMax + 1) : 0;
-    this.#agenda.add(delay, { kind, node: id, incarnation });
+    this.#eventQueue.add(delay, { kind, node: id, incarnation });
   }
 
   #deliver(message: Message, order: number): void {

@@ -40,7 +40,7 @@ export interface App<Query, Answer> {
   happening?(call: AppCall<Query>, result: Uint8Array): string | undefined;
 
   /**
-   * Creates the model by which the service is judged: a state machine that is so simple that it must be
+   * Creates the model by which the service is checked: a state machine that is so simple that it must be
    * right. A single instance is given the commands of the log one at a time, without faults, and must return
    * every result and answer that a client got.
    *

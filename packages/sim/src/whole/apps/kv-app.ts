@@ -2,20 +2,20 @@ import { assert, at, type Entry } from "@quorate/core";
 import { viewOf } from "@quorate/core/internal";
 import { exactlyOnce, type MemorySnapshots, type StateMachine } from "@quorate/runtime";
 import { crc32c } from "@quorate/wire";
+import { Violation } from "../../checking/checker.ts";
 import type { Draw } from "../../engine/draw.ts";
 import { checkHistory } from "../../history/check-history.ts";
 import type { Operation } from "../../history/history.ts";
 import { illegal, type Model } from "../../history/model.ts";
-import { Violation } from "../../jury/judge.ts";
 import type { App } from "./app.ts";
 import type { AppCall, CallRecord } from "./call.ts";
 import { SessionModel } from "./kv-model.ts";
 import {
+  type CombinedOutcome,
   commandOf,
   drawWish,
-  happeningIn,
+  eventIn,
   prepared,
-  type Together,
   together,
   wishedFor,
 } from "./kv-sessions.ts";
@@ -79,7 +79,7 @@ export const kvApp: App<KvQuery, number> = {
   },
   workload: (draw, number) => drawCall(draw, number),
   prepared,
-  happening: happeningIn,
+  happening: eventIn,
   model: () => new SessionModel(new KvMachine()),
   fingerprint: (machine) => {
     return Array.from({ length: keyCount }, (_, key) => valueText(machine.query({ key }))).join(
@@ -230,7 +230,7 @@ const keyModel: Model<number, KeyInput, number> = {
  * attempts of a command in a session count as a single call. Throws a `Violation` of I11 if there is no such
  * order, and of I17 if the attempts of a command got different answers.
  */
-export function judgeKvHistory(records: readonly CallRecord<KvQuery, number>[]): void {
+export function checkKvHistory(records: readonly CallRecord<KvQuery, number>[]): void {
   const operations = records.filter((record) => {
     const { call } = record;
     if (call.kind === "read") return call.consistency !== "local";
@@ -272,7 +272,7 @@ function onceOf(
   return { ...operation, end: endOf(together(attempts)) };
 }
 
-function endOf(ending: Together): Operation<KeyInput, number>["end"] {
+function endOf(ending: CombinedOutcome): Operation<KeyInput, number>["end"] {
   switch (ending.kind) {
     case "applied":
       return { kind: "ok", output: decodeNumber(ending.result), order: ending.endOrder };

@@ -1,7 +1,7 @@
 import { encodeSessionCommand, encodeSessionResult, type SessionResult } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import type { CallRecord } from "./call.ts";
-import { judgeKvHistory, type KvQuery } from "./kv-app.ts";
+import { checkKvHistory, type KvQuery } from "./kv-app.ts";
 import { together } from "./kv-sessions.ts";
 
 type Record = CallRecord<KvQuery, number>;
@@ -62,6 +62,6 @@ test("a command that took effect twice is no linearizable history", () => {
     attempt(8, 4, applied(7)),
     attempt(7, 6, replayed(0)),
   ];
-  judgeKvHistory([...history, get(8, 8)]);
-  expect(() => judgeKvHistory([...history, get(7, 8)])).toThrow("I11");
+  checkKvHistory([...history, get(8, 8)]);
+  expect(() => checkKvHistory([...history, get(7, 8)])).toThrow("I11");
 });

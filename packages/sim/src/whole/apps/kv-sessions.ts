@@ -6,7 +6,7 @@ import {
   type SessionCommand,
 } from "@quorate/runtime";
 import type { Draw } from "../../engine/draw.ts";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import type { Told } from "./app.ts";
 import type { AppCall, CallRecord } from "./call.ts";
 import { scatter } from "../ports/scatter.ts";
@@ -30,10 +30,10 @@ const ttlsMs = [40, 200, 1000, ttlMsForEver] as const;
 const wishes = ["open", "session", "session-from-here", "once"] as const;
 
 /** One way to propose. */
-export type Wish = (typeof wishes)[number];
+export type ProposalKind = (typeof wishes)[number];
 
 /** Draws how to propose a command; undefined for a plain one. */
-export function drawWish(draw: Draw): Wish | undefined {
+export function drawWish(draw: Draw): ProposalKind | undefined {
   if (draw.chance(400)) return undefined;
   if (draw.chance(150)) return "open";
   if (draw.chance(150)) return "once";
@@ -44,7 +44,7 @@ export function drawWish(draw: Draw): Wish | undefined {
 const wishByte = 0x70;
 
 /** Creates a call for `command` with a wish, which `prepared` then turns into a real call. */
-export function wishedFor(wish: Wish, command: Uint8Array, label: string): AppCall<never> {
+export function wishedFor(wish: ProposalKind, command: Uint8Array, label: string): AppCall<never> {
   const bytes = Uint8Array.of(wishByte + wishes.indexOf(wish), ...command);
   // An additional session does no harm, but nobody can use a session before knowing it.
   return { kind: "write", command: bytes, label: `${label} (${wish})`, repeats: wish !== "open" };
@@ -67,7 +67,7 @@ export function prepared<Query>(call: AppCall<Query>, told: Told<Query>): AppCal
 }
 
 function begin<Query>(
-  wish: Wish,
+  wish: ProposalKind,
   command: Uint8Array,
   { number, seed, records }: Told<Query>,
 ): Exclude<SessionCommand, { readonly kind: "plain" }> {
@@ -126,14 +126,14 @@ function isDone<Query>({ ending }: CallRecord<Query, unknown>): boolean {
 }
 
 /** Names what a result shows, for coverage; undefined if it does not concern sessions. */
-export function happeningIn(call: AppCall<unknown>, result: Uint8Array): string | undefined {
+export function eventIn(call: AppCall<unknown>, result: Uint8Array): string | undefined {
   const command = commandOf({ call });
   if (command === undefined) return undefined;
   return `session-${command.kind}-${decodeSessionResult(result)?.kind ?? "other"}`;
 }
 
 /** The combined outcome of all attempts of one command. */
-export type Together =
+export type CombinedOutcome =
   | { readonly kind: "applied"; readonly result: Uint8Array; readonly endOrder: number }
   | { readonly kind: "failed"; readonly endOrder: number }
   | { readonly kind: "unknown" };
@@ -142,7 +142,7 @@ export type Together =
  * Combines the attempts of one command. It was applied if any attempt was, at the time of the first such
  * answer, and all results must be the same. Throws a `Violation` of I17 if they differ.
  */
-export function together(attempts: readonly CallRecord<unknown, unknown>[]): Together {
+export function together(attempts: readonly CallRecord<unknown, unknown>[]): CombinedOutcome {
   let applied: { readonly result: Uint8Array; readonly endOrder: number } | undefined;
   let isUnknown = false;
   let lastOrder = 0;

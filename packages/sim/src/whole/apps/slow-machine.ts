@@ -1,5 +1,5 @@
 import type { StateMachine } from "@quorate/runtime";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import { sameValue } from "./same-value.ts";
 import type { Life, Microseconds, Timeline } from "../ports/timeline.ts";
 

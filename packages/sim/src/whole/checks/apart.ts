@@ -1,5 +1,5 @@
 import { isMember, membersOf } from "@quorate/core";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import type { WholeWorld } from "../world/world.ts";
 
 /** A node that is apart from the others must keep its data, and never have them in its group. */

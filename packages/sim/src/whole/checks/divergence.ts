@@ -1,5 +1,5 @@
 import { isMember, type NodeId } from "@quorate/core";
-import { isQuorum } from "../judges/group-shadow.ts";
+import { isQuorum } from "../checkers/group-shadow.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import { probeClient, probeNumberOf } from "../world/probe-call.ts";
 import type { WholeWorld } from "../world/world.ts";

@@ -1,7 +1,7 @@
 import { confStateOf } from "@quorate/core";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { comparable, judgeExplanations } from "./explanations.ts";
+import { comparable, checkStatuses } from "./explanations.ts";
 import { kvApp } from "../apps/kv-app.ts";
 import { calmWholePlan } from "../plan/plan.ts";
 import { WholeWorld } from "../world/world.ts";
@@ -17,8 +17,8 @@ async function statusesWith(differing: Partial<ReplicaStatus>): Promise<readonly
 }
 
 test("replicas may report what is the case", async () => {
-  judgeExplanations(await statusesWith({}), false);
-  judgeExplanations(await statusesWith({ state: "failed", failure: "disk gone" }), false);
+  checkStatuses(await statusesWith({}), false);
+  checkStatuses(await statusesWith({ state: "failed", failure: "disk gone" }), false);
 });
 
 test.each<readonly [string, Partial<ReplicaStatus>]>([
@@ -32,7 +32,7 @@ test.each<readonly [string, Partial<ReplicaStatus>]>([
   ["replica_failed: Node 1 stopped by itself: -1", { state: "failed", failure: "-1" }],
 ])("replicas may not report %s", async (what, differing) => {
   const statuses = await statusesWith(differing);
-  expect(() => judgeExplanations(statuses, false)).toThrow(`contract: replicas report ${what}`);
+  expect(() => checkStatuses(statuses, false)).toThrow(`contract: replicas report ${what}`);
 });
 
 test("a node that began alone is compared with the others once all know their origins", async () => {

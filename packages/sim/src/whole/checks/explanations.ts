@@ -5,21 +5,21 @@ import {
   type GroupReport,
   type ReplicaStatus,
 } from "@quorate/runtime";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import type { WholeWorld } from "../world/world.ts";
 
-/** Asks all running replicas what is wrong, as an operator would, and judges what they say. */
+/** Asks all running replicas what is wrong, as an operator would, and checks what they say. */
 export function checkExplanations<Query, Answer>({ hosts, log }: WholeWorld<Query, Answer>): void {
   const statuses = hosts.flatMap(({ replica }) => replica?.status() ?? []);
   const mayBeApart = hosts.some(({ hasLostLog }) => hasLostLog);
   const alone = hosts.filter(({ damage }) => damage === "apart").map(({ id }) => id);
   for (const some of comparable(statuses, alone)) {
-    judgeExplanations(some, log.strays.size > 0, mayBeApart);
+    checkStatuses(some, log.strays.size > 0, mayBeApart);
   }
 }
 
 /**
- * The statuses that can be judged together. A node in `alone` leads a group of its own, possibly in the same
+ * The statuses that can be checked together. A node in `alone` leads a group of its own, possibly in the same
  * term as the other leader, and only origins can tell an operator that these are two groups.
  */
 export function comparable(
@@ -35,11 +35,11 @@ export function comparable(
 const hole = /undefined|NaN|Infinity|\[object|(?<![\w.])-\d/;
 
 /**
- * Judges how replicas with these statuses explain themselves. Whatever is wrong with them, they must say it
- * in whole sentences, and must not report what the other judges know to be false. `mayDiffer` says whether
+ * Checks how replicas with these statuses explain themselves. Whatever is wrong with them, they must say it
+ * in whole sentences, and must not report what the other checkers know to be false. `mayDiffer` says whether
  * the state of one of them was altered, and `mayBeApart` whether one started anew without its log.
  */
-export function judgeExplanations(
+export function checkStatuses(
   statuses: readonly ReplicaStatus[],
   mayDiffer: boolean,
   mayBeApart = false,

@@ -1,12 +1,12 @@
 import { describeStatus, isJoint, isMember, membersOf, type NodeId } from "@quorate/core";
 import type { CallRecord } from "../apps/call.ts";
-import { isQuorum } from "../judges/group-shadow.ts";
+import { isQuorum } from "../checkers/group-shadow.ts";
 import type { OperationRecord } from "../world/operators.ts";
 import { probeClient, probeNumberOf } from "../world/probe-call.ts";
 import { uncaughtStray } from "./divergence.ts";
 import { settleRot } from "./rot-verdict.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import type { Calm } from "../world/service.ts";
+import type { HealedGroup } from "../world/service.ts";
 import type { WholeWorld } from "../world/world.ts";
 
 /** Why a healed group did not recover in time. */
@@ -58,7 +58,7 @@ export class WholeLivenessFailure extends Error {
  */
 export async function demandWholeLiveness<Query, Answer>(
   world: WholeWorld<Query, Answer>,
-): Promise<Calm | undefined> {
+): Promise<HealedGroup | undefined> {
   if (world.hosts.some(({ damage, isRemoved }) => damage === "rotten" && !isRemoved)) {
     world.heal(world.ids);
     const open = await settleRot(world, boundMs(world) * usPerMs);

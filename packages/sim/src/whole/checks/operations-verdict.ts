@@ -1,14 +1,14 @@
 import { isMember, type NodeId } from "@quorate/core";
-import { Violation } from "../../jury/judge.ts";
-import type { GroupShadow } from "../judges/group-shadow.ts";
+import { Violation } from "../../checking/checker.ts";
+import type { GroupShadow } from "../checkers/group-shadow.ts";
 import type { OperationRecord } from "../world/operators.ts";
 import { reachOf, wishIn } from "../plan/wish-text.ts";
 
 /**
- * Judges the configurations of a group by what operators were told. Every new member must have been requested
+ * Checks the configurations of a group by what operators were told. Every new member must have been requested
  * by an operation that was not reported as failed, and so must every removal.
  */
-export function judgeOperations(
+export function checkOperations(
   founders: readonly NodeId[],
   ids: readonly NodeId[],
   group: GroupShadow,

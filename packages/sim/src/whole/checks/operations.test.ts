@@ -1,8 +1,8 @@
 import { confStateOf } from "@quorate/core";
 import type { MembersView } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { GroupShadow } from "../judges/group-shadow.ts";
-import { judgeOperations } from "./operations-verdict.ts";
+import { GroupShadow } from "../checkers/group-shadow.ts";
+import { checkOperations } from "./operations-verdict.ts";
 import type { OperationRecord } from "../world/operators.ts";
 import { missingIn, wishIn } from "../plan/wish-text.ts";
 
@@ -44,23 +44,23 @@ const busy = { kind: "failed", code: "busy" } as const;
 const lost = { kind: "unknown", code: "leadership_lost" } as const;
 
 /** Node 11 was added, and node 3 was removed. */
-function judge(...records: readonly OperationRecord[]): () => void {
+function check(...records: readonly OperationRecord[]): () => void {
   const group = new GroupShadow(confStateOf([1, 2, 3]));
   group.report(1, 5, confStateOf([1, 2, 3, 11]));
   group.report(1, 6, confStateOf([1, 2, 11]));
   group.reportRemoved([3]);
-  return () => judgeOperations([1, 2, 3], [1, 2, 3, 11], group, records);
+  return () => checkOperations([1, 2, 3], [1, 2, 3, 11], group, records);
 }
 
 test("what may have been asked for may have happened", () => {
-  judge(asked("add:11", { kind: "done" }), asked("remove:3", lost))();
-  judge(asked("replace:3:11", { kind: "pending" }))();
-  judge(asked("set:1,2/11", lost))();
-  judge(asked("add:11", { kind: "failed", code: "catch_up_failed" }), asked("set:1", lost))();
+  check(asked("add:11", { kind: "done" }), asked("remove:3", lost))();
+  check(asked("replace:3:11", { kind: "pending" }))();
+  check(asked("set:1,2/11", lost))();
+  check(asked("add:11", { kind: "failed", code: "catch_up_failed" }), asked("set:1", lost))();
 });
 
 test("a change that was said to have failed must not happen", () => {
-  expect(judge(asked("add:11", busy), asked("remove:3", lost))).toThrow("node 11 became a member");
-  expect(judge(asked("add:11", lost), asked("remove:3", busy))).toThrow("node 3 was removed");
-  expect(judge(asked("add:11", lost), asked("remove:2", lost))).toThrow("node 3 was removed");
+  expect(check(asked("add:11", busy), asked("remove:3", lost))).toThrow("node 11 became a member");
+  expect(check(asked("add:11", lost), asked("remove:3", busy))).toThrow("node 3 was removed");
+  expect(check(asked("add:11", lost), asked("remove:2", lost))).toThrow("node 3 was removed");
 });

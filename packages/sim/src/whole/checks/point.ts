@@ -1,10 +1,10 @@
 import { describeConfState, type NodeId, type Storage } from "@quorate/core";
 import { type OpenedWal, openWal, type StoredSnapshot } from "@quorate/wal";
 import { incarnationBytes } from "@quorate/wire";
-import { Violation } from "../../jury/judge.ts";
-import { isQuorum } from "../judges/group-shadow.ts";
+import { Violation } from "../../checking/checker.ts";
+import { isQuorum } from "../checkers/group-shadow.ts";
 import type { Host } from "../hosts/host.ts";
-import type { Committed } from "../judges/one-log.ts";
+import type { Committed } from "../checkers/one-log.ts";
 import { sameValue } from "../apps/same-value.ts";
 import type { WholeWorld } from "../world/world.ts";
 
@@ -46,7 +46,7 @@ function checkKept<Query, Answer>(
   { storage, snapshot }: Recovered,
 ): void {
   const { hardState, entries, base } = storage;
-  world.jury.promises.check(host.id, hardState, entries.at(-1)?.index ?? base.index);
+  world.frameChecker.promises.check(host.id, hardState, entries.at(-1)?.index ?? base.index);
   if (snapshot?.external !== true) return;
   const { index } = host.durable.synced;
   if (index >= snapshot.snapshot.index) return;

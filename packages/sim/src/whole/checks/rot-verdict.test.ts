@@ -34,7 +34,7 @@ async function worldAfter(
   return world;
 }
 
-test("a log that went bad while its node was down is mended with the help of others", async () => {
+test("a log that went bad while its node was down is repaired with the help of others", async () => {
   for (const part of ["head", "payload"]) {
     const world = await worldAfter(1500, [rot(part)]);
     expect(world.coverage.counts.get("rot-mended-by-others")).toBe(1);
@@ -46,7 +46,7 @@ test("a log that went bad while its node was down is mended with the help of oth
   }
 });
 
-test("a log that tells itself what belongs there is mended with nobody's help", async () => {
+test("a log that tells itself what belongs there is repaired with nobody's help", async () => {
   const world = await worldAfter(1500, [rot("header")]);
   expect(world.coverage.counts.get("rot-mended-alone")).toBe(1);
   await demandWholeLiveness(world);
@@ -88,7 +88,7 @@ test("a node that stays down although it could be helped is found out", async ()
   );
 });
 
-test("a node is not judged while the only one that can help it is still closing", async () => {
+test("a node is not checked while the only one that can help it is still closing", async () => {
   const world = await worldAfter(1500, [
     "@1ms cut links=n1>n2,n2>n1,n1>n3,n3>n1 forMs=60000",
     "@850ms stuck-disk node=3 forMs=5000",

@@ -2,7 +2,7 @@ import { type Entry, isMember, type NodeId } from "@quorate/core";
 import { findDamage, openWal } from "@quorate/wal";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { incarnationBytes } from "@quorate/wire";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import type { Host } from "../hosts/host.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { WholeWorld } from "../world/world.ts";
@@ -11,7 +11,7 @@ import type { WholeWorld } from "../world/world.ts";
 const refusalCountMax = 2;
 
 /** The maximum number of repairs of one log. */
-const mendedCountMax = 64;
+const repairedCountMax = 64;
 
 /**
  * Waits, in a world where all nodes are healed, until each damaged disk either has a running replica, or was
@@ -33,7 +33,7 @@ export async function settleRot<Query, Answer>(
     const areRefused = open.every(({ rotCase }) => rotCase?.isRefused === true);
     // A disk call from before the healing can hold up a restart, after which that node may be able to help.
     const isSteady = !world.hosts.some(({ isInTransit }) => isInTransit);
-    if (areRefused && isSteady) await judgeRefusals(world, open, tries);
+    if (areRefused && isSteady) await checkRefusals(world, open, tries);
     // Time must pass even if nothing else happens.
     timeline.add(plan.tickMs * usPerMs, "world", () => {});
     await world.advance();
@@ -46,7 +46,7 @@ function isOpen<Query, Answer>({ damage, isRefused, isRemoved }: Host<Query, Ans
 }
 
 /** Lets one node that can be repaired try again; if there is none, all of them stay down. */
-async function judgeRefusals<Query, Answer>(
+async function checkRefusals<Query, Answer>(
   world: WholeWorld<Query, Answer>,
   open: readonly Host<Query, Answer>[],
   tries: Map<Host<Query, Answer>, number>,
@@ -54,7 +54,7 @@ async function judgeRefusals<Query, Answer>(
   for (const host of open) {
     // A node that was removed meanwhile only learns that it was.
     if (!isMember(world.group.newest, host.id)) continue;
-    if (!(await canBeMended(world, host))) continue;
+    if (!(await canBeRepaired(world, host))) continue;
     const count = (tries.get(host) ?? 0) + 1;
     if (count > refusalCountMax) {
       const what = "and those who run have all that it lacks";
@@ -71,54 +71,57 @@ async function judgeRefusals<Query, Answer>(
 }
 
 /** Whether a disk can be repaired with the entries of running replicas. Tries it on a copy. */
-async function canBeMended<Query, Answer>(
+async function canBeRepaired<Query, Answer>(
   world: WholeWorld<Query, Answer>,
   host: Host<Query, Answer>,
 ): Promise<boolean> {
   const copy = host.memory.afterKill();
   copy.capacityBytes = Number.POSITIVE_INFINITY;
-  const lenders: (readonly Entry[])[] = [];
+  const providers: (readonly Entry[])[] = [];
   for (const other of world.hosts) {
-    if (canLend(other, host.id)) lenders.push(await heldBy(world, other));
+    if (canProvide(other, host.id)) providers.push(await heldBy(world, other));
   }
   const identity = { clusterId: "simulated", nodeId: host.id };
-  for (let count = 0; count < mendedCountMax; count++) {
+  for (let count = 0; count < repairedCountMax; count++) {
     if (await opens(world, copy, host.id)) return true;
     const found = await findDamage(copy, identity);
-    if (found === undefined || !(await mendOne(found, lenders))) return false;
+    if (found === undefined || !(await repairOne(found, providers))) return false;
   }
   return false;
 }
 
 type Found = NonNullable<Awaited<ReturnType<typeof findDamage>>>;
 
-async function mendOne({ ways }: Found, lenders: readonly (readonly Entry[])[]): Promise<boolean> {
+async function repairOne(
+  { ways }: Found,
+  providers: readonly (readonly Entry[])[],
+): Promise<boolean> {
   for (const { missing, mend } of ways) {
     if (missing === undefined) {
       if (await mend([])) return true;
       continue;
     }
     const { first, last, lastTerm } = missing;
-    for (const held of lenders) {
-      const lent = held.filter(({ index }) => index >= first && index <= last);
-      if (lent.length !== last - first + 1) continue;
-      if (lastTerm !== 0 && lent.at(-1)?.term !== lastTerm) continue;
-      if (await mend(lent)) return true;
+    for (const held of providers) {
+      const provided = held.filter(({ index }) => index >= first && index <= last);
+      if (provided.length !== last - first + 1) continue;
+      if (lastTerm !== 0 && provided.at(-1)?.term !== lastTerm) continue;
+      if (await mend(provided)) return true;
     }
   }
   return false;
 }
 
-/** Whether a node answers `borrower`: it lends nothing to one whose addition it has not learned of yet. */
-function canLend<Query, Answer>(
+/** Whether a node answers `damaged`: it gives nothing to one whose addition it has not learned of yet. */
+function canProvide<Query, Answer>(
   { replica, isPaused }: Host<Query, Answer>,
-  borrower: NodeId,
+  damaged: NodeId,
 ): boolean {
-  return replica !== undefined && !isPaused && isMember(replica.status().confState, borrower);
+  return replica !== undefined && !isPaused && isMember(replica.status().confState, damaged);
 }
 
 /**
- * The entries that a running replica can certainly lend: those that it has both in memory and on its disk.
+ * The entries that a running replica can certainly provide: those that it has both in memory and on its disk.
  */
 async function heldBy<Query, Answer>(
   world: WholeWorld<Query, Answer>,

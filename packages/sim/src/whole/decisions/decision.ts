@@ -25,7 +25,7 @@ export type TrappedCall = "any" | "write" | "sync" | "create" | "rename" | "sync
  * Something that happens in a world at a certain time, with all choices made. `forMs` is how long it lasts
  * before it is undone, and `downMs` is how long a node stays down.
  */
-export type Happening =
+export type WorldEvent =
   /** In a power failure, `survivePerMille` of the unsynced data survives. */
   | {
       readonly kind: "crash";
@@ -103,7 +103,7 @@ export type Happening =
 
 /** A single choice that makes a run differ from a calm one. */
 export type Decision =
-  | { readonly kind: "at"; readonly at: Microseconds; readonly what: Happening }
+  | { readonly kind: "at"; readonly at: Microseconds; readonly what: WorldEvent }
   /** The fate of a link's frame with this `number`. */
   | {
       readonly kind: "frame";
@@ -138,7 +138,7 @@ export function parseDecision(line: string): Decision {
   if (at === undefined) throw new SyntaxError(`this is no decision: "${line}"`);
   const [kind = "", ...words] = rest;
   const fields = new Fields(line, words);
-  return { kind: "at", at: Math.round(Number(at) * usPerMs), what: parseHappening(kind, fields) };
+  return { kind: "at", at: Math.round(Number(at) * usPerMs), what: parseEvent(kind, fields) };
 }
 
 function parseFrame(
@@ -156,7 +156,7 @@ function parseFrame(
   throw fields.error(`"${kind ?? ""}" befalls no frame`);
 }
 
-function parseHappening(kind: string, fields: Fields): Happening {
+function parseEvent(kind: string, fields: Fields): WorldEvent {
   const node = (): NodeId => fields.number("node");
   const forMs = (): number => fields.number("forMs");
   const downMs = (): number => fields.number("downMs");

@@ -1,5 +1,5 @@
 import type { FrameFate, Link } from "../ports/network-host.ts";
-import type { Decision, Happening } from "./decision.ts";
+import type { Decision, WorldEvent } from "./decision.ts";
 import type { Microseconds } from "../ports/timeline.ts";
 
 /**
@@ -33,7 +33,7 @@ export class Decisions {
   }
 
   /** Records something that was decided to happen now. Only while recording. */
-  record(at: Microseconds, what: Happening): void {
+  record(at: Microseconds, what: WorldEvent): void {
     this.#made?.push({ kind: "at", at, what });
   }
 

@@ -1,6 +1,6 @@
 import { isMember, membersOf, type NodeId } from "@quorate/core";
 import type { Draw } from "../../engine/draw.ts";
-import type { Happening } from "../decisions/decision.ts";
+import type { WorldEvent } from "../decisions/decision.ts";
 import type { OperationName } from "../plan/plan.ts";
 import type { WholeWorld } from "../world/world.ts";
 
@@ -9,7 +9,7 @@ export function drawOperation<Query, Answer>(
   world: WholeWorld<Query, Answer>,
   draw: Draw,
   name: OperationName,
-): readonly Happening[] {
+): readonly WorldEvent[] {
   const up = world.born.filter((id) => world.host(id).replica !== undefined);
   if (up.length === 0) return [];
   const node = draw.pick(up);
@@ -34,15 +34,15 @@ function drawWish<Query, Answer>(
   world: WholeWorld<Query, Answer>,
   draw: Draw,
   name: Exclude<OperationName, "transfer" | "snapshot">,
-): readonly (string | Happening)[] {
+): readonly (string | WorldEvent)[] {
   const { newest: confState, removed } = world.group;
   const members = membersOf(confState);
   const spares = world.ids.filter((id) => !isMember(confState, id) && !removed.has(id));
   // Now and then, a node that cannot come back.
   const newcomers = draw.chance(50) ? world.ids : spares;
   const newcomer = newcomers.length === 0 ? undefined : draw.pick(newcomers);
-  const withStart = (id: NodeId, wish: string): readonly (string | Happening)[] => {
-    const join: Happening = { kind: "join", node: id };
+  const withStart = (id: NodeId, wish: string): readonly (string | WorldEvent)[] => {
+    const join: WorldEvent = { kind: "join", node: id };
     if (world.host(id).hasRun) return [wish];
     return draw.pick([[join, wish], [wish, join], [wish]]);
   };
@@ -75,7 +75,7 @@ function drawWish<Query, Answer>(
       const voters = [first, ...rest.filter((id) => !learners.includes(id))];
       const starts = some
         .filter((id) => !world.host(id).hasRun)
-        .map((id): Happening => ({ kind: "join", node: id }));
+        .map((id): WorldEvent => ({ kind: "join", node: id }));
       const behind = learners.length === 0 ? "" : `/${learners.join(",")}`;
       return [...starts, `set:${voters.join(",")}${behind}`];
     }

@@ -1,7 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Draw } from "../../engine/draw.ts";
-import type { Happening } from "../decisions/decision.ts";
-import { isQuorum } from "../judges/group-shadow.ts";
+import type { WorldEvent } from "../decisions/decision.ts";
+import { isQuorum } from "../checkers/group-shadow.ts";
 import { between } from "./partition.ts";
 import type { RotPart } from "../ports/rot.ts";
 import type { WholeWorld } from "../world/world.ts";
@@ -31,14 +31,14 @@ export function drawRot<Query, Answer>(
   world: WholeWorld<Query, Answer>,
   draw: Draw,
   downMs: () => number,
-): readonly Happening[] {
+): readonly WorldEvent[] {
   const victims = drawVictims(world, draw);
   if (victims.length === 0) return [];
   // The same positions on several disks contain roughly the same entries.
   const shared = draw.chance(500) ? draw.below(1_000_000) : undefined;
   return victims.flatMap((node) => {
     const spotCount = draw.pick([1, 1, 1, 1, 2]);
-    const spots = Array.from({ length: spotCount }, (): Happening => {
+    const spots = Array.from({ length: spotCount }, (): WorldEvent => {
       const part = draw.pick(parts);
       const perMillion = shared ?? draw.below(1_000_000);
       const [bit, bytes] = [draw.below(8), draw.pick([1, 1, 1, 16, 120, 300])];

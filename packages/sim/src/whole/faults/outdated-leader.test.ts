@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { Draw } from "../../engine/draw.ts";
-import type { Happening } from "../decisions/decision.ts";
+import type { WorldEvent } from "../decisions/decision.ts";
 import { outdate } from "./outdated-leader.ts";
 import { calmWholePlan } from "../plan/plan.ts";
 
 test("outdate lets a leader hear nobody for longer than an election takes, in each of its ways", () => {
   const electionMs = calmWholePlan.tickMs * calmWholePlan.electionTimeoutTicks;
-  const seen = new Set<Happening["kind"]>();
+  const seen = new Set<WorldEvent["kind"]>();
   for (let seed = 1; seed <= 50; seed++) {
     const { delayed, forMs } = outdate(calmWholePlan, new Draw(seed, 1), 2, [1, 3]);
     const deafness = delayed.find(({ what }) => {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { Draw } from "../../engine/draw.ts";
-import type { Happening } from "../decisions/decision.ts";
+import type { WorldEvent } from "../decisions/decision.ts";
 import { trueRatePerMille } from "../ports/skewed-clock.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import type { WholePlan } from "../plan/plan.ts";
@@ -8,11 +8,11 @@ import type { WholePlan } from "../plan/plan.ts";
 /** Something that happens some time after a fault started. */
 interface Delayed {
   readonly afterMs: number;
-  readonly what: Happening;
+  readonly what: WorldEvent;
 }
 
 /** The events that isolate a leader, and how long all of that takes, in milliseconds. */
-export interface Outdating {
+export interface LeaderIsolation {
   readonly delayed: readonly Delayed[];
   readonly forMs: number;
 }
@@ -30,7 +30,7 @@ export function outdate(
   draw: Draw,
   leader: NodeId,
   others: readonly NodeId[],
-): Outdating {
+): LeaderIsolation {
   const electionMs = plan.tickMs * plan.electionTimeoutTicks;
   const tripMs = Math.ceil((plan.frameUsMax + 10 * plan.deferUs) / usPerMs);
   const beginMs = draw.between(1, 3) * tripMs;
@@ -42,8 +42,8 @@ export function outdate(
     return { afterMs, what: { kind: "cut", links: toLeader, forMs } };
   };
   const silence: Delayed = { afterMs: beginMs, what: { kind: "cut", links: fromLeader, forMs } };
-  const later = (what: Happening): Delayed => ({ afterMs: beginMs, what });
-  const withEnd = (...delayed: readonly Delayed[]): Outdating => {
+  const later = (what: WorldEvent): Delayed => ({ afterMs: beginMs, what });
+  const withEnd = (...delayed: readonly Delayed[]): LeaderIsolation => {
     const rates = draw.chance(500) ? slowest(plan, leader, others, forMs) : [];
     return { delayed: [...rates, ...delayed], forMs: beginMs + forMs };
   };

@@ -1,6 +1,6 @@
 import type { LogIndex } from "@quorate/core";
 import type { DurableSnapshots, MemorySnapshots, StateMachine } from "@quorate/runtime";
-import { digestOf } from "../judges/one-log.ts";
+import { digestOf } from "../checkers/one-log.ts";
 import type { Life, Microseconds, Timeline } from "../ports/timeline.ts";
 
 /** A saved state, and the index of the entry after which it was saved. */

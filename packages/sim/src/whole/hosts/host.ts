@@ -1,7 +1,7 @@
 import { type NodeId, RaftError, SeededRandom } from "@quorate/core";
 import { openReplica, type Replica } from "@quorate/runtime";
 import { type DiskFault, MemoryDisk, type UnsyncedPart } from "@quorate/wal/testing";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import { DurableStore } from "./durable-store.ts";
 import type { HostWorld } from "./world.ts";
@@ -130,7 +130,7 @@ export class Host<Query, Answer> {
       network: network.network(life),
       clock,
       random: new SeededRandom(plan.seed, 1000 * id + run),
-      onMended: ({ lent }) => this.rotCase?.mended(lent !== undefined),
+      onMended: ({ lent }) => this.rotCase?.repaired(lent !== undefined),
     }).then(
       (replica) => this.#opened(process, replica),
       (error: unknown) => this.#failedToOpen(process, error),

@@ -4,14 +4,14 @@ import type { WholeCoverageKind } from "../plan/coverage.ts";
 export class RotCase {
   /** Whether the last process that was started refused the disk. */
   isRefused = false;
-  #isMended = false;
-  #isLent = false;
+  #isRepaired = false;
+  #isFetched = false;
   #wasRefused = false;
 
-  /** Damage was repaired: with entries that another member lent, or without any. */
-  mended(isLent: boolean): void {
-    this.#isMended = true;
-    this.#isLent ||= isLent;
+  /** Damage was repaired: with entries that another member provided, or without any. */
+  repaired(isFetched: boolean): void {
+    this.#isRepaired = true;
+    this.#isFetched ||= isFetched;
   }
 
   /** A process refused the disk in its current state. */
@@ -22,7 +22,7 @@ export class RotCase {
 
   /** The outcome, once a replica is running. */
   get outcome(): WholeCoverageKind {
-    if (this.#isLent) return this.#wasRefused ? "rot-mended-later" : "rot-mended-by-others";
-    return this.#isMended ? "rot-mended-alone" : "rot-harmless";
+    if (this.#isFetched) return this.#wasRefused ? "rot-mended-later" : "rot-mended-by-others";
+    return this.#isRepaired ? "rot-mended-alone" : "rot-harmless";
   }
 }

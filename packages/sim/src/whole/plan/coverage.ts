@@ -1,6 +1,6 @@
 import { type FaultName, faultNames, type OperationName, operationNames } from "./plan.ts";
 
-const happenings = [
+const eventKinds = [
   "rot",
   "rot-of-several",
   "rot-of-majority",
@@ -118,7 +118,7 @@ const happenings = [
   "healed-all",
 ] as const;
 
-const storeHappenings = [
+const storeEventKinds = [
   "store-put",
   "store-delete",
   "store-write",
@@ -162,14 +162,14 @@ const storeHappenings = [
 export type WholeCoverageKind =
   | FaultName
   | OperationName
-  | (typeof happenings)[number]
-  | (typeof storeHappenings)[number];
+  | (typeof eventKinds)[number]
+  | (typeof storeEventKinds)[number];
 
 /** Everything that must have occurred in a range of whole-level runs, or the range proves little. */
 export const wholeCoverageKinds: readonly WholeCoverageKind[] = [
   ...faultNames,
   ...operationNames,
-  ...happenings,
+  ...eventKinds,
 ];
 
 /** What only the clients and the state of the registers bring about. */
@@ -178,10 +178,10 @@ const ofRegisters = /^(session-|stray|diverged|write-repeated|read-at-least|read
 /** The same for runs of the store. */
 export const storeCoverageKinds: readonly WholeCoverageKind[] = [
   ...wholeCoverageKinds.filter((kind) => !ofRegisters.test(kind)),
-  ...storeHappenings,
+  ...storeEventKinds,
 ];
 
-const known: ReadonlySet<string> = new Set([...wholeCoverageKinds, ...storeHappenings]);
+const known: ReadonlySet<string> = new Set([...wholeCoverageKinds, ...storeEventKinds]);
 
 /** Counts what occurs in a run. */
 export class WholeCoverage {

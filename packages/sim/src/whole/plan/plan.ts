@@ -130,7 +130,7 @@ export type Profile =
   | "apart";
 
 /** What goes wrong in a recorded run, and how often. A replayed run needs none of this. */
-export interface Mischief {
+export interface FaultRates {
   readonly profile: Profile;
   /** The kinds of faults that occur; a kind that is listed more often is more frequent. */
   readonly faults: readonly FaultName[];
@@ -240,7 +240,7 @@ export function drawWholePlan(seed: number): WholePlan {
     handOverTimeoutMs: draw.pick([0, 1, 3]) * electionMs,
     retryMs: draw.pick([5, 20, 100]),
     diskFullRetryMs: draw.pick([20, 200]),
-    repairTimeoutMs: 500 + drawPatience(seed) * electionMs,
+    repairTimeoutMs: 500 + drawRepairTimeouts(seed) * electionMs,
     segmentBytes: draw.pick([2048, 4096, 4096, 16_384]),
     reserveBytes: room.reserveBytes,
     proposalCountMax: draw.pick([1, 4, 1000, 1000, 1000]),
@@ -283,7 +283,7 @@ const drawNarrow = (seed: number): number => new Draw(seed, 23).pick([0, 0, 0, 3
  * Draws for how many election timeouts a node asks others to repair its log. Where large packets get lost,
  * every connection must first be made anew to find that out. Each side looks up a name each time.
  */
-function drawPatience(seed: number): number {
+function drawRepairTimeouts(seed: number): number {
   const connecting = 4 * drawLookup(seed) + (drawNarrow(seed) > 0 ? 12 : 0);
   return new Draw(seed, 20).pick([1, 2, 10]) + connecting;
 }
@@ -302,7 +302,7 @@ function drawRoom(seed: number): Pick<WholePlan, "reserveBytes" | "diskBytes"> {
 }
 
 /** Draws what goes wrong in the run of a seed. */
-export function drawMischief(plan: WholePlan): Mischief {
+export function drawFaultRates(plan: WholePlan): FaultRates {
   const draw = new Draw(plan.seed, 12);
   const electionMs = plan.tickMs * plan.electionTimeoutTicks;
   const profile: Profile =

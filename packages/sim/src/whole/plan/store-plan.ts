@@ -27,11 +27,11 @@ export const calmStorePlan: StorePlan = {
   batchBytesMax: 1000,
 };
 
-/** Errands from this number on contend for locks. They are long, so only some runs have them. */
+/** Workloads from this number on contend for locks. They are long, so only some runs have them. */
 export const contestNumberMin = 1000;
 
-/** The errand that schedules a job, which is long, too. */
-export const jobErrandNumber = 2000;
+/** The workload that schedules a job, which is long, too. */
+export const jobWorkloadNumber = 2000;
 
 /** Whether a node keeps its group at format 1 at first. */
 export function isHeld({ heldBits }: StorePlan, id: number): boolean {

@@ -91,7 +91,7 @@ async function pair(): Promise<Bench> {
   return bench;
 }
 
-const way: Link = { from: 1, to: 2 };
+const route: Link = { from: 1, to: 2 };
 
 test("frames are lost, late and repeated as they are told to be", async () => {
   const bench = await pair();
@@ -107,19 +107,19 @@ test("frames are lost, late and repeated as they are told to be", async () => {
   }
 });
 
-test("a clogged way holds frames back, and lets them go at once", async () => {
+test("a clogged route holds frames back, and lets them go at once", async () => {
   const bench = await pair();
-  bench.network.clog(way);
+  bench.network.clog(route);
   for (const byte of [1, 2]) bench.send(1, 2, byte);
   bench.send(2, 1, 7);
   expect(await bench.pass(500)).toEqual(["1: 7 from 2"]);
-  bench.network.unclog(way);
+  bench.network.unclog(route);
   expect(await bench.pass(1)).toEqual(["2: 1 from 1", "2: 2 from 1"]);
 });
 
-test("a cut way loses frames, both sides notice in the end, and mending connects them", async () => {
+test("a cut route loses frames, both sides notice in the end, and healing connects them", async () => {
   const bench = await pair();
-  bench.network.cut([way]);
+  bench.network.cut([route]);
   bench.send(1, 2, 1);
   bench.send(2, 1, 2);
   expect(await bench.pass(200)).toEqual(["1: 2 from 2"]);
@@ -128,7 +128,7 @@ test("a cut way loses frames, both sides notice in the end, and mending connects
     "2: disconnected 1, the peer fell silent",
   ]);
   expect(bench.send(1, 2, 3)).toBe(false);
-  bench.network.mend([way]);
+  bench.network.uncut([route]);
   expect((await bench.pass(20)).toSorted()).toEqual(["1: connected 2", "2: connected 1"]);
 });
 
@@ -231,7 +231,7 @@ test("a node that is unknown is let in, and left when it is gone", async () => {
 
 test("a reset connection is made again", async () => {
   const bench = await pair();
-  bench.network.reset(way);
+  bench.network.reset(route);
   expect(bench.send(1, 2, 1)).toBe(false);
   expect(await bench.pass(20)).toEqual(["1: disconnected 2, connection reset", "1: connected 2"]);
 });

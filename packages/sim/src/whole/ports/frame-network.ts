@@ -1,11 +1,11 @@
 import { assert, type NodeId } from "@quorate/core";
 import { type Introduction, type Network, PeerBook } from "@quorate/runtime";
 import { decodeFrame, type Frame } from "@quorate/wire";
-import { NarrowWays } from "./narrow-way.ts";
+import { MtuBlackHoles } from "./mtu-black-holes.ts";
 import type { Link, NetworkHost } from "./network-host.ts";
+import { type Connection, type Port, Route } from "./route.ts";
 import { SlowNames } from "./slow-names.ts";
 import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline.ts";
-import { type Connection, type Port, Way } from "./way.ts";
 
 /**
  * Carries frames between processes, as badly as `Network` allows: frames are lost, duplicated, delayed and
@@ -17,14 +17,14 @@ export class FrameNetwork {
   readonly #timeline: Timeline;
   readonly #host: NetworkHost;
   readonly #ports = new Map<NodeId, Port>();
-  readonly #ways = new Map<number, Way>();
+  readonly #routes = new Map<number, Route>();
 
   constructor(timeline: Timeline, host: NetworkHost) {
     this.#timeline = timeline;
     this.#host = host;
     for (const from of host.ids) {
       for (const to of host.ids) {
-        if (from !== to) this.#ways.set(keyOf(from, to), new Way(from, to));
+        if (from !== to) this.#routes.set(keyOf(from, to), new Route(from, to));
       }
     }
   }
@@ -41,8 +41,8 @@ export class FrameNetwork {
         book.setIncarnation(incarnation);
         const { deadConnectionUs, lookupUs } = this.#host;
         const names = new SlowNames(this.#timeline, life, lookupUs);
-        const narrowWays = new NarrowWays(this.#timeline, life, deadConnectionUs / usPerMs);
-        port = { life, receiver, incarnation, book, names, narrowWays };
+        const blackHoles = new MtuBlackHoles(this.#timeline, life, deadConnectionUs / usPerMs);
+        port = { life, receiver, incarnation, book, names, blackHoles };
         this.#ports.set(life.node, port);
         for (const id of this.#host.ids) {
           this.#connectLater(life.node, id);
@@ -51,7 +51,7 @@ export class FrameNetwork {
       },
       send: (to, chunks) => isOpen() && life.isAlive && this.#send(life.node, to, chunks),
       answers: (to, timeoutMs) => this.#answers(life, to, timeoutMs),
-      isNarrow: (peer) => port?.narrowWays.isNarrow(peer) ?? false,
+      isNarrow: (peer) => port?.blackHoles.isNarrow(peer) ?? false,
       setPeers: (peers) => {
         book.setPeers(peers);
         if (port !== undefined && isOpen()) this.#review(port);
@@ -75,67 +75,67 @@ export class FrameNetwork {
     const port = this.#ports.get(node);
     if (port === undefined) return;
     this.#ports.delete(node);
-    for (const way of this.#ways.values()) {
-      if (way.connection?.from === port) {
-        this.#forgetGuest(way, way.connection.to, delay);
-        way.connection = undefined;
+    for (const route of this.#routes.values()) {
+      if (route.connection?.from === port) {
+        this.#forgetGuest(route, route.connection.to, delay);
+        route.connection = undefined;
       }
-      if (way.connection?.to !== port) continue;
-      const { connection } = way;
+      if (route.connection?.to !== port) continue;
+      const { connection } = route;
       this.#timeline.add(delay, "link", () => {
-        if (way.connection !== connection) return;
-        this.#disconnect(way, "the peer is gone");
-        if (!this.#ports.has(node)) this.#reportGone(way);
+        if (route.connection !== connection) return;
+        this.#disconnect(route, "the peer is gone");
+        if (!this.#ports.has(node)) this.#reportGone(route);
       });
     }
   }
 
-  /** Loses all frames on these links, until each has been mended as often as it was cut. */
+  /** Loses all frames on these links, until each has been healed as often as it was cut. */
   cut(links: readonly Link[]): void {
     for (const { from, to } of links) {
-      this.#way(from, to).cuts += 1;
-      const notice = (way: Way): void => {
-        if (!this.#isWhole(way)) this.#disconnect(way, "the peer fell silent");
+      this.#route(from, to).cuts += 1;
+      const notice = (route: Route): void => {
+        if (!this.#isWhole(route)) this.#disconnect(route, "the peer fell silent");
       };
       // A connection needs both directions.
       this.#timeline.add(this.#host.deadConnectionUs, "link", () => {
-        notice(this.#way(from, to));
-        notice(this.#way(to, from));
+        notice(this.#route(from, to));
+        notice(this.#route(to, from));
       });
     }
   }
 
-  mend(links: readonly Link[]): void {
+  uncut(links: readonly Link[]): void {
     for (const { from, to } of links) {
-      const way = this.#way(from, to);
-      assert(way.cuts > 0, "what is mended was cut");
-      way.cuts -= 1;
+      const route = this.#route(from, to);
+      assert(route.cuts > 0, "what is healed was cut");
+      route.cuts -= 1;
       this.#connectLater(from, to);
       this.#connectLater(to, from);
     }
   }
 
-  /** Mends and unclogs all links, however often they were cut and clogged. */
+  /** Heals and unclogs all links, however often they were cut and clogged. */
   heal(): void {
-    for (const way of this.#ways.values()) {
-      way.cuts = 0;
-      way.clogs = 0;
-      this.#connectLater(way.from, way.to);
-      for (const arrive of way.clogged.splice(0)) arrive();
+    for (const route of this.#routes.values()) {
+      route.cuts = 0;
+      route.clogs = 0;
+      this.#connectLater(route.from, route.to);
+      for (const arrive of route.clogged.splice(0)) arrive();
     }
   }
 
   /** Holds back everything on a link, until it has been unclogged as often as it was clogged. */
   clog({ from, to }: Link): void {
-    this.#way(from, to).clogs += 1;
+    this.#route(from, to).clogs += 1;
   }
 
   unclog({ from, to }: Link): void {
-    const way = this.#way(from, to);
-    assert(way.clogs > 0, "what is unclogged was clogged");
-    way.clogs -= 1;
-    if (way.clogs > 0) return;
-    for (const arrive of way.clogged.splice(0)) arrive();
+    const route = this.#route(from, to);
+    assert(route.clogs > 0, "what is unclogged was clogged");
+    route.clogs -= 1;
+    if (route.clogs > 0) return;
+    for (const arrive of route.clogged.splice(0)) arrive();
   }
 
   /**
@@ -143,31 +143,31 @@ export class FrameNetwork {
    * process had ended.
    */
   reset({ from, to }: Link): void {
-    const way = this.#way(from, to);
-    this.#disconnect(way, "connection reset");
-    this.#reportGone(way);
+    const route = this.#route(from, to);
+    this.#disconnect(route, "connection reset");
+    this.#reportGone(route);
     this.#connectLater(from, to);
   }
 
   /** The links that are cut. */
   get cuts(): Link[] {
     const cuts: Link[] = [];
-    for (const way of this.#ways.values()) {
-      if (way.cuts > 0) cuts.push({ from: way.from, to: way.to });
+    for (const route of this.#routes.values()) {
+      if (route.cuts > 0) cuts.push({ from: route.from, to: route.to });
     }
     return cuts;
   }
 
   /** Whether frames from one node reach the other. */
   isConnected(from: NodeId, to: NodeId): boolean {
-    const way = this.#way(from, to);
-    return way.connection !== undefined && way.cuts === 0 && way.clogs === 0;
+    const route = this.#route(from, to);
+    return route.connection !== undefined && route.cuts === 0 && route.clogs === 0;
   }
 
   /** A machine answers even if its process is paused, but not if it is down. */
   #answers(life: Life, to: NodeId, timeoutMs: number): Promise<boolean> {
-    const way = this.#way(life.node, to);
-    const isThere = this.#ports.has(to) && this.#isWhole(way) && way.clogs === 0;
+    const route = this.#route(life.node, to);
+    const isThere = this.#ports.has(to) && this.#isWhole(route) && route.clogs === 0;
     const delay = isThere ? this.#host.connectUs : timeoutMs * usPerMs;
     return new Promise((resolve) => {
       this.#timeline.add(delay, "link", () => {
@@ -177,82 +177,82 @@ export class FrameNetwork {
   }
 
   #send(from: NodeId, to: NodeId, chunks: readonly Uint8Array[]): boolean {
-    const way = this.#ways.get(keyOf(from, to));
-    const connection = way?.connection;
-    if (way === undefined || connection === undefined) return false;
+    const route = this.#routes.get(keyOf(from, to));
+    const connection = route?.connection;
+    if (route === undefined || connection === undefined) return false;
     const frame = decodeFrame(chunks);
-    const number = ++way.sentCount;
-    this.#host.sent(way, frame, number);
+    const number = ++route.sentCount;
+    this.#host.sent(route, frame, number);
     if (connection.isStuck) {
-      this.#host.happened("frame-stuck", way);
+      this.#host.happened("frame-stuck", route);
       return true;
     }
-    const fate = this.#host.fate(way, number);
+    const fate = this.#host.fate(route, number);
     if (fate?.kind === "lost") {
-      this.#host.happened("frame-lost", way);
+      this.#host.happened("frame-lost", route);
       return true;
     }
-    const delay = this.#host.delay(way, number);
-    const arrive = (copy: Frame) => () => this.#arrive(way, connection.to, copy, number);
+    const delay = this.#host.delay(route, number);
+    const arrive = (copy: Frame) => () => this.#arrive(route, connection.to, copy, number);
     if (fate?.kind === "late") {
-      this.#host.happened("frame-late", way);
+      this.#host.happened("frame-late", route);
       this.#timeline.add(delay + fate.late, "frame", arrive(frame));
       return true;
     }
     this.#timeline.add(delay, "frame", arrive(frame));
     if (fate?.kind !== "twice") return true;
-    this.#host.happened("frame-duplicated", way);
+    this.#host.happened("frame-duplicated", route);
     const copy = { type: frame.type, payload: frame.payload.slice() };
     this.#timeline.add(delay + fate.late, "frame", arrive(copy));
     return true;
   }
 
-  #arrive(way: Way, port: Port, frame: Frame, number: number): void {
-    if (way.cuts > 0) {
-      this.#host.happened("frame-cut-off", way);
+  #arrive(route: Route, port: Port, frame: Frame, number: number): void {
+    if (route.cuts > 0) {
+      this.#host.happened("frame-cut-off", route);
       return;
     }
-    if (way.clogs > 0) {
-      this.#host.happened("frame-clogged", way);
-      way.clogged.push(() => this.#arrive(way, port, frame, number));
+    if (route.clogs > 0) {
+      this.#host.happened("frame-clogged", route);
+      route.clogged.push(() => this.#arrive(route, port, frame, number));
       return;
     }
-    if (this.#ports.get(way.to) !== port) return;
-    if (number < way.arrivedMax) this.#host.happened("frame-reordered", way);
-    way.arrivedMax = Math.max(way.arrivedMax, number);
+    if (this.#ports.get(route.to) !== port) return;
+    if (number < route.arrivedMax) this.#host.happened("frame-reordered", route);
+    route.arrivedMax = Math.max(route.arrivedMax, number);
     this.#timeline.reach(port.life, "frame", () => {
-      port.receiver.onFrame(way.from, frame);
-      this.#host.arrived?.(way, number);
+      port.receiver.onFrame(route.from, frame);
+      this.#host.arrived?.(route, number);
     });
   }
 
   #connectLater(from: NodeId, to: NodeId): void {
-    const way = this.#ways.get(keyOf(from, to));
-    if (way === undefined) return;
+    const route = this.#routes.get(keyOf(from, to));
+    if (route === undefined) return;
     this.#timeline.add(this.#host.connectUs, "link", () => {
-      const gaveUp = (): void => this.#host.happened("lookup-given-up", way);
-      this.#ports.get(from)?.names.dial(to, () => this.#connect(way), gaveUp);
+      const gaveUp = (): void => this.#host.happened("lookup-given-up", route);
+      this.#ports.get(from)?.names.dial(to, () => this.#connect(route), gaveUp);
     });
   }
 
-  #connect(way: Way): void {
-    const from = this.#ports.get(way.from);
-    const to = this.#ports.get(way.to);
-    if (from === undefined || to === undefined || !this.#isWhole(way)) return;
-    if (way.connection?.to === to) return;
+  #connect(route: Route): void {
+    const from = this.#ports.get(route.from);
+    const to = this.#ports.get(route.to);
+    if (from === undefined || to === undefined || !this.#isWhole(route)) return;
+    if (route.connection?.to === to) return;
     // A connection that remains from an earlier process of the peer.
-    this.#disconnect(way, "the peer has started again");
-    if (!from.book.knows(way.to)) return;
+    this.#disconnect(route, "the peer has started again");
+    if (!from.book.knows(route.to)) return;
     const introduction = introductionOf(from);
     const refusal = to.book.refusal(introduction);
     if (refusal?.code === "removed") {
-      this.#timeline.reach(from.life, "link", () => from.receiver.onRemoved(way.to));
+      this.#timeline.reach(from.life, "link", () => from.receiver.onRemoved(route.to));
       return;
     }
     const isUnwanted = from.book.reach(introductionOf(to)) !== undefined;
     if (isUnwanted || refusal !== undefined) {
       const areApart = from.book.isForeign(introductionOf(to)) || to.book.isForeign(introduction);
-      const refused = refusal === undefined ? this.#way(way.to, way.from) : way;
+      const refused = refusal === undefined ? this.#route(route.to, route.from) : route;
       this.#host.happened(areApart ? "groups-kept-apart" : "connection-refused", refused);
       this.#tellRefused(from, to);
       this.#tellRefused(to, from);
@@ -260,19 +260,19 @@ export class FrameNetwork {
     }
     const { isNews, evicted } = to.book.admit(introduction);
     const connection: Connection = { from, to, isStuck: false };
-    way.connection = connection;
-    this.#host.happened("connected", way);
-    if (this.#host.isNarrow(way)) {
-      const isOpen = (): boolean => way.connection === connection;
-      connection.isStuck = !from.narrowWays.begin(to.life, isOpen, (reason) => {
-        this.#disconnect(way, reason);
-        this.#connectLater(way.from, way.to);
+    route.connection = connection;
+    this.#host.happened("connected", route);
+    if (this.#host.isNarrow(route)) {
+      const isOpen = (): boolean => route.connection === connection;
+      connection.isStuck = !from.blackHoles.begin(to.life, isOpen, (reason) => {
+        this.#disconnect(route, reason);
+        this.#connectLater(route.from, route.to);
       });
     }
-    this.#timeline.reach(from.life, "link", () => from.receiver.onConnected(way.to));
+    this.#timeline.reach(from.life, "link", () => from.receiver.onConnected(route.to));
     if (isNews) this.#timeline.reach(to.life, "link", () => to.receiver.onPeerSeen(introduction));
-    if (to.book.guests.includes(way.from)) this.#connectLater(way.to, way.from);
-    if (evicted !== undefined) this.#part(evicted, way.to, "another node took its place");
+    if (to.book.guests.includes(route.from)) this.#connectLater(route.to, route.from);
+    if (evicted !== undefined) this.#part(evicted, route.to, "another node took its place");
   }
 
   /** Tells `one` about `other`, with which it is not connected, if they do not belong to one group. */
@@ -288,8 +288,8 @@ export class FrameNetwork {
     for (const id of this.#host.ids) {
       if (id === node || port.book.isRecorded(id)) continue;
       this.#timeline.add(0, "link", () => {
-        const way = this.#way(node, id);
-        if (way.connection?.from === port) this.#disconnect(way, "it introduces itself again");
+        const route = this.#route(node, id);
+        if (route.connection?.from === port) this.#disconnect(route, "it introduces itself again");
       });
     }
     this.#review(port);
@@ -304,12 +304,12 @@ export class FrameNetwork {
       if (id === node) continue;
       this.#connectLater(node, id);
       this.#connectLater(id, node);
-      const { connection } = this.#way(id, node);
+      const { connection } = this.#route(id, node);
       if (!book.knows(id)) leaving.push(id);
       else if (connection?.to === port && book.refusal(introductionOf(connection.from))) {
         this.#timeline.add(0, "link", () => {
-          const way = this.#way(id, node);
-          if (way.connection === connection) this.#disconnect(way, "it is not who it was");
+          const route = this.#route(id, node);
+          if (route.connection === connection) this.#disconnect(route, "it is not who it was");
         });
       }
     }
@@ -324,50 +324,52 @@ export class FrameNetwork {
 
   /** Ends the connections between `a` and `b`. Returns whether there were any. */
   #part(a: NodeId, b: NodeId, reason: string): boolean {
-    const ways = [this.#way(a, b), this.#way(b, a)].filter((way) => way.connection !== undefined);
-    for (const way of ways) this.#disconnect(way, reason);
-    return ways.length > 0;
+    const routes = [this.#route(a, b), this.#route(b, a)].filter(
+      (route) => route.connection !== undefined,
+    );
+    for (const route of routes) this.#disconnect(route, reason);
+    return routes.length > 0;
   }
 
-  #disconnect(way: Way, reason: string): void {
-    const { connection } = way;
+  #disconnect(route: Route, reason: string): void {
+    const { connection } = route;
     if (connection === undefined) return;
-    way.connection = undefined;
-    this.#host.happened("disconnected", way);
+    route.connection = undefined;
+    this.#host.happened("disconnected", route);
     const { life, receiver, book } = connection.from;
-    book.lose(way.to);
-    this.#timeline.reach(life, "link", () => receiver.onDisconnected(way.to, reason));
-    this.#forgetGuest(way, connection.to, 0);
+    book.lose(route.to);
+    this.#timeline.reach(life, "link", () => receiver.onDisconnected(route.to, reason));
+    this.#forgetGuest(route, connection.to, 0);
   }
 
-  #reportGone(way: Way): void {
-    const port = this.#ports.get(way.from);
+  #reportGone(route: Route): void {
+    const port = this.#ports.get(route.from);
     if (port === undefined) return;
-    this.#host.happened("peer-gone", way);
-    this.#timeline.reach(port.life, "link", () => port.receiver.onPeerGone?.(way.to));
+    this.#host.happened("peer-gone", route);
+    this.#timeline.reach(port.life, "link", () => port.receiver.onPeerGone?.(route.to));
   }
 
   /** The connection from a guest ended. The connection to it ends, too, once that is noticed. */
-  #forgetGuest(way: Way, to: Port, delay: Microseconds): void {
-    if (!to.book.guests.includes(way.from)) {
-      to.book.forget(way.from);
+  #forgetGuest(route: Route, to: Port, delay: Microseconds): void {
+    if (!to.book.guests.includes(route.from)) {
+      to.book.forget(route.from);
       return;
     }
     this.#timeline.add(delay, "link", () => {
-      if (way.connection !== undefined || !to.book.forget(way.from)) return;
-      if (this.#ports.get(way.to) !== to) return;
-      this.#disconnect(this.#way(way.to, way.from), "the peer closed its connection");
+      if (route.connection !== undefined || !to.book.forget(route.from)) return;
+      if (this.#ports.get(route.to) !== to) return;
+      this.#disconnect(this.#route(route.to, route.from), "the peer closed its connection");
     });
   }
 
   #isWhole({ from, to }: Link): boolean {
-    return this.#way(from, to).cuts === 0 && this.#way(to, from).cuts === 0;
+    return this.#route(from, to).cuts === 0 && this.#route(to, from).cuts === 0;
   }
 
-  #way(from: NodeId, to: NodeId): Way {
-    const way = this.#ways.get(keyOf(from, to));
-    assert(way !== undefined, `there is a way from node ${from} to node ${to}`);
-    return way;
+  #route(from: NodeId, to: NodeId): Route {
+    const route = this.#routes.get(keyOf(from, to));
+    assert(route !== undefined, `there is a way from node ${from} to node ${to}`);
+    return route;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { Agenda } from "../../engine/agenda.ts";
+import { EventQueue } from "../../engine/event-queue.ts";
 import type { Trace } from "../../engine/trace.ts";
 import { settle } from "./settle.ts";
 
@@ -29,7 +29,7 @@ export interface Life {
   isPaused: boolean;
 }
 
-interface Happening {
+interface TimelineEvent {
   readonly kind: EventKind;
   readonly life: Life | undefined;
   readonly act: () => void;
@@ -52,9 +52,9 @@ const ranks = { choice: -2, step: -1, other: 0 } as const;
  * before the next.
  */
 export class Timeline {
-  readonly #agenda = new Agenda<Happening | Choice>();
+  readonly #eventQueue = new EventQueue<TimelineEvent | Choice>();
   readonly #trace: Trace;
-  #held: Happening[] = [];
+  #held: TimelineEvent[] = [];
   #eventCount = 0;
 
   constructor(trace: Trace) {
@@ -63,7 +63,7 @@ export class Timeline {
 
   /** Simulated time since the start. */
   get now(): Microseconds {
-    return this.#agenda.now;
+    return this.#eventQueue.now;
   }
 
   /** How many events have happened. */
@@ -73,7 +73,7 @@ export class Timeline {
 
   /** Makes `act` happen `delay` from now, unless `life` is over by then. */
   add(delay: Microseconds, kind: EventKind, act: () => void, life?: Life): void {
-    this.#agenda.add(delay, { kind, life, act }, kind === "step" ? ranks.step : ranks.other);
+    this.#eventQueue.add(delay, { kind, life, act }, kind === "step" ? ranks.step : ranks.other);
   }
 
   /**
@@ -81,7 +81,7 @@ export class Timeline {
    * steps. It must not change anything itself: a replay of these steps runs without it.
    */
   choose(delay: Microseconds, choose: () => void): void {
-    this.#agenda.add(delay, { kind: "choice", choose }, ranks.choice);
+    this.#eventQueue.add(delay, { kind: "choice", choose }, ranks.choice);
   }
 
   /** Calls `act` on a process now, or when the process is resumed. */
@@ -99,9 +99,9 @@ export class Timeline {
     life.isPaused = false;
     const held = this.#held;
     this.#held = [];
-    for (const happening of held) {
-      if (happening.life === life) this.#agenda.add(0, happening);
-      else this.#held.push(happening);
+    for (const event of held) {
+      if (event.life === life) this.#eventQueue.add(0, event);
+      else this.#held.push(event);
     }
   }
 
@@ -111,12 +111,12 @@ export class Timeline {
    * process after that.
    */
   async advance(): Promise<Life | undefined> {
-    let happening = this.#agenda.take();
-    for (; happening.kind === "choice"; happening = this.#agenda.take()) happening.choose();
-    const { life, kind, act } = happening;
+    let event = this.#eventQueue.take();
+    for (; event.kind === "choice"; event = this.#eventQueue.take()) event.choose();
+    const { life, kind, act } = event;
     if (life?.isAlive === false) return undefined;
     if (life?.isPaused === true) {
-      this.#held.push(happening);
+      this.#held.push(event);
       return undefined;
     }
     this.#eventCount += 1;

@@ -3,19 +3,19 @@ import type { KvAnswer, KvQuery } from "@quorate/store";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
 import { electionMsOf, type WholePlan } from "../plan/plan.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import type { Calm } from "../world/service.ts";
+import type { HealedGroup } from "../world/service.ts";
 import type { WholeWorld } from "../world/world.ts";
+import { textOf } from "./checkers/call.ts";
+import type { CheckedStore } from "./clients/checked-store.ts";
 import { outcomeOf } from "./clients/client.ts";
-import type { JudgedStore } from "./clients/judged-store.ts";
-import { textOf } from "./judges/call.ts";
-import type { Ledger } from "./model/ledger.ts";
+import type { ReferenceStore } from "./model/reference-store.ts";
 
 /** A store whose group has recovered. */
 interface Recovered {
   readonly world: WholeWorld<KvQuery, KvAnswer>;
-  readonly ledger: Ledger;
-  readonly stores: ReadonlyMap<NodeId, JudgedStore>;
-  readonly errands: ReadonlySet<number>;
+  readonly reference: ReferenceStore;
+  readonly stores: ReadonlyMap<NodeId, CheckedStore>;
+  readonly workloads: ReadonlySet<number>;
 }
 
 /**
@@ -24,16 +24,16 @@ interface Recovered {
  */
 export async function demandStoreLiveness(
   store: Recovered,
-  { members, boundMs }: Calm,
+  { members, boundMs }: HealedGroup,
 ): Promise<void> {
-  const { world, ledger, stores, errands } = store;
+  const { world, reference, stores, workloads } = store;
   const demand = async (stall: WholeStall, isDone: () => boolean): Promise<void> => {
     if (await passTime(world, boundMs, isDone)) return;
-    const left = textOf({ errands: [...errands], leases: ledger.state.leases });
+    const left = textOf({ workloads: [...workloads], leases: reference.state.leases });
     throw new WholeLivenessFailure(stall, `${Math.ceil(boundMs)} ms without faults leave ${left}`);
   };
   if (
-    ledger.state.format === 1 &&
+    reference.state.format === 1 &&
     membersOf(world.group.newest).every((id) => members.includes(id))
   ) {
     for (const id of members) {
@@ -41,11 +41,11 @@ export async function demandStoreLiveness(
       world.host(id).crash("kill", 0);
       world.host(id).start();
     }
-    await demand("format-not-switched", () => ledger.state.format > 1);
+    await demand("format-not-switched", () => reference.state.format > 1);
   }
-  await demand("errand-not-finished", () => errands.size === 0);
-  await demand("lease-not-ended", () => ledger.state.leases.length === 0);
-  if (ledger.state.format > 1 && isPunctual(world.plan)) await timeLease(store);
+  await demand("errand-not-finished", () => workloads.size === 0);
+  await demand("lease-not-ended", () => reference.state.leases.length === 0);
+  if (reference.state.format > 1 && isPunctual(world.plan)) await timeLease(store);
 }
 
 /** Whether a healed world does everything in a short time that is known. */
@@ -58,7 +58,7 @@ function isPunctual(plan: WholePlan): boolean {
 const lateMsMax = 300;
 
 /** A lease ends on time, although the leader changes shortly before. */
-async function timeLease({ world, ledger, stores }: Recovered): Promise<void> {
+async function timeLease({ world, reference, stores }: Recovered): Promise<void> {
   const id = "1".repeat(16);
   const electionMs = electionMsOf(world.plan);
   const ttlMs = 2 * lateMsMax + 2 * electionMs;
@@ -86,7 +86,7 @@ async function timeLease({ world, ledger, stores }: Recovered): Promise<void> {
   const changeCount = countOf("leader-changed");
   const isLed = world.leaders.some((node) => stores.has(node));
   if (
-    await passTime(world, lateMsMax, () => ledger.state.leases.every((lease) => lease.id !== id))
+    await passTime(world, lateMsMax, () => reference.state.leases.every((lease) => lease.id !== id))
   ) {
     if (changeCount > changesBefore) world.coverage.count("lease-on-time-after-election");
   } else if (isLed && changeCount === countOf("leader-changed") && doubtsBefore === doubtCount()) {

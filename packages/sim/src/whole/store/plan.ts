@@ -2,9 +2,9 @@ import { Draw } from "../../engine/draw.ts";
 import {
   calmWholePlan,
   electionMsOf,
-  drawMischief,
+  drawFaultRates,
   drawWholePlan,
-  type Mischief,
+  type FaultRates,
   type WholePlan,
 } from "../plan/plan.ts";
 
@@ -32,15 +32,15 @@ export function drawStorePlan(seed: number): WholePlan {
   };
 }
 
-/** Draws what goes wrong. Errands do most of the work, so only one client makes calls of format 1. */
-export function drawStoreMischief(plan: WholePlan): Mischief {
-  const mischief = drawMischief(plan);
-  const faultGapMs = Math.max(mischief.faultGapMs, isEased(plan.seed) ? mischief.faultMs : 0);
+/** Draws what goes wrong. Workloads do most of the work, so only one client makes calls of format 1. */
+export function drawStoreFaultRates(plan: WholePlan): FaultRates {
+  const faultRates = drawFaultRates(plan);
+  const faultGapMs = Math.max(faultRates.faultGapMs, isEased(plan.seed) ? faultRates.faultMs : 0);
   return {
-    ...mischief,
+    ...faultRates,
     faultGapMs,
     clients: 1,
-    callGapMs: Math.max(mischief.callGapMs, 5 * plan.tickMs),
+    callGapMs: Math.max(faultRates.callGapMs, 5 * plan.tickMs),
   };
 }
 

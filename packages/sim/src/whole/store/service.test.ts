@@ -12,8 +12,8 @@ import { runWhole } from "../run.ts";
 import { replay, type Setup, shrinkDecisions } from "../shrink.ts";
 import { simulateWhole } from "../simulate-whole.ts";
 import { storeApp } from "./app.ts";
-import { errandLabelOf } from "./clients/errands.ts";
-import { drawStoreMischief, drawStorePlan } from "./plan.ts";
+import { workloadLabelOf } from "./clients/workloads.ts";
+import { drawStoreFaultRates, drawStorePlan } from "./plan.ts";
 import { StoreService } from "./service.ts";
 
 const setup: Setup<KvQuery, KvAnswer> = {
@@ -48,7 +48,7 @@ test("the decisions of a run of the store, written down and played, give the sam
   const run = await runWhole({
     ...setup,
     plan: drawn,
-    trouble: { kind: "draw", mischief: drawStoreMischief(drawn) },
+    trouble: { kind: "draw", faultRates: drawStoreFaultRates(drawn) },
   });
   expect(run.coverage.get("store-write")).toBeGreaterThan(0);
   const text = printWholeScenario({
@@ -63,10 +63,12 @@ test("the decisions of a run of the store, written down and played, give the sam
   });
 });
 
-test("a failure of the store shrinks to the errand that shows it", async () => {
+test("a failure of the store shrinks to the workload that shows it", async () => {
   vi.spyOn(StoreMember.prototype, "renew").mockResolvedValue(1_000_000);
   const small = await shrinkDecisions(plan, decisions, "I20", setup, 30);
-  expect(small?.decisions.map((each) => errandLabelOf(plan.seed, each))).toEqual(["hold a lease"]);
+  expect(small?.decisions.map((each) => workloadLabelOf(plan.seed, each))).toEqual([
+    "hold a lease",
+  ]);
 });
 
 test.each([new TypeError("oops"), new RaftError("invalid_options", "oops")])(

@@ -1,54 +1,54 @@
 import { type Entry, type NodeId, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
 import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
-import type { Happening } from "../decisions/decision.ts";
+import { digestOf } from "../checkers/one-log.ts";
+import { checkOrder } from "../checkers/verdict.ts";
+import type { WorldEvent } from "../decisions/decision.ts";
 import type { Program } from "../hosts/process.ts";
-import { digestOf } from "../judges/one-log.ts";
-import { judgeOrder } from "../judges/verdict.ts";
 import { isHeld } from "../plan/store-plan.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";
-import type { Calm, Service } from "../world/service.ts";
+import type { HealedGroup, Service } from "../world/service.ts";
 import type { WholeWorld } from "../world/world.ts";
+import { textOf } from "./checkers/call.ts";
+import { FastestClock } from "./checkers/fastest-clock.ts";
+import { FormatChecker } from "./checkers/format.ts";
+import { LeaseChecker } from "./checkers/leases.ts";
+import { checkPlainCall } from "./checkers/plain.ts";
+import { checkStatus } from "./checkers/status.ts";
+import { WriteChecker } from "./checkers/writes.ts";
+import { CheckedStore } from "./clients/checked-store.ts";
 import { Client, outcomeOf } from "./clients/client.ts";
-import { errandOf } from "./clients/errands.ts";
-import { JudgedStore } from "./clients/judged-store.ts";
-import { Line } from "./clients/line.ts";
-import type { Scene } from "./clients/scene.ts";
-import { textOf } from "./judges/call.ts";
-import { FastestClock } from "./judges/fastest-clock.ts";
-import { FormatJudge } from "./judges/format.ts";
-import { LeaseJudge } from "./judges/leases.ts";
-import { judgePlainCall } from "./judges/plain.ts";
-import { judgeStatus } from "./judges/status.ts";
-import { WriteJudge } from "./judges/writes.ts";
+import { Connection } from "./clients/connection.ts";
+import type { ClientContext } from "./clients/context.ts";
+import { workloadOf } from "./clients/workloads.ts";
 import { demandStoreLiveness } from "./liveness.ts";
-import { Ledger } from "./model/ledger.ts";
+import { ReferenceStore } from "./model/reference-store.ts";
 
-/** Runs a `StoreMember` in each process of a world, and connects it to the clients and the judges. */
-export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
+/** Runs a `StoreMember` in each process of a world, and connects it to the clients and the checkers. */
+export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   readonly world: WholeWorld<KvQuery, KvAnswer>;
-  readonly ledger: Ledger;
-  readonly writes: WriteJudge;
-  readonly leases: LeaseJudge;
+  readonly reference: ReferenceStore;
+  readonly writes: WriteChecker;
+  readonly leases: LeaseChecker;
   /** The processes that clients can reach. */
-  readonly stores: Map<NodeId, JudgedStore> = new Map();
-  /** The numbers of the errands that have not ended. */
-  readonly errands: Set<number> = new Set();
-  readonly #format = new FormatJudge();
+  readonly stores: Map<NodeId, CheckedStore> = new Map();
+  /** The numbers of the workloads that have not ended. */
+  readonly workloads: Set<number> = new Set();
+  readonly #format = new FormatChecker();
   readonly #fastest: FastestClock;
-  #calm: Calm | undefined;
+  #calm: HealedGroup | undefined;
 
   constructor(world: WholeWorld<KvQuery, KvAnswer>) {
     const { timeline } = world;
     this.world = world;
     this.#fastest = new FastestClock(timeline);
-    this.ledger = new Ledger(() => ({
+    this.reference = new ReferenceStore(() => ({
       worldMs: timeline.now / usPerMs,
       fastestMs: this.#fastest.now(),
     }));
-    this.writes = new WriteJudge(this.ledger);
-    this.leases = new LeaseJudge(this.ledger);
+    this.writes = new WriteChecker(this.reference);
+    this.leases = new LeaseChecker(this.reference);
   }
 
   open(life: Life, clock: SkewedClock): Program<KvQuery, KvAnswer> {
@@ -66,21 +66,21 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
     const { stateMachine, companion } = member;
     if (this.world.host(node).damage === "apart") return { stateMachine, companion };
     if (!isOld) this.#format.agrees(node);
-    this.stores.get(node)?.line.cut();
-    this.stores.set(node, new JudgedStore(this, member, new Line(this, life, clock)));
+    this.stores.get(node)?.connection.cut();
+    this.stores.set(node, new CheckedStore(this, member, new Connection(this, life, clock)));
     return { stateMachine: this.#machineOf(node, member), companion: this.#companionOf(member) };
   }
 
-  performed(what: Happening): void {
+  performed(what: WorldEvent): void {
     if (what.kind === "clock-jump") this.#fastest.jump(what.byMs);
     if (what.kind !== "errand") return;
     const { node, number } = what;
     const store = this.stores.get(node);
     if (store === undefined) return;
-    const { run, draw } = errandOf(this.world.seed, number);
-    this.errands.add(number);
+    const { run, draw } = workloadOf(this.world.seed, number);
+    this.workloads.add(number);
     outcomeOf(run(new Client(this, draw, store, () => [...this.stores.values()]))).then(
-      () => this.errands.delete(number),
+      () => this.workloads.delete(number),
       (error: unknown) => this.world.broken(error),
     );
   }
@@ -89,23 +89,23 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
     let rate = 0;
     for (const host of this.world.hosts) rate = Math.max(rate, host.clockRatePerMille);
     this.#fastest.setRate(rate);
-    for (const [node, { line }] of this.stores) {
-      if (line.life.isAlive && this.#calm?.members.includes(node) !== false) continue;
-      line.cut();
+    for (const [node, { connection }] of this.stores) {
+      if (connection.life.isAlive && this.#calm?.members.includes(node) !== false) continue;
+      connection.cut();
       this.stores.delete(node);
     }
   }
 
-  settle(calm: Calm): Promise<void> {
+  settle(calm: HealedGroup): Promise<void> {
     this.#calm = calm;
     return demandStoreLiveness(this, calm);
   }
 
-  judge(): void {
+  check(): void {
     const { log, callers, group } = this.world;
     const plain = log.commands.filter(({ command }) => command[0] === 1);
-    judgeOrder(plain, callers.records);
-    for (const record of callers.records) judgePlainCall(this.ledger, record);
+    checkOrder(plain, callers.records);
+    for (const record of callers.records) checkPlainCall(this.reference, record);
     this.writes.finish();
     this.#format.finish(group);
   }
@@ -122,7 +122,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
         const check = (results: readonly Uint8Array[]): readonly Uint8Array[] => {
           const last = entries.at(-1);
           if (last !== undefined) {
-            judgeStatus(node, member.status(), this.ledger.stateAt(last.index));
+            checkStatus(node, member.status(), this.reference.stateAt(last.index));
           }
           return results;
         };
@@ -134,7 +134,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
 
   #take(entry: Entry): void {
     const { coverage, trace } = this.world;
-    const steps = this.ledger.take(entry);
+    const steps = this.reference.take(entry);
     if (steps.length > 1) coverage.count("store-entry-shared");
     for (const step of steps) {
       const { command, before, state, time } = step;
@@ -151,7 +151,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, Scene {
     }
   }
 
-  /** The companion of `member`, which tells the judge of formats whom it cannot reach. */
+  /** The companion of `member`, which tells the checker of formats whom it cannot reach. */
   #companionOf(member: StoreMember): Companion<KvQuery, KvAnswer> {
     const { companion, machine } = member;
     const start = (host: CompanionHost<KvQuery, KvAnswer>): void => {

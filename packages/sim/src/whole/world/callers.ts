@@ -1,11 +1,11 @@
 import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
 import type { AbortSignalLike, Answered, Applied, CallOptions, Replica } from "@quorate/runtime";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import { type App, callOf } from "../apps/app.ts";
 import type { AppCall, CallEnding, CallRecord } from "../apps/call.ts";
 import type { Host } from "../hosts/host.ts";
-import { AppDefect } from "../judges/one-log.ts";
-import { Deadline, refusalDefect } from "../judges/settlement.ts";
+import { AppDefect } from "../checkers/one-log.ts";
+import { Deadline, refusalDefect } from "../checkers/settlement.ts";
 import { type Life, type Timeline, usPerMs } from "../ports/timeline.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
@@ -32,7 +32,7 @@ export interface CallRequest {
 }
 
 /** The abort signal of a client that stops waiting. */
-export class Patience implements AbortSignalLike {
+export class CallerSignal implements AbortSignalLike {
   aborted = false;
   readonly #listeners = new Set<() => void>();
 
@@ -124,7 +124,7 @@ export class Callers<Query, Answer> {
   #optionsOf({ timeoutMs, abortMs }: CallRequest, life: Life): CallOptions {
     const options = timeoutMs === 0 ? {} : { timeoutMs };
     if (abortMs === 0) return options;
-    const signal = new Patience();
+    const signal = new CallerSignal();
     this.#world.timeline.add(abortMs * usPerMs, "call", () => signal.abort(), life);
     return { ...options, signal };
   }
@@ -172,7 +172,7 @@ export class Callers<Query, Answer> {
       );
       return;
     }
-    this.#judge(refusalDefect(record.call.kind, error));
+    this.#check(refusalDefect(record.call.kind, error));
     const { code, outcome } = error;
     const isSafe = outcome === "not-applied" || record.call.kind === "read";
     this.#settle(record, deadline, { kind: isSafe ? "failed" : "unknown", code });
@@ -182,11 +182,11 @@ export class Callers<Query, Answer> {
   #settle(record: CallRecord<Query, Answer>, deadline: Deadline, ending: CallEnding<Answer>): void {
     // In a paused process, only `close` still ends calls, and that may be after their deadlines.
     const { isPaused } = this.#world.host(record.node);
-    if (record.ending.kind === "pending" && !isPaused) this.#judge(deadline.defect);
+    if (record.ending.kind === "pending" && !isPaused) this.#check(deadline.defect);
     this.#end(record, ending);
   }
 
-  #judge(defect: Violation | undefined): void {
+  #check(defect: Violation | undefined): void {
     if (defect !== undefined) this.#world.broken(defect);
   }
 

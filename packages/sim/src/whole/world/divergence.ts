@@ -1,6 +1,6 @@
 import { type NodeId, quorum } from "@quorate/core";
-import type { GroupShadow } from "../judges/group-shadow.ts";
-import type { OneLog } from "../judges/one-log.ts";
+import type { GroupShadow } from "../checkers/group-shadow.ts";
+import type { OneLog } from "../checkers/one-log.ts";
 
 /**
  * Whether `node` may find that its state differs from the group's: either its state was altered, or so many

@@ -1,11 +1,11 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import type { ReplicaEvent } from "@quorate/runtime";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import type { CallRecord } from "../apps/call.ts";
 import type { Host } from "../hosts/host.ts";
-import type { GroupShadow } from "../judges/group-shadow.ts";
+import type { GroupShadow } from "../checkers/group-shadow.ts";
 import type { DiskCall } from "../ports/timed-disk.ts";
-import { AppDefect, type OneLog } from "../judges/one-log.ts";
+import { AppDefect, type OneLog } from "../checkers/one-log.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { Operators } from "./operators.ts";
 
@@ -51,7 +51,7 @@ export function countDiskCall(coverage: WholeCoverage, call: DiskCall, name: str
 /** The codes of snapshot refusals that go away with a new leader, or with time. */
 const passing: ReadonlySet<string> = new Set(["not_leader", "busy"]);
 
-/** What the events of a replica are judged against. */
+/** What the events of a replica are checked against. */
 export interface EventWorld<Query, Answer> {
   readonly coverage: WholeCoverage;
   readonly group: GroupShadow;
@@ -61,7 +61,7 @@ export interface EventWorld<Query, Answer> {
 }
 
 /** Throws if a replica reports something impossible. */
-export function judgeEvent<Query, Answer>(
+export function checkEvent<Query, Answer>(
   world: EventWorld<Query, Answer>,
   node: NodeId,
   event: ReplicaEvent,

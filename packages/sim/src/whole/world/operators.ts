@@ -1,11 +1,11 @@
 import { type NodeId, RaftError, type Term } from "@quorate/core";
 import type { CallOptions, MembersView, Replica } from "@quorate/runtime";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import type { Operation } from "../decisions/operation.ts";
-import type { FrameJury } from "../judges/frame-jury.ts";
-import type { GroupShadow } from "../judges/group-shadow.ts";
+import type { FrameChecker } from "../checkers/frame-checker.ts";
+import type { GroupShadow } from "../checkers/group-shadow.ts";
 import type { Host } from "../hosts/host.ts";
-import { refusalDefect } from "../judges/settlement.ts";
+import { refusalDefect } from "../checkers/settlement.ts";
 import type { Life, Timeline } from "../ports/timeline.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
@@ -26,7 +26,7 @@ export interface OperatorsWorld<Query, Answer> {
   readonly timeline: Timeline;
   readonly coverage: WholeCoverage;
   readonly group: GroupShadow;
-  readonly jury: FrameJury;
+  readonly frameChecker: FrameChecker;
   readonly plan: WholePlan;
   host(node: NodeId): Host<Query, Answer>;
   operationEnded(record: OperationRecord): void;
@@ -95,7 +95,7 @@ export class Operators<Query, Answer> {
       case "change": {
         const ifIndex = operation.ifNow === 1 ? replica.members.list().index : undefined;
         const wish = wishIn(operation.wish);
-        this.#judgeView(
+        this.#checkView(
           await replica.members.change(wish, { ...options, ifIndex }),
           operation.wish,
         );
@@ -105,7 +105,7 @@ export class Operators<Query, Answer> {
         const { to } = operation;
         const { term } = replica.status();
         const leader = await replica.transferLeadership(to === 0 ? undefined : to, options);
-        this.#judgeSuccessor(replica, leader, term);
+        this.#checkSuccessor(replica, leader, term);
         break;
       }
       case "snapshot": {
@@ -126,7 +126,7 @@ export class Operators<Query, Answer> {
   /**
    * A change that is reported as done must be among the log's configurations, and must be what was requested.
    */
-  #judgeView(view: MembersView, wish: string): void {
+  #checkView(view: MembersView, wish: string): void {
     const { index, confState } = view;
     this.#world.group.report(0, index, confState);
     const missing = missingIn(view, wishIn(wish));
@@ -135,10 +135,10 @@ export class Operators<Query, Answer> {
   }
 
   /** Leadership can only go to a node that has led since the request, which was made in `term`. */
-  #judgeSuccessor(replica: Replica<Query, Answer>, leader: NodeId, term: Term): void {
+  #checkSuccessor(replica: Replica<Query, Answer>, leader: NodeId, term: Term): void {
     // It may be any node, since another may have been quicker, and one that was elected at this moment.
     const isNew = leader === replica.id && replica.status().role === "leader";
-    if (isNew || this.#world.jury.reigns.hasLedSince(term, leader)) return;
+    if (isNew || this.#world.frameChecker.leaderTerms.hasLedSince(term, leader)) return;
     const what = `leadership is said to have gone to node ${leader}`;
     throw new Violation("contract", `${what}, which has not led since term ${term}`);
   }

@@ -1,19 +1,19 @@
 import type { NodeId } from "@quorate/core";
 import type { Operation } from "../decisions/operation.ts";
-import type { OneLog } from "../judges/one-log.ts";
+import type { OneLog } from "../checkers/one-log.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import { type ApartWorld, beginAlone } from "./apart.ts";
-import type { Happening } from "../decisions/decision.ts";
-import { type GroupShadow, isQuorum } from "../judges/group-shadow.ts";
+import type { WorldEvent } from "../decisions/decision.ts";
+import { type GroupShadow, isQuorum } from "../checkers/group-shadow.ts";
 import type { Host } from "../hosts/host.ts";
 import type { Rot } from "../ports/rot.ts";
 import { type Timeline, usPerMs } from "../ports/timeline.ts";
 import type { Callers } from "./callers.ts";
 import type { Operators } from "./operators.ts";
 
-/** What a happening can affect in its world. */
-export interface HappeningWorld<Query, Answer> extends ApartWorld<Query, Answer> {
+/** What an event can affect in its world. */
+export interface PerformWorld<Query, Answer> extends ApartWorld<Query, Answer> {
   readonly isHealed: boolean;
   readonly timeline: Timeline;
   readonly network: FrameNetwork;
@@ -28,10 +28,7 @@ export interface HappeningWorld<Query, Answer> extends ApartWorld<Query, Answer>
 }
 
 /** Makes something happen in a world now. Temporary effects are undone later. */
-export function perform<Query, Answer>(
-  world: HappeningWorld<Query, Answer>,
-  what: Happening,
-): void {
+export function perform<Query, Answer>(world: PerformWorld<Query, Answer>, what: WorldEvent): void {
   // Whoever is apart from the others is left alone.
   if ("node" in what && world.host(what.node).damage === "apart") return;
   switch (what.kind) {
@@ -47,7 +44,7 @@ export function perform<Query, Answer>(
       return;
     case "cut":
       world.network.cut(what.links);
-      world.later(what.forMs, () => world.network.mend(what.links));
+      world.later(what.forMs, () => world.network.uncut(what.links));
       return;
     case "clog":
       for (const each of what.links) world.network.clog(each);
@@ -66,15 +63,15 @@ export function perform<Query, Answer>(
   }
 }
 
-type HappeningToHost = Exclude<
-  Happening,
+type HostEvent = Exclude<
+  WorldEvent,
   Operation | { readonly kind: "call" | "errand" | "cut" | "clog" | "reset" | "stray" }
 >;
 
 function performOn<Query, Answer>(
-  world: HappeningWorld<Query, Answer>,
+  world: PerformWorld<Query, Answer>,
   host: Host<Query, Answer>,
-  what: HappeningToHost,
+  what: HostEvent,
 ): void {
   const now = world.timeline.now;
   switch (what.kind) {
@@ -144,7 +141,7 @@ function performOn<Query, Answer>(
 
 /** Damages some data on a disk. */
 async function rot<Query, Answer>(
-  { coverage, group, hosts }: HappeningWorld<Query, Answer>,
+  { coverage, group, hosts }: PerformWorld<Query, Answer>,
   host: Host<Query, Answer>,
   what: Rot,
 ): Promise<void> {
@@ -158,7 +155,7 @@ async function rot<Query, Answer>(
 
 /** Alters the state of a running host, if the service supports it. */
 function leaveStray<Query, Answer>(
-  world: HappeningWorld<Query, Answer>,
+  world: PerformWorld<Query, Answer>,
   { id, replica }: Host<Query, Answer>,
 ): void {
   if (replica !== undefined && world.log.leaveStray(id)) world.coverage.count("stray");
@@ -166,7 +163,7 @@ function leaveStray<Query, Answer>(
 
 /** Ends a running process by calling `end`, and starts another one later. */
 function takeDown<Query, Answer>(
-  world: HappeningWorld<Query, Answer>,
+  world: PerformWorld<Query, Answer>,
   host: Host<Query, Answer>,
   downMs: number,
   end: () => void,
@@ -178,7 +175,7 @@ function takeDown<Query, Answer>(
 
 /** Suspends the whole machine of a host, including its monotonic clock. */
 function suspend<Query, Answer>(
-  world: HappeningWorld<Query, Answer>,
+  world: PerformWorld<Query, Answer>,
   host: Host<Query, Answer>,
   forMs: number,
 ): void {
@@ -192,9 +189,9 @@ function suspend<Query, Answer>(
 
 /** Leaves little room on the disk of a host for a while. */
 function fill<Query, Answer>(
-  world: HappeningWorld<Query, Answer>,
+  world: PerformWorld<Query, Answer>,
   host: Host<Query, Answer>,
-  { forMs, roomBytes, stepBytes }: Extract<Happening, { readonly kind: "full-disk" }>,
+  { forMs, roomBytes, stepBytes }: Extract<WorldEvent, { readonly kind: "full-disk" }>,
 ): void {
   const until = world.timeline.now + forMs * usPerMs;
   host.diskFullUntil = until;

@@ -5,7 +5,7 @@ import type { AppCall } from "../apps/call.ts";
 import { checkDisks } from "../checks/point.ts";
 import { parseDecision } from "../decisions/decision.ts";
 import { kvApp, type KvQuery } from "../apps/kv-app.ts";
-import { judgeCalls } from "../judges/verdict.ts";
+import { checkCalls } from "../checkers/verdict.ts";
 import { demandWholeLiveness } from "../checks/liveness.ts";
 import { calmWholePlan, type WholePlan } from "../plan/plan.ts";
 import { WholeWorld } from "./world.ts";
@@ -226,7 +226,7 @@ test("a lease is over before another leads, with clocks as far off as they may b
   expect(world.coverage.counts.get("read-lease-at-leader")).toBeGreaterThan(5);
   expect(world.coverage.counts.get("leader-elected")).toBeGreaterThan(before ?? 0);
   await demandWholeLiveness(world);
-  await judgeCalls(kvApp, world.log.commands, world.callers.records);
+  await checkCalls(kvApp, world.log.commands, world.callers.records);
 });
 
 test("a leader whose disk hangs is followed by another while it hangs", async () => {

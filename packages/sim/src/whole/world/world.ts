@@ -1,22 +1,22 @@
 import { assert, confStateOf, type Entry, type Message, type NodeId, none } from "@quorate/core";
 import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
-import { Violation } from "../../jury/judge.ts";
+import { Violation } from "../../checking/checker.ts";
 import { messageKinds } from "../../engine/message-kind.ts";
 import { Trace } from "../../engine/trace.ts";
 import type { App } from "../apps/app.ts";
 import type { CallRecord } from "../apps/call.ts";
 import { Callers } from "./callers.ts";
-import { type Decision, formatDecision, type Happening } from "../decisions/decision.ts";
+import { type Decision, formatDecision, type WorldEvent } from "../decisions/decision.ts";
 import { Decisions } from "../decisions/decisions.ts";
 import { asPlanned } from "../hosts/planned-machine.ts";
 import type { Program } from "../hosts/process.ts";
-import { FrameJury } from "../judges/frame-jury.ts";
+import { FrameChecker } from "../checkers/frame-checker.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
 import type { FrameFate, Link, NetworkEvent } from "../ports/network-host.ts";
-import { countDiskCall, countEnding, countEvent, judgeEvent } from "./events.ts";
-import { GroupShadow } from "../judges/group-shadow.ts";
+import { countDiskCall, countEnding, countEvent, checkEvent } from "./events.ts";
+import { GroupShadow } from "../checkers/group-shadow.ts";
 import { Host } from "../hosts/host.ts";
-import { OneLog } from "../judges/one-log.ts";
+import { OneLog } from "../checkers/one-log.ts";
 import { describeCall, describeEvent, describeOperation } from "./lines.ts";
 import { mayDiffer } from "./divergence.ts";
 import { type OperationRecord, Operators } from "./operators.ts";
@@ -28,7 +28,7 @@ import { type DiskCall, diskCalls } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, Timeline, usPerMs } from "../ports/timeline.ts";
 import { WholeCoverage } from "../plan/coverage.ts";
 import { spareIdBase, type WholePlan } from "../plan/plan.ts";
-import { Lookout, type WholeObserver } from "./lookout.ts";
+import { ObserverFeed, type WholeObserver } from "./observer-feed.ts";
 import type { Frame } from "@quorate/wire";
 
 /** How to observe a world, and what it replays. */
@@ -44,7 +44,7 @@ export interface WholeWorldOptions<Query, Answer> {
 
 /**
  * A group of whole replicas in one thread: production code with simulated disks, network, clocks and
- * randomness. `advance` makes one event happen, and judges it. Faults come from `perform` and `drawFate`;
+ * randomness. `advance` makes one event happen, and checks it. Faults come from `perform` and `drawFate`;
  * without these the world is calm. The same plan and decisions give the same run.
  */
 export class WholeWorld<Query, Answer> {
@@ -62,13 +62,13 @@ export class WholeWorld<Query, Answer> {
   readonly log: OneLog<Query, Answer>;
   /** The log of a node that is apart from the others. */
   readonly otherLog: OneLog<Query, Answer>;
-  readonly jury: FrameJury = new FrameJury();
+  readonly frameChecker: FrameChecker = new FrameChecker();
   readonly group: GroupShadow;
   readonly callers: Callers<Query, Answer>;
   readonly operators: Operators<Query, Answer>;
   readonly service: Service<Query, Answer> | undefined;
   /** Only if there is an observer. */
-  readonly lookout: Lookout | undefined;
+  readonly observerFeed: ObserverFeed | undefined;
   readonly deadConnectionUs: Microseconds;
   readonly connectUs: Microseconds;
   readonly lookupUs: Microseconds;
@@ -117,7 +117,7 @@ export class WholeWorld<Query, Answer> {
     this.operators = new Operators(this);
     this.hosts = this.ids.map((id) => new Host(id, this));
     this.#hostOf = new Map(this.hosts.map((host) => [host.id, host]));
-    this.lookout = observer && new Lookout(this, observer);
+    this.observerFeed = observer && new ObserverFeed(this, observer);
     this.service = service?.(this);
     for (const id of this.founders) this.host(id).start();
     if (script !== undefined) this.#schedule(script);
@@ -158,16 +158,16 @@ export class WholeWorld<Query, Answer> {
     const life = await this.timeline.advance();
     if (life !== undefined) this.#look(life.node);
     this.service?.advanced();
-    this.lookout?.report(life?.node);
+    this.observerFeed?.report(life?.node);
     if (this.#broken !== undefined) throw this.#broken;
   }
 
   /** Makes something happen now. Only until the world is healed. */
-  perform(what: Happening): void {
+  perform(what: WorldEvent): void {
     if (this.#isHealed) return;
     this.decisions.record(this.timeline.now, what);
     this.trace.line(() => formatDecision({ kind: "at", at: this.timeline.now, what }));
-    this.lookout?.performs(what);
+    this.observerFeed?.performs(what);
     perform(this, what);
     this.service?.performed(what);
   }
@@ -230,7 +230,7 @@ export class WholeWorld<Query, Answer> {
     if (host.damage === "apart") this.#statuses.delete(id);
     else this.#statuses.set(id, status);
     this.trace.line(() => `${this.#clock()} n${id} starts at ${status.term}/${status.last.index}`);
-    this.lookout?.started(id);
+    this.observerFeed?.started(id);
     if (status.state === "full") this.coverage.count("start-on-full-disk");
     if (host.hasLostLog) return;
     if (before !== undefined) {
@@ -239,9 +239,9 @@ export class WholeWorld<Query, Answer> {
         this.coverage.count("unacknowledged-entries-kept");
       }
     }
-    this.#judge(() => {
+    this.#check(() => {
       this.group.report(id, status.confIndex, status.confState);
-      this.jury.started(status);
+      this.frameChecker.started(status);
     });
   }
 
@@ -250,7 +250,7 @@ export class WholeWorld<Query, Answer> {
   }
 
   ended(node: NodeId): void {
-    this.lookout?.ended(node);
+    this.observerFeed?.ended(node);
     this.callers.lose(node);
     this.operators.lose(node);
   }
@@ -262,7 +262,7 @@ export class WholeWorld<Query, Answer> {
   replicaEvent(node: NodeId, event: ReplicaEvent): void {
     this.#tell(node, () => describeEvent(node, event));
     countEvent(this.coverage, event);
-    this.#judge(() => judgeEvent(this, node, event));
+    this.#check(() => checkEvent(this, node, event));
   }
 
   diskCalled(node: NodeId, call: DiskCall, name: string): void {
@@ -292,11 +292,11 @@ export class WholeWorld<Query, Answer> {
   }
 
   sent({ from, to }: Link, frame: Frame, number: number): void {
-    this.lookout?.sent({ from, to }, frame, number);
+    this.observerFeed?.sent({ from, to }, frame, number);
     this.trace.mix(from * 16 + to);
     this.trace.mix(frame.payload.length);
     try {
-      for (const message of this.jury.sent(frame)) this.#mix(message);
+      for (const message of this.frameChecker.sent(frame)) this.#mix(message);
     } catch (error) {
       this.broken(error);
     }
@@ -304,7 +304,7 @@ export class WholeWorld<Query, Answer> {
   }
 
   arrived(where: Link, number: number): void {
-    this.lookout?.arrived(where, number);
+    this.observerFeed?.arrived(where, number);
   }
 
   happened(what: NetworkEvent, { from, to }: Link): void {
@@ -340,14 +340,14 @@ export class WholeWorld<Query, Answer> {
     const before = this.#statuses.get(node);
     const status = replica.status();
     this.#statuses.set(node, status);
-    this.#judge(() => {
+    this.#check(() => {
       this.group.report(node, status.confIndex, status.confState);
       this.group.reportCommit(node, status.commitIndex);
-      if (before !== undefined) this.jury.stepped(before, status);
+      if (before !== undefined) this.frameChecker.stepped(before, status);
     });
   }
 
-  #judge(work: () => void): void {
+  #check(work: () => void): void {
     try {
       work();
     } catch (error) {
@@ -371,7 +371,7 @@ export class WholeWorld<Query, Answer> {
   /** A line for the trace and for the observer. */
   #tell(node: NodeId, text: () => string): void {
     this.trace.line(() => `${this.#clock()} ${text()}`);
-    this.lookout?.note(node, text());
+    this.observerFeed?.note(node, text());
   }
 
   #mix({ kind, from, to, term }: Message): void {

@@ -1,19 +1,19 @@
 import { type Store, storeOn, type Tenure } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import type { StorePlatform } from "@quorate/store";
-import { judgeLeftovers, LockJudge } from "../judges/locks.ts";
+import { checkLeftovers, LockChecker } from "../checkers/locks.ts";
 import type { Key } from "../model/state.ts";
 import { type Client, outcomeOf } from "./client.ts";
 import { HolderStore } from "./holder-store.ts";
 import { platformOf } from "./platform.ts";
 
 /** What several processes want. */
-interface Prize {
+interface ContendedLock {
   readonly name: string;
   readonly isLead: boolean;
   readonly holders: number;
   readonly ttlMs: number;
-  readonly judge: LockJudge;
+  readonly checker: LockChecker;
 }
 
 /** Longer than a store rests between two attempts to delete a key, in milliseconds. */
@@ -21,31 +21,31 @@ const quietMs = 600;
 
 /** Three stores contend for a lock, a semaphore or the lead. Each shares the clock and fate of a process. */
 export async function contend(client: Client): Promise<void> {
-  const { draw, scene, electionMs } = client;
+  const { draw, context, electionMs } = client;
   const isLead = draw.chance(350);
   const holders = isLead ? 1 : draw.pick([1, 1, 2]);
   const ttlMs = Math.max(100, draw.pick([1, 2, 6]) * electionMs);
-  const name = String(scene.world.timeline.now);
-  const prize = { name, isLead, holders, ttlMs, judge: new LockJudge(holders) };
+  const name = String(context.world.timeline.now);
+  const contended = { name, isLead, holders, ttlMs, checker: new LockChecker(holders) };
   const contenders = Array.from({ length: 3 }, () => {
     client.move();
-    return new Contender(client, prize).run();
+    return new Contender(client, contended).run();
   });
   await Promise.all(contenders);
 }
 
 class Contender {
   readonly #client: Client;
-  readonly #prize: Prize;
+  readonly #contended: ContendedLock;
   readonly #raw: HolderStore;
   readonly #store: Store;
   readonly #ending: ReturnType<StorePlatform["newAbortController"]>;
 
-  constructor(client: Client, prize: Prize) {
-    const platform = platformOf(client.store.line.clock.beside, client.draw);
+  constructor(client: Client, contended: ContendedLock) {
+    const platform = platformOf(client.store.connection.clock.beside, client.draw);
     this.#client = client;
-    this.#prize = prize;
-    this.#raw = new HolderStore(client.scene, client.store);
+    this.#contended = contended;
+    this.#raw = new HolderStore(client.context, client.store);
     this.#store = storeOn(platform, this.#raw);
     this.#ending = platform.newAbortController();
   }
@@ -56,16 +56,16 @@ class Contender {
     const progress = { isOver: false };
     outcomeOf(this.#live()).then(
       () => (progress.isOver = true),
-      (error: unknown) => client.scene.world.broken(error),
+      (error: unknown) => client.context.world.broken(error),
     );
-    while (!progress.isOver && this.#raw.line.life.isAlive && !this.#raw.line.isCut) {
+    while (!progress.isOver && this.#raw.connection.life.isAlive && !this.#raw.connection.isCut) {
       await client.rest(client.electionMs);
       if (client.isLate) this.#ending.abort(new RaftError("aborted", "the faults have ended"));
     }
   }
 
   async #live(): Promise<void> {
-    const { name, ttlMs } = this.#prize;
+    const { name, ttlMs } = this.#contended;
     await this.#sleep(1);
     try {
       // This keeps the shared lease alive, with whatever is left on it.
@@ -80,7 +80,7 @@ class Contender {
 
   async #call(): Promise<void> {
     const { draw } = this.#client;
-    const { name, isLead, holders, ttlMs } = this.#prize;
+    const { name, isLead, holders, ttlMs } = this.#contended;
     const { signal } = this.#ending;
     const work = (tenure: Tenure): Promise<void> => this.#work(tenure);
     for (let count = draw.between(1, 4); count > 0 && !signal.aborted; count--) {
@@ -105,15 +105,15 @@ class Contender {
 
   async #work({ signal, fence, key }: Tenure): Promise<void> {
     const client = this.#client;
-    const { judge, ttlMs, isLead } = this.#prize;
+    const { checker, ttlMs, isLead } = this.#contended;
     try {
-      judge.admitted({
+      checker.admitted({
         fence,
-        believes: () => this.#raw.line.life.isAlive && !signal.aborted,
+        believes: () => this.#raw.connection.life.isAlive && !signal.aborted,
         isExcused: () => this.#raw.isRobbedOf(key, ttlMs),
       });
     } catch (error) {
-      client.scene.world.broken(error);
+      client.context.world.broken(error);
     }
     client.count(isLead ? "lock-led" : "lock-held");
     await this.#sleep(client.draw.between(1, client.draw.pick([1, 3]) * client.electionMs));
@@ -128,13 +128,13 @@ class Contender {
       await this.#sleep(stepMs);
       restedMs = raw.writesBegun === ended ? restedMs + stepMs : 0;
       const renewed = raw.asked.slice(askedCount).map(({ id }) => id);
-      if (restedMs > quietMs) judgeLeftovers(this.#leftovers(), renewed);
+      if (restedMs > quietMs) checkLeftovers(this.#leftovers(), renewed);
     }
   }
 
   #leftovers(): Key[] {
     const raw = this.#raw;
-    return this.#client.scene.ledger.state.keys.filter(
+    return this.#client.context.reference.state.keys.filter(
       ({ key, lease }) =>
         /^_quorate\/(locks|leaders)\//.test(key) &&
         raw.asked.some(({ id }) => id === lease) &&
@@ -143,6 +143,6 @@ class Contender {
   }
 
   #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#raw.line.clock.beside.setTimer(ms, resolve));
+    return new Promise((resolve) => void this.#raw.connection.clock.beside.setTimer(ms, resolve));
   }
 }

@@ -1,25 +1,25 @@
 import type { CallOptions } from "@quorate/runtime";
 import type { LeaseId, Operation, RawStore, RawWriteOptions, RawWritten } from "@quorate/store";
-import type { Ledger, Step } from "../model/ledger.ts";
-import { JudgedStore } from "./judged-store.ts";
-import type { Scene } from "./scene.ts";
+import type { ReferenceStore, Step } from "../model/reference-store.ts";
+import { CheckedStore } from "./checked-store.ts";
+import type { ClientContext } from "./context.ts";
 
 /** How much slower than the fastest clock that of a holder may be, as the guide has it. */
 const rateMin = 0.9 / 1.1;
 
 /** Remembers what one user of locks has asked for, to tell its own doing from that of others. */
-export class HolderStore extends JudgedStore {
+export class HolderStore extends CheckedStore {
   /** Each grant and renewal, with the clocks at its call. */
   readonly asked: { id: LeaseId; nowMs: number; wallMs: number; fastestMs: number }[] = [];
   writesBegun = 0;
   writesEnded = 0;
-  readonly #ledger: Ledger;
+  readonly #reference: ReferenceStore;
   /** The keys that it has deleted, and the leases that it has revoked. */
   readonly #givenUp = new Set<string>();
 
-  constructor(scene: Scene, { member, line }: JudgedStore) {
-    super(scene, member, line);
-    this.#ledger = scene.ledger;
+  constructor(context: ClientContext, { member, connection }: CheckedStore) {
+    super(context, member, connection);
+    this.#reference = context.reference;
   }
 
   override write(operation: Operation, options?: RawWriteOptions): ReturnType<RawStore["write"]> {
@@ -50,7 +50,7 @@ export class HolderStore extends JudgedStore {
     const { command } = step;
     if (command.kind === "revoke") return !this.#givenUp.has(command.id);
     if (command.kind !== "expire") return !this.#givenUp.has(key);
-    const { clock } = this.line;
+    const { clock } = this.connection;
     const isSkewed = this.asked.some(({ id, nowMs, wallMs, fastestMs }) => {
       const ownMs = Math.max(clock.now() - nowMs, clock.wall() - wallMs);
       const isOver = step.time.fastestMs - fastestMs >= ttlMs - 0.01;
@@ -65,18 +65,18 @@ export class HolderStore extends JudgedStore {
   }
 
   #isReplaced(id: LeaseId): boolean {
-    const { steps } = this.#ledger;
+    const { steps } = this.#reference;
     return steps.filter(({ command }) => command.kind === "grant" && command.id === id).length > 1;
   }
 
   #removalOf(key: string): Step | undefined {
     const has = ({ keys }: Step["state"]): boolean => keys.some((one) => one.key === key);
-    return this.#ledger.steps.find(({ before, state }) => has(before) && !has(state));
+    return this.#reference.steps.find(({ before, state }) => has(before) && !has(state));
   }
 
   #note(id: LeaseId): void {
-    const { clock } = this.line;
-    const { fastestMs } = this.#ledger.now();
+    const { clock } = this.connection;
+    const { fastestMs } = this.#reference.now();
     this.asked.push({ id, nowMs: clock.now(), wallMs: clock.wall(), fastestMs });
   }
 }

@@ -2,24 +2,24 @@ import { type JobOptions, type JobRun, storeOn } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { byteStringOf, type JobPlatform } from "@quorate/store";
-import { JobJudge } from "../judges/jobs.ts";
+import { JobChecker } from "../checkers/jobs.ts";
 import type { Key } from "../model/state.ts";
+import { CheckedStore } from "./checked-store.ts";
 import type { Client } from "./client.ts";
-import { JudgedStore } from "./judged-store.ts";
 import { platformOf } from "./platform.ts";
 
 interface SharedJob {
   readonly name: string;
   readonly periodMs: number;
   readonly options: JobOptions;
-  readonly judge: JobJudge;
+  readonly checker: JobChecker;
 }
 
 const yearMs = 365 * 86_400_000;
 
 /** Three stores schedule one job, and are replaced now and then. An expression is a period in ms. */
 export async function schedule(client: Client): Promise<void> {
-  const { draw, scene, electionMs } = client;
+  const { draw, context, electionMs } = client;
   const retries = draw.below(3);
   const options: JobOptions = {
     retries,
@@ -29,8 +29,8 @@ export async function schedule(client: Client): Promise<void> {
     lateMsMax: Math.max(1000, 4 * electionMs),
     ttlMs: Math.max(100, draw.pick([3, 8]) * electionMs),
   };
-  const name = String(scene.world.timeline.now);
-  const job = { name, periodMs: electionMs, options, judge: new JobJudge(retries) };
+  const name = String(context.world.timeline.now);
+  const job = { name, periodMs: electionMs, options, checker: new JobChecker(retries) };
   const places = ["a", "b", "c"].map(async (place) => {
     for (let count = 1; count <= 8 && !client.isLate; count++) {
       await client.rest(electionMs);
@@ -45,27 +45,30 @@ export async function schedule(client: Client): Promise<void> {
 /** Shares the fate and the clock of some node's process, but sets the time of day now and then. */
 async function takePart(client: Client, job: SharedJob, process: string): Promise<void> {
   client.move();
-  const { draw, scene, electionMs } = client;
-  const { line, member } = client.store;
+  const { draw, context, electionMs } = client;
+  const { connection, member } = client.store;
   const drawOffset = (): number =>
     draw.pick([0, 0, 0, 2 * job.periodMs, 4 * job.periodMs, yearMs]) * draw.pick([1, -1]);
   let aheadMs = drawOffset();
-  const platform = platformOf(line.clock.beside, draw);
+  const platform = platformOf(connection.clock.beside, draw);
   // The time of day of a simulated process begins anew at each start.
-  const setMs = 2 * yearMs + scene.ledger.now().worldMs - line.clock.wall();
-  const clock: Clock = { ...platform.clock, wall: () => line.clock.wall() + setMs + aheadMs };
+  const setMs = 2 * yearMs + context.reference.now().worldMs - connection.clock.wall();
+  const clock: Clock = { ...platform.clock, wall: () => connection.clock.wall() + setMs + aheadMs };
   const jobs: JobPlatform = {
     process,
     slotsOf: (period) => (time) => time - (time % Number(period)) + Number(period),
     print(error) {
-      if (!(error instanceof RaftError) || error.code === "malformed") scene.world.broken(error);
+      if (!(error instanceof RaftError) || error.code === "malformed") context.world.broken(error);
     },
   };
-  const store = storeOn({ ...platform, clock, jobs }, new JudgedStore(scene, member, line));
+  const store = storeOn(
+    { ...platform, clock, jobs },
+    new CheckedStore(context, member, connection),
+  );
   const cron = String(job.periodMs * draw.pick([1, 1, 1, 1, 1, 2]));
   const work = (run: JobRun): Promise<void> => perform(client, job, { ...run, process, clock });
   const scheduled = store.schedule(cron, job.name, work, job.options);
-  const isUp = (): boolean => line.life.isAlive && !line.isCut;
+  const isUp = (): boolean => connection.life.isAlive && !connection.isCut;
   for (let count = draw.between(10, 30); count > 0 && isUp(); count--) {
     await client.rest(electionMs);
     if (draw.chance(100)) aheadMs = drawOffset();
@@ -73,27 +76,27 @@ async function takePart(client: Client, job: SharedJob, process: string): Promis
   const progress = { isOver: false };
   (draw.chance(500) ? scheduled.stop() : store.close()).then(
     () => (progress.isOver = true),
-    (error: unknown) => scene.world.broken(error),
+    (error: unknown) => context.world.broken(error),
   );
   while (!progress.isOver && isUp()) await client.rest(electionMs);
 }
 
 async function perform(
   client: Client,
-  { name, judge, periodMs }: SharedJob,
+  { name, checker, periodMs }: SharedJob,
   { slot, attempt, process, clock }: JobRun & { process: string; clock: Clock },
 ): Promise<void> {
-  const { draw, scene } = client;
+  const { draw, context } = client;
   const stateKey = `_quorate/jobs/${name}/`;
   const removalCount = (matches: (key: Key) => boolean): number =>
-    scene.ledger.steps.filter(
+    context.reference.steps.filter(
       ({ before, state }) => before.keys.filter(matches).length > state.keys.filter(matches).length,
     ).length;
   const isOwn = ({ key, value, lease }: Key): boolean =>
     lease !== "" && key.startsWith(stateKey) && byteStringOf(value).includes(`"${process}"`);
   let hasFailed = false;
   const mayBeRepeated = (): boolean => hasFailed || removalCount(isOwn) > 0;
-  judge.started(
+  checker.started(
     { slot, attempt, mayBeRepeated },
     removalCount(({ key }) => key === stateKey),
   );

@@ -8,16 +8,16 @@ import { type Client, outcomeOf } from "./client.ts";
  */
 export async function watch(client: Client): Promise<void> {
   const { draw, requests } = client;
-  const { ledger } = client.scene;
+  const { reference } = client.context;
   const only = draw.pick([undefined, undefined, "put", "delete"] as const);
   const request = { ...requests.keyRange(), only, previous: draw.chance(500) };
-  const future = ledger.state.revision + draw.between(2, 6);
+  const future = reference.state.revision + draw.between(2, 6);
   let from = draw.pick([undefined, requests.revision(), requests.revision(), future]);
   for (let isFirst = true; isFirst || !client.isLate; isFirst = false) {
     const begun = await outcomeOf(client.store.watch({ ...request, from }, client.options()));
     if (!(begun instanceof RaftError)) {
       if (!isFirst) client.count("watch-resumed");
-      if (begun.revision > ledger.state.revision) client.count("watch-from-future");
+      if (begun.revision > reference.state.revision) client.count("watch-from-future");
     }
     const end = begun instanceof RaftError ? begun : await follow(client, begun);
     if (end instanceof CompactedError) {
@@ -31,7 +31,7 @@ export async function watch(client: Client): Promise<void> {
 
 /** Reads a watch for a while, and looks at its progress meanwhile. Returns how far it has come. */
 async function follow(client: Client, watched: RawWatch): Promise<Revision | CompactedError> {
-  const { draw, electionMs, scene } = client;
+  const { draw, electionMs, context } = client;
   const slowMs = draw.pick([0, 0, 1, 5]) * electionMs;
   let { revision } = watched;
   let end: RaftError | undefined;
@@ -44,14 +44,16 @@ async function follow(client: Client, watched: RawWatch): Promise<Revision | Com
   };
   read().catch((error: unknown) => {
     if (error instanceof RaftError) end = error;
-    else scene.world.broken(error);
+    else context.world.broken(error);
   });
   const leavePerMille = draw.pick([0, 300]);
   do {
     await client.rest(2 * electionMs);
     if (end !== undefined) break;
     ({ revision } = watched);
-  } while (client.isLate ? revision < scene.ledger.state.revision : !draw.chance(leavePerMille));
+  } while (
+    client.isLate ? revision < context.reference.state.revision : !draw.chance(leavePerMille)
+  );
   watched.close();
   return end instanceof CompactedError ? end : revision;
 }

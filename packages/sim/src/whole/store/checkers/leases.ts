@@ -1,0 +1,100 @@
+import type { LeaseId, LeaseState } from "@quorate/store";
+import { Violation } from "../../../checking/checker.ts";
+import type { ReferenceStore, Step } from "../model/reference-store.ts";
+import type { Lease, State } from "../model/state.ts";
+import { type Called, textOf } from "./call.ts";
+
+/** What a holder was promised. */
+interface LeaseGuarantee {
+  /** One of these must last: its id may have been granted anew during the call. */
+  readonly leases: readonly Lease[];
+  readonly untilMs: number;
+  readonly toldMs: number;
+}
+
+/** Clocks count whole microseconds. */
+const roundingMs = 0.01;
+
+/**
+ * I20: no lease expires, or is said to be over, before its time to live has passed since the call of its
+ * grant or of a renewal that was acknowledged. All times are those of the fastest clock.
+ */
+export class LeaseChecker {
+  readonly #reference: ReferenceStore;
+  readonly #assurances: LeaseGuarantee[] = [];
+  readonly #expiredMs = new Map<Lease, number>();
+
+  constructor(reference: ReferenceStore) {
+    this.#reference = reference;
+  }
+
+  /** The reference store has a new step. */
+  stepped({ command, before, state, time }: Step): void {
+    if (command.kind !== "expire") return;
+    for (const lease of before.leases) {
+      if (!state.leases.includes(lease)) this.#expiredMs.set(lease, time.fastestMs);
+    }
+    for (const guarantee of this.#assurances) this.#check(guarantee);
+  }
+
+  /** A grant or a renewal is acknowledged; with a `ttlMs` of 0, the lease is said to be over. */
+  assured(called: Called, id: LeaseId, ttlMs: number): void {
+    if (ttlMs === 0) {
+      this.#over(called, id);
+      return;
+    }
+    const states = this.#reference.statesSince(called.place);
+    const all = new Set(states.flatMap((state) => leaseIn(state, id) ?? []));
+    const leases = [...all].filter((lease) => lease.ttlMs === ttlMs);
+    if (leases.length === 0) {
+      throw new Violation(
+        "I20",
+        `lease ${id} is renewed for ${ttlMs} ms, and there is no such lease`,
+      );
+    }
+    const guarantee = {
+      leases,
+      untilMs: called.fastestMs + ttlMs,
+      toldMs: this.#reference.now().fastestMs,
+    };
+    this.#assurances.push(guarantee);
+    this.#check(guarantee);
+  }
+
+  /** Somebody has looked at a lease. */
+  seen(called: Called, id: LeaseId, withKeys: boolean, told: LeaseState | undefined): void {
+    if (told === undefined) {
+      this.#over(called, id);
+      return;
+    }
+    const isTrue = this.#reference.statesSince(called.place).some((state) => {
+      const keys = state.keys.flatMap(({ key, lease }) => (withKeys && lease === id ? [key] : []));
+      return leaseIn(state, id)?.ttlMs === told.ttlMs && textOf(keys) === textOf(told.keys);
+    });
+    if (isTrue && told.leftMs >= 0) return;
+    throw new Violation("I18", `lease ${id} was never ${textOf(told)} during the call`);
+  }
+
+  #over(called: Called, id: LeaseId): void {
+    const nowMs = this.#reference.now().fastestMs;
+    const lasting = this.#assurances.flatMap(({ leases, untilMs, toldMs }) => {
+      const holds = toldMs < called.fastestMs && nowMs < untilMs - roundingMs;
+      return holds && leases.length === 1 ? leases : [];
+    });
+    const states = this.#reference.statesSince(called.place);
+    if (lasting.some((lease) => states.every((state) => leaseIn(state, id) === lease))) {
+      throw new Violation("I20", `lease ${id} is said to be over before its time`);
+    }
+  }
+
+  #check({ leases, untilMs }: LeaseGuarantee): void {
+    const endMs = Math.max(...leases.map((lease) => this.#expiredMs.get(lease) ?? Infinity));
+    if (endMs >= untilMs - roundingMs) return;
+    const early = (untilMs - endMs).toFixed(3);
+    throw new Violation("I20", `the lease ${textOf(leases[0])} expires ${early} ms early`);
+  }
+}
+
+function leaseIn({ leases }: State, id: LeaseId): Lease | undefined {
+  return leases.find((lease) => lease.id === id);
+}

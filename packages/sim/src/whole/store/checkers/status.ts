@@ -1,0 +1,22 @@
+import type { NodeId } from "@quorate/core";
+import type { StoreStatus } from "@quorate/store";
+import { Violation } from "../../../checking/checker.ts";
+import { historyOf } from "../model/command.ts";
+import type { State } from "../model/state.ts";
+import { textOf } from "./call.ts";
+
+/** I18: a member that has applied the same entries as the model has the same figures. */
+export function checkStatus(node: NodeId, status: StoreStatus, state: State): void {
+  const told = textOf({ ...status, format: status.format.used, watchCount: undefined });
+  const expected = textOf({
+    format: state.format,
+    revision: state.revision,
+    compactedRevision: state.compactedRevision,
+    keyCount: state.keys.length,
+    leaseCount: state.leases.length,
+    history: { ...state.limits, ...historyOf(state) },
+  });
+  if (told !== expected) {
+    throw new Violation("I18", `node ${node} has ${told}, and not ${expected}`);
+  }
+}

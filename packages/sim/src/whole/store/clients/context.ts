@@ -1,0 +1,24 @@
+import type { NodeId } from "@quorate/core";
+import type { Trace } from "../../../engine/trace.ts";
+import type { WholeCoverage } from "../../plan/coverage.ts";
+import type { WholePlan } from "../../plan/plan.ts";
+import type { Timeline } from "../../ports/timeline.ts";
+import type { LeaseChecker } from "../checkers/leases.ts";
+import type { WriteChecker } from "../checkers/writes.ts";
+import type { ReferenceStore } from "../model/reference-store.ts";
+
+/** What the clients of a store share: their world, and the checkers that hear what they are told. */
+export interface ClientContext {
+  readonly world: {
+    readonly plan: WholePlan;
+    readonly timeline: Timeline;
+    readonly trace: Trace;
+    readonly coverage: WholeCoverage;
+    readonly leaders: readonly NodeId[];
+    readonly isHealed: boolean;
+    broken(error: unknown): void;
+  };
+  readonly reference: ReferenceStore;
+  readonly writes: WriteChecker;
+  readonly leases: LeaseChecker;
+}
