@@ -68,8 +68,8 @@ const heapShare = 0.8;
  * ```
  */
 export async function openStore(options: OpenStoreOptions): Promise<MemberStore> {
-  const flaw = flawOf(options);
-  if (flaw !== undefined) throw new RaftError("invalid_options", flaw);
+  const problem = problemOf(options);
+  if (problem !== undefined) throw new RaftError("invalid_options", problem);
   const { id = 1, cluster, dataDir, history, formatMax, callTimeoutMs, isMemoryFull } = options;
   const member = new StoreMember({ clock: new NodeClock(), history, formatMax, callTimeoutMs });
   const objectBytesMax = heapBytesMax() * heapShare;
@@ -103,7 +103,7 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
   }
 }
 
-function flawOf(options: OpenStoreOptions): string | undefined {
+function problemOf(options: OpenStoreOptions): string | undefined {
   if (typeof options !== "object" || options === null) {
     return `options must be an object, such as { dataDir: "data" }: got ${shown(options)}`;
   }

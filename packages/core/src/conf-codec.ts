@@ -142,8 +142,8 @@ export function decodeConfState(data: Uint8Array): ConfState {
     learnersNext: learnersNext ?? [],
     autoLeave,
   };
-  const flaw = confStateFlaw(confState);
-  return flaw === undefined ? confState : malformed(`a configuration is impossible: ${flaw}`);
+  const problem = confStateFlaw(confState);
+  return problem === undefined ? confState : malformed(`a configuration is impossible: ${problem}`);
 }
 
 /** The largest tag: field numbers end at 2^29 - 1. */

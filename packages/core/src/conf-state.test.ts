@@ -113,6 +113,6 @@ test.each<[string, Partial<ConfState>, string]>([
     { voters: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
     "where nobody votes",
   ],
-])("confStateFlaw: there is %s", (_, difference, flaw) => {
-  expect(confStateFlaw({ ...joint, ...difference })).toContain(flaw);
+])("confStateFlaw: there is %s", (_, difference, problem) => {
+  expect(confStateFlaw({ ...joint, ...difference })).toContain(problem);
 });

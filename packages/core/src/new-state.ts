@@ -144,8 +144,8 @@ function validateSnapshot(
   entries: readonly EntryId[],
   term: number,
 ): void {
-  const flaw = snapshotFlaw(snapshot);
-  if (flaw !== undefined) throw invalid(`the stored snapshot is impossible: ${flaw}`);
+  const problem = snapshotFlaw(snapshot);
+  if (problem !== undefined) throw invalid(`the stored snapshot is impossible: ${problem}`);
   if (snapshot.index > 0 && snapshot.confState.voters.length === 0) {
     throw invalid("the stored snapshot has no voters");
   }

@@ -135,8 +135,8 @@ function validateInstall({ term, snapshot, data }: InstallSnapshot): void {
   checkTerm(term);
   if (data !== undefined) checkBytes("the data of a snapshot", data);
   if (typeof snapshot !== "object" || snapshot === null) throw invalid("a snapshot is an object");
-  const flaw = snapshotFlaw(snapshot);
-  if (flaw !== undefined) throw invalid(`the snapshot is impossible: ${flaw}`);
+  const problem = snapshotFlaw(snapshot);
+  if (problem !== undefined) throw invalid(`the snapshot is impossible: ${problem}`);
   if (snapshot.index === none) throw invalid("a snapshot of nothing is not sent");
   if (snapshot.term > term) throw invalid("the snapshot is newer than the message");
   if (snapshot.confState.voters.length === 0) throw invalid("the snapshot has no voters");

@@ -195,7 +195,7 @@ describe("puts and deletes", () => {
     ]);
   });
 
-  test("their flaws are named in etcd's words and order", async () => {
+  test("their problems are named in etcd's words and order", async () => {
     const outcomes = [
       kv.deleteRange(keys("", "z")),
       kv.put({ ...pair("", "v"), ignoreValue: true }),

@@ -203,18 +203,18 @@ test("healthz fails with the replica, and readyz without a leader too", async ()
 });
 
 test("readyz answers what a read with the same consistency finds out", async () => {
-  http.replica.flaw = new RaftError("deadline_exceeded", "");
+  http.replica.readError = new RaftError("deadline_exceeded", "");
   expect(await errorOf(await http.send("GET", "/readyz"))).toEqual({
     status: 503,
     code: "unavailable",
     message: "a read was not answered within 1000 ms",
     outcome: "not-applied",
   });
-  http.replica.flaw = new RaftError("invalid_argument", "leases are off");
+  http.replica.readError = new RaftError("invalid_argument", "leases are off");
   expect(await errorOf(await http.send("GET", "/readyz?consistency=lease"))).toMatchObject({
     message: "leases are off",
   });
-  http.replica.flaw = undefined;
+  http.replica.readError = undefined;
   for (const state of [{ leader: 0 }, { state: "full" }] as const) {
     http.replica.state = state;
     expect((await http.send("GET", "/readyz?consistency=local")).status).toBe(200);

@@ -53,7 +53,7 @@ export class MemoryReplica implements KvReplica {
   /** What every call fails with, if anything. */
   failure: Error | undefined;
   /** Why it finds that it cannot serve, if it finds that. */
-  flaw: Error | undefined;
+  readError: Error | undefined;
   /** What the next proposals fail with after they were applied: their answers are lost. */
   readonly lost: Error[] = [];
   /** The options of the last call. */
@@ -127,7 +127,7 @@ export class MemoryReplica implements KvReplica {
   async read(query: KvQuery, options: ReadOptions = {}): Promise<Answered<KvAnswer>> {
     if (query.key.length === 0 && options.atLeast === undefined) {
       // The server asks about itself: this does not count, and what becomes of calls does not matter.
-      if (this.flaw !== undefined) throw this.flaw;
+      if (this.readError !== undefined) throw this.readError;
       return { index: this.#index, answer: undefined };
     }
     await this.#enter(options);

@@ -77,7 +77,7 @@ export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machi
 export type { GuardedStore } from "./member/calls.ts";
 export { StoreMember } from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
-export { AccessError, type AccessFlaw } from "./model/access-error.ts";
+export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {
   type AccessChange,
   type AccessRules,

@@ -1,4 +1,4 @@
-import { nameFlaw } from "./utf8.ts";
+import { nameProblem } from "./utf8.ts";
 
 /** The longest address of a node, in bytes of UTF-8. */
 export const addressBytesMax = 255;
@@ -8,5 +8,5 @@ export const addressBytesMax = 255;
  * 1 to `addressBytesMax` bytes of UTF-8, without half a surrogate pair. What it means is up to the network.
  */
 export function addressFlaw(address: unknown): string | undefined {
-  return nameFlaw(address, addressBytesMax);
+  return nameProblem(address, addressBytesMax);
 }

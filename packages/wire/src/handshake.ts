@@ -1,9 +1,9 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import { addressBytesMax, addressFlaw } from "./address.ts";
-import { encodeOrigin, type Origin, originFlaw, readOrigin } from "./origin.ts";
+import { encodeOrigin, type Origin, originProblem, readOrigin } from "./origin.ts";
 import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
 import { encodeRecord, readText } from "./record.ts";
-import { encodeUtf8, nameFlaw } from "./utf8.ts";
+import { encodeUtf8, nameProblem } from "./utf8.ts";
 
 /**
  * The version of what follows a handshake: the types of frames and their payloads. It must be raised when
@@ -19,7 +19,7 @@ export const clusterIdBytesMax = 255;
  * valid: text of 1 to `clusterIdBytesMax` bytes of UTF-8, without half a surrogate pair.
  */
 export function clusterIdFlaw(clusterId: unknown): string | undefined {
-  return nameFlaw(clusterId, clusterIdBytesMax);
+  return nameProblem(clusterId, clusterIdBytesMax);
 }
 
 /** How long an incarnation is, in bytes. */
@@ -87,8 +87,8 @@ export interface Refusal {
  * long, an id is `none`, the incarnation is not `incarnationBytes` long, or address or origin are invalid.
  */
 export function encodeHello(hello: Hello): Uint8Array[] {
-  const flaw = flawOf(hello);
-  if (flaw !== undefined) throw new RaftError("invalid_argument", flaw);
+  const problem = problemOf(hello);
+  if (problem !== undefined) throw new RaftError("invalid_argument", problem);
   return encodeRecord([
     hello.protocolVersion,
     encodeUtf8(hello.clusterId, clusterIdBytesMax),
@@ -147,20 +147,20 @@ export function decodeHello(payload: Uint8Array): Hello {
     address,
     ...(origin && { origin }),
   };
-  const flaw = flawOf(hello);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = problemOf(hello);
+  if (problem !== undefined) throw malformed(problem);
   return hello;
 }
 
-function flawOf(hello: Hello): string | undefined {
+function problemOf(hello: Hello): string | undefined {
   if (hello.from === none || hello.to === none) return "a hello names both nodes";
   if (hello.incarnation.length !== incarnationBytes) {
     return `an incarnation has ${incarnationBytes} bytes, not ${hello.incarnation.length}`;
   }
-  const clusterFlaw = clusterIdFlaw(hello.clusterId);
-  if (clusterFlaw !== undefined) return `a cluster id ${clusterFlaw}`;
-  const flaw = hello.address === undefined ? undefined : addressFlaw(hello.address);
-  return flaw === undefined ? originFlaw(hello.origin) : `an address ${flaw}`;
+  const clusterProblem = clusterIdFlaw(hello.clusterId);
+  if (clusterProblem !== undefined) return `a cluster id ${clusterProblem}`;
+  const problem = hello.address === undefined ? undefined : addressFlaw(hello.address);
+  return problem === undefined ? originProblem(hello.origin) : `an address ${problem}`;
 }
 
 /**
@@ -169,8 +169,8 @@ function flawOf(hello: Hello): string | undefined {
  */
 export function encodeWelcome(welcome: Welcome): Uint8Array[] {
   const { protocolVersion: version, incarnation, origin, received } = welcome;
-  const flaw = speakerFlaw(welcome);
-  if (flaw !== undefined) throw new RaftError("invalid_argument", flaw);
+  const problem = speakerProblem(welcome);
+  if (problem !== undefined) throw new RaftError("invalid_argument", problem);
   return encodeRecord([version, incarnation, origin && encodeOrigin(origin), received]);
 }
 
@@ -206,20 +206,20 @@ export function decodeWelcome(payload: Uint8Array): Welcome {
     ...(origin && { origin }),
     ...(received !== undefined && { received }),
   };
-  const flaw = speakerFlaw(welcome);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = speakerProblem(welcome);
+  if (problem !== undefined) throw malformed(problem);
   return welcome;
 }
 
 /** What is wrong with what a node says about itself when it answers. */
-function speakerFlaw({
+function speakerProblem({
   incarnation,
   origin,
 }: Pick<Welcome, "incarnation" | "origin">): string | undefined {
   if (incarnation !== undefined && incarnation.length !== incarnationBytes) {
     return `an incarnation has ${incarnationBytes} bytes, not ${incarnation.length}`;
   }
-  return originFlaw(origin);
+  return originProblem(origin);
 }
 
 /** The payload of a `probe` frame, as chunks. */
@@ -247,8 +247,8 @@ export function decodeProbe(payload: Uint8Array): Probe {
  */
 export function encodeRefusal(refusal: Refusal): Uint8Array[] {
   const { code, message, incarnation, origin } = refusal;
-  const flaw = speakerFlaw(refusal);
-  if (flaw !== undefined) throw new RaftError("invalid_argument", flaw);
+  const problem = speakerProblem(refusal);
+  if (problem !== undefined) throw new RaftError("invalid_argument", problem);
   return encodeRecord([
     encodeUtf8(code, errorCodeBytesMax),
     encodeUtf8(message, errorMessageBytesMax),
@@ -284,7 +284,7 @@ export function decodeRefusal(payload: Uint8Array): Refusal {
     }
   }
   const refusal = { code, message, ...(incarnation && { incarnation }), ...(origin && { origin }) };
-  const flaw = speakerFlaw(refusal);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = speakerProblem(refusal);
+  if (problem !== undefined) throw malformed(problem);
   return refusal;
 }

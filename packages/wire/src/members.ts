@@ -2,7 +2,7 @@ import { isSafe, type NodeId, none, RaftError } from "@quorate/core";
 import { addressBytesMax, addressFlaw } from "./address.ts";
 import { ChunkWriter } from "./chunk-writer.ts";
 import { incarnationBytes } from "./handshake.ts";
-import { encodeOrigin, isAscending, type Origin, originFlaw, readOrigin } from "./origin.ts";
+import { encodeOrigin, isAscending, type Origin, originProblem, readOrigin } from "./origin.ts";
 import {
   malformed,
   prefixedBytes,
@@ -60,8 +60,8 @@ const memberFieldMax = 4;
 
 /** The bytes of `table`; none if it is empty. Throws `invalid_argument` if it breaks its type's rules. */
 export function encodeMembers(table: MemberTable): Uint8Array {
-  const flaw = tableFlaw(table);
-  if (flaw !== undefined) throw new RaftError("invalid_argument", flaw);
+  const problem = tableProblem(table);
+  if (problem !== undefined) throw new RaftError("invalid_argument", problem);
   const members = table.members.map(encodeMember);
   const leaving = table.leaving.map(encodeMember);
   let size = 0;
@@ -108,8 +108,8 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
     }
   }
   const table = { members, removed, leaving, ...(origin && { origin }) };
-  const flaw = tableFlaw(table);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = tableProblem(table);
+  if (problem !== undefined) throw malformed(problem);
   return table;
 }
 
@@ -166,7 +166,7 @@ function readMember(reader: ProtoReader): Member {
   return { id, address, incarnation, priority };
 }
 
-function tableFlaw({ members, removed, leaving, origin }: MemberTable): string | undefined {
+function tableProblem({ members, removed, leaving, origin }: MemberTable): string | undefined {
   const ids = members.map(({ id }) => id);
   const leavingIds = leaving.map(({ id }) => id);
   if (![ids, removed, leavingIds].every(isAscending)) {
@@ -176,15 +176,15 @@ function tableFlaw({ members, removed, leaving, origin }: MemberTable): string |
   const present = new Set(ids);
   if (removed.some((id) => present.has(id))) return "a member was removed";
   for (const member of [...members, ...leaving]) {
-    const flaw = memberFlaw(member);
-    if (flaw !== undefined) return flaw;
+    const problem = memberProblem(member);
+    if (problem !== undefined) return problem;
   }
-  return originFlaw(origin);
+  return originProblem(origin);
 }
 
-function memberFlaw({ id, address, incarnation, priority }: Member): string | undefined {
-  const flaw = address === "" ? undefined : addressFlaw(address);
-  if (flaw !== undefined) return `the address of node ${id} ${flaw}`;
+function memberProblem({ id, address, incarnation, priority }: Member): string | undefined {
+  const problem = address === "" ? undefined : addressFlaw(address);
+  if (problem !== undefined) return `the address of node ${id} ${problem}`;
   if (incarnation !== undefined && incarnation.length !== incarnationBytes) {
     return `an incarnation has ${incarnationBytes} bytes, not ${incarnation.length}`;
   }

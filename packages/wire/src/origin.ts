@@ -31,7 +31,7 @@ export interface Origin {
 const tagId = 0x0a;
 const tagFounder = tagOf(2, wireVarint);
 
-/** The bytes of `origin`, which must have no flaw. */
+/** The bytes of `origin`, which must have no problem. */
 export function encodeOrigin({ id, founders }: Origin): Uint8Array {
   const size = founders.reduce((sum, founder) => sum + 1 + varintBytes(founder), 2 + id.length);
   const bytes = new Uint8Array(size);
@@ -56,7 +56,7 @@ export function readOrigin(reader: ProtoReader): Origin {
 }
 
 /** What is wrong with `origin`, or undefined if it is valid or absent. */
-export function originFlaw(origin: Origin | undefined): string | undefined {
+export function originProblem(origin: Origin | undefined): string | undefined {
   if (origin === undefined) return undefined;
   const { id, founders } = origin;
   if (id.length !== originIdBytes) return `an origin has ${originIdBytes} bytes, not ${id.length}`;

@@ -94,7 +94,7 @@ const receiptStates: readonly SnapshotReceipt["state"][] = ["more", "installed",
  * change. Throws `invalid_argument` if a field is out of its range.
  */
 export function encodeSnapshotOffer(offer: SnapshotOffer): Uint8Array[] {
-  refuseFlaw(offerFlaw(offer) ?? snapshotFlaw(offer.snapshot));
+  refuseProblem(offerProblem(offer) ?? snapshotFlaw(offer.snapshot));
   return encodeRecord([
     offer.streamId,
     offer.snapshotId,
@@ -141,12 +141,12 @@ export function decodeSnapshotOffer(payload: Uint8Array): SnapshotOffer {
   }
   const decoded = decodeSnapshot(snapshot);
   const offer = { streamId, snapshotId, term, snapshot: decoded, members, bytes };
-  const flaw = offerFlaw(offer);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = offerProblem(offer);
+  if (problem !== undefined) throw malformed(problem);
   return offer;
 }
 
-function offerFlaw({
+function offerProblem({
   streamId,
   snapshotId,
   term,
@@ -159,10 +159,10 @@ function offerFlaw({
   if (!isSafe(term) || term === none || term > termMax) return `no leader has the term ${term}`;
   if (snapshot.index === none) return "a snapshot that is sent stands for an entry";
   if (snapshot.term > term) return "a snapshot is newer than the term of its sender";
-  return isSafe(bytes) ? streamFlaw(streamId) : "a snapshot has an impossible length";
+  return isSafe(bytes) ? streamProblem(streamId) : "a snapshot has an impossible length";
 }
 
-function streamFlaw(streamId: number): string | undefined {
+function streamProblem(streamId: number): string | undefined {
   return isSafe(streamId) && streamId !== none ? undefined : `no stream has the id ${streamId}`;
 }
 
@@ -171,7 +171,7 @@ function streamFlaw(streamId: number): string | undefined {
  * `invalid_argument` if a field is out of its range, or if there is no data although more is to follow.
  */
 export function encodeSnapshotChunk(chunk: SnapshotChunk): Uint8Array[] {
-  refuseFlaw(chunkFlaw(chunk));
+  refuseProblem(chunkProblem(chunk));
   const { streamId, offset, data, last } = chunk;
   return encodeRecord([streamId, offset, data, last ? chunk.checksum : undefined]);
 }
@@ -206,20 +206,21 @@ export function decodeSnapshotChunk(payload: Uint8Array): SnapshotChunk {
     checksum === undefined
       ? { streamId, offset, data, last: false }
       : { streamId, offset, data, last: true, checksum };
-  const flaw = chunkFlaw(chunk);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = chunkProblem(chunk);
+  if (problem !== undefined) throw malformed(problem);
   return chunk;
 }
 
-function chunkFlaw(chunk: SnapshotChunk): string | undefined {
+function chunkProblem(chunk: SnapshotChunk): string | undefined {
   const { streamId, offset, data } = chunk;
   if (!isSafe(offset) || !isSafe(offset + data.length)) {
     return `${data.length} bytes of a snapshot cannot begin at ${offset}`;
   }
-  if (!chunk.last) return data.length > 0 ? streamFlaw(streamId) : "a chunk in the middle is empty";
+  if (!chunk.last)
+    return data.length > 0 ? streamProblem(streamId) : "a chunk in the middle is empty";
   const { checksum } = chunk;
   if (!isSafe(checksum) || checksum > checksumMax) return `${checksum} is no CRC-32C`;
-  return streamFlaw(streamId);
+  return streamProblem(streamId);
 }
 
 /**
@@ -228,7 +229,7 @@ function chunkFlaw(chunk: SnapshotChunk): string | undefined {
  */
 export function encodeSnapshotReceipt(receipt: SnapshotReceipt): Uint8Array[] {
   const { streamId, received, state } = receipt;
-  refuseFlaw(isSafe(received) ? streamFlaw(streamId) : "received is out of range");
+  refuseProblem(isSafe(received) ? streamProblem(streamId) : "received is out of range");
   const progress = [streamId, received, receiptStates.indexOf(state)];
   if (receipt.state !== "refused") return encodeRecord(progress);
   const code = encodeUtf8(receipt.code, errorCodeBytesMax);
@@ -269,8 +270,8 @@ export function decodeSnapshotReceipt(payload: Uint8Array): SnapshotReceipt {
         reader.skipUnknown(tag, 5);
     }
   }
-  const flaw = streamFlaw(streamId);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = streamProblem(streamId);
+  if (problem !== undefined) throw malformed(problem);
   const state = receiptStates[stateNumber];
   if (state === undefined) throw malformed(`the state ${stateNumber} of a stream is unknown`);
   if (code === undefined) {
@@ -282,6 +283,6 @@ export function decodeSnapshotReceipt(payload: Uint8Array): SnapshotReceipt {
   return { streamId, received, state, code, message };
 }
 
-function refuseFlaw(flaw: string | undefined): void {
-  if (flaw !== undefined) throw new RaftError("invalid_argument", flaw);
+function refuseProblem(problem: string | undefined): void {
+  if (problem !== undefined) throw new RaftError("invalid_argument", problem);
 }

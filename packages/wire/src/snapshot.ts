@@ -70,8 +70,8 @@ export function decodeSnapshotMessage(
     else reader.skipUnknown(tag, snapshotFieldMax);
   }
   const snapshot = decodeMetadata(metadata);
-  const flaw = snapshotFlaw(snapshot);
-  if (flaw !== undefined) throw malformed(`a snapshot is impossible: ${flaw}`);
+  const problem = snapshotFlaw(snapshot);
+  if (problem !== undefined) throw malformed(`a snapshot is impossible: ${problem}`);
   return data === undefined ? { snapshot } : { snapshot, data };
 }
 

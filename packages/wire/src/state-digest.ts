@@ -28,8 +28,8 @@ const digestFieldMax = 3;
  * Throws `invalid_argument` if they are not, or if one of them is out of range.
  */
 export function encodeDigests(digests: readonly StateDigest[]): Uint8Array {
-  const flaw = flawOf(digests);
-  if (flaw !== undefined) throw new RaftError("invalid_argument", flaw);
+  const problem = problemOf(digests);
+  if (problem !== undefined) throw new RaftError("invalid_argument", problem);
   const records = digests.map(encodeDigest);
   const size = records.reduce((sum, { length }) => sum + 1 + prefixedBytes(length), 0);
   const writer = new ChunkWriter(size, Number.POSITIVE_INFINITY);
@@ -54,8 +54,8 @@ export function decodeDigests(bytes: Uint8Array): readonly StateDigest[] {
       reader.skipUnknown(tag, listFieldMax);
     }
   }
-  const flaw = flawOf(digests);
-  if (flaw !== undefined) throw malformed(flaw);
+  const problem = problemOf(digests);
+  if (problem !== undefined) throw malformed(problem);
   return digests;
 }
 
@@ -87,7 +87,7 @@ function readDigest(reader: ProtoReader): StateDigest {
   return { index, term, digest };
 }
 
-function flawOf(digests: readonly StateDigest[]): string | undefined {
+function problemOf(digests: readonly StateDigest[]): string | undefined {
   if (digests.length > digestCountMax) return `${digests.length} digests are told at once`;
   let before: LogIndex = none;
   for (const { index, term, digest } of digests) {

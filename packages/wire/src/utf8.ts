@@ -47,7 +47,7 @@ function writeScalar(bytes: Uint8Array, offset: number, scalar: number): void {
  * it is valid: text of 1 to `bytesMax` bytes of UTF-8. Half a surrogate pair has no UTF-8, so that
  * nodes that were given one would not recognize one another.
  */
-export function nameFlaw(text: unknown, bytesMax: number): string | undefined {
+export function nameProblem(text: unknown, bytesMax: number): string | undefined {
   if (typeof text !== "string") return `must be text: got ${typeof text}`;
   const bytes = encodeUtf8(text, Number.POSITIVE_INFINITY);
   if (bytes.length < 1 || bytes.length > bytesMax) {

@@ -93,7 +93,7 @@ test("decodeForwardResult reads what encodeForwardResult made", () => {
   );
 });
 
-const flawed: Record<string, Partial<Hello>> = {
+const invalid: Record<string, Partial<Hello>> = {
   "no sender": { from: 0 },
   "no recipient": { to: 0 },
   "no cluster": { clusterId: "" },
@@ -108,9 +108,9 @@ const flawed: Record<string, Partial<Hello>> = {
   "an address with half a surrogate pair": { address: "\udc00" },
 };
 
-for (const [name, flaw] of Object.entries(flawed)) {
+for (const [name, problem] of Object.entries(invalid)) {
   test(`encodeHello refuses ${name}`, () => {
-    expect(() => encodeHello({ ...hello, ...flaw })).toThrow(invalidArgument);
+    expect(() => encodeHello({ ...hello, ...problem })).toThrow(invalidArgument);
   });
 }
 

@@ -81,7 +81,7 @@ function tableFrom(origin: Origin): MemberTable {
   return { members: [], removed: [], leaving: [], origin };
 }
 
-const flawed: Record<string, MemberTable> = {
+const invalid: Record<string, MemberTable> = {
   "an origin of 15 bytes": tableFrom({ id: new Uint8Array(15), founders: [] }),
   "founders in another order": tableFrom({ id: new Uint8Array(16), founders: [2, 1] }),
   "more founders than can be named": tableFrom({
@@ -115,7 +115,7 @@ const flawed: Record<string, MemberTable> = {
   "an address with half a surrogate pair": tableOf({ address: "\ud800" }),
 };
 
-for (const [name, table] of Object.entries(flawed)) {
+for (const [name, table] of Object.entries(invalid)) {
   test(`encodeMembers refuses ${name}`, () => {
     expect(() => encodeMembers(table)).toThrow(invalidArgument);
   });

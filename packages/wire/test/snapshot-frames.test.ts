@@ -74,7 +74,7 @@ test("a checksum of 0 makes a chunk the last, even an empty one", () => {
   expect(decodeSnapshotChunk(joined(encodeSnapshotChunk(last)))).toEqual(last);
 });
 
-const flawedOffers: Record<string, Partial<SnapshotOffer>> = {
+const invalidOffers: Record<string, Partial<SnapshotOffer>> = {
   "the stream 0": { streamId: 0 },
   "an id of 15 bytes": { snapshotId: new Uint8Array(15) },
   "the term 0": { term: 0 },
@@ -88,13 +88,13 @@ const flawedOffers: Record<string, Partial<SnapshotOffer>> = {
   "a length of -1": { bytes: -1 },
 };
 
-for (const [name, flaw] of Object.entries(flawedOffers)) {
+for (const [name, problem] of Object.entries(invalidOffers)) {
   test(`encodeSnapshotOffer refuses ${name}`, () => {
-    expect(() => encodeSnapshotOffer({ ...offer, ...flaw })).toThrow(invalidArgument);
+    expect(() => encodeSnapshotOffer({ ...offer, ...problem })).toThrow(invalidArgument);
   });
 }
 
-const flawedChunks: Record<string, SnapshotChunk> = {
+const invalidChunks: Record<string, SnapshotChunk> = {
   "the stream 0": { ...chunk, streamId: 0 },
   "an offset of -1": { ...chunk, offset: -1 },
   "an end beyond 2^53 - 1": { ...chunk, offset: Number.MAX_SAFE_INTEGER - 2 },
@@ -103,9 +103,9 @@ const flawedChunks: Record<string, SnapshotChunk> = {
   "a checksum that is no integer": { ...end, checksum: 0.5 },
 };
 
-for (const [name, flawed] of Object.entries(flawedChunks)) {
+for (const [name, invalid] of Object.entries(invalidChunks)) {
   test(`encodeSnapshotChunk refuses ${name}`, () => {
-    expect(() => encodeSnapshotChunk(flawed)).toThrow(invalidArgument);
+    expect(() => encodeSnapshotChunk(invalid)).toThrow(invalidArgument);
   });
 }
 

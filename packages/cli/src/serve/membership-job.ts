@@ -61,8 +61,8 @@ export async function seekMembership(
         await checkGroup(client, replica.status().clusterId, signal);
         await client.changeMembers(add, { signal });
       };
-      const flaw = await persist(ask, log, signal);
-      if (flaw !== undefined) return `it cannot be added: ${flaw}`;
+      const problem = await persist(ask, log, signal);
+      if (problem !== undefined) return `it cannot be added: ${problem}`;
     } finally {
       client.close();
     }
@@ -70,12 +70,12 @@ export async function seekMembership(
   if (priority === undefined) return undefined;
   await untilMember(replica, id, signal);
   if (signal.aborted || memberOf(replica, id)?.priority === priority) return undefined;
-  const flaw = await persist(
+  const problem = await persist(
     () => replica.members.update({ id, priority }, { signal, timeoutMs: attemptMs }),
     log,
     signal,
   );
-  return flaw === undefined ? undefined : `its priority cannot be ${priority}: ${flaw}`;
+  return problem === undefined ? undefined : `its priority cannot be ${priority}: ${problem}`;
 }
 
 /** Warns if a node that was to join is a member already, but probably not as it was meant to be. */

@@ -21,13 +21,13 @@ function momentsOf(run: Run, count = 100): Moment[] {
 }
 
 /** What is impossible about a moment. */
-function flawsOf({ position, time, nextTime = time, scene }: Moment): string[] {
-  const flaws = nextTime < time ? ["time goes back"] : [];
-  for (const node of scene.nodes) if (!hasAllTerms(node)) flaws.push(`terms of n${node.id}`);
+function problemsOf({ position, time, nextTime = time, scene }: Moment): string[] {
+  const problems = nextTime < time ? ["time goes back"] : [];
+  for (const node of scene.nodes) if (!hasAllTerms(node)) problems.push(`terms of n${node.id}`);
   for (const { sentAt, dueAt, text } of scene.messages) {
-    if (time < sentAt || dueAt < time) flaws.push(`not on its way: ${text}`);
+    if (time < sentAt || dueAt < time) problems.push(`not on its way: ${text}`);
   }
-  return flaws.map((flaw) => `${position}: ${flaw}`);
+  return problems.map((problem) => `${position}: ${problem}`);
 }
 
 function hasAllTerms({ status, terms }: SceneNode): boolean {
@@ -45,7 +45,7 @@ test.each(sampled(readdirSync(folder), 1))(
   { timeout: 0 },
   async (name) => {
     const run = await wholeScenarioRun(readFileSync(new URL(name, folder), "utf8"));
-    expect(momentsOf(run).flatMap(flawsOf)).toEqual([]);
+    expect(momentsOf(run).flatMap(problemsOf)).toEqual([]);
     expect(run.outline().marks.map(({ kind }) => kind)).toContain("elected");
     expect(run.outline().ending).toEqual({
       text: "The run ends, and no judge objects.",
@@ -65,7 +65,7 @@ test.each([
     expect(run.outline().title).toContain(service ?? wholeServiceOf(seed));
     expect(run.outline().ending?.failure).toBeUndefined();
     const moments = momentsOf(run);
-    expect(moments.flatMap(flawsOf)).toEqual([]);
+    expect(moments.flatMap(problemsOf)).toEqual([]);
     const ends = moments.at(-1)?.scene.nodes.map(({ status }) => status?.commitIndex ?? 0) ?? [];
     expect(Math.max(...ends)).toBeGreaterThan(1);
   },

@@ -1,9 +1,9 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
 import { messageOf } from "@quorate/core/internal";
-import { AccessError, type AccessFlaw } from "@quorate/store";
+import { AccessError, type AccessErrorCode } from "@quorate/store";
 import { Code, EtcdError, etcdError, type EtcdErrorName } from "./errors.ts";
 
-const byFlaw: Readonly<Record<AccessFlaw, EtcdErrorName>> = {
+const byProblem: Readonly<Record<AccessErrorCode, EtcdErrorName>> = {
   anonymous: "userEmpty",
   "stale-login": "invalidAuthToken",
   denied: "permissionDenied",
@@ -58,7 +58,7 @@ const ownCodes: Readonly<Partial<Record<ErrorCode, number>>> = {
 /** What a client is told about `thrown`. */
 export function statusOf(thrown: unknown): EtcdError {
   if (thrown instanceof EtcdError) return thrown;
-  if (thrown instanceof AccessError) return etcdError(byFlaw[thrown.flaw]);
+  if (thrown instanceof AccessError) return etcdError(byProblem[thrown.flaw]);
   if (!(thrown instanceof RaftError)) {
     return new EtcdError(Code.internal, messageOf(thrown));
   }

@@ -119,15 +119,15 @@ function checkVersion(version: string): void {
 
 function checkLimits({ key, value, modRevision }: KeyVersion): void {
   if (key.length <= keyBytesMax && value.length <= storedValueBytesMax) return;
-  const flaw =
+  const problem =
     key.length > keyBytesMax
       ? `has ${key.length} bytes, and the limit is ${keyBytesMax}`
       : `has a value of ${value.length} bytes, and the limit is ${storedValueBytesMax}`;
   const name = JSON.stringify(Buffer.from(key.slice(0, 80), "latin1").toString());
   throw new RaftError(
     "too_large",
-    `the key ${name}${key.length > 80 ? "…" : ""} at revision ${modRevision} ${flaw}: delete it in etcd, ` +
-      "put any other key, compact at the revision of that put, and save another snapshot",
+    `the key ${name}${key.length > 80 ? "…" : ""} at revision ${modRevision} ${problem}: ` +
+      "delete it in etcd, put any other key, compact at the revision of that put, and save another snapshot",
   );
 }
 

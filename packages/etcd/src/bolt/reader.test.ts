@@ -82,10 +82,10 @@ test.each<[string, (file: Buffer) => unknown]>([
   ["page 3 has a key in the wrong place", (file) => file.writeUInt16LE(3, leaf + 10)],
   ["page 3 has a key or a value that is too long", (file) => file.writeUInt8(1, leaf + 30)],
   ["page 4 has keys out of order", (file) => file.write("!", leaf + 4096 + 80)],
-])("readBuckets refuses a file: %s", async (flaw, damage) => {
+])("readBuckets refuses a file: %s", async (problem, damage) => {
   const file = await write({ keys: wide(8) });
   damage(file);
-  await expect(read(file)).rejects.toThrow(flaw);
+  await expect(read(file)).rejects.toThrow(problem);
 });
 
 test("readBuckets refuses a file that is cut short, wherever that is", async () => {

@@ -32,8 +32,8 @@ const depthMax = 64;
 const keyBytesMax = 32_768;
 
 /** The error for a file that cannot be what was written. */
-export function damaged(flaw: string): RaftError {
-  return new RaftError("corrupt", `it is damaged: ${flaw}`);
+export function damaged(problem: string): RaftError {
+  return new RaftError("corrupt", `it is damaged: ${problem}`);
 }
 
 /**

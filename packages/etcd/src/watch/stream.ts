@@ -86,10 +86,10 @@ export class WatchStream {
     } catch (error) {
       return this.#refuse(reasonOf(statusOf(error)));
     }
-    const flaw = this.#flawOf(range, request.watchId);
-    if (flaw !== undefined) {
+    const problem = this.#problemOf(range, request.watchId);
+    if (problem !== undefined) {
       watch.close();
-      return this.#refuse(flaw);
+      return this.#refuse(problem);
     }
     const { progressNotify, fragment } = request;
     const { revision, compactedRevision } = view;
@@ -98,7 +98,7 @@ export class WatchStream {
     return this.#begin(new Feed(this.#node, this.#idFor(request), watch, terms), revision);
   }
 
-  #flawOf({ key, end = endOfKeys }: KeyRange, id: bigint): string | undefined {
+  #problemOf({ key, end = endOfKeys }: KeyRange, id: bigint): string | undefined {
     if (end <= key) return "mvcc: watcher range is empty";
     if (id !== 0n && this.#feeds.has(id)) {
       return "mvcc: duplicate watch ID provided on the WatchStream";

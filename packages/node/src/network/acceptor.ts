@@ -196,8 +196,8 @@ export class Acceptor {
       }
       const hello = decodeHello(frame.payload);
       peer = hello.from;
-      const flaw = tls?.flawOf(socket, peer);
-      if (flaw !== undefined) throw flaw;
+      const problem = tls?.problemOf(socket, peer);
+      if (problem !== undefined) throw problem;
       isMeant = hello.clusterId === own.clusterId && hello.to === own.id;
       const error = checkHello(hello, own, book);
       const node = introductionOf(hello);

@@ -99,9 +99,9 @@ export class Lobby {
       return;
     }
     place.socket = socket;
-    const flaw = this.#options.tls?.flawOf(socket);
-    if (flaw === undefined) this.#welcome(place);
-    else this.#refuse(place, flaw);
+    const problem = this.#options.tls?.problemOf(socket);
+    if (problem === undefined) this.#welcome(place);
+    else this.#refuse(place, problem);
   }
 
   #welcome(place: Place): void {

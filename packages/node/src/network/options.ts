@@ -157,8 +157,8 @@ const mebi = 1024 * 1024;
 /** Fills in the defaults. Throws `invalid_options` for a value of the wrong type or range. */
 export function validateTcpOptions(options: TcpNetworkOptions): CompleteTcpOptions {
   const { id, clusterId } = options;
-  const flaw = clusterIdFlaw(clusterId);
-  if (flaw !== undefined) refuse(`clusterId ${flaw}`);
+  const problem = clusterIdFlaw(clusterId);
+  if (problem !== undefined) refuse(`clusterId ${problem}`);
   validateId(id);
   const peers = new Map<NodeId, Address | undefined>();
   for (const [peer, address] of options.peers) {

@@ -249,9 +249,9 @@ export class OutgoingLink {
     let helloAtMs = 0;
     socket.once(tls === undefined ? "connect" : "secureConnect", () => {
       helloAtMs = performance.now();
-      const flaw = tls?.flawOf(socket, this.#peer);
-      if (flaw === undefined) socket.write(helloFrame(this.#identity, this.#peer));
-      else socket.destroy(this.#refused(flaw));
+      const problem = tls?.problemOf(socket, this.#peer);
+      if (problem === undefined) socket.write(helloFrame(this.#identity, this.#peer));
+      else socket.destroy(this.#refused(problem));
     });
     socket.on("data", (bytes: Buffer) => {
       try {

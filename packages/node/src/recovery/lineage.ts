@@ -90,8 +90,8 @@ export function checkClusterId(
   old: string,
   lineage: readonly LineageStep[],
 ): void {
-  const flaw = clusterIdFlaw(clusterId);
-  if (flaw !== undefined) throw refusal(`clusterId ${flaw}: got ${clusterId}`);
+  const problem = clusterIdFlaw(clusterId);
+  if (problem !== undefined) throw refusal(`clusterId ${problem}: got ${clusterId}`);
   const ancestors = [old, ...lineage.map(({ fromClusterId }) => fromClusterId)];
   const isTaken = ancestors.some(
     (name) => name.startsWith(clusterId) && suffixes.test(name.slice(clusterId.length)),

@@ -56,8 +56,8 @@ export async function seedDataDir(options: SeedOptions): Promise<string> {
   const { dataDir, id, clusterId, index } = options;
   const addresses = validateCluster(options.cluster);
   if (!addresses.has(id)) throw refusal(`cluster does not name this node, ${String(id)}`);
-  const flaw = clusterIdFlaw(clusterId);
-  if (flaw !== undefined) throw refusal(`clusterId ${flaw}: got ${clusterId}`);
+  const problem = clusterIdFlaw(clusterId);
+  if (problem !== undefined) throw refusal(`clusterId ${problem}: got ${clusterId}`);
   if (!Number.isSafeInteger(index) || index < 1) {
     throw refusal(`index must be an integer of at least 1: got ${index}`);
   }

@@ -52,7 +52,7 @@ export class WatchedFiles<Value> {
   /** What the last check found. */
   #found: readonly Buffer[] | RaftError;
   #value: Value;
-  #flaw = "";
+  #problem = "";
   #timer: NodeJS.Timeout | undefined;
   /** The checks so far: each waits for the previous one, whose contents may be older. */
   #checks = Promise.resolve();
@@ -98,7 +98,7 @@ export class WatchedFiles<Value> {
     watched.delete(this);
   }
 
-  /** Checks the files at once, and takes them as they are. Reports a flaw even if it is known. */
+  /** Checks the files at once, and takes them as they are. Reports a problem even if it is known. */
   reload(): Promise<void> {
     return this.#check(true);
   }
@@ -114,32 +114,32 @@ export class WatchedFiles<Value> {
   #check(isFinal: boolean): Promise<void> {
     this.#checks = this.#checks
       .then(() => this.#look(isFinal))
-      .catch((error: unknown) => this.#tell(asFlaw(error)));
+      .catch((error: unknown) => this.#tell(asProblem(error)));
     return this.#checks;
   }
 
   async #look(isFinal: boolean): Promise<void> {
-    if (isFinal) this.#flaw = "";
+    if (isFinal) this.#problem = "";
     const before = this.#found;
-    const found = await Promise.all(this.#options.paths.map(readBounded)).catch(asFlaw);
+    const found = await Promise.all(this.#options.paths.map(readBounded)).catch(asProblem);
     this.#found = found;
     // A file may be half written, and files that belong together are seldom replaced at the same moment.
     if (this.#isClosed || !(isFinal || isSame(found, before))) return;
     if (found instanceof RaftError) throw found;
     if (isSame(found, this.#contents)) {
-      this.#flaw = "";
+      this.#problem = "";
       return;
     }
     this.#value = this.#options.parse(found);
     this.#contents = found;
-    this.#flaw = "";
+    this.#problem = "";
     this.#options.onChange?.(this.#value);
   }
 
   /** Reports an error unless it was already reported. */
   #tell(error: RaftError): void {
-    if (this.#isClosed || error.message === this.#flaw) return;
-    this.#flaw = error.message;
+    if (this.#isClosed || error.message === this.#problem) return;
+    this.#problem = error.message;
     this.#options.onFlaw?.(error);
   }
 }
@@ -164,7 +164,7 @@ function unreadable(path: string, cause: unknown): RaftError {
   return new RaftError("invalid_options", `cannot read ${path}: ${messageOf(cause)}`, { cause });
 }
 
-function asFlaw(error: unknown): RaftError {
+function asProblem(error: unknown): RaftError {
   if (error instanceof RaftError) return error;
   const reason = messageOf(error);
   return new RaftError("invalid_options", reason, { cause: error });

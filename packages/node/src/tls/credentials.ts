@@ -145,12 +145,12 @@ function materialOf(
   const { key } = pem;
   const [ca, cert] = [pem.ca?.map(String), pem.cert.join("")];
   const [certificate, ...intermediates] = pem.cert;
-  if (certificate === undefined) throw flaw("cert holds no certificate");
+  if (certificate === undefined) throw problem("cert holds no certificate");
   if (Date.parse(certificate.validTo) < Date.now()) {
-    throw flaw(`the certificate of ${certificate.subject} expired on ${certificate.validTo}`);
+    throw problem(`the certificate of ${certificate.subject} expired on ${certificate.validTo}`);
   }
   if (Date.parse(certificate.validFrom) > Date.now()) {
-    throw flaw(
+    throw problem(
       `the certificate of ${certificate.subject} is valid only from ${certificate.validFrom}`,
     );
   }
@@ -171,7 +171,7 @@ function materialOf(
     return { options, context, certificate, used: [...new Map(used).values()] };
   } catch (error) {
     const reason = messageOf(error);
-    throw flaw(
+    throw problem(
       `the certificate of ${certificate.subject} cannot be used with this key: ${reason}`,
       error,
     );
@@ -196,6 +196,6 @@ function usedAs(
   return [`${part} ${fingerprint256}`, used];
 }
 
-function flaw(message: string, cause?: unknown): RaftError {
+function problem(message: string, cause?: unknown): RaftError {
   return new RaftError("invalid_options", message, { cause });
 }

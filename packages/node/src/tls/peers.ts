@@ -59,8 +59,8 @@ export class PeerTls {
     this.#names = { ...own, verifyNode };
     this.#allowed = options;
     const check = (certificate: Certificate): void => {
-      const flaw = this.#nameFlaw(certificate, own.id);
-      if (flaw !== undefined) throw new RaftError("invalid_options", flaw);
+      const problem = this.#nameProblem(certificate, own.id);
+      if (problem !== undefined) throw new RaftError("invalid_options", problem);
     };
     this.#credentials = new TlsCredentials(options, { check, onChange, checkMs });
   }
@@ -87,7 +87,7 @@ export class PeerTls {
       lookup,
       secureContext: this.#credentials.context,
       rejectUnauthorized: true,
-      // What matters is which node it is, not its host name: see `flawOf`.
+      // What matters is which node it is, not its host name: see `problemOf`.
       checkServerIdentity: () => undefined,
     });
     const { noDelay, keepAlive, keepAliveInitialDelay } = socketOptions;
@@ -96,7 +96,7 @@ export class PeerTls {
 
   /**
    * A server that secures raw connections, which are passed to it as events. It accepts connections with a
-   * wrong certificate, or none, so that they can be told why they are refused: ask `flawOf`.
+   * wrong certificate, or none, so that they can be told why they are refused: ask `problemOf`.
    */
   createServer(handshakeTimeout: number): tls.Server {
     const server = tls.createServer({
@@ -110,7 +110,7 @@ export class PeerTls {
   }
 
   /** Why the other end of `socket` may not act as node `id`, or as any node if `id` is undefined. */
-  flawOf(socket: net.Socket, id?: NodeId): RaftError | undefined {
+  problemOf(socket: net.Socket, id?: NodeId): RaftError | undefined {
     if (!(socket instanceof tls.TLSSocket)) return unauthenticated("the connection has no TLS");
     const certificate = socket.getPeerX509Certificate();
     if (certificate === undefined) {
@@ -121,13 +121,13 @@ export class PeerTls {
         `the certificate is not trusted: ${String(socket.authorizationError)}`,
       );
     }
-    const flaw =
+    const problem =
       whyNotAllowed(certificate, this.#allowed) ??
-      (id === undefined ? undefined : this.#nameFlaw(certificate, id));
-    return flaw === undefined ? undefined : unauthenticated(flaw);
+      (id === undefined ? undefined : this.#nameProblem(certificate, id));
+    return problem === undefined ? undefined : unauthenticated(problem);
   }
 
-  #nameFlaw(certificate: Certificate, id: NodeId): string | undefined {
+  #nameProblem(certificate: Certificate, id: NodeId): string | undefined {
     const { clusterId, verifyNode } = this.#names;
     const uris = urisOf(certificate);
     if (!verifyNode || isNamed(uris, clusterId, id)) return undefined;

@@ -32,7 +32,7 @@ export function certificatesOf(pem: Pem): readonly X509Certificate[] {
       return new X509Certificate(text);
     } catch (error) {
       const which = `${at + 1} of ${found.length}`;
-      throw flaw(`${name} holds a certificate that cannot be read, ${which}`, error);
+      throw problem(`${name} holds a certificate that cannot be read, ${which}`, error);
     }
   });
 }
@@ -46,14 +46,14 @@ export function privateKeyOf(pem: Pem): string {
   const { text, isEncrypted } = found;
   if (isEncrypted) {
     const remedy = "openssl pkey -in ENCRYPTED -out KEY, and let only the node read the result";
-    throw flaw(`${name} holds an encrypted key. Decrypt it first: ${remedy}`);
+    throw problem(`${name} holds an encrypted key. Decrypt it first: ${remedy}`);
   }
   try {
     if (text === undefined) throw new Error("its END line is missing");
     createPrivateKey(text);
     return text;
   } catch (error) {
-    throw flaw(`${name} holds a key that cannot be read`, error);
+    throw problem(`${name} holds a key that cannot be read`, error);
   }
 }
 
@@ -75,13 +75,13 @@ function blocksOf({ content }: Pem): readonly Block[] {
 function missing({ name, content }: Pem, wanted: string, found: readonly Block[]): RaftError {
   const message = `${name} holds no ${wanted} in PEM`;
   const labels = new Set(found.map(({ label }) => label));
-  if (labels.size > 0) return flaw(`${message}, but ${[...labels].join(", ")}`);
+  if (labels.size > 0) return problem(`${message}, but ${[...labels].join(", ")}`);
   // What DER begins with.
   const isBinary = typeof content !== "string" && content[0] === 0x30 && (content[1] ?? 0) >= 0x80;
-  return flaw(isBinary ? `${message}, but seems to be DER: convert it with openssl` : message);
+  return problem(isBinary ? `${message}, but seems to be DER: convert it with openssl` : message);
 }
 
-function flaw(message: string, cause?: unknown): RaftError {
+function problem(message: string, cause?: unknown): RaftError {
   const reason = cause instanceof Error ? `: ${cause.message}` : "";
   return new RaftError("invalid_options", message + reason, { cause });
 }

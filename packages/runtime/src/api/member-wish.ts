@@ -115,8 +115,8 @@ function checkId(id: NodeId): void {
 }
 
 function checkAddress(address: string): void {
-  const flaw = address === "" ? undefined : addressFlaw(address);
-  if (flaw !== undefined) refuse(`an address ${flaw}`);
+  const problem = address === "" ? undefined : addressFlaw(address);
+  if (problem !== undefined) refuse(`an address ${problem}`);
 }
 
 function checkPriority(priority: number | undefined): void {

@@ -240,8 +240,8 @@ export class Proposals {
 
   #refusal(command: Uint8Array): RaftError | undefined {
     const { proposalCountMax, proposalBytesMax, commandBytesMax } = this.#limits;
-    const flaw = this.#host.refusalOf(command);
-    if (flaw !== undefined) return flaw;
+    const problem = this.#host.refusalOf(command);
+    if (problem !== undefined) return problem;
     if (command.length > commandBytesMax) {
       return new RaftError(
         "too_large",

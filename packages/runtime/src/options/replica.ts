@@ -267,8 +267,8 @@ export function validateReplicaOptions<Query, Answer>(
   if (!isSafe(id) || id < 1) refuse(`id must be an integer of at least 1: got ${shown(id)}`);
   if (typeof join !== "boolean") refuse(`join must be true or false: got ${shown(join)}`);
   validateVoters(id, voters, join);
-  const flaw = clusterIdFlaw(clusterId);
-  if (flaw !== undefined) refuse(`clusterId ${flaw}`);
+  const problem = clusterIdFlaw(clusterId);
+  if (problem !== undefined) refuse(`clusterId ${problem}`);
   // Refuses what the core would refuse, before touching a disk.
   const { commandBytesMax = 4 * mebi, electionTimeoutTicks = 10 } = options.raft ?? {};
   const raft = { ...options.raft, commandBytesMax, electionTimeoutTicks };
@@ -375,8 +375,8 @@ function validateAddress(
   { address, addresses }: Pick<ReplicaOptions<never, unknown>, "address" | "addresses">,
 ): string {
   const own = address ?? addresses?.get(id) ?? "";
-  const flaw = own === "" ? undefined : addressFlaw(own);
-  return flaw === undefined ? own : refuse(`address ${flaw}`);
+  const problem = own === "" ? undefined : addressFlaw(own);
+  return problem === undefined ? own : refuse(`address ${problem}`);
 }
 
 function validateAddresses(
@@ -385,8 +385,8 @@ function validateAddresses(
 ): ReadonlyMap<NodeId, string> {
   for (const [id, address] of addresses) {
     if (!voters.includes(id)) refuse(`addresses must belong to voters: got one for ${String(id)}`);
-    const flaw = addressFlaw(address);
-    if (flaw !== undefined) refuse(`the address of node ${id} ${flaw}`);
+    const problem = addressFlaw(address);
+    if (problem !== undefined) refuse(`the address of node ${id} ${problem}`);
   }
   return new Map(addresses);
 }

@@ -41,15 +41,15 @@ export class SessionAwareness {
         "the state machine knows no sessions: start every replica with exactlyOnce(stateMachine)",
       );
     }
-    let flaw: string | undefined;
+    let problem: string | undefined;
     try {
-      flaw = this.#machine.commandFlaw?.(command);
+      problem = this.#machine.commandFlaw?.(command);
     } catch (cause) {
       return new RaftError("invalid_argument", "the state machine cannot check the command", {
         cause,
       });
     }
-    return flaw === undefined ? undefined : new RaftError("invalid_argument", flaw);
+    return problem === undefined ? undefined : new RaftError("invalid_argument", problem);
   }
 
   /**

@@ -204,8 +204,8 @@ class ReplicaSession implements Session {
   }
 
   #patience(options: CallOptions): Patience {
-    const flaw = checkCallOptions(options);
-    if (flaw !== undefined) throw flaw;
+    const problem = checkCallOptions(options);
+    if (problem !== undefined) throw problem;
     const deadline = this.#clock.now() + (options.timeoutMs ?? this.#timeoutMs);
     return { deadline, signal: options.signal };
   }

@@ -97,8 +97,8 @@ test.each([
     "a key that is too long",
     { logTime: 1, sessions: [{ ...view.sessions[0], name: "k".repeat(65) }] },
   ],
-])("%s is refused", async (_, flawed) => {
-  const bytes = joined(encodeSessions(flawed as SessionsView));
+])("%s is refused", async (_, invalid) => {
+  const bytes = joined(encodeSessions(invalid as SessionsView));
   await expect(read(bytes)).rejects.toThrow("malformed");
 });
 

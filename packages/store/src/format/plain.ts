@@ -34,8 +34,8 @@ const kinds = { put: 1, delete: 2 } as const;
 export function encodePlainCommand(command: PlainCommand): Uint8Array {
   const { key } = command;
   const value = command.kind === "put" ? command.value : [];
-  const flaw = sizeFlaw(key.length, value.length);
-  if (flaw !== undefined) throw new RangeError(flaw);
+  const problem = sizeProblem(key.length, value.length);
+  if (problem !== undefined) throw new RangeError(problem);
   const bytes = new Uint8Array(headBytes + key.length + value.length);
   bytes.set([1, kinds[command.kind], key.length >> 8, key.length & 0xff]);
   bytes.set(key, headBytes);
@@ -52,8 +52,8 @@ export function decodePlainCommand(bytes: Uint8Array): PlainCommand | NoCommand 
   const keyBytes = (bytes[2] ?? 0) * 0x100 + (bytes[3] ?? 0);
   const key = bytes.subarray(headBytes, headBytes + keyBytes);
   const value = bytes.subarray(headBytes + keyBytes);
-  const flaw = sizeFlaw(keyBytes, value.length);
-  if (flaw !== undefined) return broken(flaw);
+  const problem = sizeProblem(keyBytes, value.length);
+  if (problem !== undefined) return broken(problem);
   if (key.length < keyBytes) return broken("key is cut short");
   if (bytes[1] === kinds.put) return { kind: "put", key, value };
   if (bytes[1] !== kinds.delete) return broken(`kind is ${bytes[1] ?? 0}, must be 1 or 2`);
@@ -83,7 +83,7 @@ export function decodePlainResult(bytes: Uint8Array): PlainResult | undefined {
   return version === 1 ? { kind, previousIndex } : { kind, previousIndex, revision };
 }
 
-function sizeFlaw(keyBytes: number, valueBytes: number): string | undefined {
+function sizeProblem(keyBytes: number, valueBytes: number): string | undefined {
   if (keyBytes < 1 || keyBytes > keyBytesMax) {
     return `key has ${keyBytes} bytes, must have 1 to ${keyBytesMax}`;
   }

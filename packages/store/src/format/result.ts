@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { AccessError, type AccessFlaw, accessFlaws } from "../model/access-error.ts";
+import { AccessError, type AccessErrorCode, accessErrorCodes } from "../model/access-error.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import type { Revision } from "../model/keys.ts";
 import { adminBytesMax, resultBytesMax } from "../model/limits.ts";
@@ -21,13 +21,13 @@ const errorCodes = [
   "corrupt",
 ] as const;
 
-const failures = [...errorCodes, ...accessFlaws];
+const failures = [...errorCodes, ...accessErrorCodes];
 
 /** A step that changed nothing. `revision` is that of the store; for `compacted`, the compacted one. */
 export interface StepFailure {
   readonly kind: "failed";
   readonly revision: Revision;
-  readonly code: (typeof errorCodes)[number] | AccessFlaw;
+  readonly code: (typeof errorCodes)[number] | AccessErrorCode;
 }
 
 /** The outcome of a step, with the revision of the store after it. */
@@ -74,7 +74,7 @@ export function refusalOfPlain(result: Uint8Array): RaftError | undefined {
 /** What the caller of a step is told. */
 export function errorOf({ code, revision }: StepFailure): RaftError {
   if (code === "compacted") return new CompactedError(revision);
-  if (isFlaw(code)) return new AccessError(code);
+  if (isAccessErrorCode(code)) return new AccessError(code);
   const reasons = {
     future_revision: `the store is only at revision ${revision}`,
     key_not_found: "a key whose value or lease was to be kept does not exist",
@@ -91,6 +91,6 @@ export function errorOf({ code, revision }: StepFailure): RaftError {
   return new RaftError(code, reasons[code]);
 }
 
-function isFlaw(code: string): code is AccessFlaw {
-  return accessFlaws.some((flaw) => flaw === code);
+function isAccessErrorCode(code: string): code is AccessErrorCode {
+  return accessErrorCodes.some((problem) => problem === code);
 }

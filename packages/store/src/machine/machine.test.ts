@@ -72,9 +72,9 @@ describe("a range of a StoreMachine", () => {
 
 describe("a transaction of a StoreMachine", () => {
   test("is checked for its size, then for empty keys, then for duplicates", () => {
-    const flawed = [put("a"), put("a"), put("")];
-    expect(() => new Driven([both(...flawed, ...puts(126))])).toThrow(/too many/);
-    expect(() => new Driven([both(...flawed, ...puts(125))])).toThrow(/empty/);
+    const invalid = [put("a"), put("a"), put("")];
+    expect(() => new Driven([both(...invalid, ...puts(126))])).toThrow(/too many/);
+    expect(() => new Driven([both(...invalid, ...puts(125))])).toThrow(/empty/);
   });
 
   test("leaves nested ones the rest of 128 operations", () => {

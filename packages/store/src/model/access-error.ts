@@ -1,7 +1,7 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
 
 /** Why the rules can refuse a call, or a change of them. Results have the places in this list. */
-export const accessFlaws = [
+export const accessErrorCodes = [
   "anonymous",
   "stale-login",
   "denied",
@@ -17,9 +17,9 @@ export const accessFlaws = [
 ] as const;
 
 /** One of them. */
-export type AccessFlaw = (typeof accessFlaws)[number];
+export type AccessErrorCode = (typeof accessErrorCodes)[number];
 
-const meanings: Record<AccessFlaw, readonly [ErrorCode, string]> = {
+const meanings: Record<AccessErrorCode, readonly [ErrorCode, string]> = {
   anonymous: ["unauthenticated", "the store controls access: log in as one of its users"],
   "stale-login": ["unauthenticated", "the user has a new password, or is deleted: log in again"],
   denied: ["permission_denied", "no role of the user permits this"],
@@ -36,10 +36,10 @@ const meanings: Record<AccessFlaw, readonly [ErrorCode, string]> = {
 
 /** A refusal by the rules, with the code `unauthenticated`, `permission_denied` or `invalid_change`. */
 export class AccessError extends RaftError {
-  readonly flaw: AccessFlaw;
+  readonly flaw: AccessErrorCode;
 
-  constructor(flaw: AccessFlaw) {
-    super(meanings[flaw][0], meanings[flaw][1]);
-    this.flaw = flaw;
+  constructor(code: AccessErrorCode) {
+    super(meanings[code][0], meanings[code][1]);
+    this.flaw = code;
   }
 }

@@ -63,7 +63,7 @@ export const blankAdmin: Admin = {
   notes: new Map(),
 };
 
-/** A change of the rules. The comments name the flaws for which it can be refused. */
+/** A change of the rules. The comments name the codes with which it can be refused. */
 export type AccessChange =
   /** `no-root-user`, `no-root-role`. Does nothing if access is controlled already. */
   | { readonly kind: "enable"; readonly secret: ByteString }

@@ -137,14 +137,14 @@ test("versions with different initial states agree, since fields come from the l
 
 test("what a machine does not know is kept out of the log, and never skipped in it", () => {
   const member = new Member();
-  for (const [command, flaw] of [
+  for (const [command, problem] of [
     [member.command("toString"), "has no command toString"],
     [Uint8Array.of(0x51, 0x54, 2), "has version 2"],
     [Uint8Array.of(1), "of another state machine"],
   ] as const) {
-    expect(member.machine.commandFlaw(command)).toContain(flaw);
+    expect(member.machine.commandFlaw(command)).toContain(problem);
     expect(member.machine.frees(command)).toBe(false);
-    expect(() => member.apply(command)).toThrow(flaw);
+    expect(() => member.apply(command)).toThrow(problem);
   }
   expect(["forget", "grow"].map((name) => member.machine.frees(member.command(name)))).toEqual([
     true,

@@ -169,13 +169,13 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
       isRepeatable = isSame(attempt(), attempt());
     });
     if (source === undefined && isRepeatable) return;
-    const flaw =
+    const problem =
       source === undefined
         ? "did not do the same twice in the same state: it may read a variable or make a random id"
         : `uses ${source}`;
     throw new RaftError(
       "invalid_argument",
-      `the command ${name} ${flaw}, so replicas would differ. Pass that value as an argument`,
+      `the command ${name} ${problem}, so replicas would differ. Pass that value as an argument`,
     );
   }
 

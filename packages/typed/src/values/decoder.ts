@@ -138,6 +138,6 @@ export class DataDecoder {
   }
 }
 
-function malformed(flaw: string): RaftError {
-  return new RaftError("malformed", `the data ${flaw}`);
+function malformed(problem: string): RaftError {
+  return new RaftError("malformed", `the data ${problem}`);
 }

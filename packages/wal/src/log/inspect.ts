@@ -107,8 +107,8 @@ export async function inspectLog(
   const found = await findAll(disk, log);
   const damages = [...(damage === undefined ? [] : [damage]), ...found.damages];
   const judged = judge(log, found.files, damages);
-  const flaws = readsContent
-    ? await findFlaws(disk, found.files)
+  const problems = readsContent
+    ? await findProblems(disk, found.files)
     : new Map<SnapshotFile, RaftError>();
   const newest = newestOf(found.files);
   return {
@@ -117,12 +117,12 @@ export async function inspectLog(
     segments: log.segments.map(({ name, size, end }) => ({ name, bytes: size, end })),
     snapshots: found.files.map((file) => {
       const { name, size, stored } = file;
-      return { name, bytes: size, stored, isNewest: file === newest, flaw: flaws.get(file) };
+      return { name, bytes: size, stored, isNewest: file === newest, flaw: problems.get(file) };
     }),
     temporaries: found.temporaries,
     ...judged,
     torn: log.torn,
-    damages: [...damages.map((error) => remedied(error, logRemedy)), ...flaws.values()],
+    damages: [...damages.map((error) => remedied(error, logRemedy)), ...problems.values()],
   };
 }
 
@@ -192,11 +192,11 @@ function newestBeyond(
 }
 
 /** Reads the content of all snapshots. Returns what is wrong with it, for those where something is. */
-async function findFlaws(
+async function findProblems(
   disk: ReadableDisk,
   files: readonly SnapshotFile[],
 ): Promise<ReadonlyMap<SnapshotFile, RaftError>> {
-  const flaws = new Map<SnapshotFile, RaftError>();
+  const problems = new Map<SnapshotFile, RaftError>();
   for (const file of files) {
     const reader = new FileSnapshotReader(disk, file, { remedy: logRemedy, onClosed: () => {} });
     await reader.begin();
@@ -204,10 +204,10 @@ async function findFlaws(
       for await (const _chunk of reader.chunks());
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      flaws.set(file, error);
+      problems.set(file, error);
     } finally {
       await reader.close();
     }
   }
-  return flaws;
+  return problems;
 }

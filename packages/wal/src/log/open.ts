@@ -24,7 +24,7 @@ import type { Covered } from "./replay.ts";
 import { openReserve, type Reserve } from "../files/reserve.ts";
 import { createSegment, type Segment } from "../segments/file.ts";
 import { newSegmentHeader, sectorBytes } from "../segments/segment.ts";
-import { metadataFlaw, snapshotIdBytes } from "../snapshots/file.ts";
+import { metadataProblem, snapshotIdBytes } from "../snapshots/file.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
 import { Wal, type WalParts } from "./wal.ts";
 
@@ -264,8 +264,8 @@ function validateOptions(options: WalOptions): number {
 
 function validateStart({ snapshot, members }: WalStart): void {
   const id = new Uint8Array(snapshotIdBytes);
-  const flaw = metadataFlaw({ snapshot, members, id, external: false });
-  if (flaw !== undefined) throw invalid(`start cannot be stored: ${flaw}`);
+  const problem = metadataProblem({ snapshot, members, id, external: false });
+  if (problem !== undefined) throw invalid(`start cannot be stored: ${problem}`);
   if (snapshot.index !== 0) {
     throw invalid(`start.snapshot must be at index 0: got ${snapshot.index}`);
   }

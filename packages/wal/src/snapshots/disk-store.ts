@@ -7,7 +7,7 @@ import { checkFileHeader, type WalIdentity } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
 import { Life } from "../files/life.ts";
 import type { Reserve } from "../files/reserve.ts";
-import { metadataFlaw, readSnapshotFile, type SnapshotFile, snapshotKind } from "./file.ts";
+import { metadataProblem, readSnapshotFile, type SnapshotFile, snapshotKind } from "./file.ts";
 import { FileSnapshotReader } from "./reader.ts";
 import type {
   SnapshotMetadata,
@@ -137,8 +137,8 @@ export class DiskSnapshotStore implements SnapshotStore {
 
   async create(metadata: SnapshotMetadata): Promise<SnapshotWriter> {
     this.#life.check();
-    const flaw = metadataFlaw(metadata);
-    if (flaw !== undefined) throw new RaftError("invalid_argument", flaw);
+    const problem = metadataProblem(metadata);
+    if (problem !== undefined) throw new RaftError("invalid_argument", problem);
     const { snapshot, external } = metadata;
     const kept = { snapshot, members: metadata.members.slice(), id: metadata.id.slice(), external };
     const header = { ...this.#owner, sequence: this.#nextSequence++, mark: kept.id };

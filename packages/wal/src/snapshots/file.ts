@@ -63,7 +63,7 @@ export function snapshotName(sequence: number): string {
 }
 
 /** Why a snapshot cannot be stored with `metadata`, or undefined if it can. */
-export function metadataFlaw({ snapshot, members, id }: SnapshotMetadata): string | undefined {
+export function metadataProblem({ snapshot, members, id }: SnapshotMetadata): string | undefined {
   if (id.length !== snapshotIdBytes) return `an id has ${snapshotIdBytes} bytes, not ${id.length}`;
   if (members.length > membersBytesMax) {
     return `the members take ${members.length} bytes, at most ${membersBytesMax}`;
@@ -209,8 +209,8 @@ function decodeSnapshot(
 ): Snapshot {
   try {
     const snapshot = { term, index, confState: decodeConfState(confState) };
-    const flaw = snapshotFlaw(snapshot);
-    if (flaw !== undefined) throw new RaftError("malformed", flaw);
+    const problem = snapshotFlaw(snapshot);
+    if (problem !== undefined) throw new RaftError("malformed", problem);
     return snapshot;
   } catch (error) {
     if (!(error instanceof RaftError)) throw error;
