@@ -55,7 +55,7 @@ async function openWith(found: Found): Promise<void> {
 }
 
 /** Repairs everything in such a log that can be repaired without help from other nodes. */
-async function mend(found: Found): Promise<void> {
+async function repair(found: Found): Promise<void> {
   const disk = diskOf(found);
   const damaged = await findDamage(disk, identity);
   for (const way of damaged?.ways ?? []) {
@@ -148,11 +148,11 @@ export async function newDiskTargets(): Promise<readonly Target[]> {
       [Buffer.from("after entry 7 it is not what the others have")],
       { ...slowly, name: "inspectLog, mark" },
     ),
-    target((bytes) => mend({ [wal.name]: bytes, [snap.name]: snap.bytes }), [wal.bytes], {
+    target((bytes) => repair({ [wal.name]: bytes, [snap.name]: snap.bytes }), [wal.bytes], {
       ...slowly,
       name: "findDamage, segment",
     }),
-    target((bytes) => mend({ [wal.name]: wal.bytes, [snap.name]: bytes }), [snap.bytes], {
+    target((bytes) => repair({ [wal.name]: wal.bytes, [snap.name]: bytes }), [snap.bytes], {
       ...slowly,
       name: "findDamage, snapshot",
     }),

@@ -8,9 +8,9 @@ import { foundingMutants } from "./founding-mutants.ts";
 import { identityMutants } from "./identity-mutants.ts";
 import { leaseMutants } from "./lease-mutants.ts";
 import { memberMutants } from "./member-mutants.ts";
-import { mendMutants } from "./mend-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { progressMutants } from "./progress-mutants.ts";
+import { repairMutants } from "./repair-mutants.ts";
 import { spotMutants, stuckMutants } from "./replica-mutants.ts";
 import { commitMutants } from "./replication-mutants.ts";
 import { retirementMutants } from "./retirement-mutants.ts";
@@ -39,7 +39,7 @@ export const catalogue: readonly Mutant[] = [
   ...connectionMutants,
   ...restartMutants,
   ...logMutants,
-  ...mendMutants,
+  ...repairMutants,
   ...snapshotMutants,
   ...compactionMutants,
   ...changeMutants,

@@ -59,7 +59,7 @@ test("a candidate's time to win begins when its vote is durable, however slow th
   expect(node.term).toBe(2);
 });
 
-test("a voter's patience begins when its vote is durable, however slow the disk is", () => {
+test("a voter's timeout begins when its vote is durable, however slow the disk is", () => {
   const node = new RaftNode(1, [2, 3]);
   node.step({ kind: "request-vote", from: 2, to: 1, term: 1, last: origin });
   const votes = node.ready();

@@ -28,7 +28,7 @@ export function tickElection(state: RaftState): void {
 
 /**
  * Whether this node has voted, but nobody knows yet, since the vote is not durable. A candidate's time to win
- * begins when it asks, and a voter's patience when it answers: otherwise a group whose disks are slower than
+ * begins when it asks, and a voter's timeout when it answers: otherwise a group whose disks are slower than
  * its election timeout would start one term after another, and never elect anybody.
  */
 function hasYetToVote(state: RaftState): boolean {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { confStateOf } from "./conf-state.ts";
 import { copyState } from "./copy-state.ts";
 import { newEntry } from "./entry.ts";
-import { type FingerprintOptions, fingerprintOf, type Handed } from "./fingerprint.ts";
+import { type FingerprintOptions, fingerprintOf, type DriverState } from "./fingerprint.ts";
 import { sendHeartbeats } from "./heartbeat.ts";
 import type { Message } from "./message.ts";
 import { newState } from "./new-state.ts";
@@ -11,7 +11,7 @@ import type { Ready } from "./ready.ts";
 import { becomeCandidate, becomeLeader, becomePreCandidate } from "./roles.ts";
 import { configure, type Leader, type Peer, type RaftState } from "./state.ts";
 
-const nothingHanded: Handed = { pending: [], offer: undefined };
+const nothingHanded: DriverState = { pending: [], offer: undefined };
 
 /** A leader of three with an entry in each stage, a window, and reads. */
 function leader(): RaftState {
@@ -247,7 +247,7 @@ test("fingerprint counts ticks from now, so that the age of a node does not matt
 });
 
 /** Accepted Readys with these hard states, numbered from 1. */
-function pendingOf(...hardStates: readonly Ready["hardState"][]): Handed["pending"] {
+function pendingOf(...hardStates: readonly Ready["hardState"][]): DriverState["pending"] {
   return hardStates.map((hardState, offset) => {
     return { number: offset + 1, lastNumber: offset + 1, hardState };
   });
@@ -267,7 +267,7 @@ test("fingerprint tells what the host was handed", () => {
     committed: [],
     reads: [],
   };
-  const handed: Handed[] = [
+  const handed: DriverState[] = [
     nothingHanded,
     { pending: pendingOf(undefined), offer: undefined },
     { pending: pendingOf(hardState), offer: undefined },

@@ -40,7 +40,7 @@ export interface FingerprintOptions {
 }
 
 /** What a node knows about its driver's work, besides its own state. */
-export interface Handed {
+export interface DriverState {
   /** The accepted Readys that are not durable yet, oldest first. */
   readonly pending: readonly Pending[];
   /** The last Ready handed out, if it is not accepted yet, and whether `ready()` would still return it. */
@@ -54,7 +54,7 @@ export interface Handed {
  */
 export function fingerprintOf(
   state: RaftState,
-  handed: Handed,
+  handed: DriverState,
   options: FingerprintOptions = {},
 ): string {
   const name = namer(options);
@@ -232,7 +232,7 @@ function bodyText(message: Message, name: Namer, data: DataText): string {
 }
 
 function offerText(
-  { ready, isCurrent }: NonNullable<Handed["offer"]>,
+  { ready, isCurrent }: NonNullable<DriverState["offer"]>,
   name: Namer,
   data: DataText,
 ): string {
@@ -250,7 +250,7 @@ function offerText(
 }
 
 /** The writes under way: how far each makes the log durable, and the hard state that it stores as well. */
-function writesText(state: RaftState, pending: Handed["pending"], name: Namer): string {
+function writesText(state: RaftState, pending: DriverState["pending"], name: Namer): string {
   const { log } = state;
   let end = log.persistedIndex;
   let text = "";

@@ -2,7 +2,7 @@ import { at, dropFirst } from "./assert.ts";
 import { countOwnVote } from "./election.ts";
 import { type Entry, entryBytes } from "./entry.ts";
 import { RaftError } from "./errors.ts";
-import type { Handed } from "./fingerprint.ts";
+import type { DriverState } from "./fingerprint.ts";
 import { type HardState, mustSync, sameHardState } from "./hard-state.ts";
 import { announceChange } from "./heartbeat.ts";
 import { isSafe, type LogIndex } from "./ids.ts";
@@ -68,7 +68,7 @@ export class Handover {
   }
 
   /** What the node knows about its driver's work. */
-  get handed(): Handed {
+  get handed(): DriverState {
     const ready = this.#offer?.ready;
     return {
       pending: this.#pending,

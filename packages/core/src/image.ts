@@ -8,13 +8,13 @@ import { SeededRandom } from "./random.ts";
 import type { RaftState } from "./state.ts";
 
 /** The parts of a state that its image holds in another form, or that follow from the rest. */
-type Retold = "log" | "outbox" | "random" | "voters" | "peers";
+type Derived = "log" | "outbox" | "random" | "voters" | "peers";
 
 /**
  * A node's whole state as a value that can be stored: a node created from it does the same on every
  * call from then on. See `RaftState` for the fields.
  */
-export interface NodeImage extends Omit<RaftState, Retold> {
+export interface NodeImage extends Omit<RaftState, Derived> {
   readonly log: LogImage;
   readonly outbox: OutboxImage;
   /** See `SeededRandom.state`. */

@@ -30,9 +30,9 @@ interface ReplicateLook {
   readonly nudge: boolean;
 }
 
-type Look = Probe | ReplicateLook | SnapshotProgress;
+type View = Probe | ReplicateLook | SnapshotProgress;
 
-function look(progress: Progress): Look {
+function look(progress: Progress): View {
   if (progress.kind !== "replicate") return progress;
   const { kind, matchIndex, nextIndex, inflights, nudge } = progress;
   return { kind, matchIndex, nextIndex, count: inflights.count, bytes: inflights.bytes, nudge };
@@ -78,7 +78,7 @@ const table: Record<
   string,
   {
     readonly event: (progress: Progress) => Progress;
-    readonly becomes: Record<Progress["kind"], typeof unchanged | Look>;
+    readonly becomes: Record<Progress["kind"], typeof unchanged | View>;
   }
 > = {
   "an acknowledgement older than the match": {

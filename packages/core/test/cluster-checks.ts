@@ -17,7 +17,7 @@ import {
 } from "../src/index.ts";
 
 /** What the checks look at in a running node. */
-export interface Look {
+export interface View {
   readonly status: Status;
   /** Its log, as far as it is in memory. */
   readonly entries: readonly Entry[];
@@ -74,7 +74,7 @@ export class ClusterChecks {
   }
 
   /** Looks at a node, and at the disks of all. */
-  look({ status, entries }: Look, disks: ReadonlyMap<NodeId, Storage>): void {
+  look({ status, entries }: View, disks: ReadonlyMap<NodeId, Storage>): void {
     const { id, term, role, commitIndex, confIndex, confState, appliedIndex } = status;
     this.#checkConfState("I15", id, confIndex, confState);
     const newest = Math.max(none, ...[...this.#changes.keys()].filter((at) => at <= appliedIndex));

@@ -11,7 +11,7 @@ import {
 } from "../src/index.ts";
 
 /** A node under random calls, with the messages to choose from and the Readys under way. */
-interface Driven {
+interface DrivenNode {
   node: RaftNode;
   readonly inbox: Message[];
   writing: Ready[];
@@ -19,14 +19,17 @@ interface Driven {
 
 const limits = { inflightCountMax: 2, messageBytesMax: 64, applyBytesMax: 64 };
 
-function newGroup(seed: number): Driven[] {
+function newGroup(seed: number): DrivenNode[] {
   return [1, 2, 3].map((id) => {
     return { node: new RaftNode(id, [1, 2, 3], { seed, ...limits }), inbox: [], writing: [] };
   });
 }
 
 /** One random call, the same for the same choices; returns what was seen of it and what was sent. */
-function act(driven: Driven, choice: SeededRandom): { seen: unknown; sent: readonly Message[] } {
+function act(
+  driven: DrivenNode,
+  choice: SeededRandom,
+): { seen: unknown; sent: readonly Message[] } {
   const sent: Message[] = [];
   let seen: unknown;
   try {
@@ -38,7 +41,7 @@ function act(driven: Driven, choice: SeededRandom): { seen: unknown; sent: reado
   return { seen, sent };
 }
 
-function call(driven: Driven, choice: SeededRandom, sent: Message[]): unknown {
+function call(driven: DrivenNode, choice: SeededRandom, sent: Message[]): unknown {
   const { node, inbox, writing } = driven;
   switch (choice.below(11)) {
     case 0:
@@ -115,7 +118,7 @@ function look(node: RaftNode): unknown {
   return { status: node.status(), entries, print: node.fingerprint() };
 }
 
-function copyOf({ node, inbox, writing }: Driven): Driven {
+function copyOf({ node, inbox, writing }: DrivenNode): DrivenNode {
   return { node: node.copy(), inbox: [...inbox], writing: [...writing] };
 }
 

@@ -20,7 +20,7 @@ import { Host, type World } from "./host.ts";
 const leaseTicks: Ticks = 6;
 
 /** A leader's read that the others confirmed, and the time from which their promises run. */
-interface Evidence {
+interface ConfirmedRead {
   readonly term: Term;
   readonly since: Ticks;
 }
@@ -33,8 +33,8 @@ class LeaseWorld {
   readonly #random: SeededRandom;
   readonly #hosts = new Map<NodeId, Host>();
   readonly #checks = new ClusterChecks();
-  readonly #reads = new Map<string, Evidence>();
-  readonly #evidence = new Map<NodeId, Evidence>();
+  readonly #reads = new Map<string, ConfirmedRead>();
+  readonly #evidence = new Map<NodeId, ConfirmedRead>();
   /** Messages on their way, with the time of arrival. */
   #messages: { readonly message: Message; readonly at: Ticks }[] = [];
   /** Who is cut off, and until when. */

@@ -54,14 +54,18 @@ function isEmpty(ready: Ready): boolean {
 }
 
 /** A node with its Readys in the three stages between being accepted and applied. */
-interface Driven {
+interface DrivenNode {
   readonly node: RaftNode;
   readonly inbox: Message[];
   readonly writing: Ready[];
 }
 
 /** Accepts, persists or applies as a pipelining runtime might, now and then. */
-function drive({ node, writing }: Driven, random: SeededRandom, send: (m: Message) => void): void {
+function drive(
+  { node, writing }: DrivenNode,
+  random: SeededRandom,
+  send: (m: Message) => void,
+): void {
   if (random.below(2) === 0) {
     const ready = node.ready();
     node.accept(ready);
@@ -78,7 +82,7 @@ function drive({ node, writing }: Driven, random: SeededRandom, send: (m: Messag
   }
 }
 
-function newCluster(seed: number): Driven[] {
+function newCluster(seed: number): DrivenNode[] {
   const limits = { inflightCountMax: 2, messageBytesMax: 64, applyBytesMax: 64 };
   return [1, 2, 3].map((id) => ({
     node: new RaftNode(id, [1, 2, 3], { seed, ...limits }),

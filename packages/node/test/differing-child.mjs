@@ -1,8 +1,8 @@
-// One node of a group that sums up numbers, with a client's door of its own: plain JavaScript over the built
-// package, as for `lock-child.mjs`. It says where the door is, what happens to it, and why it ends.
+// One node of a group that sums up numbers, with a server for clients of its own: plain JavaScript over the
+// built package, as for `lock-child.mjs`. It says where the server is, what happens to it, and why it ends.
 //
-// Arguments: its id, its data directory, the addresses of all nodes as JSON, and `wrong` if its state machine is
-// one that takes 13 for 14, as a program that was built otherwise might.
+// Arguments: its id, its data directory, the addresses of all nodes as JSON, and `wrong` if its state machine
+// is one that takes 13 for 14, as a program that was built otherwise might.
 import { createServer } from "node:http";
 import { startReplica } from "quorate";
 

@@ -5,7 +5,7 @@ import { type Child, startChild, temporaryDirectory, until } from "./processes.t
 import { freeAddresses } from "./tcp-nodes.ts";
 
 /** One node of a group that sums up numbers, in a process of its own. */
-interface Summer {
+interface SummingNode {
   readonly id: number;
   readonly child: Child;
   /** What it answers, or why it does not. */
@@ -19,7 +19,7 @@ async function startSummer(
   dataDir: string,
   cluster: object,
   isWrong: boolean,
-): Promise<Summer> {
+): Promise<SummingNode> {
   const args = [String(id), dataDir, JSON.stringify(cluster), isWrong ? "wrong" : "right"];
   const child = startChild("differing-child.mjs", args);
   const door = await child.firstLine;
@@ -34,7 +34,8 @@ test.each(["leader", "follower"] as const)(
     const [a = "", b = "", c = ""] = await freeAddresses(3);
     const cluster = { 1: a, 2: b, 3: c };
     const dataDir = (id: number): string => join(directory, String(id));
-    const start = (id: number): Promise<Summer> => startSummer(id, dataDir(id), cluster, id === 1);
+    const start = (id: number): Promise<SummingNode> =>
+      startSummer(id, dataDir(id), cluster, id === 1);
     const summers = await Promise.all([1, 2, 3].map(start));
     const [wrong, ...right] = summers;
     const [other] = right;
@@ -98,8 +99,8 @@ test.each(["leader", "follower"] as const)(
 
 /** Hands leadership over until one of `wanted` leads. */
 async function moveLeadership(
-  summers: readonly Summer[],
-  wanted: readonly Summer[],
+  summers: readonly SummingNode[],
+  wanted: readonly SummingNode[],
 ): Promise<void> {
   const [to] = wanted;
   if (to === undefined) throw new Error("nobody is wanted");

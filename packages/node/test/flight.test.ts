@@ -15,7 +15,7 @@ import { startProgram, temporaryDirectory, until } from "./processes.ts";
 const program = fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url));
 
 /** Leads a group of which node 1 is a member, as another process: it says what a test makes it say. */
-class HandLeader {
+class ScriptedLeader {
   readonly #network: TcpNetwork;
   readonly #acknowledged: number[] = [];
 
@@ -76,7 +76,7 @@ test("a node whose core has a bug leaves a record, by which it fails again", asy
   const [own = 0, peer = 0, http = 0] = await freePorts(3);
   const address = (port: number): string => `127.0.0.1:${port}`;
   const cluster = `1=${address(own)},2=${address(peer)},3=${address(1)}`;
-  const leader = new HandLeader(address(peer), address(own));
+  const leader = new ScriptedLeader(address(peer), address(own));
   const bug = ["--import", new URL("forgetful-log.mjs", import.meta.url).href];
   const node = startProgram(
     program,

@@ -10,13 +10,13 @@ import {
   listen,
   openNode,
   pointTo,
-  type Stranger,
+  type RawSocket,
   textFrame,
   texts,
 } from "./tcp-nodes.ts";
 
 /** The code of the refusal that `stranger` was sent, or the type of what it was sent instead. */
-function refusalCode(stranger: Stranger): string {
+function refusalCode(stranger: RawSocket): string {
   const [frame] = new FrameReader({ frameBytesMax: 4096 }).push(stranger.received());
   if (frame === undefined) return "nothing";
   return frame.type === "refusal" ? readRefusal(frame.payload).code : frame.type;
@@ -112,7 +112,7 @@ test("an address that leads to another node is reported", async () => {
 test("a handshake that dawdles is ended, and too many end the oldest", async () => {
   const one = await openNode(1, { handshakeTimeoutMs: 1500, handshakeCountMax: 3 });
   const two = await openNode(2);
-  const dawdlers: Stranger[] = [];
+  const dawdlers: RawSocket[] = [];
   for (let i = 0; i < 5; i++) {
     const dawdler = connectStranger(one.address, helloBytes().subarray(0, 10));
     await new Promise((done) => dawdler.socket.once("connect", done));

@@ -5,7 +5,7 @@ import { until } from "./processes.ts";
 import { listen, openNode, pointTo, type TcpNode, textFrame, texts } from "./tcp-nodes.ts";
 
 /** A way to a node on which large packets can get lost. */
-interface Way {
+interface LossyPath {
   readonly address: string;
   /** The largest packet that arrives, in bytes. */
   packetBytesMax: number;
@@ -19,7 +19,7 @@ interface Way {
  */
 async function remoteNode(
   packetBytesMax: number,
-): Promise<{ readonly two: TcpNode; readonly way: Way }> {
+): Promise<{ readonly two: TcpNode; readonly way: LossyPath }> {
   const address = await listen((from) => {
     way.connectionCount++;
     const onward = net.connect(Number(two.address.split(":")[1]), "127.0.0.1");
@@ -32,7 +32,7 @@ async function remoteNode(
       else onward.write(packet);
     });
   });
-  const way: Way = { address, packetBytesMax, connectionCount: 0 };
+  const way: LossyPath = { address, packetBytesMax, connectionCount: 0 };
   const two = await openNode(2, { advertise: address });
   return { two, way };
 }

@@ -121,7 +121,7 @@ export function texts(node: TcpNode): string[] {
 }
 
 /** A plain socket to `address`, whatever the other side makes of it. It ends with the test. */
-export interface Stranger {
+export interface RawSocket {
   readonly socket: net.Socket;
   /** Whether the connection has ended, in any way. */
   closed(): boolean;
@@ -130,7 +130,7 @@ export interface Stranger {
 }
 
 /** Connects to `address` and sends `bytes`. */
-export function connectStranger(address: string, bytes: Uint8Array = new Uint8Array(0)): Stranger {
+export function connectStranger(address: string, bytes: Uint8Array = new Uint8Array(0)): RawSocket {
   const port = Number(address.slice(address.lastIndexOf(":") + 1));
   const socket = net.connect({ host: "127.0.0.1", port });
   const chunks: Buffer[] = [];

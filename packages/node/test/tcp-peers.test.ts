@@ -12,7 +12,7 @@ import {
   openNode,
   peer,
   pointTo,
-  type Stranger,
+  type RawSocket,
   textFrame,
   type TcpNode,
   texts,
@@ -30,7 +30,7 @@ async function greet(
   node: TcpNode,
   from: NodeId,
   address?: string,
-): Promise<{ readonly stranger: Stranger; readonly answer: string }> {
+): Promise<{ readonly stranger: RawSocket; readonly answer: string }> {
   const stranger = connectStranger(node.address, helloBytes({ from, to: node.id, address }));
   const reader = new FrameReader({ frameBytesMax: 4096 });
   let read = 0;
@@ -132,7 +132,7 @@ test("of unknown nodes so many are connected as may be, and the oldest go for mo
   const address = await listen((socket) => {
     socket.once("data", () => socket.write(welcomeFrame()));
   });
-  const strangers: Stranger[] = [];
+  const strangers: RawSocket[] = [];
   for (let from = 11; from <= 20; from++) {
     const { stranger, answer } = await greet(one, from, address);
     expect(answer).toBe("welcome");

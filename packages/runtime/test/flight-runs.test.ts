@@ -13,7 +13,7 @@ import { FlightReplay } from "../src/flight/replay.ts";
 import { RecordedNode } from "../src/flight/recorded-node.ts";
 
 /** A node under random calls, with the messages to choose from and the Readys under way. */
-interface Driven {
+interface DrivenNode {
   readonly node: RecordedNode;
   readonly inbox: Message[];
   readonly writing: Ready[];
@@ -23,7 +23,7 @@ const limits = { inflightCountMax: 4, messageBytesMax: 256, applyBytesMax: 512 }
 const changes: readonly MemberChange["kind"][] = ["add-voter", "add-learner", "remove"];
 
 /** One random call; what it sends is returned. */
-function call({ node, inbox, writing }: Driven, random: SeededRandom): readonly Message[] {
+function call({ node, inbox, writing }: DrivenNode, random: SeededRandom): readonly Message[] {
   switch (random.below(16)) {
     case 0:
       node.tick();
@@ -148,7 +148,7 @@ test("a replay of random calls ends as the node, whatever room there was, and ho
   for (let seed = 1; seed <= seedCount; seed++) {
     const random = new SeededRandom(seed);
     const bytes = [2048, 4096, 16_384][seed % 3] ?? 0;
-    const group = [1, 2, 3].map((id): Driven => {
+    const group = [1, 2, 3].map((id): DrivenNode => {
       const node = new RecordedNode(id, [1, 2, 3], { seed, ...limits }, bytes);
       return { node, inbox: [], writing: [] };
     });

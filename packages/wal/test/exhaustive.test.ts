@@ -63,8 +63,8 @@ function* aftermaths(disk: MemoryDisk): Generator<MemoryDisk> {
 }
 
 /** Tells states apart: what a process sees, what is durable, and what the log must hold. */
-async function keyOf(log: Harness, life: number): Promise<string> {
-  const hash = createHash("sha256").update(JSON.stringify([life, log.durable, log.pending]));
+async function keyOf(log: Harness, lifecycle: number): Promise<string> {
+  const hash = createHash("sha256").update(JSON.stringify([lifecycle, log.durable, log.pending]));
   for (const disk of [log.disk, log.disk.afterPowerLoss(losesAll)]) {
     const names = (await disk.list()).toSorted();
     for (const name of names) hash.update(name).update(disk.readFile(name));
@@ -98,11 +98,11 @@ async function* endsOf(log: Harness, choices: readonly Choice[]): AsyncGenerator
   }
 }
 
-for (const [number, life] of sampled([...lives.entries()], 2)) {
+for (const [number, lifecycle] of sampled([...lives.entries()], 2)) {
   test(`Wal holds what it must after every end of every process, life ${number}`, async () => {
     const seen = new Set<string>();
     let states = [new Harness(new MemoryDisk())];
-    for (const [generation, choices] of life.entries()) {
+    for (const [generation, choices] of lifecycle.entries()) {
       const next: Harness[] = [];
       for (const state of states) {
         for await (const end of endsOf(state, choices)) {

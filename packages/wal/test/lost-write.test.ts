@@ -5,7 +5,7 @@ import { openWal } from "../src/index.ts";
 import { sectorBytes, segmentHeaderBytes, segmentName } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { entryAt, Harness, type Model, segmentNames, type Step, walOptions } from "./harness.ts";
-import { mend } from "./mending.ts";
+import { repair } from "./repairing.ts";
 
 /** One synced batch: where it lies, and what the log held once it was there. */
 interface Written {
@@ -60,7 +60,7 @@ async function writeAll(
 /**
  * Opens the log with one sector as it was before batch `first` was written. Only what nothing is left
  * to tell of may be missing then: a batch that ends the log, or with it more that lie in that sector.
- * Where it was noticed, a log that can be mended holds all that it must.
+ * Where it was noticed, a log that can be repaired holds all that it must.
  */
 async function isNoticed(
   log: Harness,
@@ -91,8 +91,8 @@ async function isNoticed(
   } catch (error) {
     if (!(error instanceof RaftError)) throw error;
     expect(error.code).toBe("corrupt");
-    const mended = log.fork(disk);
-    if ((await mend(mended)) === "mended") await mended.survive();
+    const repaired = log.fork(disk);
+    if ((await repair(repaired)) === "repaired") await repaired.survive();
     return true;
   }
 }
@@ -125,7 +125,7 @@ test("a sector of a synced batch that goes back to what it was is noticed if mor
   expect(noticed).toBeGreaterThan(0);
 });
 
-test("a lost sector is noticed, and not forgotten by mending, wherever a batch begins in it", async () => {
+test("a lost sector is noticed, and not forgotten by repairing, wherever a batch begins in it", async () => {
   let noticed = 0;
   for (let shift = 0; shift < sectorBytes; shift += 16 * sized(32, 9, 1)) {
     for (const a of [0, 300, 420, 600]) {

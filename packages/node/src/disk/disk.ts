@@ -136,8 +136,8 @@ function called<T = void>(
 /** Up to this many bytes, joining many chunks is cheaper than handing each one to the kernel. */
 const joinBytesMax = 65_536;
 
-/** Further ways into a file, for writes that are durable when they complete. */
-interface SyncedWays {
+/** Further handles of a file, for writes that are durable when they complete. */
+interface SyncedHandles {
   readonly syncedFd: number;
   /** Past the page cache; undefined where that is no help. */
   readonly directFd: number | undefined;
@@ -156,14 +156,14 @@ class NodeFile implements DiskFile {
   readonly #direct: DirectWriter | undefined;
   #open = true;
 
-  constructor(path: string, fd: number, ways?: SyncedWays) {
+  constructor(path: string, fd: number, synced?: SyncedHandles) {
     this.#path = path;
     this.#fd = fd;
-    this.#syncedFd = ways?.syncedFd;
-    if (ways?.directFd === undefined) return;
-    this.#direct = new DirectWriter(ways.directFd, {
+    this.#syncedFd = synced?.syncedFd;
+    if (synced?.directFd === undefined) return;
+    this.#direct = new DirectWriter(synced.directFd, {
       path,
-      spare: ways.spare,
+      spare: synced.spare,
       size: () => this.size(),
       readCached: (offset, length) => this.read(offset, length),
       writeCached: (offset, chunks) => this.writeSynced(offset, chunks),

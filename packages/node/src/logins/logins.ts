@@ -86,7 +86,7 @@ export class Logins {
     return rules instanceof Promise ? rules.then(find) : find(rules);
   }
 
-  /** Rules by which to judge a login at `revision`. If this member may not have them yet, it catches up. */
+  /** Rules by which to check a login at `revision`. If this member may not have them yet, it catches up. */
   rulesFor(revision: number, wait: Wait): AccessRules | Promise<AccessRules> {
     const { access } = this.#store.admin;
     // Turning control on takes no revision, nor does filling in the secret; turning it off does.

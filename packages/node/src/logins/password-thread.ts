@@ -7,7 +7,7 @@ export type PasswordTask = { readonly password: string } & (
   | { readonly hash: string }
 );
 
-interface Turn {
+interface QueuedTask {
   readonly task: PasswordTask;
   resolve(answer: unknown): void;
   reject(error: RaftError): void;
@@ -25,8 +25,8 @@ const idleMs = 10_000;
  * exists only while it is needed, and keeps no process alive.
  */
 export class PasswordThread {
-  readonly #waiting = new Set<Turn>();
-  #running: Turn | undefined;
+  readonly #waiting = new Set<QueuedTask>();
+  #running: QueuedTask | undefined;
   #worker: Worker | undefined;
   #timer: NodeJS.Timeout | undefined;
 

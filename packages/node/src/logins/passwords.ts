@@ -2,7 +2,7 @@ import { createHash, createHmac, randomBytes } from "node:crypto";
 import type { AccessRules, ByteString } from "@quorate/store";
 import { PasswordThread } from "./password-thread.ts";
 
-/** One for the process, however many members and doors it has. */
+/** One for the process, however many members and listeners it has. */
 let thread: PasswordThread | undefined;
 
 /** How many right passwords are remembered. */

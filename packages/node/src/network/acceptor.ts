@@ -18,7 +18,7 @@ import {
   type RefusedConnection,
   welcomeFrame,
 } from "./handshake.ts";
-import { Lobby, type LobbyGuest } from "./lobby.ts";
+import { PendingHandshakes, type PendingConnection } from "./pending-handshakes.ts";
 import { type PeerTls, socketOptions } from "../tls/peers.ts";
 import { systemCode } from "../system/storage-error.ts";
 import type { TcpLimits } from "./options.ts";
@@ -63,7 +63,7 @@ export class Acceptor {
   /** Listens at the other address of `localhost`, if that is where this node listens. */
   readonly #twin: net.Server;
   /** Connections in their handshake, or just refused. */
-  readonly #lobby: Lobby;
+  readonly #handshakes: PendingHandshakes;
   readonly #accepted = new Map<NodeId, Accepted>();
   #welcomes: NodeJS.Timeout | undefined;
   #listening: Promise<number> | undefined;
@@ -72,11 +72,11 @@ export class Acceptor {
   constructor(options: AcceptorOptions) {
     this.#options = options;
     const { limits, tls, onRefused } = options;
-    const onGuest = (guest: LobbyGuest): void => this.#onGuest(guest);
-    this.#lobby = new Lobby({ limits, tls, onGuest, onRefused });
+    const onGuest = (guest: PendingConnection): void => this.#onGuest(guest);
+    this.#handshakes = new PendingHandshakes({ limits, tls, onGuest, onRefused });
     const enter = (socket: net.Socket): void => {
       if (this.#isClosed) socket.destroy();
-      else this.#lobby.enter(socket);
+      else this.#handshakes.enter(socket);
     };
     this.#server = net.createServer(socketOptions, enter);
     this.#twin = net.createServer(socketOptions, enter);
@@ -96,7 +96,7 @@ export class Acceptor {
   /** From now on, accepts no connection and delivers nothing, but keeps connections open. */
   silence(): void {
     this.#isClosed = true;
-    this.#lobby.clear();
+    this.#handshakes.clear();
   }
 
   /** Ends all connections and stops listening. */
@@ -159,7 +159,7 @@ export class Acceptor {
   }
 
   /** Reads how a connection identifies itself. */
-  #onGuest(guest: LobbyGuest): void {
+  #onGuest(guest: PendingConnection): void {
     const { socket, address } = guest;
     const reader = new FrameReader({ frameBytesMax: handshakeFrameBytesMax });
     const onData = (bytes: Buffer): void => {

@@ -5,7 +5,7 @@ import { parseAddress } from "../addresses/address.ts";
 import { PeerTls, type PeerTlsOptions, socketOptions } from "../tls/peers.ts";
 import { listenError } from "./acceptor.ts";
 import { handshakeFrameBytesMax, type RefusedConnection, RefusalReporter } from "./handshake.ts";
-import { Lobby, type LobbyGuest } from "./lobby.ts";
+import { PendingHandshakes, type PendingConnection } from "./pending-handshakes.ts";
 
 /** Whom a group expects at an address. */
 export interface Invitation {
@@ -43,7 +43,7 @@ export async function awaitInvitation(options: InvitationOptions): Promise<Invit
   let leave = (): void => {};
   try {
     return await new Promise<Invitation>((resolve, reject) => {
-      const lobby = new Lobby({
+      const handshakes = new PendingHandshakes({
         limits,
         tls,
         onGuest: (guest) => hear(guest, resolve),
@@ -55,9 +55,9 @@ export async function awaitInvitation(options: InvitationOptions): Promise<Invit
       leave = () => {
         clearTimeout(timer);
         signal?.removeEventListener("abort", abort);
-        lobby.clear();
+        handshakes.clear();
       };
-      server.on("connection", (socket) => lobby.enter(socket));
+      server.on("connection", (socket) => handshakes.enter(socket));
       server.on("error", (error) => reject(listenError(address, error)));
       server.listen({ ...address, exclusive: true }, () => {
         if (signal?.aborted === true) abort();
@@ -72,7 +72,7 @@ export async function awaitInvitation(options: InvitationOptions): Promise<Invit
 }
 
 /** Reads the hello of `guest`, which gets no answer: it calls again. */
-function hear({ socket }: LobbyGuest, onInvited: (invitation: Invitation) => void): void {
+function hear({ socket }: PendingConnection, onInvited: (invitation: Invitation) => void): void {
   const reader = new FrameReader({ frameBytesMax: handshakeFrameBytesMax });
   socket.on("data", (bytes: Buffer) => {
     try {

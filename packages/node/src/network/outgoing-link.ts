@@ -305,8 +305,8 @@ export class OutgoingLink {
     const passage = this.#passage;
     const sinceMs = performance.now();
     passage.begin(sinceMs, received === undefined ? undefined : roundTripMs);
-    const pace = { pieceBytesMax: passage.isNarrow ? pieceBytesMax : undefined };
-    const queue = new SendQueue(socket, limits, pace);
+    const rate = { pieceBytesMax: passage.isNarrow ? pieceBytesMax : undefined };
+    const queue = new SendQueue(socket, limits, rate);
     if (received !== undefined) {
       queue.confirm(received);
       queue.push(passage.isNarrow ? promptFrame() : probeFrames(), "urgent");

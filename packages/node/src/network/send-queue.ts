@@ -21,7 +21,7 @@ export type Lane = "urgent" | "bulk";
 export type LaneLimits = Readonly<Record<Lane, number>>;
 
 /** How to send what waits. */
-export interface Pace {
+export interface SendRate {
   /**
    * How much to hand to the kernel at a time, in bytes. The next piece then waits until the other side has
    * confirmed this one, so that no packet is larger.
@@ -56,7 +56,7 @@ export class SendQueue {
   /** Whether the kernel accepted the last write at once. With TLS it never does. */
   #isSwift = false;
 
-  constructor(socket: Writable, limits: LaneLimits, { pieceBytesMax }: Pace = {}) {
+  constructor(socket: Writable, limits: LaneLimits, { pieceBytesMax }: SendRate = {}) {
     this.#socket = socket;
     this.#limits = limits;
     this.#pieceBytesMax = pieceBytesMax;

@@ -6,7 +6,7 @@ import {
   type ReplicatedOptions,
 } from "@quorate/typed";
 import { NodeClock } from "../system/clock.ts";
-import { spy } from "../system/spy.ts";
+import { findImpurity } from "../system/impurity.ts";
 
 /**
  * Makes a state machine of an object and of plain functions, with its encoding, snapshots, digests and
@@ -32,7 +32,7 @@ export function replicated<State extends object, Commands, Queries = unknown>(
   const platform: Platform = {
     clock: new NodeClock(),
     isDevelopment: process.env["NODE_ENV"] !== "production",
-    spy,
+    findImpurity,
     warn: (error) => process.emitWarning(`a listener of onApplied threw ${inspect(error)}`),
   };
   return replicatedOn(platform, options);

@@ -25,13 +25,13 @@ export interface SeedOptions {
 }
 
 /** Where a data directory is to be, and whose it is. */
-interface Place extends Pick<SeedOptions, "dataDir" | "id" | "clusterId"> {
+interface SeedTarget extends Pick<SeedOptions, "dataDir" | "id" | "clusterId"> {
   readonly isThere: boolean;
   readonly addresses: ReadonlyMap<NodeId, string>;
 }
 
 /** The snapshot that a log begins after. */
-interface Beginning {
+interface BaseSnapshot {
   readonly index: LogIndex;
   readonly term: Term;
   readonly id: Uint8Array;
@@ -75,7 +75,7 @@ export async function seedDataDir(options: SeedOptions): Promise<string> {
 }
 
 /** Makes a directory whose log begins after a snapshot: all of it, or nothing. */
-export function writeDataDir(place: Place, beginning: Beginning): Promise<void> {
+export function writeDataDir(place: SeedTarget, beginning: BaseSnapshot): Promise<void> {
   const { index, term, id, origin, content } = beginning;
   const confState = confStateOf(place.addresses.keys());
   const set = Array.from(place.addresses, ([member, address]) => {

@@ -37,7 +37,7 @@ export type TlsChange =
   | { readonly kind: "kept"; readonly error: RaftError };
 
 /** Usable credentials that belong together. */
-interface Material {
+interface KeyMaterial {
   readonly options: tls.SecureContextOptions;
   readonly context: tls.SecureContext;
   /** The certificate to present. */
@@ -60,7 +60,7 @@ export interface TlsCredentialsOptions {
  * new ones; existing connections are not affected.
  */
 export class TlsCredentials {
-  readonly #files: WatchedFiles<Material>;
+  readonly #files: WatchedFiles<KeyMaterial>;
   readonly #servers = new Set<tls.Server>();
 
   /** Throws `invalid_options` if anything is unreadable, not PEM, not valid now, or does not fit. */
@@ -141,7 +141,7 @@ function materialOf(
     readonly key: string;
   },
   versionMin: TlsSource["versionMin"] = "TLSv1.3",
-): Material {
+): KeyMaterial {
   const { key } = pem;
   const [ca, cert] = [pem.ca?.map(String), pem.cert.join("")];
   const [certificate, ...intermediates] = pem.cert;
@@ -182,7 +182,7 @@ function materialOf(
 function usedAs(
   part: UsedCertificate["part"],
   certificate: X509Certificate,
-): [string, Material["used"][number]] {
+): [string, KeyMaterial["used"][number]] {
   const { subject, serialNumber: serial, fingerprint256, validFrom, validTo } = certificate;
   const end = Date.parse(validTo);
   const used = {

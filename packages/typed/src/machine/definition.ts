@@ -81,7 +81,7 @@ export interface Platform {
   readonly clock: Clock;
   readonly isDevelopment: boolean;
   /** Runs `work`, and names a clock or source of randomness that it used; undefined if none was noticed. */
-  spy(work: () => void): string | undefined;
+  findImpurity(work: () => void): string | undefined;
   /** Reports what a listener has thrown. */
   warn(error: unknown): void;
 }

@@ -43,7 +43,12 @@ class Member {
       true,
     );
     const warn = (error: unknown): void => void this.warnings.push(error);
-    const platform = { clock: new ManualClock(), isDevelopment: true, spy: () => undefined, warn };
+    const platform = {
+      clock: new ManualClock(),
+      isDevelopment: true,
+      findImpurity: () => undefined,
+      warn,
+    };
     this.machine = new TypedMachine(this.definition, platform, async () => {});
   }
 

@@ -165,7 +165,7 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     const attempt = (): unknown =>
       this.#attempt(run, this.#state.begin(), decodeTypedCommand(command).args);
     let isRepeatable = true;
-    const source = this.#platform.spy(() => {
+    const source = this.#platform.findImpurity(() => {
       isRepeatable = isSame(attempt(), attempt());
     });
     if (source === undefined && isRepeatable) return;

@@ -3,7 +3,7 @@ import { isDiskFull, viewOf } from "@quorate/core/internal";
 import type { Disk, DiskFile } from "./disk.ts";
 import { temporaryName } from "./name.ts";
 import { makeFile } from "./new-file.ts";
-import { Turns } from "./turns.ts";
+import { SerialQueue } from "./serial-queue.ts";
 
 /** The file that holds the reserve. */
 export const reserveName = "reserve";
@@ -32,7 +32,7 @@ export class Reserve {
   /** Called after it was given up, whoever needed the room. Must not throw. */
   onGivenUp: () => void = () => {};
   readonly #disk: Disk;
-  readonly #turns = new Turns();
+  readonly #serial = new SerialQueue();
   #isWhole: boolean;
   /** How many calls are waiting to give it up. */
   #wanted = 0;
@@ -57,7 +57,7 @@ export class Reserve {
   async giveUp(): Promise<boolean> {
     this.#wanted++;
     try {
-      return await this.#turns.take(async () => {
+      return await this.#serial.take(async () => {
         if (!this.#isWhole || this.bytes === 0 || this.#isClosed) return false;
         this.#isWhole = false;
         await this.#disk.remove(reserveName);
@@ -86,7 +86,7 @@ export class Reserve {
    * is too little room, or if somebody needs the space at once. Rejects with any other error of the disk.
    */
   async restore(): Promise<boolean> {
-    return await this.#turns.take(async () => {
+    return await this.#serial.take(async () => {
       if (this.#isWhole || this.#isClosed) return this.#isWhole;
       try {
         const file = await makeFile(this.#disk, reserveName, (made) => this.#fill(made));
@@ -103,7 +103,7 @@ export class Reserve {
   /** Takes and gives up nothing more. Resolves when nothing is left running; the space stays as it is. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#turns.take(async () => {});
+    await this.#serial.take(async () => {});
   }
 
   /** Writes bytes that no file system can compress. */

@@ -93,7 +93,7 @@ export interface InspectedLog {
 }
 
 /**
- * Reads the log on `disk` and its snapshots, whichever node they belong to, and judges them as
+ * Reads the log on `disk` and its snapshots, whichever node they belong to, and checks them as
  * `openWal` does. Changes nothing, and reports damage instead of throwing. In a log that is in use,
  * it may see unfinished writes, or miss a file that was just removed.
  *
@@ -106,7 +106,7 @@ export async function inspectLog(
   const { log, damage } = await readLogSoFar(disk, { keepsEntries, watcher });
   const found = await findAll(disk, log);
   const damages = [...(damage === undefined ? [] : [damage]), ...found.damages];
-  const judged = judge(log, found.files, damages);
+  const checked = check(log, found.files, damages);
   const problems = readsContent
     ? await findProblems(disk, found.files)
     : new Map<SnapshotFile, RaftError>();
@@ -120,7 +120,7 @@ export async function inspectLog(
       return { name, bytes: size, stored, isNewest: file === newest, flaw: problems.get(file) };
     }),
     temporaries: found.temporaries,
-    ...judged,
+    ...checked,
     torn: log.torn,
     damages: [...damages.map((error) => remedied(error, logRemedy)), ...problems.values()],
   };
@@ -152,7 +152,7 @@ async function findAll(disk: ReadableDisk, log: FoundLog) {
 }
 
 /** What a start would make of the log and the snapshots. Adds any contradictions to `damages`. */
-function judge(
+function check(
   log: FoundLog,
   files: readonly SnapshotFile[],
   damages: RaftError[],

@@ -18,7 +18,7 @@ import {
 } from "../snapshots/disk-store.ts";
 import { clusterIdUnitsMax, incarnationBytes, type WalIdentity } from "../files/header.ts";
 import { committedBy, hardStateAfterReset, reconcile } from "./reconcile.ts";
-import { type FoundLog, type MendedLog, readLog } from "./recovery.ts";
+import { type FoundLog, type RepairedLog, readLog } from "./recovery.ts";
 import type { OpenSegment } from "../segments/next.ts";
 import type { Covered } from "./replay.ts";
 import { openReserve, type Reserve } from "../files/reserve.ts";
@@ -120,13 +120,13 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
 
   for (const name of found.temporaries) await disk.remove(name);
   const reserve = await openReserve(disk, options.reserveBytes ?? 0);
-  const mended = await log.mend(disk, reserve);
+  const repaired = await log.repair(disk, reserve);
   // Makes durable what an earlier run named or removed but did not live to sync.
   await disk.syncDirectory();
   const incarnation = log.incarnation ?? options.incarnation.slice();
   const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, found.files, reserve);
   const setup = { disk, identity, incarnation, segmentBytes, snapshots, reserve };
-  const wal = await createWal(setup, log, mended);
+  const wal = await createWal(setup, log, repaired);
   try {
     if (snapshots.newest === undefined && start !== undefined) await storeStart(snapshots, start);
     if (reset !== undefined) await resetLog(wal, reset, reserve);
@@ -189,15 +189,15 @@ async function findCovered(
   }
 }
 
-/** The log that was found and mended, or a new one if there was none. */
-async function createWal(setup: WalSetup, log: FoundLog, mended: MendedLog): Promise<Wal> {
+/** The log that was found and repaired, or a new one if there was none. */
+async function createWal(setup: WalSetup, log: FoundLog, repaired: RepairedLog): Promise<Wal> {
   const { disk, identity, incarnation, segmentBytes, snapshots } = setup;
-  const { segments } = mended;
+  const { segments } = repaired;
   const last = segments.at(-1);
   const file = last === undefined ? undefined : await disk.open(last.name);
   let spare: OpenSegment | undefined;
   try {
-    spare = await openSpare(disk, mended.spare);
+    spare = await openSpare(disk, repaired.spare);
     if (last === undefined && spare === undefined) {
       spare = await createSegment(disk, newSegmentHeader(identity, incarnation, 1), segmentBytes);
     }

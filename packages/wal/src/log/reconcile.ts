@@ -6,7 +6,7 @@ import type { FoundLog } from "./recovery.ts";
 import { segmentHeaderBytes, segmentName } from "../segments/segment.ts";
 
 /**
- * Judges whether a log and its newest snapshot, each of them intact, fit together. If the log does
+ * Checks whether a log and its newest snapshot, each of them intact, fit together. If the log does
  * not hold the snapshot's entry, returns that entry: the log must start afresh after it, since a
  * crash came after the snapshot was stored and before the log was reset.
  *

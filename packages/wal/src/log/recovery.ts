@@ -18,8 +18,8 @@ import {
 } from "../segments/segment.ts";
 import { withFile } from "../files/with-file.ts";
 
-/** A mended log: it ends with its last complete batch, which is durable. */
-export interface MendedLog {
+/** A repaired log: it ends with its last complete batch, which is durable. */
+export interface RepairedLog {
   /** The segments that hold batches, in order. Only the last may have room left. */
   readonly segments: Segment[];
   /** The segment after those, if it exists: empty, and ready to be written. */
@@ -39,7 +39,7 @@ export interface FoundLog {
    * On the disk that was read, removes unfinished files and segments without batches, and syncs the rest. If
    * there is no room even for that, `reserve` lends some.
    */
-  mend(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<MendedLog>;
+  repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog>;
 }
 
 /** What was cut short by a crash: never durable, and never acknowledged. */
@@ -112,7 +112,7 @@ interface LastBatch {
 }
 
 /**
- * Reads the log on `disk` in one pass and judges it, without changing anything.
+ * Reads the log on `disk` in one pass and checks it, without changing anything.
  *
  * Throws `corrupt`, `wrong_identity`, `unsupported_version`, or what the disk throws.
  */
@@ -124,7 +124,7 @@ export async function readLog(disk: ReadableDisk, reading: LogReading): Promise<
 
 /**
  * Like `readLog`, but also returns a log that is refused: `log` is then what comes before the
- * damage, and must not be mended. Throws what the disk throws.
+ * damage, and must not be repaired. Throws what the disk throws.
  */
 export async function readLogSoFar(disk: ReadableDisk, reading: LogReading): Promise<LogSoFar> {
   const recovery = new Recovery(disk, reading);
@@ -206,12 +206,12 @@ class Recovery implements FoundLog {
     });
   }
 
-  /** Reads all segments, and judges what was found. Called once. */
+  /** Reads all segments, and checks what was found. Called once. */
   async read(): Promise<void> {
     const { sequences, temporaries } = await listSegments(this.#disk);
     this.#temporaries = temporaries;
     for (const sequence of sequences) await this.#scan(sequence);
-    await this.#judge();
+    await this.#check();
   }
 
   /** Reads all batches of one segment. */
@@ -247,7 +247,7 @@ class Recovery implements FoundLog {
   }
 
   /** Refuses the log if anything after its last complete batch is more than one write cut short. */
-  async #judge(): Promise<void> {
+  async #check(): Promise<void> {
     const number = this.replay.nextNumber;
     const [first, next, beyond] = this.#stops;
     // Only in a new log, which has nothing but segment 1, may all batches be missing.
@@ -257,11 +257,11 @@ class Recovery implements FoundLog {
       throw missing(next, "the segment has no batch, but another segment follows it");
     }
     // Two may be torn: a batch that was cut short, and the next attempt at it, in the next segment.
-    for (const stop of this.#stops) await this.#judgeStop(stop, number ?? 1);
+    for (const stop of this.#stops) await this.#checkStop(stop, number ?? 1);
   }
 
   /** Refuses the log unless `stop` is what a crash leaves of batch `expected`, and that was the last. */
-  async #judgeStop(stop: Stop, expected: number): Promise<void> {
+  async #checkStop(stop: Stop, expected: number): Promise<void> {
     const { segment, read } = stop;
     if (read.kind === "end") return;
     const later = await this.#findBatchAfter(segment, read.resume, expected);
@@ -290,11 +290,11 @@ class Recovery implements FoundLog {
     throw corrupt(segment.name, offset, "the batch has no trailer, but something follows it");
   }
 
-  async mend(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<MendedLog> {
+  async repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog> {
     for (const name of this.#temporaries) await disk.remove(name);
     const segments = this.#segments.filter((segment) => segment.lowest !== undefined);
     const last = segments.at(-1);
-    if (last !== undefined) await this.#mendLast(disk, last, reserve);
+    if (last !== undefined) await this.#repairLast(disk, last, reserve);
 
     let spare: Segment | undefined;
     for (const { segment, read } of this.#stops.toReversed()) {
@@ -316,7 +316,7 @@ class Recovery implements FoundLog {
    * What this log reports is acknowledged at once, so it must be durable now. This also restores a
    * damaged trailer, which later readers need to tell a torn batch from a damaged one.
    */
-  async #mendLast(disk: Disk, last: Segment, reserve: Pick<Reserve, "lend">): Promise<void> {
+  async #repairLast(disk: Disk, last: Segment, reserve: Pick<Reserve, "lend">): Promise<void> {
     const torn = this.#stops.find((stop) => stop.segment === last && stop.read.kind === "torn");
     assert(this.#lastBatch !== undefined, "the last segment ends with the last batch");
     const { trailer, offset, bytes } = this.#lastBatch;

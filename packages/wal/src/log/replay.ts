@@ -34,7 +34,7 @@ export class Replay {
   #hardState: HardState = initialHardState;
   #number: number | undefined;
 
-  /** Without `keepsEntries`, only the ids of entries are kept: enough to judge a log. */
+  /** Without `keepsEntries`, only the ids of entries are kept: enough to check a log. */
   constructor({
     keepsEntries = true,
     covered = { index: none, bytesMax: 0 },

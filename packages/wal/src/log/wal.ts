@@ -12,7 +12,7 @@ import { isDiskFull } from "@quorate/core/internal";
 import { type Batch, batchBytes, encodeBatch, payloadBytesOf } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
-import { Life } from "../files/life.ts";
+import { Lifecycle } from "../files/lifecycle.ts";
 import { contradiction, type LogShape } from "./shape.ts";
 import { NextSegment, type OpenSegment } from "../segments/next.ts";
 import { committedBy } from "./reconcile.ts";
@@ -106,7 +106,7 @@ export class Wal {
   #hardState: HardState;
   #nextNumber: number;
   #buffer = new Uint8Array(0);
-  readonly #life = new Life("the log");
+  readonly #lifecycle = new Lifecycle("the log");
   #isAppending = false;
   #isCompacting = false;
 
@@ -119,9 +119,9 @@ export class Wal {
     this.#file = parts.file;
     const { disk, identity, incarnation, segmentBytes } = parts;
     const sequence = (): number => (this.#segments.at(-1)?.header.sequence ?? 0) + 1;
-    const life = this.#life;
+    const lifecycle = this.#lifecycle;
     this.#next = new NextSegment(
-      { disk, identity, incarnation, segmentBytes, life, sequence },
+      { disk, identity, incarnation, segmentBytes, lifecycle, sequence },
       parts.spare,
     );
     this.#segmentBytes = segmentBytes;
@@ -188,7 +188,7 @@ export class Wal {
    * if the disk failed, and with `closed` after `close`.
    */
   async append(append: Append, options: AppendOptions = {}): Promise<void> {
-    this.#life.check();
+    this.#lifecycle.check();
     assert(!this.#isAppending, "appends do not overlap");
     const batch = this.#newBatch(append);
     if (options.sync === false) {
@@ -230,7 +230,7 @@ export class Wal {
    * but never with `disk_full`.
    */
   async compact(index: LogIndex): Promise<EntryId> {
-    this.#life.check();
+    this.#lifecycle.check();
     assert(!this.#isCompacting, "compactions do not overlap");
     assert(index <= this.committedIndex, "only committed entries are removed");
     assert(index <= this.#snapshotIndex(), "what is removed is in a stored snapshot");
@@ -262,12 +262,12 @@ export class Wal {
 
   /** Closes all files. The log takes no more calls; closing again does nothing. */
   async close(): Promise<void> {
-    if (this.#life.isClosed) return;
+    if (this.#lifecycle.isClosed) return;
     assert(
       !this.#isAppending && !this.#isCompacting,
       "the log is closed after the last call has settled",
     );
-    this.#life.close();
+    this.#lifecycle.close();
     const file = this.#file;
     this.#file = undefined;
     await Promise.all([file?.close(), this.#next.close()]);
@@ -348,7 +348,7 @@ export class Wal {
   ): Promise<void> {
     for (let error = failure; ;) {
       if (!isDiskFull(error) || untilRoom === undefined) {
-        throw this.#life.fail(error, "writing the log failed");
+        throw this.#lifecycle.fail(error, "writing the log failed");
       }
       this.#reserve.spareBytes = 2 * this.#segmentBytes;
       await this.#orFail(untilRoom());
@@ -382,7 +382,7 @@ export class Wal {
     try {
       return await work;
     } catch (error) {
-      throw this.#life.fail(error, "writing the log failed");
+      throw this.#lifecycle.fail(error, "writing the log failed");
     }
   }
 }

@@ -4,7 +4,7 @@ import {
   type Damage,
   headerDamage,
   lostTrailer,
-  type Place,
+  type BatchPosition,
   rottenPayload,
   type WholeBatch,
 } from "./damage-kinds.ts";
@@ -40,14 +40,14 @@ export interface DamagedLog {
   readonly incarnation: Uint8Array;
   /** The members as of the newest snapshot. */
   readonly members: Uint8Array;
-  /** The ways to mend the first damage, the best one first. */
+  /** The ways to repair the first damage, the best one first. */
   readonly ways: readonly Damage[];
 }
 
 /**
  * Looks for the first damage in a log that `openWal` refused as `corrupt`, without changing
- * anything. Undefined if nothing can be mended: the refusal then stands. If there is more damage,
- * it is found once the first is mended.
+ * anything. Undefined if nothing can be repaired: the refusal then stands. If there is more damage,
+ * it is found once the first is repaired.
  *
  * Throws what the disk throws, `wrong_identity` and `unsupported_version`.
  */
@@ -64,11 +64,11 @@ export async function findDamage(
   }
 }
 
-/** The most ways to mend the same damage that are looked for. */
+/** The most ways to repair the same damage that are looked for. */
 const wayCountMax = 8;
 
 /** What was found where the next batch should be. */
-interface Stop extends Place {
+interface Stop extends BatchPosition {
   readonly read: Exclude<BatchRead, { readonly kind: "end" }>;
 }
 
@@ -78,7 +78,7 @@ class DamageFinder {
   readonly #segments: Segment[] = [];
   readonly #replay = new Replay();
   /** Where the log ends in the earlier segments, if no batch was found since. */
-  #end: Place | undefined;
+  #end: BatchPosition | undefined;
   #lastBatch: WholeBatch | undefined;
   #snapshotIndex: LogIndex | undefined;
 
@@ -150,7 +150,7 @@ class DamageFinder {
         return await this.#scan(segment, reader);
       });
       if (found === "nothing") return [];
-      if (found !== "end" && !(await this.#goesOn(found))) return await this.#judge(found);
+      if (found !== "end" && !(await this.#goesOn(found))) return await this.#classify(found);
     }
     return [];
   }
@@ -188,13 +188,13 @@ class DamageFinder {
   }
 
   /** The number of the batch that must be at a place; undefined if any may be there. */
-  #expected({ segment, offset }: Place): number | undefined {
+  #expected({ segment, offset }: BatchPosition): number | undefined {
     const isStart = segment.header.sequence === 1 && offset === segmentHeaderBytes;
     return isStart ? 1 : this.#replay.nextNumber;
   }
 
   /** What can be done about a place that holds another batch than the expected one, or no complete one. */
-  async #judge({ segment, offset, read }: Stop): Promise<readonly Damage[]> {
+  async #classify({ segment, offset, read }: Stop): Promise<readonly Damage[]> {
     const place = { segment, offset };
     if (read.kind === "batch") {
       const { number, prev, entries, isReset, hardState } = read.batch;
@@ -244,7 +244,7 @@ class DamageFinder {
    * What can be done about a gap from `start` to `next`; and about longer ones, up to batches that
    * replace what came after `start`: the rest of the group may no longer have that.
    */
-  async #from(start: Place, next: NextBatch): Promise<readonly Damage[]> {
+  async #from(start: BatchPosition, next: NextBatch): Promise<readonly Damage[]> {
     const ways: Damage[] = [];
     for (let to: NextBatch | undefined = next; to !== undefined && ways.length < wayCountMax;) {
       const way = await this.#between(start, to);
@@ -255,7 +255,7 @@ class DamageFinder {
     return ways;
   }
 
-  async #between(start: Place, next: NextBatch): Promise<Damage | undefined> {
+  async #between(start: BatchPosition, next: NextBatch): Promise<Damage | undefined> {
     return await gapDamage({
       disk: this.#disk,
       segments: this.#segments,

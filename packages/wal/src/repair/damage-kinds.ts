@@ -28,7 +28,7 @@ export interface MissingEntries {
   readonly lastTerm: Term;
 }
 
-/** Damage to a log that can be mended. */
+/** Damage to a log that can be repaired. */
 export interface Damage {
   /** File and byte, for people. */
   readonly place: string;
@@ -43,13 +43,13 @@ export interface Damage {
 }
 
 /** Where a batch is, or should be. */
-export interface Place {
+export interface BatchPosition {
   readonly segment: Segment;
   readonly offset: number;
 }
 
 /** A complete batch, except perhaps for its trailer. */
-export interface WholeBatch extends Place {
+export interface WholeBatch extends BatchPosition {
   readonly number: number;
   /** Where it ends, which may lie beyond the end of the file. */
   readonly next: number;
@@ -92,7 +92,11 @@ export function lostTrailer(disk: Disk, batch: WholeBatch): Damage | undefined {
 }
 
 /** The payload of a batch is damaged, but its head is intact and determines the payload, bit for bit. */
-export function rottenPayload(disk: Disk, place: Place, header: BatchHeader): Damage | undefined {
+export function rottenPayload(
+  disk: Disk,
+  place: BatchPosition,
+  header: BatchHeader,
+): Damage | undefined {
   const { segment, offset } = place;
   const { number, prev, hardState, entryCount } = header;
   if (entryCount === 0) return undefined;

@@ -10,7 +10,7 @@ import {
   recordBytesOf,
   trailerBytes,
 } from "../segments/batch.ts";
-import type { Damage, MissingEntries, Place } from "./damage-kinds.ts";
+import type { Damage, MissingEntries, BatchPosition } from "./damage-kinds.ts";
 import type { Disk } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import type { LogShape } from "../log/shape.ts";
@@ -20,7 +20,7 @@ import { type BatchRead, readSegment, type SegmentReader } from "../segments/rea
 import { segmentHeaderBytes } from "../segments/segment.ts";
 
 /** The first batch after a gap, as described by its head. */
-export interface NextBatch extends Place {
+export interface NextBatch extends BatchPosition {
   readonly number: number;
   readonly prev: EntryId;
   readonly entryCount: number;
@@ -33,7 +33,7 @@ export interface Gap {
   readonly disk: Disk;
   readonly segments: readonly Segment[];
   /** Where the readable part before it ends. */
-  readonly start: Place;
+  readonly start: BatchPosition;
   readonly next: NextBatch;
   /** The number of the first lost batch; undefined if nothing came before. */
   readonly expected: number | undefined;

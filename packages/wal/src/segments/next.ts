@@ -2,7 +2,7 @@ import { AssertionError } from "@quorate/core";
 import { isDiskFull } from "@quorate/core/internal";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
-import type { Life } from "../files/life.ts";
+import type { Lifecycle } from "../files/lifecycle.ts";
 import { createSegment, type Segment } from "./file.ts";
 import { newSegmentHeader, segmentHeaderBytes, segmentName } from "./segment.ts";
 
@@ -20,7 +20,7 @@ export interface NextSegmentHost {
   /** The usual length of a segment. */
   readonly segmentBytes: number;
   /** The life of the log. */
-  readonly life: Life;
+  readonly lifecycle: Lifecycle;
   /** The number of the segment after the current one. */
   sequence(): number;
 }
@@ -62,7 +62,7 @@ export class NextSegment {
    */
   async take(length: number, makesDo: boolean): Promise<OpenSegment> {
     if (this.#spare.kind === "preparing") await this.#spare.done;
-    this.#host.life.check();
+    this.#host.lifecycle.check();
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
     if (spare !== undefined && spare.segment.end + length <= spare.segment.size) return spare;
 
@@ -96,11 +96,11 @@ export class NextSegment {
 
   /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */
   async prepare(): Promise<boolean> {
-    this.#host.life.check();
+    this.#host.lifecycle.check();
     const isDue = this.#isShortOfRoom && !this.#isMaking;
     if (this.#spare.kind === "none" && isDue) this.#makeSpare();
     if (this.#spare.kind === "preparing") await this.#spare.done;
-    this.#host.life.check();
+    this.#host.lifecycle.check();
     return !this.#isShortOfRoom;
   }
 
@@ -117,7 +117,7 @@ export class NextSegment {
     try {
       await file.close();
     } catch (error) {
-      throw this.#host.life.fail(error, `closing ${segment.name} failed`);
+      throw this.#host.lifecycle.fail(error, `closing ${segment.name} failed`);
     }
   }
 
@@ -152,13 +152,13 @@ export class NextSegment {
   }
 
   async #create(size: number): Promise<OpenSegment> {
-    const { disk, identity, incarnation, life } = this.#host;
+    const { disk, identity, incarnation, lifecycle } = this.#host;
     const sequence = this.#host.sequence();
     try {
       return await createSegment(disk, newSegmentHeader(identity, incarnation, sequence), size);
     } catch (error) {
       if (isDiskFull(error)) throw error;
-      throw life.fail(error, `creating ${segmentName(sequence)} failed`);
+      throw lifecycle.fail(error, `creating ${segmentName(sequence)} failed`);
     }
   }
 }

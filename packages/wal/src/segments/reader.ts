@@ -83,7 +83,7 @@ export class SegmentReader {
   async readBatch(offset: number): Promise<BatchRead> {
     const head = await this.#read(offset, batchHeaderBytes + trailerBytes);
     const header = decodeBatchHeader(head, 0, this.#seed);
-    if (header === undefined) return await this.#judgeHeader(offset, head);
+    if (header === undefined) return await this.#classifyHeader(offset, head);
 
     const length = batchBytes(header.payloadBytes);
     const bytes = await this.#read(offset, length);
@@ -147,11 +147,11 @@ export class SegmentReader {
   }
 
   /**
-   * Judges a place where no header can be read. Sectors reach the disk whole, so a partly written
+   * Classifies a place where no header can be read. Sectors reach the disk whole, so a partly written
    * header shows nothing but fill in its share of some sector. A file cut elsewhere shows fill
    * right after the header, where a complete batch has an entry or its trailer.
    */
-  async #judgeHeader(offset: number, head: Uint8Array): Promise<BatchRead> {
+  async #classifyHeader(offset: number, head: Uint8Array): Promise<BatchRead> {
     const resume = offset + alignmentBytes;
     const headUnwritten = this.#isUnwritten(head, 0, batchHeaderBytes);
     if (headUnwritten && (await this.isUnwrittenFrom(offset))) return { kind: "end", offset };

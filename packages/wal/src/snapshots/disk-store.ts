@@ -5,7 +5,7 @@ import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { divergenceMarkName } from "../files/divergence-mark.ts";
 import { checkFileHeader, type WalIdentity } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
-import { Life } from "../files/life.ts";
+import { Lifecycle } from "../files/lifecycle.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { metadataProblem, readSnapshotFile, type SnapshotFile, snapshotKind } from "./file.ts";
 import { FileSnapshotReader } from "./reader.ts";
@@ -17,7 +17,7 @@ import type {
   StoredSnapshot,
 } from "./store.ts";
 import { FileSnapshotWriter, type WriterHost } from "./writer.ts";
-import { Turns } from "../files/turns.ts";
+import { SerialQueue } from "../files/serial-queue.ts";
 import { withFile } from "../files/with-file.ts";
 
 /** The snapshots as they were found. Nothing has been changed yet. */
@@ -106,8 +106,8 @@ export class DiskSnapshotStore implements SnapshotStore {
   #nextSequence: number;
   readonly #writers = new Set<FileSnapshotWriter>();
   readonly #readers = new Map<FileSnapshotReader, SnapshotFile>();
-  readonly #removals = new Turns();
-  readonly #life = new Life("the store of snapshots");
+  readonly #removals = new SerialQueue();
+  readonly #lifecycle = new Lifecycle("the store of snapshots");
 
   /** Takes over the files that were found; the unfinished ones are gone. Snapshots may use the reserve. */
   constructor(
@@ -136,7 +136,7 @@ export class DiskSnapshotStore implements SnapshotStore {
   }
 
   async create(metadata: SnapshotMetadata): Promise<SnapshotWriter> {
-    this.#life.check();
+    this.#lifecycle.check();
     const problem = metadataProblem(metadata);
     if (problem !== undefined) throw new RaftError("invalid_argument", problem);
     const { snapshot, external } = metadata;
@@ -149,7 +149,7 @@ export class DiskSnapshotStore implements SnapshotStore {
   }
 
   async read(stored: StoredSnapshot): Promise<SnapshotReader> {
-    if (this.#life.isClosed) throw this.#life.closed();
+    if (this.#lifecycle.isClosed) throw this.#lifecycle.closed();
     const place = this.#files.find((file) => file.stored === stored);
     if (place === undefined) {
       const { term, index } = stored.snapshot;
@@ -166,7 +166,7 @@ export class DiskSnapshotStore implements SnapshotStore {
 
   async prune(): Promise<void> {
     await this.#removals.take(async () => {
-      this.#life.check();
+      this.#lifecycle.check();
       const kept = new Set([newestOf(this.#files), ...this.#readers.values()]);
       const removed = this.#files.filter((file) => !kept.has(file));
       if (removed.length === 0) return;
@@ -176,14 +176,14 @@ export class DiskSnapshotStore implements SnapshotStore {
         for (const { name } of removed) await this.#disk.remove(name);
         await this.#disk.syncDirectory();
       } catch (error) {
-        throw this.#life.fail(error, "removing snapshots failed");
+        throw this.#lifecycle.fail(error, "removing snapshots failed");
       }
     });
   }
 
   async close(): Promise<void> {
-    if (this.#life.isClosed) return;
-    this.#life.close();
+    if (this.#lifecycle.isClosed) return;
+    this.#lifecycle.close();
     const ends = [
       ...[...this.#writers].map(async (writer) => await writer.abort()),
       ...[...this.#readers.keys()].map(async (reader) => await reader.close()),
@@ -197,9 +197,9 @@ export class DiskSnapshotStore implements SnapshotStore {
     return {
       disk: this.#disk,
       lend: (work) => this.#reserve.lend(work),
-      checkOpen: () => this.#life.check(),
+      checkOpen: () => this.#lifecycle.check(),
       fail: (error, what) => {
-        return isDiskFull(error) ? error : this.#life.fail(error, what);
+        return isDiskFull(error) ? error : this.#lifecycle.fail(error, what);
       },
       onStored: (file) => {
         this.#files = [...this.#files, file];

@@ -13,7 +13,7 @@ import {
   type SnapshotFile,
 } from "./file.ts";
 import type { SnapshotReader, StoredSnapshot } from "./store.ts";
-import { Turns } from "../files/turns.ts";
+import { SerialQueue } from "../files/serial-queue.ts";
 
 /** How many blocks are read from the file at once, and how much content is handed out as one piece. */
 const groupBlockCount = 16;
@@ -37,7 +37,7 @@ export class FileSnapshotReader implements SnapshotReader {
   readonly #disk: Pick<Disk, "open">;
   readonly #place: SnapshotFile;
   readonly #host: ReaderHost;
-  readonly #turns = new Turns();
+  readonly #serial = new SerialQueue();
   #file: DiskFile | undefined;
 
   /** Reads the snapshot in `place`. */
@@ -49,7 +49,7 @@ export class FileSnapshotReader implements SnapshotReader {
 
   /** Opens the file. Must be called first. Rejects with what the disk rejects with. */
   async begin(): Promise<void> {
-    await this.#turns.take(async () => {
+    await this.#serial.take(async () => {
       try {
         this.#file = await this.#disk.open(this.#place.name);
       } catch (error) {
@@ -65,7 +65,7 @@ export class FileSnapshotReader implements SnapshotReader {
 
   async read(offset: number, lengthMax: number): Promise<Uint8Array> {
     assert(offset >= 0 && lengthMax >= 0, "a piece of content lies after its start");
-    return await this.#turns.take(async () => {
+    return await this.#serial.take(async () => {
       const file = this.#openFile();
       const end = Math.min(offset + lengthMax, this.stored.contentBytes);
       if (end <= offset) return new Uint8Array(0);
@@ -107,7 +107,7 @@ export class FileSnapshotReader implements SnapshotReader {
   }
 
   async close(): Promise<void> {
-    await this.#turns.take(async () => {
+    await this.#serial.take(async () => {
       const file = this.#file;
       if (file === undefined) return;
       this.#file = undefined;
@@ -125,7 +125,7 @@ export class FileSnapshotReader implements SnapshotReader {
   #readPiece(first: number, before: number): Promise<Piece> {
     const count = Math.ceil(this.stored.contentBytes / blockContentBytes);
     const last = Math.min(first + groupBlockCount, count);
-    return this.#turns.take(() => this.#readBlocks(this.#openFile(), first, last, before));
+    return this.#serial.take(() => this.#readBlocks(this.#openFile(), first, last, before));
   }
 
   /**

@@ -16,7 +16,7 @@ import {
   snapshotSeed,
 } from "./file.ts";
 import type { SnapshotMetadata, SnapshotWriter, StoredSnapshot } from "./store.ts";
-import { Turns } from "../files/turns.ts";
+import { SerialQueue } from "../files/serial-queue.ts";
 
 /** What a writer needs from its store. */
 export interface WriterHost {
@@ -58,7 +58,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   readonly #name: string;
   readonly #temporary: string;
   readonly #seed: number;
-  readonly #turns = new Turns();
+  readonly #serial = new SerialQueue();
   /** The blocks that are being filled, one after the other. */
   #blocks: Uint8Array = new Uint8Array(groupBytes);
   /** Whole groups that are not written yet, in order; and memory of those that are. */
@@ -161,7 +161,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   }
 
   async abort(): Promise<void> {
-    await this.#turns.take(async () => {
+    await this.#serial.take(async () => {
       if (this.#over !== undefined) return;
       this.#over = new RaftError("closed", "the snapshot was abandoned");
       await this.#untilIdle();
@@ -262,7 +262,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
 
   /** Does `work` when its turn has come, and gives up if it fails. */
   async #attempt<T>(work: () => Promise<T>): Promise<T> {
-    return await this.#turns.take(async () => {
+    return await this.#serial.take(async () => {
       if (this.#over !== undefined) throw this.#over;
       this.#host.checkOpen();
       try {

@@ -8,7 +8,7 @@ import { parseFileName } from "../src/files/name.ts";
 import { segmentHeaderBytes } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { Harness, losesAll, newRandom, segmentNames, type Step, walOptions } from "./harness.ts";
-import { flipped, mend } from "./mending.ts";
+import { flipped, repair } from "./repairing.ts";
 
 /** Where a batch stands. */
 interface Placed {
@@ -85,7 +85,7 @@ test("a log does not come to rest on a batch that was never synced", async () =>
     const log = await killed(steps, last);
     const next = log.fork(log.disk.afterKill());
     await turnHead(next.disk, rotten);
-    expect(await mend(next)).toBe("mended");
+    expect(await repair(next)).toBe("repaired");
     next.disk = next.disk.afterPowerLoss(losesAll);
     await next.survive();
   }
@@ -96,7 +96,7 @@ test("a vote is not forgotten where the batch after it was cut short", async () 
   const log = await torn(steps, { append: [500] }, [2]);
   await turnHead(log.disk, 3);
   const before = log.disk.readFile("0000000000000001.wal");
-  expect(await mend(log)).toBe("refused");
+  expect(await repair(log)).toBe("refused");
   expect(log.disk.readFile("0000000000000001.wal")).toEqual(before);
 });
 
@@ -104,7 +104,7 @@ test("entries are not forgotten where the batch after them was cut short", async
   const steps: Step[] = [{ append: [20], term: 1 }, { append: [30] }, { append: [40] }];
   const log = await torn(steps, { append: [500], term: 2, after: 1 }, [2]);
   await turnHead(log.disk, 3);
-  expect(await mend(log)).toBe("refused");
+  expect(await repair(log)).toBe("refused");
 });
 
 test("whatever bit went bad, a log that ends with a torn batch keeps all that was durable", async () => {
@@ -116,7 +116,7 @@ test("whatever bit went bad, a log that ends with a torn batch keeps all that wa
     { append: [20, 0], term: 2, after: 2 },
     { term: 3, vote: 1 },
   ];
-  const counts = { held: 0, mended: 0, refused: 0 };
+  const counts = { held: 0, repaired: 0, refused: 0 };
   for (const last of [
     { append: [700] },
     { append: [500], term: 4 },
@@ -132,17 +132,17 @@ test("whatever bit went bad, a log that ends with a torn batch keeps all that wa
         for (let bit = 0; bit < 8 * bytes.length; bit += 1 + Math.floor(random() * 3000)) {
           const next = log.fork(log.disk.afterKill());
           next.disk.writeFile(name, flipped(bytes, bit));
-          const outcome = await mend(next);
+          const outcome = await repair(next);
           counts[outcome]++;
           if (outcome !== "refused") await next.survive();
         }
       }
     }
   }
-  expect(counts.mended).toBeGreaterThan(sized(20, 300));
+  expect(counts.repaired).toBeGreaterThan(sized(20, 300));
 });
 
-test("a log is mended whose batches know less of what is committed than its beginning tells", async () => {
+test("a log is repaired whose batches know less of what is committed than its beginning tells", async () => {
   const log = await logOf([
     { append: [700], term: 1 },
     { append: [900] },
@@ -157,11 +157,11 @@ test("a log is mended whose batches know less of what is committed than its begi
   expect(first).toBe("0000000000000002.wal");
   const next = log.fork(log.disk.afterKill());
   await turnHead(next.disk, 3);
-  expect(await mend(next)).toBe("mended");
+  expect(await repair(next)).toBe("repaired");
   await next.survive();
 });
 
-test("segment 1 is mended from others where a snapshot stands for what it lost", async () => {
+test("segment 1 is repaired from others where a snapshot stands for what it lost", async () => {
   const log = new Harness(new MemoryDisk(), 8192);
   await log.open();
   await log.run([{ append: [20], term: 1 }, { append: [30] }, { append: [40] }, { append: [50] }]);
@@ -171,7 +171,7 @@ test("segment 1 is mended from others where a snapshot stands for what it lost",
   for (const number of [1, 2, 3]) {
     const next = log.fork(log.disk.afterKill());
     await turnHead(next.disk, number);
-    expect(await mend(next)).toBe("mended");
+    expect(await repair(next)).toBe("repaired");
     await next.survive();
   }
 });
@@ -186,7 +186,7 @@ test("what is left of a batch that another one took the place of is not complete
   log.disk.writeFile("0000000000000001.wal", came);
   await log.fork(log.disk.afterKill()).open();
   await turnHead(log.disk, 3);
-  expect(await mend(log)).toBe("mended");
+  expect(await repair(log)).toBe("repaired");
   await log.survive();
 });
 
@@ -200,7 +200,7 @@ test("a batch after a gap that was cut off in its trailer is not moved for ever"
   expect(end).toBeGreaterThan(offset);
   const cut = log.disk.readFile(name).subarray(0, end + 8);
   log.disk.writeFile(name, cut);
-  expect(await mend(log)).toBe("refused");
+  expect(await repair(log)).toBe("refused");
   expect(log.disk.readFile(name)).toEqual(cut);
 });
 
@@ -210,17 +210,17 @@ test("a segment that was cut off in its header is not taken for one without batc
   const name = "0000000000000002.wal";
   const cut = log.disk.readFile(name).subarray(0, 600);
   log.disk.writeFile(name, cut);
-  expect(await mend(log)).toBe("refused");
+  expect(await repair(log)).toBe("refused");
   expect(log.disk.readFile(name)).toEqual(cut);
 });
 
-test("a trailer that was cut off is not mended where it does not stand", async () => {
+test("a trailer that was cut off is not repaired where it does not stand", async () => {
   const log = await torn([{ append: [700], term: 1 }], { append: [900] }, [2]);
   const name = "0000000000000001.wal";
   const end = Buffer.from(log.disk.readFile(name)).lastIndexOf("BEND");
   const cut = log.disk.readFile(name).subarray(0, end + 8);
   log.disk.writeFile(name, cut);
-  expect(await mend(log)).toBe("refused");
+  expect(await repair(log)).toBe("refused");
   expect(log.disk.readFile(name)).toEqual(cut);
 });
 
@@ -241,16 +241,16 @@ test("entries that are too many for a batch are not taken", async () => {
   expect(await ways[0]?.mend(entries)).toBe(false);
 });
 
-test("a disk that is too full for mending is left as it was", async () => {
+test("a disk that is too full for repairing is left as it was", async () => {
   const log = await logOf([{ append: [20], term: 1 }, { append: [30] }, { append: [40] }]);
   await log.close();
   await turnHead(log.disk, 2);
   const names = await log.disk.list();
   log.disk.capacityBytes = log.disk.bytes + 1500;
-  await expect(mend(log)).rejects.toMatchObject({ code: "disk_full" });
+  await expect(repair(log)).rejects.toMatchObject({ code: "disk_full" });
   expect(await log.disk.list()).toEqual(names);
   log.disk.capacityBytes += 1500;
-  expect(await mend(log)).toBe("mended");
+  expect(await repair(log)).toBe("repaired");
   await log.survive();
 });
 
@@ -270,7 +270,7 @@ class CountedDisk extends MemoryDisk {
   }
 }
 
-test("the ways to mend a log of many batches are found by reading it a few times", async () => {
+test("the ways to repair a log of many batches are found by reading it a few times", async () => {
   const disk = new CountedDisk();
   const options = { ...walOptions, segmentBytes: 2 ** 20 };
   const { wal, snapshots } = await openWal(disk, options);

@@ -6,27 +6,27 @@ import { refusalFrame, type RefusedConnection } from "./handshake.ts";
 import { beginsTls, type PeerTls, tlsFailure, unauthenticated } from "../tls/peers.ts";
 import type { TcpLimits } from "./options.ts";
 
-/** What a `Lobby` needs to know. */
-export interface LobbyOptions {
+/** What `PendingHandshakes` needs to know. */
+export interface PendingHandshakesOptions {
   readonly limits: Pick<TcpLimits, "handshakeTimeoutMs" | "handshakeCountMax">;
   /** How connections are secured; undefined if they are not. */
   readonly tls: PeerTls | undefined;
   /** Called with a connection that is as secure as required, and can now identify itself. */
-  readonly onGuest: (guest: LobbyGuest) => void;
+  readonly onGuest: (guest: PendingConnection) => void;
   readonly onRefused: (refusal: RefusedConnection) => void;
 }
 
 /** A connection that has not been let in yet. */
-export interface LobbyGuest {
+export interface PendingConnection {
   readonly socket: net.Socket;
   /** Where it comes from. */
   readonly address: string;
-  /** It was let in: the lobby forgets it. */
+  /** It was let in: it is no longer pending. */
   leave(): void;
 }
 
-/** The place of a connection in the lobby. */
-interface Place {
+/** The slot of a pending connection. */
+interface Slot {
   readonly host: string;
   readonly address: string;
   readonly raw: net.Socket;
@@ -41,12 +41,12 @@ interface Place {
  * the oldest from the host with the most is closed, so that a host which floods this one mainly gets in its
  * own way.
  */
-export class Lobby {
-  readonly #options: LobbyOptions;
-  readonly #places = new Map<string, Place>();
+export class PendingHandshakes {
+  readonly #options: PendingHandshakesOptions;
+  readonly #places = new Map<string, Slot>();
   readonly #server: tls.Server | undefined;
 
-  constructor(options: LobbyOptions) {
+  constructor(options: PendingHandshakesOptions) {
     this.#options = options;
     this.#server = options.tls?.createServer(options.limits.handshakeTimeoutMs);
     this.#server?.on("secureConnection", (socket) => this.#onSecure(socket));
@@ -66,7 +66,7 @@ export class Lobby {
     }
     const address = addressOf(raw);
     const deadline = setTimeout(() => this.#end(place), handshakeTimeoutMs);
-    const place: Place = { host, address, raw, socket: raw, deadline };
+    const place: Slot = { host, address, raw, socket: raw, deadline };
     this.#places.set(address, place);
     raw.on("error", () => raw.destroy());
     raw.on("close", () => this.#forget(place));
@@ -74,13 +74,13 @@ export class Lobby {
     this.#trim();
   }
 
-  /** Ends all connections that are in the lobby. */
+  /** Ends all connections that are pending. */
   clear(): void {
     for (const place of this.#places.values()) this.#end(place);
   }
 
   /** Classifies a connection by the first bytes that it sends. */
-  #onFirst(place: Place, bytes: Buffer): void {
+  #onFirst(place: Slot, bytes: Buffer): void {
     const { raw } = place;
     raw.pause();
     raw.unshift(bytes);
@@ -104,7 +104,7 @@ export class Lobby {
     else this.#refuse(place, problem);
   }
 
-  #welcome(place: Place): void {
+  #welcome(place: Slot): void {
     const { socket, address } = place;
     this.#options.onGuest({ socket, address, leave: () => this.#forget(place) });
     socket.resume();
@@ -114,7 +114,7 @@ export class Lobby {
    * Tells the other side why it is refused. The connection keeps its deadline and its place, so it cannot
    * linger.
    */
-  #refuse(place: Place, error: RaftError): void {
+  #refuse(place: Slot, error: RaftError): void {
     this.#report(place.address, error);
     place.socket.end(refusalFrame(error));
     place.socket.resume();
@@ -136,13 +136,13 @@ export class Lobby {
     }
   }
 
-  #end(place: Place): void {
+  #end(place: Slot): void {
     this.#forget(place);
     place.socket.destroy();
     place.raw.destroy();
   }
 
-  #forget(place: Place): void {
+  #forget(place: Slot): void {
     clearTimeout(place.deadline);
     if (this.#places.get(place.address) === place) this.#places.delete(place.address);
   }

@@ -19,11 +19,11 @@ export function given(
   return lastTerm === 0 || entries.at(-1)?.term === lastTerm ? entries : undefined;
 }
 
-/** What became of a log that was damaged: it opens as it is, or was mended, or is refused. */
-export type Outcome = "held" | "mended" | "refused";
+/** What became of a log that was damaged: it opens as it is, or was repaired, or is refused. */
+export type Outcome = "held" | "repaired" | "refused";
 
-/** Mends the log as often as it must be, with what another log gives, until it opens or is refused. */
-export async function mend(harness: Harness): Promise<Outcome> {
+/** Repairs the log as often as it must be, with what another log gives, until it opens or is refused. */
+export async function repair(harness: Harness): Promise<Outcome> {
   let outcome: Outcome = "held";
   for (let round = 0; round < 20; round++) {
     try {
@@ -35,15 +35,15 @@ export async function mend(harness: Harness): Promise<Outcome> {
     const found = await findDamage(harness.disk, walOptions.identity);
     if (found === undefined) return "refused";
     expect(found.incarnation).toEqual(walOptions.incarnation);
-    let isMended = false;
-    for (const { missing, mend: mendWith } of found.ways) {
+    let isRepaired = false;
+    for (const { missing, mend } of found.ways) {
       const entries = missing === undefined ? [] : given(harness, missing);
-      isMended ||= entries !== undefined && (await mendWith(entries));
+      isRepaired ||= entries !== undefined && (await mend(entries));
     }
-    if (!isMended) return "refused";
-    outcome = "mended";
+    if (!isRepaired) return "refused";
+    outcome = "repaired";
   }
-  throw new Error("mending does not end");
+  throw new Error("repairing does not end");
 }
 
 /** `bytes` with one bit turned over. */

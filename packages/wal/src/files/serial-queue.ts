@@ -1,5 +1,5 @@
 /** Runs calls one after the other, in the order in which they were made, whether they fail or not. */
-export class Turns {
+export class SerialQueue {
   #last: Promise<void> = Promise.resolve();
 
   /** Runs `call` once all before it have settled. */

@@ -29,7 +29,7 @@ async function rottenDisk(reserveBytes: number): Promise<MemoryDisk> {
   return disk;
 }
 
-test("a log on a full disk is mended in the room of the reserve, which is made again", async () => {
+test("a log on a full disk is repaired in the room of the reserve, which is made again", async () => {
   const disk = await rottenDisk(8192);
   const [way] = (await findDamage(disk, options.identity))?.ways ?? [];
   expect(way?.missing).toEqual({ first: 1, last: 2, lastTerm: 1 });

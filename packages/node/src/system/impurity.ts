@@ -11,7 +11,7 @@ const sources = [
  * Runs `work`, which must not be async, and names the first clock or source of randomness that it used. They
  * answer as usual. It does not notice functions that were imported by name, or that cannot be replaced.
  */
-export function spy(work: () => void): string | undefined {
+export function findImpurity(work: () => void): string | undefined {
   let used: string | undefined;
   const watch = (holder: object, key: string, name: string): (() => void) => {
     const original: unknown = Reflect.get(holder, key);

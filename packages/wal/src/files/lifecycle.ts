@@ -6,7 +6,7 @@ type State =
   | { readonly kind: "closed" };
 
 /** Whether something that writes to the disk accepts work. Failed and closed are final. */
-export class Life {
+export class Lifecycle {
   readonly #noun: string;
   #state: State = { kind: "open" };
 

@@ -4,15 +4,15 @@ const kinds = "packages/wal/src/repair/damage-kinds.ts";
 const gap = "packages/wal/src/repair/gap.ts";
 const finder = "packages/wal/src/repair/damage-finder.ts";
 const lending = "packages/runtime/src/start/lending.ts";
-const mending = { level: "unit", tests: ["packages/wal/test/mend.test.ts"] } as const;
+const repairing = { level: "unit", tests: ["packages/wal/test/repair.test.ts"] } as const;
 
 /** Bugs in how a damaged log is repaired. */
-export const mendMutants: readonly Mutant[] = [
+export const repairMutants: readonly Mutant[] = [
   {
-    id: "D6-mended-with-anything",
+    id: "D6-repaired-with-anything",
     rows: ["D6"],
     property: "LM",
-    ...mending,
+    ...repairing,
     patches: [
       {
         file: kinds,
@@ -26,7 +26,7 @@ export const mendMutants: readonly Mutant[] = [
     id: "D6-gap-behind-the-last",
     rows: ["D6"],
     property: "LM",
-    ...mending,
+    ...repairing,
     patches: [
       {
         file: gap,
@@ -45,7 +45,7 @@ export const mendMutants: readonly Mutant[] = [
     id: "D6-gap-of-any-term",
     rows: ["D6"],
     property: "LM",
-    ...mending,
+    ...repairing,
     patches: [
       {
         file: gap,
@@ -60,7 +60,7 @@ export const mendMutants: readonly Mutant[] = [
     rows: ["D6", "E1"],
     property: "ES",
     level: "unit",
-    tests: ["packages/wal/test/mend-limits.test.ts"],
+    tests: ["packages/wal/test/repair-limits.test.ts"],
     patches: [
       {
         file: gap,
@@ -75,7 +75,7 @@ export const mendMutants: readonly Mutant[] = [
     rows: ["D6", "R12"],
     property: "DUR",
     level: "unit",
-    tests: ["packages/wal/test/mend-limits.test.ts"],
+    tests: ["packages/wal/test/repair-limits.test.ts"],
     patches: [
       {
         file: gap,

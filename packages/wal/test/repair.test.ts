@@ -12,7 +12,7 @@ import {
   walOptions,
   workload,
 } from "./harness.ts";
-import { flipped, given, mend, type Outcome } from "./mending.ts";
+import { flipped, given, type Outcome, repair } from "./repairing.ts";
 
 const { identity } = walOptions;
 
@@ -40,20 +40,20 @@ async function logOf(steps: readonly Step[]): Promise<Harness> {
   return harness;
 }
 
-/** Damages file `name`, mends the log, and sees that it holds all that it must, also after a power loss. */
+/** Damages file `name`, repairs the log, and sees that it holds all that it must, also after a power loss. */
 async function damaged(harness: Harness, name: string, bytes: Uint8Array): Promise<Outcome> {
   const next = harness.fork(harness.disk.afterKill());
   next.disk.writeFile(name, bytes);
-  const outcome = await mend(next);
+  const outcome = await repair(next);
   if (outcome === "refused") return outcome;
   next.disk = next.disk.afterPowerLoss(() => false);
   await next.survive();
   return outcome;
 }
 
-test("a log with one flipped bit is mended, and holds all that it must", async () => {
+test("a log with one flipped bit is repaired, and holds all that it must", async () => {
   const harness = await logOf(history);
-  const counts = { held: 0, mended: 0, refused: 0 };
+  const counts = { held: 0, repaired: 0, refused: 0 };
   for (const name of await segmentNames(harness.disk)) {
     const bytes = harness.disk.readFile(name);
     for (let bit = 0; bit < 8 * bytes.length; bit += sized(1709, 91, 1)) {
@@ -61,10 +61,10 @@ test("a log with one flipped bit is mended, and holds all that it must", async (
     }
   }
   // Only where the head of the last batch is hit, which alone knows the last hard state.
-  expect(counts.refused).toBeLessThan(counts.mended / 10);
+  expect(counts.refused).toBeLessThan(counts.repaired / 10);
 });
 
-test("a log that was compacted and reset is mended where others still have the entries", async () => {
+test("a log that was compacted and reset is repaired where others still have the entries", async () => {
   for (let length = 12; length <= workload.length; length += sized(7, 1)) {
     const harness = await logOf(workload.slice(0, length));
     const random = newRandom(length);
@@ -77,9 +77,9 @@ test("a log that was compacted and reset is mended where others still have the e
   }
 });
 
-test("a sector that went bad is mended, whatever it holds now", async () => {
+test("a sector that went bad is repaired, whatever it holds now", async () => {
   const harness = await logOf(history);
-  const counts = { held: 0, mended: 0, refused: 0 };
+  const counts = { held: 0, repaired: 0, refused: 0 };
   for (const name of await segmentNames(harness.disk)) {
     const bytes = harness.disk.readFile(name);
     for (let offset = 0; offset < bytes.length; offset += sized(1536, 512)) {
@@ -88,14 +88,14 @@ test("a sector that went bad is mended, whatever it holds now", async () => {
       }
     }
   }
-  expect(counts.mended).toBeGreaterThan(counts.refused);
+  expect(counts.repaired).toBeGreaterThan(counts.refused);
 });
 
-test("two places that went bad are mended one after the other, or refused", async () => {
+test("two places that went bad are repaired one after the other, or refused", async () => {
   const harness = await logOf(history);
   const names = await segmentNames(harness.disk);
   const random = newRandom(5);
-  const counts = { held: 0, mended: 0, refused: 0 };
+  const counts = { held: 0, repaired: 0, refused: 0 };
   for (let tries = 0; tries < sized(20, 150); tries++) {
     const next = harness.fork(harness.disk.afterKill());
     for (let place = 0; place < 2; place++) {
@@ -103,14 +103,14 @@ test("two places that went bad are mended one after the other, or refused", asyn
       const bytes = next.disk.readFile(name);
       next.disk.writeFile(name, flipped(bytes, Math.floor(random() * 8 * bytes.length)));
     }
-    const outcome = await mend(next);
+    const outcome = await repair(next);
     counts[outcome]++;
     if (outcome !== "refused") await next.survive();
   }
-  expect(counts.mended).toBeGreaterThan(sized(5, 50));
+  expect(counts.repaired).toBeGreaterThan(sized(5, 50));
 });
 
-test("a crash while a log is mended leaves one that can be mended", async () => {
+test("a crash while a log is repaired leaves one that can be repaired", async () => {
   const harness = await logOf(history);
   const random = newRandom(9);
   const names = await segmentNames(harness.disk);
@@ -122,17 +122,17 @@ test("a crash while a log is mended leaves one that can be mended", async () => 
     for (let step = 1; step < 12; step++) {
       const next = harness.fork(harness.disk.afterKill());
       next.disk.writeFile(name, flipped(bytes, bit));
-      const expected = await mend(next.fork(next.disk.afterKill()));
-      if (expected !== "mended") break;
+      const expected = await repair(next.fork(next.disk.afterKill()));
+      if (expected !== "repaired") break;
       let left = step;
       next.disk.intercept = () => (left-- === 1 ? "fail" : undefined);
-      const broken = await mend(next).catch((error: unknown) => error);
+      const broken = await repair(next).catch((error: unknown) => error);
       next.disk.intercept = undefined;
       if (!(broken instanceof RaftError)) break;
       crashes += 1;
       // A new process reads what the old one wrote, synced or not.
       next.disk = crashes % 2 === 0 ? next.disk.afterKill() : next.disk.afterPowerLoss(coin(tries));
-      expect(await mend(next)).not.toBe("refused");
+      expect(await repair(next)).not.toBe("refused");
       await next.survive();
     }
   }
@@ -150,10 +150,10 @@ test("entries that were not here are not taken", async () => {
       next.disk.writeFile(name, flipped(bytes, Math.floor(random() * 8 * bytes.length)));
       const found = await findDamage(next.disk, identity);
       const before = next.disk.readFile(name);
-      for (const { missing, mend: mendWith } of found?.ways ?? []) {
+      for (const { missing, mend: repairWith } of found?.ways ?? []) {
         const entries = missing === undefined ? undefined : given(harness, missing);
         for (const wrong of wrongOnes(entries ?? [], missing?.lastTerm !== 0)) {
-          expect(await mendWith(wrong)).toBe(false);
+          expect(await repairWith(wrong)).toBe(false);
           refusals += 1;
         }
       }

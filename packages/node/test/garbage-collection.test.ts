@@ -9,7 +9,7 @@ import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 
 /** Has no state, and watches the commands that it is given without keeping them alive. */
-class Onlooker implements StateMachine<undefined, undefined> {
+class WeakObserver implements StateMachine<undefined, undefined> {
   readonly snapshots = { kind: "memory", save: () => [], restore: async () => {} } as const;
   readonly #seen: WeakRef<Entry>[] = [];
 
@@ -35,7 +35,7 @@ const count = 100;
 
 /** A way to start a group of one, again and again on the same files. */
 async function newStarter(): Promise<
-  (onlooker: Onlooker) => Promise<Replica<undefined, undefined>>
+  (onlooker: WeakObserver) => Promise<Replica<undefined, undefined>>
 > {
   const [dataDir, [address = ""]] = [await temporaryDirectory(), await freeAddresses(1)];
   return async (stateMachine) => {
@@ -58,7 +58,7 @@ async function compact(replica: Replica<undefined, undefined>): Promise<void> {
 }
 
 test("commands leave the memory when they leave the log", async () => {
-  const onlooker = new Onlooker();
+  const onlooker = new WeakObserver();
   const replica = await (await newStarter())(onlooker);
   await fill(replica);
   expect(await onlooker.aliveAmong(count)).toBe(count);
@@ -68,10 +68,10 @@ test("commands leave the memory when they leave the log", async () => {
 
 test("so do those that were read from the disk at the start", async () => {
   const start = await newStarter();
-  const first = await start(new Onlooker());
+  const first = await start(new WeakObserver());
   await fill(first);
   await first.close();
-  const onlooker = new Onlooker();
+  const onlooker = new WeakObserver();
   await compact(await start(onlooker));
   expect(await onlooker.aliveAmong(count)).toBe(0);
 });
