@@ -1,6 +1,6 @@
 import { newBackupTargets } from "./backup-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
-import { etcdDoorTargets } from "./etcd-door-targets.ts";
+import { etcdPortTargets } from "./etcd-port-targets.ts";
 import { flightTargets } from "./flight-targets.ts";
 import { newDraw } from "./mutation.ts";
 import { nodeTargets } from "./node-targets.ts";
@@ -32,7 +32,7 @@ export async function tryDecoders(
     ...(await newStoreTargets()),
     ...(await newOrderedStoreTargets()),
     ...(await newBackupTargets()),
-    ...etcdDoorTargets,
+    ...etcdPortTargets,
     ...nodeTargets,
     ...serverTargets,
     ...simTargets,

@@ -100,11 +100,11 @@ export const floorPlan: FloorPlan = {
     "http2/",
     "grpc/",
     "gateway/",
-    "door/",
+    "listeners/",
     "server.ts",
     "testing/",
   ],
-  server: ["version.ts", "store/", "overview/", "http/door/", "http/", "metrics/"],
+  server: ["version.ts", "store/", "overview/", "http/admission/", "http/", "metrics/"],
   cli: [
     "shell/",
     "logging/",

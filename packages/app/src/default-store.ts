@@ -6,12 +6,12 @@ import { RaftError } from "@quorate/core";
 import { hasCode } from "@quorate/core/internal";
 import { parseAddress, type RefusedConnection } from "@quorate/node";
 import { parseTokens } from "@quorate/server/internal";
-import { contentOf, planOf, type Seat, type StorePlan } from "./environment.ts";
+import { contentOf, type MemberConfig, planOf, type StorePlan } from "./environment.ts";
 import { type MemberStore, openStore } from "./open-store.ts";
-import { misconfigured } from "./seats.ts";
+import { misconfigured } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
-const seatWaitMs = 30_000;
+const claimWaitMs = 30_000;
 
 let opening: Promise<Store> | undefined;
 
@@ -21,7 +21,7 @@ let opening: Promise<Store> | undefined;
  * `invalid_options` if neither is set, and with `locked` if other processes are all this machine's members.
  */
 export async function defaultStore(): Promise<Store> {
-  for (const endMs = performance.now() + seatWaitMs; ; await sleep(250)) {
+  for (const endMs = performance.now() + claimWaitMs; ; await sleep(250)) {
     try {
       return await tryDefaultStore();
     } catch (error) {
@@ -60,21 +60,21 @@ async function open(plan: StorePlan): Promise<Store> {
     const token = tokens.find(({ isReadOnly }) => !isReadOnly) ?? tokens[0];
     return connectStore({ ...plan.client, token: token?.text });
   }
-  for (const seat of plan.seats) {
+  for (const config of plan.candidates) {
     try {
-      return await served(await take(seat), seat, tokenFile);
+      return await served(await take(config), config, tokenFile);
     } catch (error) {
       if (!hasCode(error, "locked")) throw error;
     }
   }
-  const directories = plan.seats.map(({ options }) => options.dataDir).join(", ");
+  const directories = plan.candidates.map(({ options }) => options.dataDir).join(", ");
   throw new RaftError(
     "locked",
     `other processes use ${directories}: QUORATE_CLUSTER needs an address for each process`,
   );
 }
 
-async function take({ options, isFounderAmongOthers }: Seat): Promise<MemberStore> {
+async function take({ options, isFounderAmongOthers }: MemberConfig): Promise<MemberStore> {
   const store = await openStore({ ...options, onRefused });
   if (!isFounderAmongOthers || store.replica.members.list().members.length !== 1) return store;
   // It would go on alone, beside a new group of the others, and both would run every job.
@@ -89,7 +89,11 @@ function onRefused({ address, error }: RefusedConnection): void {
   process.emitWarning(`the connection with ${address} was refused: ${error.message}`, "Quorate");
 }
 
-async function served(store: MemberStore, { http }: Seat, tokenFile?: string): Promise<Store> {
+async function served(
+  store: MemberStore,
+  { http }: MemberConfig,
+  tokenFile?: string,
+): Promise<Store> {
   if (http === undefined) return store;
   try {
     const { httpServerOf } = await import("./http.ts");

@@ -15,14 +15,14 @@ test.for([
   ["CLUSTER=app-0:1,4=APP-1:1,app-2:1 INSECURE=1", [4]],
   ["CLUSTER=192.0.2.1:1,192.0.2.2:1,192.0.2.3:1 INSECURE=1", [3]],
 ] as const)("with %s, a process on app-1 may be %j", ([line, ids]) => {
-  expect(plan(line)).toMatchObject({ seats: ids.map((id) => ({ options: { id } })) });
+  expect(plan(line)).toMatchObject({ candidates: ids.map((id) => ({ options: { id } })) });
 });
 
 test("a member finds its own certificate, and whether it joins", () => {
   const line =
     "CLUSTER=a:1,4=b:1 JOIN=4 PEER_TLS_CA=ca PEER_TLS_CERT={id}.pem PEER_TLS_KEY={id}.key";
   expect(plan(line, "b.example")).toMatchObject({
-    seats: [{ options: { join: true, tls: { cert: { file: "4.pem" } } } }],
+    candidates: [{ options: { join: true, tls: { cert: { file: "4.pem" } } } }],
   });
 });
 

@@ -5,17 +5,17 @@ import { isLoopback, userIn } from "@quorate/client/internal";
 import type { NodeId } from "@quorate/core";
 import type { OpenStoreOptions } from "./open-store.ts";
 import {
+  candidatesOf,
   clusterOf,
   hostIn,
   listed,
   misconfigured,
-  seatsOf,
-  type Surroundings,
+  type ProcessEnvironment,
   variable,
-} from "./seats.ts";
+} from "./variables.ts";
 
 /** How to be one member. */
-export interface Seat {
+export interface MemberConfig {
   readonly options: OpenStoreOptions & { readonly dataDir: string };
   readonly isFounderAmongOthers: boolean;
   /** Where it serves clients. */
@@ -24,16 +24,19 @@ export interface Seat {
 
 /** How a process gets to its store: as the first member whose directory is free, or as a client. */
 export type StorePlan = { readonly tokenFile: string | undefined } & (
-  | { readonly seats: readonly Seat[] }
+  | { readonly candidates: readonly MemberConfig[] }
   | { readonly client: ConnectStoreOptions }
 );
 
 /** What the variables ask for. Throws `invalid_options`, also if there are none. */
-export function planOf(here: Surroundings): StorePlan {
+export function planOf(here: ProcessEnvironment): StorePlan {
   const tokenFile = variable(here, "TOKEN_FILE");
   const cluster = clusterOf(here);
   if (cluster.size > 0) {
-    return { tokenFile, seats: seatsOf(here, cluster).map((id) => seatOf(here, cluster, id)) };
+    return {
+      tokenFile,
+      candidates: candidatesOf(here, cluster).map((id) => memberConfigOf(here, cluster, id)),
+    };
   }
   const endpoints = listed(here, "ENDPOINTS");
   if (endpoints.length === 0) {
@@ -66,7 +69,11 @@ export function contentOf(name: string, path: string | undefined): string | unde
   }
 }
 
-function seatOf(here: Surroundings, cluster: ReadonlyMap<NodeId, string>, id: NodeId): Seat {
+function memberConfigOf(
+  here: ProcessEnvironment,
+  cluster: ReadonlyMap<NodeId, string>,
+  id: NodeId,
+): MemberConfig {
   const own = (name: string): string | undefined =>
     variable(here, name)?.replaceAll("{id}", `${id}`);
   const [ca, cert, key] = ["CA", "CERT", "KEY"].map((name) => own(`PEER_TLS_${name}`));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { doorsOf } from "../src/etcd/clients.ts";
-import { parseFlags } from "../src/etcd/given.ts";
+import { listenersOf } from "../src/etcd/clients.ts";
 import { ownOf, peerSettingsOf } from "../src/etcd/peers.ts";
+import { parseFlags } from "../src/etcd/raw-settings.ts";
 import { Values } from "../src/etcd/values.ts";
 import { refuseExposure, type SecuritySettings } from "../src/serve/security.ts";
 import { CommandError } from "../src/shell/exit-status.ts";
@@ -14,7 +14,7 @@ function refusalOf(line: string): string {
   try {
     const values = new Values(parseFlags(line.split(" ")));
     ownOf(peerSettingsOf(values, log));
-    doorsOf(values, 1000, log);
+    listenersOf(values, 1000, log);
     return "accepted";
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;

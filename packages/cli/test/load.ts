@@ -36,7 +36,7 @@ export class Load {
     return this.#writeCount;
   }
 
-  /** What writes ended with of which nobody knows whether they took effect: repeating does not mend that. */
+  /** What writes ended with of which nobody knows whether they took effect: repeating does not fix that. */
   get unknownWrites(): readonly string[] {
     return this.#unknownWrites;
   }

@@ -4,7 +4,7 @@ import { until } from "../../node/test/until.ts";
 import { HttpFixture } from "../../server/test/http-fixture.ts";
 import { confStateOf, MemoryReplica } from "../../server/test/memory-replica.ts";
 import { createLog } from "../src/logging/log.ts";
-import { type MembershipWish, seekMembership } from "../src/serve/membership-job.ts";
+import { type DesiredMembership, seekMembership } from "../src/serve/membership-job.ts";
 
 /** A member of the group that is asked. */
 let member: HttpFixture;
@@ -23,7 +23,7 @@ beforeEach(async () => {
 afterEach(() => member.close());
 
 function seek(
-  changes: Partial<MembershipWish> = {},
+  changes: Partial<DesiredMembership> = {},
   signal: AbortSignal = ending.signal,
 ): Promise<string | undefined> {
   const log = createLog(
@@ -31,7 +31,7 @@ function seek(
     { format: "json", level: "info" },
     { write: (line) => lines.push(line) },
   );
-  const wish: MembershipWish = {
+  const wish: DesiredMembership = {
     id: 4,
     address: "d:1",
     endpoints: [`http://127.0.0.1:${member.port}`],
@@ -102,7 +102,7 @@ test("what may pass is tried again, and logged", async () => {
   expect(lines.join("")).toContain("another change");
 });
 
-test("what cannot be mended ends the search, with the reason", async () => {
+test("what cannot be fixed ends the search, with the reason", async () => {
   member.replica.failure = new RaftError("invalid_change", "node 4 was removed");
   expect(await seek()).toBe("it cannot be added: node 4 was removed");
   expect(member.replica.wishes).toHaveLength(1);

@@ -1,27 +1,27 @@
 import { RaftError } from "@quorate/core";
 import { NodeClock } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
+import { CachedStatus } from "./api/cached-status.ts";
 import { type Served, served } from "./api/call.ts";
 import type { EtcdNode } from "./api/node.ts";
 import { type EtcdMemberOptions, type EtcdServerOptions, limitsOf } from "./api/options.ts";
-import { Standing } from "./api/standing.ts";
 import { type Callers, openCallers } from "./auth/callers.ts";
 import { authService } from "./auth/service.ts";
 import { backupHandlers } from "./backup/service.ts";
 import { Calls } from "./calls/calls.ts";
 import { methodsOf } from "./calls/methods.ts";
-import { Enrolment } from "./cluster/enrolment.ts";
-import { Roster } from "./cluster/roster.ts";
+import { MemberList } from "./cluster/member-list.ts";
+import { MemberPublisher } from "./cluster/publisher.ts";
 import { clusterService } from "./cluster/service.ts";
 import { electionService } from "./concurrency/election.ts";
 import { lockService } from "./concurrency/lock.ts";
 import { withUnknownRefusals } from "./concurrency/refusals.ts";
-import { Door } from "./door/door.ts";
 import { Gateway } from "./gateway/gateway.ts";
 import { metricsOf } from "./gateway/metrics.ts";
 import { healthService } from "./grpc/health.ts";
 import { kvService } from "./kv/service.ts";
 import { leaseService } from "./lease/service.ts";
+import { Listeners } from "./listeners/listeners.ts";
 import { Compactor } from "./maintenance/compactor.ts";
 import { Quota } from "./maintenance/quota.ts";
 import { maintenanceService } from "./maintenance/service.ts";
@@ -65,23 +65,23 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
   const callers = await openCallers({ store, options: (call) => node.options(call) }, options.auth);
   const { member = {}, retention, onError = () => {} } = options;
   const clock = new NodeClock();
-  const roster = new Roster(store, replica, member.founders);
-  const quota = new Quota(store, roster, clock, options.quotaBytes);
-  const standing = new Standing(replica);
-  const enrolment = new Enrolment({ store, replica, standing }, roster);
+  const memberList = new MemberList(store, replica, member.founders);
+  const quota = new Quota(store, memberList, clock, options.quotaBytes);
+  const cachedStatus = new CachedStatus(replica);
+  const publisher = new MemberPublisher({ store, replica, cachedStatus }, memberList);
   /** All that has to be stopped with the server. */
-  const parts: { close(): void | Promise<void> }[] = [standing, quota, enrolment];
+  const parts: { close(): void | Promise<void> }[] = [cachedStatus, quota, publisher];
   const node: EtcdNode = {
     store,
     replica,
-    standing,
+    cachedStatus,
     limits,
     header: (revision = store.revision) => ({
       $typeName: "etcdserverpb.ResponseHeader",
-      clusterId: roster.clusterId,
-      memberId: roster.ownId,
+      clusterId: memberList.clusterId,
+      memberId: memberList.ownId,
       revision: BigInt(revision),
-      raftTerm: BigInt(standing.term),
+      raftTerm: BigInt(cachedStatus.term),
     }),
     callerOf: (call) => callers.of(call),
     enter(call) {
@@ -93,25 +93,25 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
     }),
     admit: (bytes) => quota.admit(bytes),
   };
-  const methods = methodsOf(servicesOf(node, { callers, roster, quota, member }));
-  const calls = new Calls({ methods, standing, limits, onError });
+  const methods = methodsOf(servicesOf(node, { callers, memberList, quota, member }));
+  const calls = new Calls({ methods, cachedStatus, limits, onError });
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
     for (const part of parts.toReversed()) await part.close();
   };
   try {
-    const isLeader = (): boolean => standing.leader === replica.id;
+    const isLeader = (): boolean => cachedStatus.leader === replica.id;
     if (retention !== undefined) parts.push(new Compactor({ store, clock, isLeader }, retention));
     const metrics = async (): Promise<string> =>
       metricsOf(node, quota.bytesMax) + ((await options.metrics?.()) ?? "");
-    const door = new Door(calls, new Gateway(node, calls, { ...options, metrics }));
-    parts.push(door);
-    await door.open(options);
-    const { urls, metricsUrls } = door;
+    const listeners = new Listeners(calls, new Gateway(node, calls, { ...options, metrics }));
+    parts.push(listeners);
+    await listeners.open(options);
+    const { urls, metricsUrls } = listeners;
     return {
       urls,
       metricsUrls,
-      ready: enrolment.enrol(member, urls),
+      ready: publisher.publish(member, urls),
       close: () => (closing ??= close()),
     };
   } catch (error) {
@@ -123,12 +123,15 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
 /** What some services need besides the node. */
 interface ServiceParts {
   readonly callers: Callers;
-  readonly roster: Roster;
+  readonly memberList: MemberList;
   readonly quota: Quota;
   readonly member: EtcdMemberOptions;
 }
 
-function servicesOf(node: EtcdNode, { callers, roster, quota, member }: ServiceParts): Served[] {
+function servicesOf(
+  node: EtcdNode,
+  { callers, memberList, quota, member }: ServiceParts,
+): Served[] {
   return [
     served(KV, kvService(node)),
     served(Watch, watchService(node)),
@@ -136,8 +139,11 @@ function servicesOf(node: EtcdNode, { callers, roster, quota, member }: ServiceP
     withUnknownRefusals(served(Lock, lockService(node))),
     withUnknownRefusals(served(Election, electionService(node))),
     served(Auth, authService(node, callers)),
-    served(Cluster, clusterService(node, roster, member)),
-    served(Maintenance, { ...maintenanceService(node, roster, quota), ...backupHandlers(node) }),
+    served(Cluster, clusterService(node, memberList, member)),
+    served(Maintenance, {
+      ...maintenanceService(node, memberList, quota),
+      ...backupHandlers(node),
+    }),
     served(Health, healthService),
   ];
 }

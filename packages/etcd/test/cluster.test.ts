@@ -9,7 +9,7 @@ import { Cluster, KV, Maintenance } from "../src/proto/rpc_pb.ts";
 import { createEtcdServer } from "../src/server.ts";
 import { Connection } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
-import { outcomeOf, pair, patience } from "./shorthand.ts";
+import { outcomeOf, pair, polling } from "./shorthand.ts";
 
 let group: Group;
 
@@ -142,7 +142,7 @@ test("a learner is moved, promoted once it is in step, and forgotten when it rem
   expect((await connection.client(Cluster).memberRemove({ ID })).members).toHaveLength(3);
   const names = (): string[] => [...group.store.raw.admin.notes.keys()];
   expect(names()).toContain("etcd/sign/1");
-  await vi.waitUntil(() => !names().some((name) => name.endsWith(`/${nodeIdOf(ID)}`)), patience);
+  await vi.waitUntil(() => !names().some((name) => name.endsWith(`/${nodeIdOf(ID)}`)), polling);
 });
 
 test("a cluster of one that adds a voter goes on alone until that has started and votes", async () => {
@@ -166,7 +166,7 @@ test("a cluster of one that adds a voter goes on alone until that has started an
 test("with a member down, risky changes are refused, but not its removal", async () => {
   const cluster = group.client(Cluster);
   await group.members[2]?.stop();
-  await vi.waitUntil(() => !group.store.replica.status().connected.includes(3), patience);
+  await vi.waitUntil(() => !group.store.replica.status().connected.includes(3), polling);
   const peerURLs = [await freeUrl()];
   expect(await outcomeOf(cluster.memberAdd({ peerURLs }))).toBe("14 unhealthy cluster");
   expect(await outcomeOf(cluster.memberRemove({ ID: 2n }))).toBe("14 unhealthy cluster");
@@ -175,7 +175,7 @@ test("with a member down, risky changes are refused, but not its removal", async
 
 test("without a majority, a member still lists the members and says that it has no leader", async () => {
   await group.members[1]?.stop();
-  await vi.waitUntil(() => group.store.replica.status().leader === 0, patience);
+  await vi.waitUntil(() => group.store.replica.status().leader === 0, polling);
   expect((await group.client(Cluster).memberList()).members).toHaveLength(2);
   const { leader, errors } = await group.client(Maintenance).status();
   expect([leader, errors]).toEqual([0n, ["etcdserver: no leader"]]);

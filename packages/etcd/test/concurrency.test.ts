@@ -13,9 +13,9 @@ import { Election } from "../src/proto/election_pb.ts";
 import { Lock } from "../src/proto/lock_pb.ts";
 import { KV, Lease } from "../src/proto/rpc_pb.ts";
 import { bytes, type Client, Connection, text } from "./client.ts";
-import { gate } from "./door.ts";
 import { type Group, startGroup } from "./group.ts";
-import { keys, outcomeOf, pair, patience, revisionOf, shown, within } from "./shorthand.ts";
+import { keys, outcomeOf, pair, polling, revisionOf, shown, within } from "./shorthand.ts";
+import { gate } from "./stub-server.ts";
 
 let group: Group;
 let kv: Client<typeof KV>;
@@ -33,7 +33,7 @@ afterAll(() => group.close());
 
 const grant = async (ID = 0n): Promise<bigint> => (await leases.leaseGrant({ ID, TTL: 600n })).ID;
 const untilQueued = (name: string, count: bigint): Promise<boolean> =>
-  vi.waitUntil(async () => (await kv.range(within(name))).count === count, patience);
+  vi.waitUntil(async () => (await kv.range(within(name))).count === count, polling);
 
 /** Holds the next write back, which settles `held`. `arrive` lets it go on, and returns its result. */
 function holdNextWrite(): {
@@ -155,7 +155,7 @@ describe.each(["lock", "campaign"])("the late delete of a cancelled %s", (method
       if (state === "has won at once") await release();
       const { length } = write.mock.calls;
       const retry = ask(group);
-      await vi.waitUntil(() => write.mock.settledResults[length]?.type === "fulfilled", patience);
+      await vi.waitUntil(() => write.mock.settledResults[length]?.type === "fulfilled", polling);
       if (state === "waits") await arrive();
       await release();
       await retry;
@@ -210,7 +210,7 @@ describe("a call that was cancelled before its key was put", () => {
     );
     await survivor.client(KV).put(pair("ready"));
     await Promise.all([leader.stop(), other.stop()]);
-    await vi.waitUntil(() => survivor.store.replica.status().leader === 0, patience);
+    await vi.waitUntil(() => survivor.store.replica.status().leader === 0, polling);
     const connection = new Connection(survivor.url);
     const cancelled = outcomeOf(connection.client(Lock).lock({ name: bytes("gone"), lease }));
     await connection.client(KV).range({ key: bytes("ready"), serializable: true });
@@ -276,7 +276,7 @@ describe("elections", () => {
 
     await kv.put({ key, value: bytes("same"), lease: other });
     const waiting = elections.campaign({ name, lease, value: bytes("same") });
-    await vi.waitUntil(async () => (await kv.range({ key })).kvs[0]?.version === 2n, patience);
+    await vi.waitUntil(async () => (await kv.range({ key })).kvs[0]?.version === 2n, polling);
     await elections.resign({ leader });
     await waiting;
     expect((await kv.range({ key })).kvs).toMatchObject([{ lease: other }]);

@@ -4,8 +4,8 @@ import { createInterface } from "node:readline";
 import { text as textOf } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Health } from "../src/proto/health_pb.ts";
-import { gate, openStage, patiently } from "./door.ts";
 import { type Group, startGroup } from "./group.ts";
+import { gate, openStage, polling } from "./stub-server.ts";
 
 let group: Group;
 beforeAll(async () => {
@@ -101,7 +101,7 @@ test("a watch gives a line for each answer, until its client leaves", async () =
   await call("/v3/kv/put", '{"key":"dw=="}');
   expect((await lines.next()).value).toMatch(/^\{"result":.*"events":\[\{"kv":\{"key":"dw=="/);
   sent.destroy();
-  await expect.poll(() => group.store.status().watchCount, patiently).toBe(0);
+  await expect.poll(() => group.store.status().watchCount, polling).toBe(0);
 });
 
 test("alarms fail the checks that do not exclude them", async () => {
@@ -123,8 +123,8 @@ test("alarms fail the checks that do not exclude them", async () => {
 });
 
 test("a member without a leader is healthy only for serializable reads", async () => {
-  const { url, standing } = await openStage();
-  standing.leader = 0;
+  const { url, cachedStatus } = await openStage();
+  cachedStatus.leader = 0;
   expect(await ask(`${url}/health`)).toBe('503 {"health":"false","reason":"RAFT NO LEADER"}\n');
   expect(await ask(`${url}/health?serializable=true`)).toMatch(/^200/);
   expect(await ask(`${url}/v3/kv/put`, "", { "grpc-metadata-hasleader": "true" })).toMatch(
@@ -151,7 +151,7 @@ test("pages that are being made count, even if their client has given up", async
   const [headers] = (await once(get("/version"), "response")) as [object];
   made.open("");
   expect(headers).toMatchObject({ ":status": 429 });
-  await expect.poll(() => calls.bufferedBytes, patiently).toBe(0);
+  await expect.poll(() => calls.bufferedBytes, polling).toBe(0);
 });
 
 test("gRPC's own check says that the server serves", async () => {
@@ -199,7 +199,7 @@ test("a slow reader holds up a stream of JSON, which ends with an error when the
   for (let round = 0; round < 5; round++) await ask(`${url}/version`);
   expect(calls.bufferedBytes).toBeLessThan(300_000);
   const [heard, before] = [textOf(answer), sentCount];
-  await expect.poll(() => sentCount, patiently).toBeGreaterThan(before);
+  await expect.poll(() => sentCount, polling).toBeGreaterThan(before);
   await close();
   expect((await heard).slice(-70)).toContain(
     '\n{"error":{"code":14,"message":"etcdserver: server stopped"}}\n',

@@ -8,7 +8,7 @@ import type { Call } from "../src/api/call.ts";
 import { EtcdError } from "../src/api/errors.ts";
 import { KV, RangeRequestSchema, Watch } from "../src/proto/rpc_pb.ts";
 import { bytes, type Connection, framed, type Metadata } from "./client.ts";
-import { gate, openStage, patiently } from "./door.ts";
+import { gate, openStage, polling } from "./stub-server.ts";
 
 const key = bytes("k");
 const mebibyte = 1024 * 1024;
@@ -163,9 +163,9 @@ test("a signal says why its call is over: deadline, cancellation, or a lost conn
   const [cancelled, cut] = [connection.client(Watch).watch(), connection.client(Watch).watch()];
   await Promise.all([cancelled.next(), cut.next()]);
   cancelled.cancel();
-  await expect.poll(() => calls.count, patiently).toBe(1);
+  await expect.poll(() => calls.count, polling).toBe(1);
   connection.close();
-  await expect.poll(() => calls.count, patiently).toBe(0);
+  await expect.poll(() => calls.count, polling).toBe(0);
   expect(reasons).toEqual([4, 1, 1]);
 });
 
@@ -203,7 +203,7 @@ test("a handler that does not read holds up its client", async () => {
   const request = { case: "createRequest", value: { key: new Uint8Array(2000) } } as const;
   for (let count = 0; count < 1000; count++) stream.send({ requestUnion: request });
   stream.end();
-  await expect.poll(() => calls.bufferedBytes, patiently).toBeGreaterThan(200_000);
+  await expect.poll(() => calls.bufferedBytes, polling).toBeGreaterThan(200_000);
   for (let round = 0; round < 20; round++) await connection.client(KV).range({ key });
   expect(calls.bufferedBytes).toBeLessThan(500_000);
   reading.open();
@@ -218,7 +218,7 @@ test("thousands of streams share a connection, which outlasts the cancellation o
   const answers = await Promise.all(streams.map((stream) => stream.next()));
   expect(answers.map(({ watchId }) => Number(watchId))).toEqual([...streams.keys()]);
   for (const stream of streams) stream.cancel();
-  await expect.poll(() => calls.count, patiently).toBe(0);
+  await expect.poll(() => calls.count, polling).toBe(0);
   expect((await connection.client(KV).range({ key })).kvs).toHaveLength(1);
 });
 
@@ -230,7 +230,7 @@ test("calls beyond the limit are refused, counting those whose clients have give
   });
   const connection = connect();
   const stream = connection.client(Watch).watch();
-  await expect.poll(() => calls.count, patiently).toBe(1);
+  await expect.poll(() => calls.count, polling).toBe(1);
   stream.cancel();
   expect(await post(connection, Buffer.of(0), {}, false)).toBe("8 etcdserver: too many requests");
   busy.open();
@@ -261,11 +261,11 @@ test("when too much is buffered, only those who have caused it are refused", asy
     .request({ ...path, "content-type": "application/grpc" })
     .on("error", () => {})
     .end(framed(rangeOf(1)));
-  await expect.poll(() => calls.bufferedBytes, patiently).toBeGreaterThan(500_000);
+  await expect.poll(() => calls.bufferedBytes, polling).toBeGreaterThan(500_000);
   await expect(deaf.client(KV).put()).rejects.toMatchObject({ code: 8 });
   await other.client(KV).put();
   deaf.close();
-  await expect.poll(() => calls.bufferedBytes, patiently).toBe(0);
+  await expect.poll(() => calls.bufferedBytes, polling).toBe(0);
   const part = framed(rangeOf(mebibyte)).subarray(0, 600_000);
   expect(await post(other, part, {}, false)).toBe("8 etcdserver: too many requests");
 });
@@ -277,7 +277,7 @@ test("answers do not pile up for a client that has asked for many, and reads non
   const deaf = connect(url, { settings: { initialWindowSize: 0 } });
   await once(deaf.session, "localSettings");
   const said = Array.from({ length: 100 }, () => post(deaf, framed(rangeOf(1))));
-  await expect.poll(() => calls.bufferedBytes, patiently).toBe(100 * 259);
+  await expect.poll(() => calls.bufferedBytes, polling).toBe(100 * 259);
   ready.open();
   expect(await said.at(-1)).toBe("8 etcdserver: too many requests");
   expect(calls.bufferedBytes).toBeLessThan(1_200_000);
@@ -296,12 +296,12 @@ test("a request that does not arrive in time is given up", async () => {
 });
 
 test("without a leader, calls that need one are refused, and their streams ended", async () => {
-  const { connect, standing } = await openStage({ limits: { electionMs: 5 } });
+  const { connect, cachedStatus } = await openStage({ limits: { electionMs: 5 } });
   const connection = connect();
   const needy = { hasleader: "true" };
   const [ended, kept] = [connection.client(Watch, needy).watch(), connection.client(Watch).watch()];
   await connection.client(KV, needy).put();
-  standing.leader = 0;
+  cachedStatus.leader = 0;
   const noLeader = { code: 14, message: "etcdserver: no leader" };
   await expect(connection.client(KV, needy).put()).rejects.toMatchObject(noLeader);
   await expect(connection.client(Watch, needy).watch().next()).rejects.toMatchObject(noLeader);
@@ -311,8 +311,8 @@ test("without a leader, calls that need one are refused, and their streams ended
 });
 
 test("a learner serves only serializable reads", async () => {
-  const { connect, standing } = await openStage();
-  standing.isLearner = true;
+  const { connect, cachedStatus } = await openStage();
+  cachedStatus.isLearner = true;
   const connection = connect();
   const kv = connection.client(KV);
   await kv.range({ serializable: true });

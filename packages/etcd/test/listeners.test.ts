@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
 import { KV } from "../src/proto/rpc_pb.ts";
 import { bytes, text } from "./client.ts";
-import { gate, openStage, type Stage } from "./door.ts";
+import { gate, openStage, type Stage } from "./stub-server.ts";
 
 async function newFolder(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-"));
@@ -39,7 +39,7 @@ test("a server listens at several places, and replaces the socket of a killed pr
     listen: ["http://localhost:0/", `unix://${path}`],
     listenMetrics: ["127.0.0.1:0"],
   });
-  expect(stage.door.urls).toEqual([`http://localhost:${stage.port}`, `unix://${path}`]);
+  expect(stage.listeners.urls).toEqual([`http://localhost:${stage.port}`, `unix://${path}`]);
   await stage
     .connect("http://x", { createConnection: () => connect(path) })
     .client(KV)
@@ -47,7 +47,7 @@ test("a server listens at several places, and replaces the socket of a killed pr
   expect(await talk(connect(path), getVersion)).toContain("etcdserver");
   await expect(openStage({ listen: `unix://${path}` })).rejects.toThrow("EADDRINUSE");
 
-  const [metrics = ""] = stage.door.metricsUrls;
+  const [metrics = ""] = stage.listeners.metricsUrls;
   expect(await (await fetch(`${metrics}/metrics`)).text()).toBe("up 1\n");
   expect((await fetch(`${metrics}/v3/kv/put`, { method: "POST" })).status).toBe(404);
   await expect(stage.connect(metrics).client(KV).put()).rejects.toThrow();

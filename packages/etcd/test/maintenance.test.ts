@@ -11,7 +11,7 @@ import {
 } from "../src/proto/rpc_pb.ts";
 import type { Metadata } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
-import { keys, outcomeOf, pair, patience, revisionOf } from "./shorthand.ts";
+import { keys, outcomeOf, pair, polling, revisionOf } from "./shorthand.ts";
 
 const quotaBytes = 100_000;
 const full = "8 mvcc: database space exceeded";
@@ -96,19 +96,19 @@ test("a put beyond the quota raises the alarm, which stops all growth until it i
   expect(await outcomeOf(kv.put(pair("small")))).toBe("ok");
 });
 
-test("what is written through another door raises the alarm too, and compacting makes room", async () => {
+test("what is written through another API raises the alarm too, and compacting makes room", async () => {
   const kv = group.client(KV);
   await group.store.put("big", "x".repeat(quotaBytes));
   const isRaised = async (): Promise<boolean> =>
     (await group.client(Maintenance).alarm()).alarms.length > 0;
-  await vi.waitUntil(isRaised, patience);
+  await vi.waitUntil(isRaised, polling);
   await kv.deleteRange(keys("big"));
   const revision = revisionOf(await kv.deleteRange(keys("small")));
   await kv.compact({ revision, physical: true });
   await vi.waitUntil(async () => {
     await disarm();
     return (await outcomeOf(kv.put(pair("small")))) === "ok";
-  }, patience);
+  }, polling);
 });
 
 test("a retention compacts by itself", async () => {
@@ -118,7 +118,7 @@ test("a retention compacts by itself", async () => {
   const revision = revisionOf(await kv.put(pair("key", "old")));
   await kv.put(pair("key", "new"));
   const outcome = (): Promise<string> => outcomeOf(kv.range({ ...keys("key"), revision }));
-  await vi.waitUntil(async () => (await outcome()).endsWith("has been compacted"), patience);
+  await vi.waitUntil(async () => (await outcome()).endsWith("has been compacted"), polling);
 });
 
 test("with access control, any user may look at the cluster, and only root may change it", async () => {

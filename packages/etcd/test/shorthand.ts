@@ -62,4 +62,4 @@ export const huge: bigint = 2n ** 63n - 1n;
 export const tiny: bigint = -(2n ** 63n);
 
 /** For `vi.waitUntil`, on a machine that may be busy. */
-export const patience = { timeout: 30_000, interval: 5 } as const;
+export const polling = { timeout: 30_000, interval: 5 } as const;

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { framed } from "./client.ts";
-import { openStage } from "./door.ts";
+import { openStage } from "./stub-server.ts";
 
 /** About a hundred bytes, which become 30,000 fields that no request has. */
 const costly = framed(gzipSync(Buffer.alloc(60_000, Buffer.of(0x78, 0))), true);

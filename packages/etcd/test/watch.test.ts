@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { WatchCreateRequest_FilterType as Filter, KV } from "../src/proto/rpc_pb.ts";
 import { bytes, type Client } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
-import { huge, keys, pair, patience, revisionOf, shown, within } from "./shorthand.ts";
+import { huge, keys, pair, polling, revisionOf, shown, within } from "./shorthand.ts";
 import { eventsOf, Watching } from "./watching.ts";
 
 let group: Group;
@@ -83,7 +83,7 @@ describe("beginning and ending", () => {
 
   test("watches go on when the client has sent its last request, and end with the call", async () => {
     const count = (): number | undefined => group.store.status().watchCount;
-    await vi.waitUntil(() => count() === 0, patience);
+    await vi.waitUntil(() => count() === 0, polling);
     const stream = new Watching(group);
     await stream.create(keys("half"));
     stream.call.end();
@@ -93,7 +93,7 @@ describe("beginning and ending", () => {
     }
     expect(count()).toBe(1);
     stream.call.cancel();
-    await vi.waitUntil(() => count() === 0, patience);
+    await vi.waitUntil(() => count() === 0, polling);
   });
 
   test("one stream carries thousands of watches", async () => {

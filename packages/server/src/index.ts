@@ -9,9 +9,9 @@ export {
 } from "./store/command.ts";
 export { decodeResult, encodeResult, type CommandResult } from "./store/command-result.ts";
 export { createHttpServer, type HttpServer, type HttpServerOptions } from "./http/server.ts";
-export type { DoorLimits } from "./http/door/door.ts";
-export type { ConnectionLimits, RefusedClient } from "./http/door/connections.ts";
-export type { HttpTlsOptions } from "./http/door/listener.ts";
+export type { DoorLimits } from "./http/admission/control.ts";
+export type { ConnectionLimits, RefusedClient } from "./http/admission/connections.ts";
+export type { HttpTlsOptions } from "./http/admission/listener.ts";
 export type { ServedStore } from "./http/served-store.ts";
 export type { KvReplica } from "./http/kv-calls.ts";
 export {

@@ -34,12 +34,12 @@ export {
   decodeTransacted,
   EventReader,
 } from "@quorate/client/internal";
-export { clientAddressOf } from "./http/door/client-address.ts";
+export { clientAddressOf } from "./http/admission/client-address.ts";
 export { conditionsOf } from "./http/conditions.ts";
 export { partOf } from "./http/range.ts";
 export { SnapshotDecoder } from "./store/snapshot.ts";
-export { parseLogin } from "./http/door/login.ts";
-export { parseTokens } from "./http/door/tokens.ts";
+export { parseLogin } from "./http/admission/login.ts";
+export { parseTokens } from "./http/admission/tokens.ts";
 export { askedWatchOf } from "./http/watches.ts";
 export {
   decodeReport,

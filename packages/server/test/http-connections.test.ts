@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import type { RefusedClient } from "../src/http/door/connections.ts";
+import type { RefusedClient } from "../src/http/admission/connections.ts";
 import { createHttpServer, type HttpServerOptions } from "../src/http/server.ts";
 import { HttpFixture } from "./http-fixture.ts";
 import { MemoryReplica } from "./memory-replica.ts";

@@ -11,7 +11,7 @@ import { AccessError } from "../src/model/access-error.ts";
 import { type AdminChange, anonymous, type Caller, type Permission } from "../src/model/admin.ts";
 import { endOf, endOfKeys, isInRange } from "../src/model/keys.ts";
 import type { Operation } from "../src/model/operations.ts";
-import { Driven, entryOf, put, when } from "./driven.ts";
+import { DrivenMachine, entryOf, put, when } from "./driven-machine.ts";
 import { Members } from "./members.ts";
 
 const ann: Caller = { user: "ann", since: 0 };
@@ -41,13 +41,13 @@ function rulesFor(...permissions: Permission[]): AdminChange[] {
   ];
 }
 
-function storeAfter(changes: readonly AdminChange[]): Driven {
-  const store = new Driven();
+function storeAfter(changes: readonly AdminChange[]): DrivenMachine {
+  const store = new DrivenMachine();
   for (const change of changes) store.step({ kind: "administer", change });
   return store;
 }
 
-function verdictOn(store: Driven, step: Step): string {
+function verdictOn(store: DrivenMachine, step: Step): string {
   try {
     store.step(step);
     return "done";
@@ -114,7 +114,7 @@ describe("a change of the rules", () => {
   });
 
   test("is refused beyond the limit, below which a snapshot is restored", async () => {
-    const store = new Driven();
+    const store = new DrivenMachine();
     const note = (place: number): Step =>
       administer({ kind: "note", name: `${place}`, text: "x".repeat(16 * 1024) });
     const verdicts = Array.from({ length: 64 }, (_, place) => verdictOn(store, note(place)));
@@ -245,7 +245,7 @@ test.each<[AdminChange[], string | undefined]>([
 });
 
 test("during an alarm for space a store only shrinks, until every such alarm is cleared", () => {
-  const store = new Driven([put("a")]);
+  const store = new DrivenMachine([put("a")]);
   const alarms = [alarm, { ...alarm, member: "2" }];
   for (const one of [...alarms, alarm]) store.step(administer({ kind: "raise", alarm: one }));
   expect(store.view.admin.alarms).toEqual(alarms);
@@ -260,7 +260,7 @@ test("during an alarm for space a store only shrinks, until every such alarm is 
 });
 
 test("during an alarm for corruption callers change nothing but the alarms, and the process may", () => {
-  const store = new Driven([put("a")]);
+  const store = new DrivenMachine([put("a")]);
   const corrupt = { ...alarm, kind: "corrupt" } as const;
   store.step(administer({ kind: "raise", alarm: corrupt }));
   expect(verdictOn(store, write({ kind: "delete", key: "a" }))).toBe("corrupt");

@@ -10,8 +10,8 @@ import { byteArrayOf } from "../src/model/bytes.ts";
 import { endOfKeys } from "../src/model/keys.ts";
 import type { Operation } from "../src/model/operations.ts";
 import { countings, relations, sortTargets } from "../src/model/rules.ts";
-import { Pace } from "../src/tree/work.ts";
-import { entryOf, put, when } from "./driven.ts";
+import { TimeSlicer } from "../src/tree/work.ts";
+import { entryOf, put, when } from "./driven-machine.ts";
 
 const of = fc.constantFrom;
 const key = of("a", "b", "c", "d", "k50", "\xff");
@@ -133,7 +133,7 @@ test("results, digests and snapshots depend neither on restores nor on slices", 
   const sizes = of(1, 7, 50, 2000);
   const property = fc.asyncProperty(logs, points, sizes, async (log, restoresAt, size) => {
     const steady = new StoreMachine();
-    const restored = new StoreMachine(new Pace(size, { defer: queueMicrotask }));
+    const restored = new StoreMachine(new TimeSlicer(size, { defer: queueMicrotask }));
     const saved: [unread: Chunks, text: string][] = [];
     for (const [place, command] of log.entries()) {
       if (restoresAt.includes(place)) {

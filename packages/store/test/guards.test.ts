@@ -104,7 +104,7 @@ class Stage {
 
 const leading = { role: "leader", leader: 1, term: 2 };
 const changed = { confState: confStateOf([1, 2, 3, 4]), confIndex: 9 };
-type Twist = readonly [string, (stage: Stage) => unknown];
+type Variation = readonly [string, (stage: Stage) => unknown];
 
 function timeOut(): never {
   throw new RaftError("deadline_exceeded", "", { outcome: "unknown" });
@@ -117,7 +117,7 @@ function replaceWhileNoted(stage: Stage): void {
   };
 }
 
-test.each<Twist>([
+test.each<Variation>([
   ["another is elected before the notes arrive", replaceWhileNoted],
   ["no majority notes it", (stage) => (stage.answer = () => "unavailable")],
   [
@@ -171,7 +171,7 @@ test("an expiry with an unknown outcome stops renewals for that term, and no lon
 });
 
 describe("a new leader", () => {
-  async function proposedAfter(twist: Twist[1]): Promise<readonly string[]> {
+  async function proposedAfter(twist: Variation[1]): Promise<readonly string[]> {
     const stage = new Stage(upgrade, grant);
     await stage.pass(900);
     stage.answer = () => stage.clock.now();
@@ -185,7 +185,7 @@ describe("a new leader", () => {
     expect(await proposedAfter(() => {})).toEqual(["expire"]);
   });
 
-  test.each<Twist>([
+  test.each<Variation>([
     [
       "another has heard of a renewal",
       (stage) => (stage.answer = (node) => (node === 2 ? 200 : "unavailable")),
@@ -238,7 +238,7 @@ test("a time to live has a limit", () => {
 describe("the format", () => {
   const plain = encodePlainCommand({ kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(1) });
 
-  async function formatAfter(twist: Twist[1]): Promise<number> {
+  async function formatAfter(twist: Variation[1]): Promise<number> {
     const stage = new Stage();
     stage.answer = (node) => (node === 2 ? 2 : "unavailable");
     twist(stage);
@@ -270,7 +270,7 @@ describe("the format", () => {
     expect(await formatAfter(() => {})).toBe(2);
   });
 
-  test.each<Twist>([
+  test.each<Variation>([
     ["no majority answers", (stage) => (stage.answer = () => "unavailable")],
     ["an absent member may have keys", (stage) => stage.apply(plain)],
     ["the leader has yet to apply keys", (stage) => (stage.onRead = () => stage.apply(plain))],

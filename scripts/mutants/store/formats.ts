@@ -2,7 +2,7 @@ import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
-const keeper = "packages/store/src/member/format-keeper.ts";
+const keeper = "packages/store/src/member/format-upgrader.ts";
 const parts = "packages/store/src/member/parts.ts";
 const writes = "packages/store/src/member/writes.ts";
 

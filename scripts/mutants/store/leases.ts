@@ -8,7 +8,7 @@ const expiry = "packages/store/src/leases/expiry.ts";
 const group = "packages/store/src/group/group.ts";
 const machine = "packages/store/src/machine/machine.ts";
 const calls = "packages/store/src/member/calls.ts";
-const home = "packages/store/src/member/home.ts";
+const home = "packages/store/src/member/context.ts";
 const renewals = "packages/store/src/leases/renewals.ts";
 const times = "packages/store/src/leases/times.ts";
 
@@ -316,8 +316,8 @@ export const expiryMutants: readonly Mutant[] = [
     patches: [
       {
         file: applier,
-        find: "yield* keysOfLease(state, lease.key, this.#pace)",
-        replace: "(yield* keysOfLease(state, lease.key, this.#pace)).reverse()",
+        find: "yield* keysOfLease(state, lease.key, this.#slicer)",
+        replace: "(yield* keysOfLease(state, lease.key, this.#slicer)).reverse()",
       },
     ],
     why: "The keys of a lease are not deleted in order.",

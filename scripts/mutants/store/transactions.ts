@@ -329,7 +329,7 @@ export const transactionMutants: readonly Mutant[] = [
       {
         file: calls,
         find: "findRange(view, asked,",
-        replace: "findRange(this.#home.machine.view ?? view, asked,",
+        replace: "findRange(this.#context.machine.view ?? view, asked,",
       },
     ],
     why: "Each page of a scan is read from the newest state.",

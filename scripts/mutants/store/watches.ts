@@ -2,7 +2,7 @@ import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
 const calls = "packages/store/src/member/calls.ts";
-const home = "packages/store/src/member/home.ts";
+const home = "packages/store/src/member/context.ts";
 const watcher = "packages/store/src/watches/watcher.ts";
 
 /** Bugs in the store's watches. */

@@ -3,7 +3,7 @@ import { parseAddress } from "@quorate/node";
 import type { Done } from "../shell/exit-status.ts";
 import { dashboardHelp } from "../shell/help.ts";
 import { checked } from "../shell/options.ts";
-import { type Showing, showPage, writePage } from "./show.ts";
+import { type ShowOptions, showPage, writePage } from "./show.ts";
 
 /** Adds the command that serves the dashboard without a group, or writes its files. */
 export function addDashboard(program: Command, done: Done): void {
@@ -20,7 +20,7 @@ export function addDashboard(program: Command, done: Done): void {
       new Option("--out <dir>", "write it as static files instead").conflicts(["http", "open"]),
     )
     .addHelpText("after", dashboardHelp)
-    .action(async ({ out, ...showing }: Showing & { readonly out?: string }) =>
+    .action(async ({ out, ...showing }: ShowOptions & { readonly out?: string }) =>
       done(await (out === undefined ? showPage(showing) : writePage(out))),
     );
 }

@@ -7,7 +7,7 @@ import { openBrowser } from "./browser.ts";
 import { startPageServer } from "./page-server.ts";
 
 /** What to show, and where. */
-export interface Showing {
+export interface ShowOptions {
   /** @default 127.0.0.1, and a port that the system picks */
   readonly http?: Address | undefined;
   readonly open: boolean;
@@ -18,7 +18,7 @@ export interface Showing {
 }
 
 /** Serves the dashboard without a group, and prints its link. Resolves with the exit status at a signal. */
-export async function showPage({ http, open, file, view }: Showing): Promise<number> {
+export async function showPage({ http, open, file, view }: ShowOptions): Promise<number> {
   const address = http ?? { host: "127.0.0.1", port: 0 };
   const server = await startPageServer(address, file?.bytes).catch((error: unknown) => {
     if (!(error instanceof Error && "syscall" in error)) throw error;

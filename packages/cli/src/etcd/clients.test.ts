@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
-import { doorsOf } from "./clients.ts";
-import { parseFlags } from "./given.ts";
+import { listenersOf } from "./clients.ts";
+import { parseFlags } from "./raw-settings.ts";
 import { Values } from "./values.ts";
 
 function planOf(line: string) {
   const warnings: string[] = [];
   const note = (text: unknown): void => void warnings.push(String(text));
   const log = { info: note, warn: note, error: note };
-  return { ...doorsOf(new Values(parseFlags(line.split(" "))), 1000, log), warnings };
+  return { ...listenersOf(new Values(parseFlags(line.split(" "))), 1000, log), warnings };
 }
 
 const secure =
   "--listen-client-urls=https://:1,http://localhost:2 --advertise-client-urls=https://a:1";
 
-test("doorsOf has the defaults of etcd", () => {
+test("listenersOf has the defaults of etcd", () => {
   const { etcd, http, warnings } = planOf("--name=a");
   expect([http, warnings]).toEqual([undefined, []]);
   expect(etcd).toMatchObject({
@@ -45,11 +45,11 @@ test.each<[string, object]>([
     "--strict-reconfig-check=0 --max-learners=3",
     { member: { isStrict: false, learnerCountMax: 3 } },
   ],
-])("doorsOf understands %s", (line, expected) => {
+])("listenersOf understands %s", (line, expected) => {
   expect(planOf(line).etcd).toMatchObject(expected);
 });
 
-test("doorsOf secures the HTTP interface as it does https URLs, and warns of plain ones", () => {
+test("listenersOf secures the HTTP interface as it does https URLs, and warns of plain ones", () => {
   const files = "--cert-file=c --key-file=k --trusted-ca-file=t --client-cert-auth";
   const { etcd, http, warnings } = planOf(`${secure} ${files} --http=0.0.0.0:3`);
   expect(etcd.listen).toEqual(["https://0.0.0.0:1", "http://127.0.0.1:2"]);

@@ -3,12 +3,12 @@ import type { EtcdRetention, EtcdTlsOptions } from "@quorate/etcd";
 import { parseAddress } from "@quorate/node";
 import { operationCountMax } from "@quorate/store";
 import type { Logger } from "pino";
-import { connectionRoom, etcdConnectionRoom } from "../serve/connection-room.ts";
+import { connectionLimit, etcdConnectionLimit } from "../serve/connection-limit.ts";
 import type { NodePlan } from "../serve/node.ts";
 import { changeLogger } from "../serve/security.ts";
 import type { FlagName } from "./flags.ts";
-import { unusable } from "./given.ts";
 import { tlsVersionOf } from "./peers.ts";
+import { unusable } from "./raw-settings.ts";
 import { newSelfSigned } from "./self-signed.ts";
 import type { Values } from "./values.ts";
 
@@ -17,8 +17,8 @@ const limitMax = 2 ** 31 - 1;
 
 type Log = Pick<Logger, "info" | "warn" | "error">;
 
-/** The doors of a member. Throws `CommandError`, or `invalid_options`. */
-export function doorsOf(
+/** The listeners of a member. Throws `CommandError`, or `invalid_options`. */
+export function listenersOf(
   values: Values,
   electionMs: number,
   log: Log,
@@ -56,7 +56,7 @@ export function doorsOf(
     limits: {
       ...limitsOf(values, log),
       electionMs,
-      connectionCountMax: etcdConnectionRoom(http?.connectionCountMax),
+      connectionCountMax: etcdConnectionLimit(http?.connectionCountMax),
     },
     member: {
       clientUrls: advertised?.sort() ?? [defaultUrl],
@@ -129,7 +129,7 @@ function httpOf(values: Values, tls: EtcdTlsOptions | undefined, log: Log): Node
         "https URLs for clients with --trusted-ca-file",
     );
   }
-  return { address, tls, connectionCountMax: connectionRoom(1024, log) };
+  return { address, tls, connectionCountMax: connectionLimit(1024, log) };
 }
 
 function limitsOf(values: Values, log: Log): NonNullable<NodePlan["etcd"]>["limits"] {

@@ -2,7 +2,7 @@ import { version } from "@quorate/server/internal";
 import type { Command } from "commander";
 import { exitStatus } from "../shell/exit-status.ts";
 import { usedFlags } from "./flags.ts";
-import { parseFlags, withVariables } from "./given.ts";
+import { parseFlags, withVariables } from "./raw-settings.ts";
 import { Values } from "./values.ts";
 
 /** Adds the command to the help. It has etcd's syntax, so `runEtcd` reads its command line. */

@@ -3,13 +3,13 @@ import { decodeText } from "@quorate/client/internal";
 import { messageOf } from "@quorate/core/internal";
 import { parseDocument } from "yaml";
 import { kindOf, presentName } from "./flags.ts";
-import { type Given, unusable } from "./given.ts";
+import { type RawSettings, unusable } from "./raw-settings.ts";
 
 /**
  * The settings in the file at `path`. As in etcd, they take the place of all `flags`, except for those that
  * etcd does not have. Throws `CommandError`.
  */
-export function withConfigFile(flags: ReadonlyMap<string, string>, path: string): Given {
+export function withConfigFile(flags: ReadonlyMap<string, string>, path: string): RawSettings {
   let bytes: Buffer;
   try {
     bytes = readFileSync(path);
@@ -26,7 +26,7 @@ export function withConfigFile(flags: ReadonlyMap<string, string>, path: string)
 }
 
 /** Parses a configuration file of etcd, which is YAML or JSON. Throws `CommandError`. */
-export function parseConfig(bytes: Uint8Array, path: string): Given {
+export function parseConfig(bytes: Uint8Array, path: string): RawSettings {
   const values = new Map<string, string>();
   const unknown: string[] = [];
   const text = decodeText(bytes).replaceAll(/\r\n?/g, "\n");

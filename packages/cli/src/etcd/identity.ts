@@ -6,8 +6,8 @@ import { groupNameOf, nodeIdOf } from "@quorate/etcd/internal";
 import { awaitInvitation, inspectDataDir } from "@quorate/node";
 import { logRefused } from "../serve/node.ts";
 import type { NodeProcess } from "../serve/process.ts";
-import { unusable } from "./given.ts";
 import { addressOf, ownOf, type PeerSettings } from "./peers.ts";
+import { unusable } from "./raw-settings.ts";
 
 /** Which node of which group a member is. */
 export interface Identity {

@@ -7,11 +7,11 @@ import { type NodePlan, operateNode, stoppedEarly } from "../serve/node.ts";
 import { becomeNode, type NodeProcess } from "../serve/process.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
-import { doorsOf } from "./clients.ts";
+import { listenersOf } from "./clients.ts";
 import { isUsed } from "./flags.ts";
-import { type Given, unusable } from "./given.ts";
 import { identify } from "./identity.ts";
 import { peerSettingsOf } from "./peers.ts";
+import { type RawSettings, unusable } from "./raw-settings.ts";
 import { Values } from "./values.ts";
 
 const segmentBytes = 64 * 1024 * 1024;
@@ -22,7 +22,7 @@ const history = { countMax: Number.MAX_SAFE_INTEGER, bytesMax: Number.MAX_SAFE_I
  * Runs the member that `given` describes. Resolves with an exit status of etcd: 0 if it was stopped or
  * removed, and 1 if it failed. Rejects with a `CommandError` if it cannot start.
  */
-export async function runMember(given: Given): Promise<number> {
+export async function runMember(given: RawSettings): Promise<number> {
   const values = new Values(given.values);
   const id = values.text("name") ?? "default";
   const dataDir = values.text("data-dir") ?? `${id}.etcd`;
@@ -60,7 +60,7 @@ async function planOf(values: Values, dataDir: string, self: NodeProcess): Promi
   const snapshotEveryCount = values.whole("snapshot-count") || 100_000;
   const snapshotTailCount = values.whole("snapshot-catchup-entries") ?? 5000;
   const peers = peerSettingsOf(values, self.log);
-  const { http, etcd } = doorsOf(values, electionMs, self.log);
+  const { http, etcd } = listenersOf(values, electionMs, self.log);
   const { founders, ...identity } = await identify(dataDir, peers, self);
   const from = values.text("import");
   if (from !== undefined && founders.length > 0) {

@@ -3,7 +3,7 @@ import type { EtcdFounder } from "@quorate/etcd";
 import { addressOfPeerUrl, memberIdOf } from "@quorate/etcd/internal";
 import type { PeerTlsOptions } from "@quorate/node";
 import { changeLogger } from "../serve/security.ts";
-import { unusable } from "./given.ts";
+import { unusable } from "./raw-settings.ts";
 import { everybodysCertificate } from "./self-signed.ts";
 import type { Values } from "./values.ts";
 

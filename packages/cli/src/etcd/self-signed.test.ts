@@ -13,7 +13,7 @@ test.each([newSelfSigned, everybodysCertificate])(
   },
 );
 
-test("peers all have the same certificate, and doors for clients never", () => {
+test("peers all have the same certificate, and listeners for clients never", () => {
   expect(everybodysCertificate()).toEqual(everybodysCertificate());
   expect(newSelfSigned().key).not.toBe(newSelfSigned().key);
 });

@@ -1,7 +1,7 @@
 import { durationMsOf } from "@quorate/etcd/internal";
 import { CommandError } from "../shell/exit-status.ts";
 import { type FlagName, refusedFlags } from "./flags.ts";
-import { unusable } from "./given.ts";
+import { unusable } from "./raw-settings.ts";
 
 /** The values of flags, by their types. An empty one counts as not given. All throw `CommandError`. */
 export class Values {

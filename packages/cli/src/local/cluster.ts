@@ -69,8 +69,8 @@ export class LocalCluster {
       );
       const peers = addresses.peers.get(id);
       const where = peers === undefined ? "" : `  peers ${formatAddress(peers)}`;
-      const door = etcd === undefined ? "" : `  etcd ${formatAddress(etcd)}`;
-      say(`  node ${id}  http://${formatAddress(http)}${door}${where}  pid ${node.pid}`);
+      const etcdUrl = etcd === undefined ? "" : `  etcd ${formatAddress(etcd)}`;
+      say(`  node ${id}  http://${formatAddress(http)}${etcdUrl}${where}  pid ${node.pid}`);
       node.exited.then((exit) => this.#onExit(node, exit)).catch(() => {});
       return node;
     });
@@ -93,7 +93,7 @@ export class LocalCluster {
     client.close();
     if (this.#stopRequested) this.#say("\nStopping.");
     await Promise.all(this.#nodes.map((node) => node.stop(stopGraceMs)));
-    if (this.#stopRequested) this.#say(this.#farewell());
+    if (this.#stopRequested) this.#say(this.#stopMessage());
     return this.#stopRequested ? exitStatus.ok : (this.#failedStart ?? exitStatus.failed);
   }
 
@@ -101,7 +101,7 @@ export class LocalCluster {
     return this.#nodes.some((node) => node.exit === undefined);
   }
 
-  #farewell(): string {
+  #stopMessage(): string {
     const running = [...this.#foreign].filter(([, pid]) => isAlive(pid));
     const names = running.map(([id, pid]) => `node ${id} (pid ${pid})`);
     const except = names.length === 0 ? "" : `, except what you started: ${names.join(", ")}`;

@@ -5,7 +5,7 @@ import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { withStore } from "../keys/with-store.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
-import { keep, type Kept, statusAfter } from "./keeper.ts";
+import { runGuarded, type GuardedCommand, statusAfter } from "./watchdog.ts";
 
 interface Settings extends ClientSettings {
   readonly ttlMs: number;
@@ -57,7 +57,7 @@ class Wrapper {
   /** Tells the command what it runs within. */
   readonly #variable: string;
   readonly #waiting = new AbortController();
-  #kept: Kept | undefined;
+  #kept: GuardedCommand | undefined;
   #interruption: NodeJS.Signals | undefined;
 
   constructor(kind: "lock" | "lead", name: string, argv: readonly string[], settings: Settings) {
@@ -136,7 +136,7 @@ class Wrapper {
 
   async #execute({ signal, fence }: Tenure): Promise<number | undefined> {
     const env = { ...process.env, QUORATE_FENCE: String(fence), [this.#variable]: this.#name };
-    this.#kept = keep(this.#argv, env, signal, this.#settings.ttlMs);
+    this.#kept = runGuarded(this.#argv, env, signal, this.#settings.ttlMs);
     try {
       return await this.#kept.ended;
     } finally {

@@ -11,7 +11,7 @@ const planned: ReadonlySet<LeadershipEnd> = new Set(["transferred", "shutting-do
  * its event in `event`; the guide on operation lists them, with their fields.
  */
 export function replicaLogger(replicaLog: Logger): (event: ReplicaEvent) => void {
-  const refused = new ToldOnce();
+  const refused = new ReportedEvents();
   return (event) => {
     const log = replicaLog.child({ event: event.kind });
     switch (event.kind) {
@@ -97,7 +97,7 @@ export function repairLogger(log: Logger): {
 const toldCountMax = 1024;
 
 /** Remembers the latest reported events: strangers can use any number of ids. */
-class ToldOnce {
+class ReportedEvents {
   readonly #told = new Set<string>();
 
   /** Whether `kind` is reported for the first time, as far as is remembered. */

@@ -6,7 +6,7 @@ import type { KvReplica } from "@quorate/server";
 import type { Logger } from "pino";
 
 /** What a node wants to be in its group. */
-export interface MembershipWish {
+export interface DesiredMembership {
   readonly id: NodeId;
   /** Where the others can reach it. */
   readonly address: string;
@@ -43,7 +43,7 @@ const final: ReadonlySet<string> = new Set([
  */
 export async function seekMembership(
   replica: KvReplica,
-  wish: MembershipWish,
+  wish: DesiredMembership,
   log: Logger,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -79,7 +79,7 @@ export async function seekMembership(
 }
 
 /** Warns if a node that was to join is a member already, but probably not as it was meant to be. */
-function warnOfRole(replica: KvReplica, { id, as }: MembershipWish, log: Logger): void {
+function warnOfRole(replica: KvReplica, { id, as }: DesiredMembership, log: Logger): void {
   if (as === "voter" && memberOf(replica, id)?.role === "learner") {
     // It was demoted, or stopped before it had caught up: only an operator knows which.
     const remedy = `Make it a voter with quorate member promote ${id}, or start it with --learner.`;

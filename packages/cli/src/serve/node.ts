@@ -55,7 +55,7 @@ interface EtcdPlan extends Omit<EtcdServerOptions, "store"> {
   readonly urlsByFlag: UrlsByFlag;
 }
 
-/** What a replica is started with, and the doors use as well. */
+/** What a replica is started with, and the listeners use as well. */
 interface Parts {
   readonly store: StoreMember;
   readonly overview: GroupOverview;

@@ -8,7 +8,7 @@ import type { Logger } from "pino";
 import { readCredentials } from "../shell/credentials.ts";
 import { CommandError } from "../shell/exit-status.ts";
 import { integer } from "../shell/options.ts";
-import { connectionRoom } from "./connection-room.ts";
+import { connectionLimit } from "./connection-limit.ts";
 
 /** How a node is secured, and how much it accepts. All of these are files and numbers. */
 export interface SecuritySettings {
@@ -168,7 +168,7 @@ export function httpSecurityOf(settings: SecuritySettings, log: Logger): HttpSer
   }
   const limits = {
     requestsPerSecondMax: settings.httpRate,
-    connectionCountMax: connectionRoom(settings.httpConnections, log),
+    connectionCountMax: connectionLimit(settings.httpConnections, log),
     connectionsPerClientMax: settings.httpConnectionsPerClient,
     idleTimeoutMs: settings.httpIdleMs,
     tokenFile,

@@ -2,8 +2,8 @@ import type { NodeId } from "@quorate/core";
 import { type Address, formatAddress, parseAddress } from "@quorate/node";
 import type { Logger } from "pino";
 import { CommandError } from "../shell/exit-status.ts";
-import { etcdConnectionRoom } from "./connection-room.ts";
-import { type MembershipWish, seekMembership } from "./membership-job.ts";
+import { etcdConnectionLimit } from "./connection-limit.ts";
+import { type DesiredMembership, seekMembership } from "./membership-job.ts";
 import { type NodePlan, operateNode } from "./node.ts";
 import { warnOfOwnName } from "./own-name.ts";
 import { becomeNode, type ProcessOptions } from "./process.ts";
@@ -24,7 +24,7 @@ export interface ServeOptions extends SecuritySettings, ProcessOptions {
   readonly http: Address;
   /** Whether to serve the dashboard there. By default, it is served. */
   readonly dashboard?: boolean;
-  /** Where to serve etcd's API, if at all; whether the node can do without; and the quota of that door. */
+  /** Where to serve etcd's API, if at all; whether the node can do without; and the quota of that API. */
   readonly etcd?: Address;
   readonly etcdOptional?: boolean;
   readonly etcdQuotaBytes?: number;
@@ -82,7 +82,7 @@ export async function serve(options: ServeOptions): Promise<number> {
       tls: http.tls && { ...http.tls, commonNameIsUser: http.tls.ca !== undefined },
       limits: {
         electionMs: Math.min(options.tickMs * options.electionTimeoutTicks, 3_600_000),
-        connectionCountMax: etcdConnectionRoom(http.connectionCountMax),
+        connectionCountMax: etcdConnectionLimit(http.connectionCountMax),
       },
       quotaBytes: options.etcdQuotaBytes,
       urlsByFlag: { "--etcd": [formatAddress(etcd)] },
@@ -124,7 +124,7 @@ function replicaOf(options: ServeOptions, log: Logger): NodePlan["replica"] {
 }
 
 /** The role that a node is to have in its group, and whom to ask for it. */
-function roleOf(options: ServeOptions): Omit<MembershipWish, "credentials"> {
+function roleOf(options: ServeOptions): Omit<DesiredMembership, "credentials"> {
   const { id, cluster, join, learner, advertise, priority } = options;
   const own = cluster.get(id);
   return {

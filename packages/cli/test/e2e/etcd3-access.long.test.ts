@@ -11,7 +11,7 @@ import { Cluster } from "../cluster.ts";
 /** Of `secret`, at the lowest cost: the nodes of tests do not optimize their code. */
 const hashedPassword = btoa("$2a$04$HcN8jvODqs1Bwq6yRfdsl.1WS81TyH9sPo0S6lPUSSJIKmTTqMmRq");
 
-test("roles hold at three nodes and both doors, for passwords and for certificates", async () => {
+test("roles hold at three nodes and both APIs, for passwords and for certificates", async () => {
   const [authority, files] = [await Authority.create(), await SecretFiles.create()];
   const { ca } = authority;
   const own = await files.writeCertified("node", await authority.issue("node"));

@@ -27,11 +27,11 @@ async function stopLeader(cluster: Cluster): Promise<ClusterNode> {
   for (;;) {
     const leader = await cluster.leader();
     expect(await leader.stop()).toEqual({ status: 0, signal: null });
-    const farewell = leader.log.slice(leader.log.lastIndexOf('"message":"stopping"'));
-    if (farewell.includes('"reason":"shutting-down","message":"no longer the leader"')) {
+    const stopMessage = leader.log.slice(leader.log.lastIndexOf('"message":"stopping"'));
+    if (stopMessage.includes('"reason":"shutting-down","message":"no longer the leader"')) {
       return leader;
     }
-    expect(farewell).not.toContain("no longer the leader");
+    expect(stopMessage).not.toContain("no longer the leader");
     leader.start();
     await cluster.settled();
   }

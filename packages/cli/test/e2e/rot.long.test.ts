@@ -42,7 +42,7 @@ function isEvent(line: unknown, event: string): boolean {
   return typeof line === "object" && line !== null && "event" in line && line.event === event;
 }
 
-test("a byte that went bad in a log is mended by other nodes, or else refused", async () => {
+test("a byte that went bad in a log is repaired by other nodes, or else refused", async () => {
   const cluster = await Cluster.start(3);
   const leader = await cluster.leader();
   const client = new Client({ endpoints: cluster.endpoints });
@@ -83,7 +83,7 @@ test("a byte that went bad in a log is mended by other nodes, or else refused", 
   client.close();
 });
 
-test("a node that waits for others to mend its log says so, and a signal ends it at once", async () => {
+test("a node that waits for others to repair its log says so, and a signal ends it at once", async () => {
   const cluster = await Cluster.start(3);
   const client = new Client({ endpoints: cluster.endpoints });
   for (let number = 0; number < 20; number++) {

@@ -234,8 +234,8 @@ test("another authority takes the place of the first while the nodes run", async
 test("a node with the certificate of another, or with none, does not come into the group", async () => {
   const { files, processes, ports, endpoints, show } = await startServing();
   const where = ["--endpoints", endpoints.join(","), ...show, "--token-file", files.path("tokens")];
-  const patience = ["--timeout-ms", "60000"];
-  expect((await run(["put", "a", "1", ...where, ...patience])).exit.status).toBe(0);
+  const polling = ["--timeout-ms", "60000"];
+  expect((await run(["put", "a", "1", ...where, ...polling])).exit.status).toBe(0);
   const [, , third] = processes;
   await third?.kill();
   const words = third?.commandLine ?? [];

@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { LeaseId } from "@quorate/store";
-import { type Claim, type JobState, never, type Timetable, type Witness } from "./records.ts";
+import { type Claim, type Heartbeat, type JobState, never, type Schedule } from "./records.ts";
 import type { JobSettings } from "./settings.ts";
 import { agreedTime, freeSlotAfter, newestSlot, spend } from "./slots.ts";
 
@@ -8,12 +8,12 @@ import { agreedTime, freeSlotAfter, newestSlot, spend } from "./slots.ts";
 const openCountMax = 64;
 
 /** What one process knows when it decides. */
-export interface Standpoint {
+export interface SchedulerView {
   readonly job: JobSettings;
   readonly lease: LeaseId;
   /** Its wall clock. */
   readonly time: number;
-  readonly witnesses: ReadonlyMap<LeaseId, Witness>;
+  readonly heartbeats: ReadonlyMap<LeaseId, Heartbeat>;
   /** The failed attempts whose delay is over. */
   readonly rested: readonly Claim[];
 }
@@ -30,7 +30,7 @@ export function idOf({ slot, attempt, lease }: Claim): string {
 }
 
 /** Whether two run at the same times. */
-export function isSameTimetable(one: Timetable, other: Timetable): boolean {
+export function isSameSchedule(one: Schedule, other: Schedule): boolean {
   return one.cron === other.cron && one.timezone === other.timezone;
 }
 
@@ -45,17 +45,17 @@ export function ending(job: JobSettings, state: JobState, ended: Claim): JobStat
 }
 
 /** What to do next, if anything. */
-export function nextMove(state: JobState | undefined, here: Standpoint): Move | undefined {
-  const { job, witnesses, time } = here;
+export function nextMove(state: JobState | undefined, here: SchedulerView): Move | undefined {
+  const { job, heartbeats, time } = here;
   const { cron, timezone, slotAfter } = job;
   if (state === undefined) {
     return { state: { cron, timezone, nextSlot: slotAfter(time) ?? never, spent: [], open: [] } };
   }
   const recovery = recover(state, here);
   if (recovery !== undefined) return recovery;
-  const timesOf = (timetable: Timetable): number[] =>
-    [...witnesses.values()].filter((one) => isSameTimetable(one, timetable)).map((one) => one.time);
-  if (isSameTimetable(state, job)) {
+  const timesOf = (schedule: Schedule): number[] =>
+    [...heartbeats.values()].filter((one) => isSameSchedule(one, schedule)).map((one) => one.time);
+  if (isSameSchedule(state, job)) {
     return advance(state, here, agreedTime(timesOf(job), state.nextSlot));
   }
   if (timesOf(job).length <= timesOf(state).length) return undefined;
@@ -63,9 +63,9 @@ export function nextMove(state: JobState | undefined, here: Standpoint): Move | 
   return { state: { ...state, cron, timezone, nextSlot } };
 }
 
-function recover(state: JobState, here: Standpoint): Move | undefined {
+function recover(state: JobState, here: SchedulerView): Move | undefined {
   const lost = state.open.find(
-    (one) => one.outcome === "running" && !here.witnesses.has(one.lease),
+    (one) => one.outcome === "running" && !here.heartbeats.has(one.lease),
   );
   if (lost !== undefined) {
     const message = `process ${lost.process} was lost during its run, which may be unfinished`;
@@ -82,7 +82,7 @@ function recover(state: JobState, here: Standpoint): Move | undefined {
 }
 
 /** Each step needs both this process's clock, which may be wrong, and the agreed time, which may be old. */
-function advance(state: JobState, here: Standpoint, agreed: number): Move | undefined {
+function advance(state: JobState, here: SchedulerView, agreed: number): Move | undefined {
   const { slotAfter, overlap } = here.job;
   const slot = state.nextSlot;
   const reached = Math.min(agreed, here.time);
@@ -118,6 +118,6 @@ function miss(state: JobState, job: JobSettings, time: number): Move {
   return { state: { ...state, nextSlot }, trouble: { error, slot: state.nextSlot } };
 }
 
-function claimOf({ job, lease, time }: Standpoint, slot: number, attempt: number): Claim {
+function claimOf({ job, lease, time }: SchedulerView, slot: number, attempt: number): Claim {
   return { slot, attempt, process: job.process, lease, startedAt: time, outcome: "running" };
 }

@@ -17,7 +17,7 @@ const jobsPrefix = "_quorate/jobs/";
 export const never: number = Number.MAX_SAFE_INTEGER;
 
 /** When a job runs. */
-export interface Timetable {
+export interface Schedule {
   readonly cron: string;
   readonly timezone: string;
 }
@@ -31,7 +31,7 @@ export interface Claim extends JobAttempt {
 export type Span = readonly [from: number, to: number];
 
 /** The value of the key of a job. It changes only by compare and set. */
-export interface JobState extends Timetable {
+export interface JobState extends Schedule {
   readonly nextSlot: number;
   /** No slot in these is claimed again. In order, and apart. */
   readonly spent: readonly Span[];
@@ -41,7 +41,7 @@ export interface JobState extends Timetable {
 }
 
 /** What a process says under the key of the job followed by its lease, for as long as that lasts. */
-export interface Witness extends Timetable {
+export interface Heartbeat extends Schedule {
   readonly process: string;
   /** A time that its clock has shown. */
   readonly time: number;
@@ -52,7 +52,7 @@ export interface JobRecords {
   readonly state: JobState | undefined;
   /** That of `state`, or 0. */
   readonly revision: Revision;
-  readonly witnesses: ReadonlyMap<LeaseId, Witness>;
+  readonly heartbeats: ReadonlyMap<LeaseId, Heartbeat>;
 }
 
 /** The key of the state of a job, and the prefix of its other keys. */
@@ -61,7 +61,7 @@ export function jobKey(name: string): ByteString {
 }
 
 /** JSON in ASCII, which is its own UTF-8. */
-export function jsonOf(value: JobState | Witness): ByteString {
+export function jsonOf(value: JobState | Heartbeat): ByteString {
   return JSON.stringify(value).replaceAll(
     /[\u0080-\uffff]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
@@ -75,7 +75,7 @@ export function recordsOf(entries: readonly KeyValue[]): JobRecords {
   return {
     state: own && valueOf(own, isState),
     revision: own?.modRevision ?? 0,
-    witnesses: new Map(others.map((entry) => [entry.lease, valueOf(entry, isWitness)])),
+    heartbeats: new Map(others.map((entry) => [entry.lease, valueOf(entry, isHeartbeat)])),
   };
 }
 
@@ -89,20 +89,20 @@ export async function listJobs(raw: RawStore, options: StoreReadOptions): Promis
     }
   }
   return [...byName].flatMap(([name, entries]) => {
-    const { state, witnesses } = recordsOf(entries);
+    const { state, heartbeats } = recordsOf(entries);
     if (state === undefined) return [];
     const running = state.open.filter(({ outcome }) => outcome === "running");
     // If no process is left, nobody has recorded this.
-    const lost = running.findLast(({ lease }) => !witnesses.has(lease));
+    const lost = running.findLast(({ lease }) => !heartbeats.has(lease));
     const last: Claim | undefined = lost ? { ...lost, outcome: "lost" } : state.last;
     return {
       name: decodeURIComponent(name),
       cron: state.cron,
       timezone: state.timezone,
       nextSlot: state.nextSlot === never ? undefined : state.nextSlot,
-      running: running.filter(({ lease }) => witnesses.has(lease)).map(attemptOf),
+      running: running.filter(({ lease }) => heartbeats.has(lease)).map(attemptOf),
       last: last && attemptOf(last),
-      processes: [...witnesses.values()].map((witness) => witness.process).toSorted(),
+      processes: [...heartbeats.values()].map((heartbeat) => heartbeat.process).toSorted(),
     };
   });
 }
@@ -135,7 +135,7 @@ function has(
   );
 }
 
-function isWitness(value: unknown): value is Witness {
+function isHeartbeat(value: unknown): value is Heartbeat {
   return has(value, ["cron", "timezone", "process"], ["time"]);
 }
 

@@ -13,15 +13,15 @@ import {
   type Revision,
 } from "@quorate/store";
 import type { Job } from "./job.ts";
-import { ending, idOf, isMissed, isSameTimetable, type Move, nextMove } from "./moves.ts";
+import { ending, idOf, isMissed, isSameSchedule, type Move, nextMove } from "./moves.ts";
 import {
   type Claim,
+  type Heartbeat,
   jobKey,
   type JobState,
   jsonOf,
   never,
   recordsOf,
-  type Witness,
 } from "./records.ts";
 import { Run } from "./run.ts";
 import { type JobDefinition, type JobSettings, jobSettingsOf } from "./settings.ts";
@@ -132,7 +132,7 @@ class Scheduler {
     for await (const page of this.#connection.raw.scan(prefixRange(this.#key))) {
       entries.push(...page.entries);
     }
-    const { state, revision, witnesses } = recordsOf(entries);
+    const { state, revision, heartbeats } = recordsOf(entries);
     for (const claim of state?.open ?? []) this.#begin(claim);
     for (const [id, { ended }] of this.#runs) {
       if (ended === undefined) continue;
@@ -143,13 +143,13 @@ class Scheduler {
     if (this.#lease?.signal.aborted !== false) return this.#pollMs;
     const lease = this.#lease.id;
     const time = Math.floor(this.#clock.wall());
-    if (this.#isOutdated(witnesses.get(lease), state, time)) {
+    if (this.#isOutdated(heartbeats.get(lease), state, time)) {
       const value = jsonOf({ cron: job.cron, timezone: job.timezone, process: job.process, time });
       await this.#connection.raw.write({ kind: "put", key: this.#key + lease, value, lease });
       return 0;
     }
     if (this.#phase !== "active") return this.#pollMs;
-    const move = nextMove(state, { job, lease, time, witnesses, rested: this.#rested(state) });
+    const move = nextMove(state, { job, lease, time, heartbeats, rested: this.#rested(state) });
     if (move !== undefined) return this.#make(move, revision);
     const isQuiet = state?.open.length === 0 && state.nextSlot > time;
     return Math.min(
@@ -159,10 +159,10 @@ class Scheduler {
   }
 
   /** Whether the others would decide differently if they knew what this clock shows now. */
-  #isOutdated(said: Witness | undefined, state: JobState | undefined, time: number): boolean {
+  #isOutdated(said: Heartbeat | undefined, state: JobState | undefined, time: number): boolean {
     if (said === undefined || time < said.time) return true;
     const job = this.#job;
-    if (state === undefined || !isSameTimetable(state, job)) return false;
+    if (state === undefined || !isSameSchedule(state, job)) return false;
     const slot = state.nextSlot;
     if (isMissed(job, slot, time) !== isMissed(job, slot, said.time)) return true;
     // With a backlog, a process that spoke at every slot might never get to anything else.

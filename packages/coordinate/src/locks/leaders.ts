@@ -39,11 +39,11 @@ export class Leaders {
     if (signal !== undefined && !isSignal(signal)) throw invalid("signal must be an AbortSignal");
     checkSignal(closing);
     const value = JSON.stringify({ priority });
-    const wish = { name, prefix, holders: 1, ttlMs, waits: true, value };
+    const request = { name, prefix, holders: 1, ttlMs, waits: true, value };
     for (;;) {
       let claim: Claim | undefined;
       try {
-        claim = await this.#queues.take(wish, { signal });
+        claim = await this.#queues.take(request, { signal });
       } catch (error) {
         if (closing.aborted || signal?.aborted === true) return undefined;
         throw error;

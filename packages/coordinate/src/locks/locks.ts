@@ -71,8 +71,8 @@ export class Locks {
           "pass on the lock that it has",
       );
     }
-    const wish = { name, prefix, holders, ttlMs, waits, value: JSON.stringify({ holders }) };
-    const claim = await this.#queues.take(wish, { signal, timeoutMs });
+    const request = { name, prefix, holders, ttlMs, waits, value: JSON.stringify({ holders }) };
+    const claim = await this.#queues.take(request, { signal, timeoutMs });
     if (claim === undefined) return undefined;
     const release = (): Promise<void> => claim.release();
     return disposable({ ...this.#queues.tenureOf(claim), release }, release);

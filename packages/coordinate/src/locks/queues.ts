@@ -13,7 +13,7 @@ import type { Tenure } from "./coordination.ts";
 import { changed, persist, unlessAborted } from "./waits.ts";
 
 /** A wish to be among the first `holders` of the keys with `prefix`. */
-export interface Wish {
+export interface QueueRequest {
   readonly name: string;
   readonly prefix: ByteString;
   readonly holders: number;
@@ -22,7 +22,7 @@ export interface Wish {
   readonly waits: boolean;
 }
 
-interface Place {
+interface QueuePosition {
   readonly claim: Claim;
   isHeld: boolean;
   wake?: () => void;
@@ -35,7 +35,7 @@ interface Place {
 export class Queues {
   readonly #claims: Claims;
   /** The places of this store in each queue, in order. Only the first `holders` read and watch. */
-  readonly #lines = new Map<string, Place[]>();
+  readonly #lines = new Map<string, QueuePosition[]>();
   #serial = 0;
 
   constructor(claims: Claims) {
@@ -43,52 +43,54 @@ export class Queues {
   }
 
   /** Undefined only for a wish that does not wait. */
-  take(wish: Wish, options: CallOptions): Promise<Claim | undefined> {
+  take(request: QueueRequest, options: CallOptions): Promise<Claim | undefined> {
     const { clock } = this.#claims.connection.platform;
     const keyFor = (lease: LeaseId): ByteString =>
-      `${wish.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
-    const establish = (claim: Claim): Promise<boolean> => this.#enter(wish, claim);
-    const awaited = (): string => `the lock ${shown(wish.name)}${this.#obstacle(wish)}`;
-    return this.#claims.make({ ttlMs: wish.ttlMs, keyFor, establish, awaited }, options);
+      `${request.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
+    const establish = (claim: Claim): Promise<boolean> => this.#enter(request, claim);
+    const awaited = (): string => `the lock ${shown(request.name)}${this.#obstacle(request)}`;
+    return this.#claims.make({ ttlMs: request.ttlMs, keyFor, establish, awaited }, options);
   }
 
   tenureOf({ signal, revision, key }: Claim): Tenure {
     return { signal, fence: revision, key: this.#claims.connection.platform.decodeText(key) };
   }
 
-  #obstacle(wish: Wish): string {
-    const line = this.#lines.get(lineOf(wish));
+  #obstacle(request: QueueRequest): string {
+    const line = this.#lines.get(lineOf(request));
     if (line === undefined) return ": is a majority of the group running?";
     return line.some((place) => place.isHeld)
       ? ", which this process holds itself: locks are not re-entrant, so release it first"
       : ", which somebody else holds: try again, or raise timeoutMs";
   }
 
-  async #enter(wish: Wish, claim: Claim): Promise<boolean> {
-    const all = prefixRange(wish.prefix);
+  async #enter(request: QueueRequest, claim: Claim): Promise<boolean> {
+    const all = prefixRange(request.prefix);
     const isEmpty: Comparison = { ...all, target: "version", is: "=", operand: 0 };
-    const results = await claim.put(wish.value, wish.waits || wish.holders > 1 ? [] : [isEmpty], [
-      { kind: "range", ...all, descending: true, limit: 1, keysOnly: true, count: "also" },
-    ]);
+    const results = await claim.put(
+      request.value,
+      request.waits || request.holders > 1 ? [] : [isEmpty],
+      [{ kind: "range", ...all, descending: true, limit: 1, keysOnly: true, count: "also" }],
+    );
     if (results === undefined) return false;
     const [found] = results;
     assert(found?.kind === "range" && found.count !== undefined, "the queue was counted");
-    const isFree = found.count <= wish.holders;
-    if (!isFree && !wish.waits) return false;
-    const place: Place = { claim, isHeld: false };
-    const turn = this.#lineUp(wish, place);
+    const isFree = found.count <= request.holders;
+    if (!isFree && !request.waits) return false;
+    const place: QueuePosition = { claim, isHeld: false };
+    const turn = this.#lineUp(request, place);
     if (!isFree) {
       await unlessAborted(claim.signal, turn);
-      await this.#advance(wish, claim, at(found.entries, 0).key);
+      await this.#advance(request, claim, at(found.entries, 0).key);
     }
     place.isHeld = true;
     return true;
   }
 
   /** Resolves when the places of this store no longer suffice to keep `place` out. */
-  #lineUp(wish: Wish, place: Place): Promise<void> {
-    const line = this.#lines.get(lineOf(wish)) ?? [];
-    this.#lines.set(lineOf(wish), line);
+  #lineUp(request: QueueRequest, place: QueuePosition): Promise<void> {
+    const line = this.#lines.get(lineOf(request)) ?? [];
+    this.#lines.set(lineOf(request), line);
     const aheadCount = line.findLastIndex(({ claim }) => claim.revision < place.claim.revision) + 1;
     line.splice(aheadCount, 0, place);
     let isInLine = true;
@@ -96,18 +98,18 @@ export class Queues {
       if (!isInLine) return;
       isInLine = false;
       line.splice(line.indexOf(place), 1);
-      line[wish.holders - 1]?.wake?.();
-      if (line.length === 0) this.#lines.delete(lineOf(wish));
+      line[request.holders - 1]?.wake?.();
+      if (line.length === 0) this.#lines.delete(lineOf(request));
     };
     place.claim.onGone = leave;
     return new Promise((resolve) => {
       place.wake = resolve;
-      if (aheadCount < wish.holders) resolve();
+      if (aheadCount < request.holders) resolve();
     });
   }
 
   /** Waits until fewer than `holders` keys are older than that of `claim`. None of them is after `last`. */
-  async #advance({ prefix, holders }: Wish, claim: Claim, last: ByteString): Promise<void> {
+  async #advance({ prefix, holders }: QueueRequest, claim: Claim, last: ByteString): Promise<void> {
     const { connection } = this.#claims;
     const { signal } = claim;
     const request: RangeRequest = {
@@ -134,7 +136,7 @@ export class Queues {
   }
 }
 
-function lineOf({ prefix, holders }: Wish): string {
+function lineOf({ prefix, holders }: QueueRequest): string {
   return `${prefix}${holders}`;
 }
 

@@ -1,16 +1,16 @@
 import type { Replica } from "@quorate/runtime";
 import type { Caller, GuardedStore, KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import type { ResponseHeader } from "../proto/rpc_pb.ts";
+import type { CachedStatus } from "./cached-status.ts";
 import type { Call } from "./call.ts";
 import type { EtcdLimits } from "./limits.ts";
-import type { Standing } from "./standing.ts";
 
 /** What services are made from. */
 export interface EtcdNode {
   /** Its own methods are not checked against the rules of access: use `enter` for what a client asks. */
   readonly store: StoreMember;
   readonly replica: Replica<KvQuery, KvAnswer>;
-  readonly standing: Standing;
+  readonly cachedStatus: CachedStatus;
   readonly limits: EtcdLimits;
   /** The header of an answer. By default, it has the revision that is applied here. */
   header(revision?: number): ResponseHeader;

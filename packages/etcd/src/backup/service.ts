@@ -71,7 +71,7 @@ function walker(
  */
 async function newestView(node: EtcdNode, call: Call): Promise<View> {
   const { timeoutMs } = node.options(call);
-  if (node.standing.leader !== 0) {
+  if (node.cachedStatus.leader !== 0) {
     try {
       return await node.store.view({ timeoutMs: Math.ceil(timeoutMs / 2) });
     } catch (error) {

@@ -1,10 +1,10 @@
 import type { Message } from "@bufbuild/protobuf";
+import type { CachedStatus } from "../api/cached-status.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { EtcdLimits } from "../api/limits.ts";
 import type { EtcdDoorLimits } from "../api/options.ts";
-import type { Standing } from "../api/standing.ts";
 import { Account, Budget } from "./budget.ts";
-import { Exchange, type ExchangeHost, type Metadata, type Outlet } from "./exchange.ts";
+import { Exchange, type ExchangeHost, type Metadata, type ResponseSink } from "./exchange.ts";
 import type { Method } from "./methods.ts";
 
 /** The other side of a connection. */
@@ -19,7 +19,7 @@ export interface Client {
 /** What the calls of a server are made with. */
 export interface CallsOptions {
   readonly methods: ReadonlyMap<string, Method>;
-  readonly standing: Pick<Standing, "leader" | "isLearner">;
+  readonly cachedStatus: Pick<CachedStatus, "leader" | "isLearner">;
   readonly limits: EtcdLimits & EtcdDoorLimits;
   readonly onError: (error: unknown) => void;
 }
@@ -38,7 +38,7 @@ export class Calls implements ExchangeHost {
   /** The largest message of a client. */
   readonly messageBytesMax: number;
   readonly onError: (error: unknown) => void;
-  readonly #standing: CallsOptions["standing"];
+  readonly #cachedStatus: CallsOptions["cachedStatus"];
   readonly #budget: Budget;
   readonly #open = new Set<Exchange>();
   readonly #timer: NodeJS.Timeout;
@@ -48,12 +48,12 @@ export class Calls implements ExchangeHost {
   #isClosed = false;
   #onEmpty: (() => void) | undefined;
 
-  constructor({ methods, standing, limits, onError }: CallsOptions) {
+  constructor({ methods, cachedStatus, limits, onError }: CallsOptions) {
     this.methods = methods;
     this.limits = limits;
     this.messageBytesMax = limits.requestBytesMax + messageMarginBytes;
     this.onError = onError;
-    this.#standing = standing;
+    this.#cachedStatus = cachedStatus;
     this.#budget = new Budget(limits.bufferedBytesMax);
     this.#timer = setInterval(() => this.#sweep(), limits.electionMs).unref();
   }
@@ -72,9 +72,9 @@ export class Calls implements ExchangeHost {
     return new Account(this.#budget);
   }
 
-  /** A new call. Have it `begin` once `outlet` is ready. */
-  open(method: Method, metadata: Metadata, outlet: Outlet, account: Account): Exchange {
-    const exchange = new Exchange(this, method, metadata, outlet, account);
+  /** A new call. Have it `begin` once `sink` is ready. */
+  open(method: Method, metadata: Metadata, sink: ResponseSink, account: Account): Exchange {
+    const exchange = new Exchange(this, method, metadata, sink, account);
     this.#open.add(exchange);
     account.callCount += 1;
     return exchange;
@@ -89,10 +89,10 @@ export class Calls implements ExchangeHost {
   refusalOf(exchange: Exchange, request: Message | undefined): EtcdError | undefined {
     const { method, needsLeader } = exchange;
     if (this.#isClosed) return etcdError("stopped");
-    if (this.#standing.isLearner && !isForLearners(method, request)) {
+    if (this.#cachedStatus.isLearner && !isForLearners(method, request)) {
       return etcdError("notSupportedForLearner");
     }
-    return needsLeader && this.#standing.leader === 0 ? etcdError("noLeader") : undefined;
+    return needsLeader && this.#cachedStatus.leader === 0 ? etcdError("noLeader") : undefined;
   }
 
   inTurn(encode: () => Promise<void>): Promise<void> {
@@ -120,7 +120,7 @@ export class Calls implements ExchangeHost {
   }
 
   #sweep(): void {
-    this.#leaderlessCount = this.#standing.leader === 0 ? this.#leaderlessCount + 1 : 0;
+    this.#leaderlessCount = this.#cachedStatus.leader === 0 ? this.#leaderlessCount + 1 : 0;
     const noLeader = this.#leaderlessCount >= leaderlessCountMax && etcdError("noLeader");
     const tooOld = performance.now() - this.limits.handshakeMs;
     for (const exchange of this.#open) {

@@ -19,9 +19,11 @@ export interface Metadata extends Omit<Call, "signal"> {
 export type Outcome = EtcdError | EncodedAnswer | Answer | undefined;
 
 /** The way back to the client. */
-export interface Outlet {
+export interface ResponseSink {
   readonly notation: Notation;
-  /** Sends a message of a stream. After false, it calls `onRoom` of the exchange once there is room again. */
+  /**
+   * Sends a message of a stream. After false, it calls `onDrain` of the exchange once there is room again.
+   */
   write(answer: Answer): boolean;
   /** Ends the call: with the status of a failure, with its only answer, or with nothing more. */
   finish(outcome: Outcome): void;
@@ -59,7 +61,7 @@ export class Exchange implements Call, Sink<Answer> {
   readonly needsLeader: boolean;
   readonly account: Account;
   readonly #host: ExchangeHost;
-  readonly #outlet: Outlet;
+  readonly #sink: ResponseSink;
   readonly #deadline: number | undefined;
   readonly #inbox: Inbox | undefined;
   #phase: "receiving" | "running" | "settled" = "receiving";
@@ -77,7 +79,7 @@ export class Exchange implements Call, Sink<Answer> {
     host: ExchangeHost,
     method: Method,
     metadata: Metadata,
-    outlet: Outlet,
+    sink: ResponseSink,
     account: Account,
   ) {
     const now = performance.now();
@@ -87,7 +89,7 @@ export class Exchange implements Call, Sink<Answer> {
     this.needsLeader = metadata.needsLeader;
     this.account = account;
     this.#host = host;
-    this.#outlet = outlet;
+    this.#sink = sink;
     this.#deadline = metadata.timeoutMs === undefined ? undefined : now + metadata.timeoutMs;
     this.#inbox = method.takesStream ? new Inbox((bytes) => this.#onTaken(bytes)) : undefined;
     this.waitsSince = method.takesStream ? undefined : now;
@@ -133,7 +135,7 @@ export class Exchange implements Call, Sink<Answer> {
     if (this.account.isOverdrawn) return this.end(etcdError("tooManyRequests"));
     if (this.#inbox === undefined) return this.#run(request, request);
     this.#inbox.add(request, bytes + requestOverheadBytes);
-    if (this.#inbox.count >= waitingCountMax) this.#outlet.hold(true);
+    if (this.#inbox.count >= waitingCountMax) this.#sink.hold(true);
   }
 
   /** Says how many bytes of an incomplete request the transport now holds. */
@@ -154,7 +156,7 @@ export class Exchange implements Call, Sink<Answer> {
   send(answer: Answer): Promise<void> {
     if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
     if (this.#end !== undefined) return quietly(Promise.reject(this.#end));
-    if (this.#outlet.write(answer)) return this.#room?.promise ?? settled;
+    if (this.#sink.write(answer)) return this.#room?.promise ?? settled;
     if (this.#room === undefined) {
       const room = { promise: settled, resolve: () => {}, reject: (_: Error) => {} };
       room.promise = quietly(
@@ -165,8 +167,8 @@ export class Exchange implements Call, Sink<Answer> {
     return this.#room.promise;
   }
 
-  /** The outlet takes messages again. */
-  onRoom(): void {
+  /** The sink takes messages again. */
+  onDrain(): void {
     this.#room?.resolve();
     this.#room = undefined;
   }
@@ -216,7 +218,7 @@ export class Exchange implements Call, Sink<Answer> {
 
   async #answerInParts(answer: Answer): Promise<void> {
     if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
-    const steps = encodeInParts(this.#outlet.notation, this.method.description.output, answer);
+    const steps = encodeInParts(this.#sink.notation, this.method.description.output, answer);
     while (this.#end === undefined) {
       const step = steps.next();
       if (step.done === true) this.#finish(new EncodedAnswer(step.value));
@@ -240,11 +242,11 @@ export class Exchange implements Call, Sink<Answer> {
     this.#end = end;
     clearTimeout(this.#timer);
     try {
-      this.#outlet.finish(outcome);
+      this.#sink.finish(outcome);
     } catch (thrown) {
       // The answer cannot be encoded.
       this.#host.onError(thrown);
-      this.#outlet.finish(this.method.isWrite ? statusOfWrite(thrown) : statusOf(thrown));
+      this.#sink.finish(this.method.isWrite ? statusOfWrite(thrown) : statusOf(thrown));
     }
     this.#room?.reject(end);
     this.#inbox?.fail(end);
@@ -260,7 +262,7 @@ export class Exchange implements Call, Sink<Answer> {
   #onTaken(bytes: number): void {
     this.#requestBytes -= bytes;
     this.account.add(-bytes);
-    if (this.#inbox?.count === 0) this.#outlet.hold(false);
+    if (this.#inbox?.count === 0) this.#sink.hold(false);
   }
 
   /** Other calls need no timer, since all that they wait for has their `timeoutMs`. */

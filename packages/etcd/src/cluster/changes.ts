@@ -5,11 +5,11 @@ import { type Caller, checkRoot } from "@quorate/store";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
+import { type RaftAttributes, setRaftAttributes } from "./attributes.ts";
 import { memberIdOf, nodeIdOf } from "./ids.ts";
-import { type Seat, seating } from "./notes.ts";
+import type { Listed, MemberList } from "./member-list.ts";
 import { addressOfPeerUrl } from "./peer-url.ts";
-import type { Listed, Roster } from "./roster.ts";
-import { checkGrowth, checkRemoval } from "./strictness.ts";
+import { checkGrowth, checkRemoval } from "./strict-reconfig.ts";
 
 /** How long a change waits for another one before it looks again, in milliseconds. */
 const turnMs = 50;
@@ -18,7 +18,7 @@ const turnMs = 50;
 export type Left = () => { readonly timeoutMs: number };
 
 /** Who asks for a change, and how long they wait. */
-export interface Asker {
+export interface Requester {
   readonly caller: Caller;
   readonly left: Left;
 }
@@ -32,13 +32,13 @@ interface Decision {
 /** Changes of members by etcd's rules. Each resolves with the members after it. */
 export class MemberChanges {
   readonly #node: EtcdNode;
-  readonly #roster: Roster;
+  readonly #memberList: MemberList;
   readonly #isStrict: boolean;
   readonly #learnerCountMax: number;
 
-  constructor(node: EtcdNode, roster: Roster, options: EtcdMemberOptions) {
+  constructor(node: EtcdNode, memberList: MemberList, options: EtcdMemberOptions) {
     this.#node = node;
-    this.#roster = roster;
+    this.#memberList = memberList;
     this.#isStrict = options.isStrict ?? true;
     this.#learnerCountMax = options.learnerCountMax ?? 1;
   }
@@ -47,31 +47,31 @@ export class MemberChanges {
   async add(
     urls: readonly string[],
     isLearner: boolean,
-    asker: Asker,
-  ): Promise<{ readonly seat: Seat; readonly members: Listed[] }> {
-    const { left } = asker;
+    requester: Requester,
+  ): Promise<{ readonly raftAttributes: RaftAttributes; readonly members: Listed[] }> {
+    const { left } = requester;
     const { peerUrls, address } = placeOf(urls);
-    const seat = { id: this.#newId(peerUrls), name: "", peerUrls, isVoteDue: !isLearner };
-    const id = nodeIdOf(seat.id);
+    const raftAttributes = { id: this.#newId(peerUrls), name: "", peerUrls, isVoteDue: !isLearner };
+    const id = nodeIdOf(raftAttributes.id);
     // Without a majority, this is said at once.
-    if (this.#isStrict && !isLearner) checkGrowth(this.#roster.list(), this.#reached());
-    const view = await this.#change(asker, (members) => {
+    if (this.#isStrict && !isLearner) checkGrowth(this.#memberList.list(), this.#reached());
+    const view = await this.#change(requester, (members) => {
       if (members.some(({ node }) => node === id)) throw etcdError("memberExists");
       checkVacant(members, peerUrls, address);
       if (isLearner && members.filter((one) => one.isLearner).length >= this.#learnerCountMax) {
         throw etcdError("tooManyLearners");
       }
       return {
-        note: () => this.#node.store.administer(seating(id, seat), left()),
+        note: () => this.#node.store.administer(setRaftAttributes(id, raftAttributes), left()),
         wish: { kind: "add", id, address, as: "learner" },
       };
     });
-    return { seat, members: await this.#after(view, left) };
+    return { raftAttributes, members: await this.#after(view, left) };
   }
 
-  async remove(id: bigint, asker: Asker): Promise<Listed[]> {
+  async remove(id: bigint, requester: Requester): Promise<Listed[]> {
     const { replica } = this.#node;
-    const known = this.#roster.list();
+    const known = this.#memberList.list();
     const check = (members: readonly Listed[], leaver: Listed | undefined): void => {
       if (this.#isStrict && leaver !== undefined) checkRemoval(members, leaver, this.#reached());
     };
@@ -79,9 +79,9 @@ export class MemberChanges {
       known,
       known.find((member) => member.id === id),
     );
-    const isSelf = id === this.#roster.ownId;
+    const isSelf = id === this.#memberList.ownId;
     try {
-      const view = await this.#change(asker, (members) => {
+      const view = await this.#change(requester, (members) => {
         const leaver = found(members, id);
         check(members, leaver);
         if (!members.some((one) => one.votes && one !== leaver)) {
@@ -89,7 +89,7 @@ export class MemberChanges {
         }
         return { wish: { kind: "remove", id: leaver.node } };
       });
-      return isSelf ? this.#roster.list(view) : await this.#after(view, asker.left);
+      return isSelf ? this.#memberList.list(view) : await this.#after(view, requester.left);
     } catch (error) {
       // This member may learn of its removal before the leader has answered.
       if (!isSelf || replica.status().state !== "removed") throw error;
@@ -97,10 +97,10 @@ export class MemberChanges {
     }
   }
 
-  async update(id: bigint, urls: readonly string[], asker: Asker): Promise<Listed[]> {
-    const { left } = asker;
+  async update(id: bigint, urls: readonly string[], requester: Requester): Promise<Listed[]> {
+    const { left } = requester;
     const { peerUrls, address } = placeOf(urls);
-    const view = await this.#change(asker, (members) => {
+    const view = await this.#change(requester, (members) => {
       const member = found(members, id);
       const { node, name } = member;
       checkVacant(
@@ -108,16 +108,22 @@ export class MemberChanges {
         peerUrls,
         address,
       );
-      const seat = { id, name, isVoteDue: false, ...this.#roster.seatOf(node), peerUrls };
+      const raftAttributes = {
+        id,
+        name,
+        isVoteDue: false,
+        ...this.#memberList.raftAttributesOf(node),
+        peerUrls,
+      };
       return {
-        note: () => this.#node.store.administer(seating(node, seat), left()),
+        note: () => this.#node.store.administer(setRaftAttributes(node, raftAttributes), left()),
         wish: { kind: "update", id: node, address },
       };
     });
     return this.#after(view, left);
   }
 
-  async promote(id: bigint, { caller, left }: Asker): Promise<Listed[]> {
+  async promote(id: bigint, { caller, left }: Requester): Promise<Listed[]> {
     // A learner that is in step needs a round trip or two, and nobody waits for one that is not.
     const briefly: Left = () => ({
       timeoutMs: Math.min(left().timeoutMs, 2 * this.#node.limits.electionMs),
@@ -138,7 +144,7 @@ export class MemberChanges {
 
   /** Decides on the members as they are now, and again if they change before the decision takes effect. */
   async #change(
-    { caller, left }: Asker,
+    { caller, left }: Requester,
     decide: (members: readonly Listed[]) => Decision,
   ): Promise<MembersView> {
     const { store, replica } = this.#node;
@@ -146,7 +152,7 @@ export class MemberChanges {
       // The group itself knows nothing of users, and this member may have been behind.
       checkRoot((await store.readAdmin(left())).access, caller);
       const view = replica.members.list();
-      const { wish, note } = decide(this.#roster.list(view));
+      const { wish, note } = decide(this.#memberList.list(view));
       await note?.();
       try {
         return await this.#ask(wish, left, view.index);
@@ -175,7 +181,7 @@ export class MemberChanges {
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
     }
-    return this.#roster.list(view);
+    return this.#memberList.list(view);
   }
 
   /** The id comes from the URLs and the second; from a later one if that id is used up. */

@@ -4,21 +4,21 @@ import type { Call, Handlers } from "../api/call.ts";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
 import type { Cluster, Member } from "../proto/rpc_pb.ts";
-import { type Asker, type Left, MemberChanges } from "./changes.ts";
-import type { Listed, Roster } from "./roster.ts";
+import { type Left, MemberChanges, type Requester } from "./changes.ts";
+import type { Listed, MemberList } from "./member-list.ts";
 
 /** The service that lists members, for any user, and changes them, for those with the role `root`. */
 export function clusterService(
   node: EtcdNode,
-  roster: Roster,
+  memberList: MemberList,
   options: EtcdMemberOptions,
 ): Handlers<typeof Cluster> {
-  const changes = new MemberChanges(node, roster, options);
+  const changes = new MemberChanges(node, memberList, options);
   const answer = (members: readonly Listed[]) => ({
     header: node.header(0),
     members: members.map(memberOf),
   });
-  const begin = async (call: Call): Promise<Asker> => {
+  const begin = async (call: Call): Promise<Requester> => {
     const left = countdown(node.options(call).timeoutMs);
     return { caller: await requireRoot(node, call), left };
   };
@@ -26,11 +26,11 @@ export function clusterService(
     async memberList({ linearizable }, call) {
       if (linearizable) await node.store.readAdmin(node.options(call));
       await requireUser(node, call);
-      return answer(roster.list());
+      return answer(memberList.list());
     },
     async memberAdd({ peerURLs, isLearner }, call) {
-      const { seat, members } = await changes.add(peerURLs, isLearner, await begin(call));
-      const member = { ID: seat.id, peerURLs: [...seat.peerUrls], isLearner };
+      const { raftAttributes, members } = await changes.add(peerURLs, isLearner, await begin(call));
+      const member = { ID: raftAttributes.id, peerURLs: [...raftAttributes.peerUrls], isLearner };
       return { ...answer(members), member };
     },
     memberRemove: async ({ ID }, call) => answer(await changes.remove(ID, await begin(call))),

@@ -6,7 +6,7 @@ import type { EtcdNode } from "../api/node.ts";
 import { beyond, bounded } from "../kv/bounds.ts";
 import { checkKeyLength } from "../kv/requests.ts";
 import type { Election, LeaderKey } from "../proto/election_pb.ts";
-import { type Place, Queue } from "./queue.ts";
+import { Queue, type QueuePosition } from "./queue.ts";
 
 /** The service Election. */
 export function electionService(node: EtcdNode): Handlers<typeof Election> {
@@ -76,7 +76,7 @@ function checkLeader(leader: LeaderKey | undefined): asserts leader is LeaderKey
   checkKeyLength(leader.key.length);
 }
 
-function placeOf({ key, rev }: LeaderKey): Place {
+function placeOf({ key, rev }: LeaderKey): QueuePosition {
   return { key: fromWire(key), createRevision: rev < 0n ? beyond : bounded(rev) };
 }
 

@@ -27,7 +27,7 @@ import { grant } from "../lease/grant.ts";
 const ttlSecondsDefault = 60n;
 
 /** A key in a queue. Its revision orders the queue, and tells it from a later key of the same name. */
-export type Place = Pick<KeyValue, "key" | "createRevision">;
+export type QueuePosition = Pick<KeyValue, "key" | "createRevision">;
 
 /** The outcome of joining a queue. */
 export interface Joined {
@@ -104,12 +104,12 @@ export class Queue {
   }
 
   /** Gives the key a new value, and returns the revision; undefined if the place is lost. */
-  change(place: Place, lease: bigint, value: Bytes): Promise<Revision | undefined> {
+  change(place: QueuePosition, lease: bigint, value: Bytes): Promise<Revision | undefined> {
     return this.#put(place, { value, lease: leaseFromWire(lease) });
   }
 
   /** Deletes the key, unless the place is lost anyway. */
-  async leave(place: Place): Promise<Revision> {
+  async leave(place: QueuePosition): Promise<Revision> {
     const operation: Operation = { kind: "delete", key: place.key };
     return (await this.#write(place, [operation], [])).revision;
   }
@@ -153,7 +153,11 @@ export class Queue {
   }
 
   /** A candidate whose lease is gone gives up its key, which a proclamation has moved to another lease. */
-  async #changeOrLeave(own: Place, lease: bigint, value: Bytes): Promise<Revision | undefined> {
+  async #changeOrLeave(
+    own: QueuePosition,
+    lease: bigint,
+    value: Bytes,
+  ): Promise<Revision | undefined> {
     try {
       return await this.change(own, lease, value);
     } catch (error) {
@@ -162,12 +166,12 @@ export class Queue {
     }
   }
 
-  #touch(own: Place): Promise<Revision | undefined> {
+  #touch(own: QueuePosition): Promise<Revision | undefined> {
     return this.#put(own, { value: "", keepValue: true, keepLease: true });
   }
 
   async #put(
-    place: Place,
+    place: QueuePosition,
     what: Omit<PutOperation, "kind" | "key">,
   ): Promise<Revision | undefined> {
     const put: Operation = { kind: "put", key: place.key, ...what };
@@ -175,7 +179,7 @@ export class Queue {
     return results.length > 0 ? revision : undefined;
   }
 
-  async #wait({ key, createRevision }: Place): Promise<Revision | undefined> {
+  async #wait({ key, createRevision }: QueuePosition): Promise<Revision | undefined> {
     const before = { ...this.#first(), descending: true, createRevisionMax: createRevision - 1 };
     const success: Operation[] = [{ kind: "range", key }, before];
     for (;;) {
@@ -223,21 +227,21 @@ export class Queue {
    * after its caller has gone.
    */
   async #write(
-    place: Place,
+    place: QueuePosition,
     success: readonly Operation[],
     failure: readonly Operation[],
   ): Promise<Done> {
-    const { standing, replica } = this.#node;
+    const { cachedStatus, replica } = this.#node;
     const { signal } = this.#call;
-    const patience = new AbortController();
+    const giveUp = new AbortController();
     const review = (): void => {
-      if (signal.aborted && standing.leader === 0) patience.abort();
+      if (signal.aborted && cachedStatus.leader === 0) giveUp.abort();
     };
     const unsubscribe = replica.subscribe(review);
     signal.addEventListener("abort", review);
     try {
       review();
-      return await this.#send(onlyAt(place, success, failure), patience.signal);
+      return await this.#send(onlyAt(place, success, failure), giveUp.signal);
     } finally {
       unsubscribe();
       signal.removeEventListener("abort", review);
@@ -260,7 +264,7 @@ interface Done {
 }
 
 function onlyAt(
-  { key, createRevision }: Place,
+  { key, createRevision }: QueuePosition,
   success: readonly Operation[],
   failure: readonly Operation[],
 ): Operation {

@@ -1,13 +1,13 @@
 import { Code, EtcdError } from "../api/errors.ts";
 import { statusOf } from "../api/status.ts";
 import type { Calls } from "../calls/calls.ts";
-import type { Exchange, Outcome, Outlet } from "../calls/exchange.ts";
+import type { Exchange, Outcome, ResponseSink } from "../calls/exchange.ts";
 import { EncodedAnswer } from "../calls/long-answer.ts";
 import { readMetadata } from "../calls/metadata.ts";
 import type { Answer, Method } from "../calls/methods.ts";
 import type { ChannelListener } from "../http2/channel.ts";
 import { jsonNotation, jsonOf, ObjectReader, parseRequest } from "./json.ts";
-import { type Page, show, type Visit } from "./visit.ts";
+import { type GatewayRequest, type Page, show } from "./request.ts";
 
 const type = "application/json";
 
@@ -25,7 +25,7 @@ export function pageOf({ code, message }: EtcdError): Page {
 export function serveJson(
   calls: Calls,
   method: Method,
-  visit: Visit,
+  visit: GatewayRequest,
   headers: Page["headers"],
 ): void {
   const call = new JsonCall(calls, method, visit, { ...headers });
@@ -34,15 +34,20 @@ export function serveJson(
 }
 
 /** Carries messages between a request of HTTP and its exchange. */
-class JsonCall implements ChannelListener, Outlet {
+class JsonCall implements ChannelListener, ResponseSink {
   readonly exchange: Exchange;
   readonly notation = jsonNotation;
-  readonly #visit: Visit;
+  readonly #visit: GatewayRequest;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #reader: ObjectReader;
   #hasBegun = false;
 
-  constructor(calls: Calls, method: Method, visit: Visit, headers: Record<string, string>) {
+  constructor(
+    calls: Calls,
+    method: Method,
+    visit: GatewayRequest,
+    headers: Record<string, string>,
+  ) {
     const { account } = visit.client;
     this.#visit = visit;
     this.#headers = headers;
@@ -73,8 +78,8 @@ class JsonCall implements ChannelListener, Outlet {
     else this.#take("{}");
   }
 
-  onRoom(): void {
-    this.exchange.onRoom();
+  onDrain(): void {
+    this.exchange.onDrain();
   }
 
   onClose(): void {

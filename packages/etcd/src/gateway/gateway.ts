@@ -7,8 +7,8 @@ import { headerOf } from "../calls/metadata.ts";
 import type { Method } from "../calls/methods.ts";
 import { pageOf, serveJson } from "./call.ts";
 import { type CheckedNode, healthPages, type PageMaker, shared } from "./health.ts";
+import { type GatewayRequest, type Page, show } from "./request.ts";
 import { routesOf } from "./routes.ts";
-import { type Page, show, type Visit } from "./visit.ts";
 
 /** What a gateway is made with. */
 export interface GatewayOptions extends Pick<EtcdServerOptions, "origins" | "hostNames"> {
@@ -56,7 +56,7 @@ export class Gateway {
   }
 
   /** Answers `visit`. Unless it `mayCall`, there are only pages. */
-  serve(visit: Visit, mayCall: boolean): void {
+  serve(visit: GatewayRequest, mayCall: boolean): void {
     const { method, target } = visit;
     if (visit.client.account.isOverdrawn) return show(visit, overdrawn);
     const origin = headerOf(visit.headers, "origin");
@@ -103,7 +103,7 @@ export class Gateway {
   }
 
   /** Refuses a call to an unprotected port of this machine under a name that may be a website's. */
-  #misdirection({ client, host }: Visit): Page | undefined {
+  #misdirection({ client, host }: GatewayRequest): Page | undefined {
     if (!client.isPlainLoopback || this.#node.store.admin.access.isEnabled) return undefined;
     const name = siteNameIn(host);
     if (name === undefined || isAmong(this.#options.hostNames, name)) return undefined;

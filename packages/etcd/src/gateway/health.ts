@@ -1,9 +1,9 @@
 import type { EtcdNode } from "../api/node.ts";
 import { statusOf } from "../api/status.ts";
-import type { Page } from "./visit.ts";
+import type { Page } from "./request.ts";
 
 /** What the checks look at. */
-export type CheckedNode = Pick<EtcdNode, "store" | "standing" | "limits">;
+export type CheckedNode = Pick<EtcdNode, "store" | "cachedStatus" | "limits">;
 
 /** Gives the reason if something is wrong. */
 type Check = () => string | undefined | Promise<string | undefined>;
@@ -15,7 +15,7 @@ const alarmNames = { "no-space": "NOSPACE", corrupt: "CORRUPT" } as const;
 
 /** `/health`, `/livez` and `/readyz`, and a page below the last two for each of their checks. */
 export function healthPages(node: CheckedNode): ReadonlyMap<string, PageMaker> {
-  const { store, standing } = node;
+  const { store, cachedStatus } = node;
   const local = checkOfReads(node, "local");
   const linearizable = checkOfReads(node, "linearizable");
   const alarms = (): string[] => store.admin.alarms.map(({ kind }) => alarmNames[kind]);
@@ -23,7 +23,7 @@ export function healthPages(node: CheckedNode): ReadonlyMap<string, PageMaker> {
     const isLocal = query.get("serializable") === "true";
     const alarm = alarms().find((name) => !query.getAll("exclude").includes(name));
     if (alarm !== undefined) return healthPage(`ALARM ${alarm}`);
-    if (!isLocal && standing.leader === 0) return healthPage("RAFT NO LEADER");
+    if (!isLocal && cachedStatus.leader === 0) return healthPage("RAFT NO LEADER");
     const failure = await (isLocal ? local() : linearizable());
     return healthPage(failure === undefined ? "" : `RANGE ERROR:${failure}`);
   };
@@ -35,7 +35,7 @@ export function healthPages(node: CheckedNode): ReadonlyMap<string, PageMaker> {
         alarms().includes("CORRUPT") ? "alarm activated: CORRUPT" : undefined,
       serializable_read: local,
       linearizable_read: linearizable,
-      non_learner: () => (standing.isLearner ? "not supported for learner" : undefined),
+      non_learner: () => (cachedStatus.isLearner ? "not supported for learner" : undefined),
     }),
   ]);
 }

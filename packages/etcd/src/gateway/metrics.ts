@@ -3,7 +3,7 @@ import { clusterVersion, etcdVersion } from "../api/version.ts";
 
 /** The metrics of etcd that alerts and dashboards commonly use, in the format of Prometheus. */
 export function metricsOf(node: EtcdNode, quotaBytes: number): string {
-  const { store, replica, standing } = node;
+  const { store, replica, cachedStatus } = node;
   const { commitIndex, appliedIndex, pending } = replica.status();
   const { revision, compactedRevision, keyCount, watchCount } = store.status();
   const id = node.header().memberId.toString(16);
@@ -16,10 +16,10 @@ export function metricsOf(node: EtcdNode, quotaBytes: number): string {
       "The version of etcd that it behaves as.",
     ],
     [`cluster_version{cluster_version="${cluster}"}`, 1, "The same, for the group."],
-    ["server_has_leader", standing.leader !== 0, "1 if it knows a leader."],
-    ["server_is_leader", standing.leader === replica.id, "1 if it leads."],
-    ["server_is_learner", standing.isLearner, "1 if it is a learner."],
-    ["server_leader_changes_seen_total", standing.leaderCount, "How many leaders it has seen."],
+    ["server_has_leader", cachedStatus.leader !== 0, "1 if it knows a leader."],
+    ["server_is_leader", cachedStatus.leader === replica.id, "1 if it leads."],
+    ["server_is_learner", cachedStatus.isLearner, "1 if it is a learner."],
+    ["server_leader_changes_seen_total", cachedStatus.leaderCount, "How many leaders it has seen."],
     ["server_proposals_committed_total", commitIndex, "The last entry that is committed."],
     ["server_proposals_applied_total", appliedIndex, "The last entry that it has applied."],
     ["server_proposals_pending", pending.proposals, "How many of its entries await their outcome."],

@@ -1,7 +1,7 @@
 import { Code, EtcdError } from "../api/errors.ts";
 import { statusOf } from "../api/status.ts";
 import type { Calls, Client } from "../calls/calls.ts";
-import type { Exchange, Outcome, Outlet } from "../calls/exchange.ts";
+import type { Exchange, Outcome, ResponseSink } from "../calls/exchange.ts";
 import { EncodedAnswer } from "../calls/long-answer.ts";
 import { readMetadata } from "../calls/metadata.ts";
 import type { Answer, Method } from "../calls/methods.ts";
@@ -46,7 +46,7 @@ export function serveGrpc(
 }
 
 /** Carries messages between a stream and its exchange. */
-class GrpcCall implements ChannelListener, Outlet {
+class GrpcCall implements ChannelListener, ResponseSink {
   readonly exchange: Exchange;
   readonly notation = protobufNotation;
   readonly pieceBytes: number | undefined;
@@ -89,8 +89,8 @@ class GrpcCall implements ChannelListener, Outlet {
     this.exchange.onLastRequest();
   }
 
-  onRoom(): void {
-    this.exchange.onRoom();
+  onDrain(): void {
+    this.exchange.onDrain();
   }
 
   onClose(): void {

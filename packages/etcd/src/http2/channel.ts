@@ -7,7 +7,7 @@ export interface ChannelListener {
   /** Its body is complete. */
   onEnd(): void;
   /** `write` has returned false, and there is room again. */
-  onRoom(): void;
+  onDrain(): void;
   /** The answer is sent, or the client is gone. */
   onClose(): void;
 }
@@ -17,7 +17,7 @@ export interface Channel {
   /** Unless it is set as soon as the request is there, its body is dropped. */
   listener: ChannelListener | undefined;
   respond(status: number, headers: Readonly<Record<string, string>>): void;
-  /** Queues a part of the answer's body. False if more should wait for `onRoom`. */
+  /** Queues a part of the answer's body. False if more should wait for `onDrain`. */
   write(bytes: Buffer): boolean;
   /** Ends the answer, after all that is queued. */
   end(): void;

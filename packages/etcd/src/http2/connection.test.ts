@@ -47,7 +47,7 @@ async function connected() {
     onRequest(stream) {
       streams.push(stream);
       const onData = (chunk: Buffer): void => void (wire.body += chunk.toString());
-      stream.listener = { onData, onEnd: () => (wire.body += "."), onRoom() {}, onClose() {} };
+      stream.listener = { onData, onEnd: () => (wire.body += "."), onDrain() {}, onClose() {} };
     },
   });
   /** Sends frames, and returns those that have come: type, stream, and reason or else length. */

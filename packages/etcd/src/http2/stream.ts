@@ -42,7 +42,7 @@ export class Stream implements Channel {
   #sentBytes = 0;
   /** What follows the queue once the answer is complete: trailers, or nothing. */
   #ending: Buffer | undefined;
-  #owesRoom = false;
+  #owesDrain = false;
   #isHeld = false;
   #isRequestComplete = false;
   #isClosed = false;
@@ -76,8 +76,8 @@ export class Stream implements Channel {
       this.#count(bytes.length + partOverheadBytes);
       this.#queueUp();
     }
-    this.#owesRoom ||= this.#queueBytes >= queueBytesMax;
-    return !this.#owesRoom;
+    this.#owesDrain ||= this.#queueBytes >= queueBytesMax;
+    return !this.#owesDrain;
   }
 
   /** With `trailers`, which are all the headers of an answer that has not begun. */
@@ -131,9 +131,9 @@ export class Stream implements Channel {
     this.#queue.splice(0, sentCount);
     if (this.#queueBytes === 0 && this.#ending !== undefined) return this.#finish(this.#ending);
     this.#queueUp();
-    if (!this.#owesRoom || this.#queueBytes >= queueBytesMax) return;
-    this.#owesRoom = false;
-    this.listener?.onRoom();
+    if (!this.#owesDrain || this.#queueBytes >= queueBytesMax) return;
+    this.#owesDrain = false;
+    this.listener?.onDrain();
   }
 
   /** Closes the stream, and tells the client why. */

@@ -7,7 +7,7 @@ import type { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../proto/rpc
 /** How many renewals of one stream are under way. Further requests are not read meanwhile. */
 const flyingCountMax = 1024;
 
-/** The whole seconds of a lease, which other doors grant in milliseconds. 0 would say that it is over. */
+/** The whole seconds of a lease, which other APIs grant in milliseconds. 0 would say that it is over. */
 export function secondsOf(ttlMs: number): bigint {
   return BigInt(ttlMs === 0 ? 0 : Math.max(1, Math.floor(ttlMs / 1000)));
 }

@@ -3,9 +3,9 @@ import type { Clock, Timer } from "@quorate/runtime";
 import type { StoreMember } from "@quorate/store";
 import { etcdError } from "../api/errors.ts";
 import { hexOf } from "../cluster/ids.ts";
-import type { Roster } from "../cluster/roster.ts";
+import type { MemberList } from "../cluster/member-list.ts";
 
-/** How often to look at what was written through other doors, in milliseconds. */
+/** How often to look at what was written through other APIs, in milliseconds. */
 const lookMs = 500;
 
 type Store = Pick<StoreMember, "admin" | "administer" | "sizeBytes">;
@@ -14,7 +14,7 @@ type Store = Pick<StoreMember, "admin" | "administer" | "sizeBytes">;
 export class Quota {
   readonly bytesMax: number;
   readonly #store: Store;
-  readonly #roster: Pick<Roster, "ownId">;
+  readonly #memberList: Pick<MemberList, "ownId">;
   readonly #clock: Clock;
   #timer: Timer;
   #raising: Promise<void> | undefined;
@@ -22,7 +22,7 @@ export class Quota {
   /** Throws `invalid_options`. */
   constructor(
     store: Store,
-    roster: Pick<Roster, "ownId">,
+    memberList: Pick<MemberList, "ownId">,
     clock: Clock,
     bytesMax: number = 2 * 1024 ** 3,
   ) {
@@ -31,7 +31,7 @@ export class Quota {
     }
     this.bytesMax = Math.floor(Math.min(bytesMax, Number.MAX_SAFE_INTEGER));
     this.#store = store;
-    this.#roster = roster;
+    this.#memberList = memberList;
     this.#clock = clock;
     this.#timer = this.#lookLater(store.sizeBytes);
   }
@@ -62,7 +62,7 @@ export class Quota {
   }
 
   async #ask(): Promise<void> {
-    const alarm = { kind: "no-space", member: hexOf(this.#roster.ownId) } as const;
+    const alarm = { kind: "no-space", member: hexOf(this.#memberList.ownId) } as const;
     try {
       await this.#store.administer({ kind: "raise", alarm });
     } catch (error) {

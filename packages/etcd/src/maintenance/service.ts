@@ -3,7 +3,7 @@ import type { Handlers } from "../api/call.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
 import { clusterVersion, etcdVersion } from "../api/version.ts";
-import type { Roster } from "../cluster/roster.ts";
+import type { MemberList } from "../cluster/member-list.ts";
 import { requireRoot, requireUser } from "../cluster/service.ts";
 import { DowngradeRequest_DowngradeAction as Action, type Maintenance } from "../proto/rpc_pb.ts";
 import { alarmText, manageAlarms } from "./alarms.ts";
@@ -12,10 +12,10 @@ import type { Quota } from "./quota.ts";
 /** The calls of the service Maintenance, except for those about copies of the store. */
 export function maintenanceService(
   node: EtcdNode,
-  roster: Roster,
+  memberList: MemberList,
   quota: Quota,
 ): Omit<Handlers<typeof Maintenance>, "snapshot" | "hash" | "hashKV"> {
-  const { store, replica, standing } = node;
+  const { store, replica, cachedStatus } = node;
   return {
     async status(_, call) {
       await requireUser(node, call);
@@ -30,12 +30,12 @@ export function maintenanceService(
         dbSize: sizeBytes,
         dbSizeInUse: sizeBytes,
         dbSizeQuota: BigInt(quota.bytesMax),
-        leader: roster.idOf(standing.leader),
+        leader: memberList.idOf(cachedStatus.leader),
         raftIndex: BigInt(commitIndex),
         raftAppliedIndex: BigInt(appliedIndex),
-        raftTerm: BigInt(standing.term),
-        errors: standing.leader === 0 ? [etcdError("noLeader").message, ...alarms] : alarms,
-        isLearner: standing.isLearner,
+        raftTerm: BigInt(cachedStatus.term),
+        errors: cachedStatus.leader === 0 ? [etcdError("noLeader").message, ...alarms] : alarms,
+        isLearner: cachedStatus.isLearner,
         downgradeInfo: {},
       };
     },
@@ -51,8 +51,8 @@ export function maintenanceService(
     },
     async moveLeader({ targetID }, call) {
       await requireRoot(node, call);
-      if (standing.leader !== replica.id) throw etcdError("notLeader");
-      const target = roster.list().find(({ id }) => id === targetID);
+      if (cachedStatus.leader !== replica.id) throw etcdError("notLeader");
+      const target = memberList.list().find(({ id }) => id === targetID);
       if (target?.votes !== true) throw etcdError("badLeaderTransferee");
       await replica.transferLeadership(target.node, node.options(call)).catch((error: unknown) => {
         if (!(error instanceof RaftError) || error.code !== "transfer_failed") throw error;

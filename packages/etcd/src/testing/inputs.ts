@@ -1,4 +1,4 @@
-// What a door reads from its clients, without sockets and without a store, for fuzzers.
+// What a listener reads from its clients, without sockets and without a store, for fuzzers.
 import { once } from "node:events";
 import { Duplex } from "node:stream";
 import { setImmediate as turn } from "node:timers/promises";
@@ -8,12 +8,12 @@ import { EtcdError } from "../api/errors.ts";
 import { limitsOf } from "../api/options.ts";
 import { Calls } from "../calls/calls.ts";
 import { methodsOf } from "../calls/methods.ts";
-import { parsePlace } from "../door/place.ts";
 import { ObjectReader, parseRequest } from "../gateway/json.ts";
 import { healthService } from "../grpc/health.ts";
 import { decodeRequest, MessageReader } from "../grpc/messages.ts";
 import { serveGrpc } from "../grpc/stream.ts";
 import { Connection } from "../http2/connection.ts";
+import { parseListenUrl } from "../listeners/listen-url.ts";
 import { Health } from "../proto/health_pb.ts";
 import { TxnRequestSchema } from "../proto/rpc_pb.ts";
 
@@ -25,7 +25,12 @@ export async function tryHttp2(chunks: readonly Uint8Array[]): Promise<void> {
   const onError = (error: unknown): number => errors.push(error);
   const methods = methodsOf([served(Health, healthService)]);
   const limits = limitsOf();
-  const calls = new Calls({ methods, standing: { leader: 1, isLearner: false }, limits, onError });
+  const calls = new Calls({
+    methods,
+    cachedStatus: { leader: 1, isLearner: false },
+    limits,
+    onError,
+  });
   const client = { commonName: undefined, isPlainLoopback: true, account: calls.newAccount() };
   const socket = new Duplex({ read() {}, write: (_, __, done) => done() });
   const connection = new Connection(socket, {
@@ -68,7 +73,7 @@ export function tryJsonBody(chunks: readonly Uint8Array[]): readonly object[] {
 
 /** Throws `invalid_options` unless a server can be told to listen at `url`. */
 export function tryListenUrl(url: string): void {
-  parsePlace(url);
+  parseListenUrl(url);
 }
 
 function requestsOf<Piece>(

@@ -7,7 +7,7 @@ import { checkRoot } from "@quorate/store";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
 import { errorAnswer, type HttpAnswer, jsonAnswer } from "./answer.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";
-import type { Asker } from "./users.ts";
+import type { Requester } from "./users.ts";
 
 /** The default timeout for taking a snapshot, in milliseconds. */
 const snapshotTimeoutMs = 60_000;
@@ -23,7 +23,7 @@ export async function changeMembers(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
-  { request, users }: Asker,
+  { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const { wish, ifIndex, dryRun, timeoutMs = options.timeoutMs } = decodeChange(body);
   if (dryRun) {
@@ -41,7 +41,7 @@ export async function transferLeadership(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
-  { request, users }: Asker,
+  { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const { to, timeoutMs = options.timeoutMs } = decodeTransfer(body);
   // A leader that cannot answer reads must still be able to hand over.
@@ -77,7 +77,7 @@ export async function takeSnapshot(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
-  { request, users }: Asker,
+  { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const { timeoutMs = options.timeoutMs ?? snapshotTimeoutMs } = decodeSnapshotRequest(body);
   await catchUp(replica, { ...options, timeoutMs });

@@ -40,7 +40,7 @@ import { BodyBudget, type BodyLimits, readBody } from "./request-body.ts";
 import type { ServedStore } from "./served-store.ts";
 import { closeSession, openSession } from "./session-calls.ts";
 import { answerAboutStore, jsonBytesMax, type StoreParts } from "./store-answers.ts";
-import type { Asker, HttpUsers, RequestOptions } from "./users.ts";
+import type { HttpUsers, Requester, RequestOptions } from "./users.ts";
 import type { HttpWatches } from "./watches.ts";
 
 /** Returns all metrics as text, with their content type, given the status that the server would tell. */
@@ -267,8 +267,8 @@ export class Answers {
     try {
       // It waits for other nodes, and sends nothing meanwhile.
       request.socket.setTimeout(adminTimeoutMsMax + idleMs);
-      const asker = { request, users: this.#options.users };
-      return await call(this.#replica, body.bytes, { signal, timeoutMs }, asker);
+      const requester = { request, users: this.#options.users };
+      return await call(this.#replica, body.bytes, { signal, timeoutMs }, requester);
     } finally {
       body.release();
     }
@@ -308,7 +308,7 @@ type PostCall = (
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
-  asker: Asker,
+  requester: Requester,
 ) => Promise<HttpAnswer>;
 
 const calls: Record<"members" | "leader" | "snapshot" | "sessions", PostCall> = {

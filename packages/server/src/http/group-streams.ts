@@ -3,11 +3,11 @@ import { ApiError } from "@quorate/client";
 import { apiErrorOf } from "@quorate/client/internal";
 import type { GroupUpdate, ReplicaStatus } from "@quorate/runtime";
 import { type AccessRules, type Caller, root } from "@quorate/store";
-import type { Viewer } from "../overview/gathering.ts";
+import { Cursors } from "../overview/group-view.ts";
 import type { GroupOverview } from "../overview/overview.ts";
-import { Bookmarks } from "../overview/picture.ts";
+import type { Viewer } from "../overview/poller.ts";
+import { clientAddressOf } from "./admission/client-address.ts";
 import type { HttpAnswer } from "./answer.ts";
-import { clientAddressOf } from "./door/client-address.ts";
 import { endStream } from "./watch-stream.ts";
 import { streamHead } from "./watches.ts";
 
@@ -90,10 +90,10 @@ export class GroupStreams {
 
   /** A client that does not read misses updates; the next one that it gets has their samples and events. */
   #viewerOf(response: ServerResponse, caller: Caller): Viewer {
-    const bookmarks = new Bookmarks();
-    return (picture) => {
+    const cursors = new Cursors();
+    return (groupView) => {
       if (response.destroyed || response.writableEnded || response.writableNeedDrain) return;
-      const update = bookmarks.updateOf(picture, this.#host.mayWrite(response.req));
+      const update = cursors.updateOf(groupView, this.#host.mayWrite(response.req));
       const login = loginShown(this.#host.users.access, caller);
       response.write(`event: group\ndata: ${JSON.stringify({ ...update, login })}\n\n`);
     };

@@ -5,7 +5,7 @@ import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { KvReplica } from "./kv-calls.ts";
 
 /** How long a read may take on a node that is ready, in milliseconds, unless elections take longer. */
-const patienceMs = 1_000;
+const timeoutMsMin = 1_000;
 
 /**
  * Finds out whether this node can serve, by making a read. All who ask the same at the same time share one
@@ -37,7 +37,7 @@ export class Readiness {
       if (state !== "running") throw notReady(`the replica is ${state}`);
       if (leader === none) throw notReady("no leader is known");
     }
-    const timeoutMs = Math.max(patienceMs, electionTimeoutMs);
+    const timeoutMs = Math.max(timeoutMsMin, electionTimeoutMs);
     try {
       await this.#replica.read({ key: new Uint8Array(0) }, { consistency, timeoutMs });
     } catch (error) {

@@ -7,10 +7,10 @@ import type { RegisteredTracer, SnapshotArchive } from "@quorate/node";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { closeWithConnection, errorAnswer, type HttpAnswer, sendAnswer, turnOf } from "./answer.ts";
 import { Answers, type HttpServerMetrics, idleMs, stopping } from "./answers.ts";
-import { HttpAccess } from "./door/access.ts";
-import { HttpConnections } from "./door/connections.ts";
-import { type DoorLimits, HttpDoor } from "./door/door.ts";
-import { HttpListener, type HttpTlsOptions } from "./door/listener.ts";
+import { HttpAccess } from "./admission/access.ts";
+import { HttpConnections } from "./admission/connections.ts";
+import { type DoorLimits, AdmissionControl } from "./admission/control.ts";
+import { HttpListener, type HttpTlsOptions } from "./admission/listener.ts";
 import { type GroupStreamOptions, GroupStreams } from "./group-streams.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import { loadPageFiles } from "./page-files.ts";
@@ -177,7 +177,7 @@ class KvHttpServer implements HttpServer {
   readonly #replica: KvReplica;
   readonly #listener: HttpListener;
   readonly #access: HttpAccess;
-  readonly #door: HttpDoor;
+  readonly #admission: AdmissionControl;
   readonly #users: HttpUsers;
   readonly #watches: HttpWatches;
   readonly #groupStreams: GroupStreams;
@@ -249,7 +249,7 @@ class KvHttpServer implements HttpServer {
       },
       checkMs: options.tokenCheckMs,
     });
-    this.#door = new HttpDoor(this.#access, options);
+    this.#admission = new AdmissionControl(this.#access, options);
     const { server } = this.#listener;
     // For a client that neither sends nor receives anything; longer than any request about a key may wait.
     server.timeout = timeoutMsMax + idleMs;
@@ -369,7 +369,7 @@ class KvHttpServer implements HttpServer {
     signal: RequestSignal,
   ): Promise<HttpAnswer> {
     try {
-      this.#door.enter(response, this.#watches.count + this.#groupStreams.count);
+      this.#admission.enter(response, this.#watches.count + this.#groupStreams.count);
     } catch (error) {
       // A client with an untrusted certificate gets another chance on a new connection.
       const isUnknown = error instanceof ApiError && error.code === "unauthenticated";

@@ -6,7 +6,7 @@ import { checkCaller } from "@quorate/store";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import { checkSeal, sealOf, stampNow } from "./own-writes.ts";
-import type { Asker } from "./users.ts";
+import type { Requester } from "./users.ts";
 
 /** The default time for which a session is remembered after its last use, in milliseconds. */
 const ttlMsDefault = 3_600_000;
@@ -21,7 +21,7 @@ export async function openSession(
   replica: KvReplica,
   body: Uint8Array,
   options: CallOptions,
-  { request, users }: Asker,
+  { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const fields = JsonFields.parse(body);
   const ttlMs = fields.integer("ttlMs", 1) ?? ttlMsDefault;
@@ -42,7 +42,7 @@ export async function closeSession(
   replica: KvReplica,
   session: LogIndex,
   options: CallOptions,
-  { request, users }: Asker,
+  { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const { caller, left } = await users.latest(request, options, checkCaller);
   if (caller.user !== "") checkSeal(users.access, caller, session, request.headers);

@@ -12,8 +12,8 @@ import {
   checkCaller,
   checkRoot,
 } from "@quorate/store";
+import { type Login, loginOf } from "./admission/login.ts";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
-import { type Login, loginOf } from "./door/login.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";
 import type { ServedStore } from "./served-store.ts";
 
@@ -24,7 +24,7 @@ export interface RequestOptions {
 }
 
 /** A request, and what finds out who makes it. */
-export interface Asker {
+export interface Requester {
   readonly request: IncomingMessage;
   readonly users: HttpUsers;
 }

@@ -13,8 +13,8 @@ import {
   splitTarget,
 } from "@quorate/client/internal";
 import { CompactedError, type WatchRequest } from "@quorate/store";
+import { clientAddressOf } from "./admission/client-address.ts";
 import type { HttpAnswer } from "./answer.ts";
-import { clientAddressOf } from "./door/client-address.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";
 import type { StoreCall } from "./store-calls.ts";
 import { endStream, WatchStream } from "./watch-stream.ts";

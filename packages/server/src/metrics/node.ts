@@ -2,7 +2,7 @@ import { membersOf, type NodeId } from "@quorate/core";
 import type { Replica, ReplicaObserver, ReplicaStatus } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
-import type { RefusedClient } from "../http/door/connections.ts";
+import type { RefusedClient } from "../http/admission/connections.ts";
 import { version } from "../version.ts";
 import { EventCounters } from "./event-counters.ts";
 import { type FigureMetric, figureMetrics } from "./figures.ts";

@@ -5,8 +5,8 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import { presenceIn } from "../../test/group-viewer.ts";
 import { confStateOf, MemoryReplica } from "../../test/memory-replica.ts";
+import { Cursors } from "./group-view.ts";
 import { GroupOverview } from "./overview.ts";
-import { Bookmarks } from "./picture.ts";
 
 type Answer = (request: Uint8Array) => Promise<Uint8Array>;
 
@@ -59,9 +59,9 @@ class Member {
   }
 
   view(): { readonly updates: GroupUpdate[]; readonly leave: () => void } {
-    const [updates, bookmarks] = [new Array<GroupUpdate>(), new Bookmarks()];
+    const [updates, cursors] = [new Array<GroupUpdate>(), new Cursors()];
     const view = this.overview.serve(() => this.replica.status());
-    return { updates, leave: view((picture) => updates.push(bookmarks.updateOf(picture, true))) };
+    return { updates, leave: view((groupView) => updates.push(cursors.updateOf(groupView, true))) };
   }
 }
 

@@ -7,8 +7,8 @@ import type {
   ReplicaObserver,
   ReplicaStatus,
 } from "@quorate/runtime";
-import { Gathering, type Viewer } from "./gathering.ts";
 import { Journal } from "./journal.ts";
+import { GroupPoller, type Viewer } from "./poller.ts";
 import {
   decodeReportQuestion,
   encodeReport,
@@ -27,7 +27,7 @@ type Host = Pick<CompanionHost<never, unknown>, "replica" | "ask">;
 export class GroupOverview {
   readonly #clock: Clock;
   readonly #journal: Journal;
-  #started: { readonly host: Host; readonly gathering: Gathering } | undefined;
+  #started: { readonly host: Host; readonly poller: GroupPoller } | undefined;
   #status: (() => ReplicaStatus) | undefined;
 
   constructor(clock: Clock = new NodeClock()) {
@@ -76,30 +76,30 @@ export class GroupOverview {
    * Returns the way to view the group. Throws `invalid_options` if no replica has the companion.
    */
   serve(status: () => ReplicaStatus): (viewer: Viewer) => () => void {
-    const { gathering } = this.#running;
+    const { poller } = this.#running;
     this.#status = status;
-    return (viewer) => gathering.view(viewer);
+    return (viewer) => poller.view(viewer);
   }
 
-  get #running(): { readonly host: Host; readonly gathering: Gathering } {
+  get #running(): { readonly host: Host; readonly poller: GroupPoller } {
     if (this.#started !== undefined) return this.#started;
     throw new RaftError("invalid_options", "start the replica with the companion of the overview");
   }
 
   #start(host: Host): void {
     const { id } = host.replica;
-    const gathering = new Gathering({
+    const poller = new GroupPoller({
       id,
       clock: this.#clock,
       ask: (to, request, timeoutMs) => host.ask(to, request, timeoutMs),
       report: (question) => this.#report(question),
     });
-    this.#started = { host, gathering };
+    this.#started = { host, poller };
     host.replica.subscribe((event) => {
       if (!this.#journal.note(id, event)) return;
       // After these, the process may not live to see another round.
-      if (event.kind === "failed" || event.kind === "removed") gathering.show();
-      else gathering.hurry();
+      if (event.kind === "failed" || event.kind === "removed") poller.show();
+      else poller.hurry();
     });
   }
 

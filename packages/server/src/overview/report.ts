@@ -30,11 +30,11 @@ const questionMark = 0x7f;
 const questionBytesMax = 1024;
 const reportBytesMax = 1024 * 1024;
 
-/** Asks a member for a report, and says what the asker has from earlier ones. */
+/** Asks a member for a report, and says what the requester has from earlier ones. */
 export interface ReportQuestion {
   /** The run of the member that the rest is about. Any other run tells all that it has. */
   readonly run: string;
-  /** The first second that the asker lacks, by the member's time. */
+  /** The first second that the requester lacks, by the member's time. */
   readonly fromMs: number;
   /** How many events the member had at its last report. */
   readonly eventCount: number;
@@ -53,7 +53,7 @@ export interface MemberReport {
   readonly findings: readonly Finding[];
   /** The members, as of `status.appliedIndex`. */
   readonly members: readonly ListedMember[];
-  /** Only those that the asker lacks. */
+  /** Only those that the requester lacks. */
   readonly samples: readonly LoadSample[];
   readonly events: readonly ReportedEvent[];
   /** How many events there have been in this run. */

@@ -1,7 +1,7 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import type { Clock, MemberSilence } from "@quorate/runtime";
+import { MemberHistory } from "./member-history.ts";
 import { decodeReport, encodeReportQuestion, type MemberReport } from "./report.ts";
-import { Trail } from "./trail.ts";
 
 /** Asks the companion of another member. */
 export type Ask = (to: NodeId, request: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
@@ -9,7 +9,7 @@ export type Ask = (to: NodeId, request: Uint8Array, timeoutMs: number) => Promis
 /** How long a question stays open, in milliseconds. No second one is sent meanwhile. */
 const questionMs = 5000;
 /** After how long without an answer a member is silent, in milliseconds: just before it is asked again. */
-const patienceMs = 800;
+const answerTimeoutMs = 800;
 /** For how long a report is of the present, in milliseconds. */
 const presentMs = 3000;
 /** How long something that a member sent before it fell silent may have been on its way, in milliseconds. */
@@ -18,7 +18,7 @@ const transitMs = 300;
 /** One member, as the reporter knows it: what it has told, and whether it still answers. */
 export class Source {
   readonly id: NodeId;
-  readonly trail: Trail = new Trail();
+  readonly history: MemberHistory = new MemberHistory();
   /** Its latest report, and when that arrived by the wall clock. */
   report: MemberReport | undefined;
   heardAtMs: number | undefined;
@@ -47,7 +47,7 @@ export class Source {
   }
 
   get #isOverdue(): boolean {
-    return this.#clock.now() - (this.#unansweredMs ?? Infinity) >= patienceMs;
+    return this.#clock.now() - (this.#unansweredMs ?? Infinity) >= answerTimeoutMs;
   }
 
   /** Nobody has asked for a while, so what went wrong before says nothing any more. */
@@ -61,7 +61,7 @@ export class Source {
   take(report: MemberReport, agoMs: number): void {
     this.report = report;
     this.heardAtMs = this.#clock.wall();
-    this.trail.add(report, this.heardAtMs - agoMs, this.heardAtMs);
+    this.history.add(report, this.heardAtMs - agoMs, this.heardAtMs);
     this.#answeredMs = this.#clock.now();
     this.#unansweredMs = undefined;
     this.#failure = undefined;
@@ -74,7 +74,7 @@ export class Source {
     const askedMs = this.#clock.now();
     this.#unansweredMs ??= askedMs;
     try {
-      const question = encodeReportQuestion(this.trail.question);
+      const question = encodeReportQuestion(this.history.question);
       const report = decodeReport(await ask(this.id, question, questionMs));
       if (report.status.id !== this.id) {
         throw new RaftError("malformed", `the report is about node ${report.status.id}`);
@@ -90,8 +90,8 @@ export class Source {
     }
   }
 
-  /** Why there is no report of the present. `witnesses` are all members, with the reporter. */
-  silence(reporter: NodeId, witnesses: readonly Source[]): MemberSilence {
+  /** Why there is no report of the present. `members` are all members, with the reporter. */
+  silence(reporter: NodeId, members: readonly Source[]): MemberSilence {
     const { id } = this;
     const failure = this.#failure;
     if (!this.#isOverdue) {
@@ -107,7 +107,7 @@ export class Source {
       failure?.code === "unavailable"
         ? `Node ${id} is not connected to node ${reporter}`
         : `Node ${id} does not answer node ${reporter}`;
-    const witness = witnesses.find((each) => this.#isHeardBy(each));
+    const witness = members.find((each) => this.#isHeardBy(each));
     if (witness !== undefined) return unseen(`${what}, but node ${witness.id} hears from it.`);
     return { kind: "down", reason: `${what}, and no node that answers hears from it.` };
   }

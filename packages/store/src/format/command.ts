@@ -12,12 +12,12 @@ import { malformed, Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
 /** A part of a command of format 2. Each succeeds or fails by itself, and has its own revision. */
-export type Step = Deed & {
+export type Step = Action & {
   /** Whose rights are checked when it is applied. @default nobody's: a member itself wants it */
   readonly caller?: Caller | undefined;
 };
 
-type Deed =
+type Action =
   /** Begins to use format 2, unless the group already does. */
   | { readonly kind: "upgrade"; readonly limits: HistoryLimits }
   | { readonly kind: "write"; readonly operation: Operation }
@@ -150,12 +150,12 @@ function stepFrom(reader: Reader, caller?: Caller): Step {
   const kind = kinds[reader.number() - firstKind];
   if (kind === undefined) throw malformed("a step has an unknown kind");
   if (kind === "write") return { kind, operation: operationFrom(reader), caller };
-  if (kind !== "caller") return { ...deedFrom(reader, kind), caller };
+  if (kind !== "caller") return { ...actionFrom(reader, kind), caller };
   if (caller !== undefined) throw malformed("a step has two callers");
   return stepFrom(reader, { user: reader.string(), since: reader.number() });
 }
 
-function deedFrom(reader: Reader, kind: Exclude<Deed["kind"], "write">): Deed {
+function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write">): Action {
   switch (kind) {
     case "administer":
       return { kind, change: adminChangeFrom(reader) };

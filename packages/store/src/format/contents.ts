@@ -7,7 +7,7 @@ import { endOfKeys, type KeyValue, type LeaseId, type Revision } from "../model/
 import { adminBytesMax, type HistoryLimits } from "../model/limits.ts";
 import { effortOf } from "../state/version.ts";
 import { versionAt, type View } from "../state/view.ts";
-import { Pace, sorted, type Work } from "../tree/work.ts";
+import { TimeSlicer, sorted, type Work } from "../tree/work.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
@@ -47,8 +47,8 @@ const chunkBytes = 64 * 1024;
  */
 export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promise<ViewContents> {
   const { revision, compactedRevision, history } = view;
-  const pace = new Pace(sliceEffort, clock);
-  const old = await pace.run(oldKeys(view, pace));
+  const slicer = new TimeSlicer(sliceEffort, clock);
+  const old = await slicer.run(oldKeys(view, slicer));
   return {
     revision,
     compactedRevision,
@@ -56,7 +56,7 @@ export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promi
     async *leases() {
       for (const some of view.leases.walk(all)) {
         yield some.map(({ key: id, ttlMs }) => ({ id, ttlMs }));
-        if (pace.spend(4 * some.length)) await pace.rest();
+        if (slicer.spend(4 * some.length)) await slicer.rest();
       }
     },
     async *versions() {
@@ -64,29 +64,29 @@ export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promi
       for (let place = 0; place < old.length + history.end - history.start; place++) {
         const version = old[place] ?? history.at(history.start + place - old.length).after;
         some.push(version);
-        if (!pace.spend(effortOf(version))) continue;
+        if (!slicer.spend(effortOf(version))) continue;
         yield some;
         some = [];
-        await pace.rest();
+        await slicer.rest();
       }
       yield some;
     },
     lasts: ({ key, modRevision }, until) =>
-      versionAt(view, view.keys.get(key), until, pace)?.modRevision === modRevision,
+      versionAt(view, view.keys.get(key), until, slicer)?.modRevision === modRevision,
   };
 }
 
-function* oldKeys(view: View, pace: Pace): Work<KeyValue[]> {
+function* oldKeys(view: View, slicer: TimeSlicer): Work<KeyValue[]> {
   const { compactedRevision } = view;
   const old: KeyValue[] = [];
   for (const some of view.keys.walk(all)) {
     for (const newest of some) {
-      const version = versionAt(view, newest, compactedRevision, pace);
+      const version = versionAt(view, newest, compactedRevision, slicer);
       if (version !== undefined && version.modRevision < compactedRevision) old.push(version);
     }
-    if (pace.spend(some.length / 4)) yield;
+    if (slicer.spend(some.length / 4)) yield;
   }
-  return yield* sorted(old, (one, other) => one.modRevision - other.modRevision, pace);
+  return yield* sorted(old, (one, other) => one.modRevision - other.modRevision, slicer);
 }
 
 /**

@@ -9,7 +9,7 @@ import {
 } from "../model/limits.ts";
 import type { State } from "../state/state.ts";
 import { plainKey } from "../state/version.ts";
-import type { Pace, Work } from "../tree/work.ts";
+import type { TimeSlicer, Work } from "../tree/work.ts";
 import { adminFrom } from "./admin.ts";
 import { malformed, Reader } from "./reader.ts";
 import { tags } from "./snapshot.ts";
@@ -22,15 +22,15 @@ export const recordBytesMax: number = keyBytesMax + storedValueBytesMax + 128;
 export async function restoreState(
   state: State,
   chunks: AsyncIterable<Uint8Array>,
-  pace: Pace,
+  slicer: TimeSlicer,
 ): Promise<void> {
-  const restorer = new Restorer(state, pace);
+  const restorer = new Restorer(state, slicer);
   const unread = new Writer();
   for await (const chunk of chunks) {
     if (unread.raw(chunk).length < 2 * recordBytesMax) continue;
-    unread.raw(await pace.run(restorer.take(unread.take(), false)));
+    unread.raw(await slicer.run(restorer.take(unread.take(), false)));
   }
-  await pace.run(restorer.take(unread.take(), true));
+  await slicer.run(restorer.take(unread.take(), true));
 }
 
 /** Takes the first byte of a snapshot. Throws `malformed` or `unsupported_version`. */
@@ -48,15 +48,15 @@ export function formatFrom(reader: Reader): number {
 
 class Restorer {
   readonly #state: State;
-  readonly #pace: Pace;
+  readonly #slicer: TimeSlicer;
   /** The tag of the last record; undefined before the head. */
   #tag: number | undefined;
   /** The revision of the last change. */
   #revision = 0;
 
-  constructor(state: State, pace: Pace) {
+  constructor(state: State, slicer: TimeSlicer) {
     this.#state = state;
-    this.#pace = pace;
+    this.#slicer = slicer;
   }
 
   /** Reads records from `bytes`, and returns what is left. */
@@ -68,7 +68,7 @@ class Restorer {
         if (this.#tag === undefined) this.#head(reader);
         else if (this.#state.format === 1) this.#plainRecord(reader);
         else this.#record(reader, this.#tag);
-        if (this.#pace.spend(4 + ((left - reader.left) >> 8))) yield;
+        if (this.#slicer.spend(4 + ((left - reader.left) >> 8))) yield;
       }
       if (this.#tag === tags.end && reader.left > 0) throw malformed("bytes follow its end");
     } catch (error) {

@@ -20,31 +20,31 @@ import { guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
 import { live, plainKey, tombstone } from "../state/version.ts";
 import { checkRevision, keysOfLease, type Lease } from "../state/view.ts";
-import type { Pace, Work } from "../tree/work.ts";
+import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { MachineObserver } from "./observer.ts";
 
 /** What commands do to a state. That depends on the log alone, and not on where the work is interrupted. */
 export class Applier {
   readonly state: State;
-  readonly #pace: Pace;
+  readonly #slicer: TimeSlicer;
   readonly #observer: MachineObserver;
   readonly #results = new Writer();
 
-  constructor(state: State, pace: Pace, observer: MachineObserver) {
+  constructor(state: State, slicer: TimeSlicer, observer: MachineObserver) {
     this.state = state;
-    this.#pace = pace;
+    this.#slicer = slicer;
     this.#observer = observer;
   }
 
   /** Returns the result. Throws `unsupported_version` for a command that other members may be applying. */
   *apply(entry: Entry): Work<Uint8Array> {
     const command = decodeStoreCommand(entry.data);
-    if (this.#pace.spend(4 + (entry.data.length >> 8))) yield;
+    if (this.#slicer.spend(4 + (entry.data.length >> 8))) yield;
     switch (command.kind) {
       case "steps":
         for (const step of command.steps) {
           writeStepOutcome(this.#results, yield* this.#attempt(step, entry));
-          if (this.#pace.spend(step.kind === "write" ? 1 : 8)) yield;
+          if (this.#slicer.spend(step.kind === "write" ? 1 : 8)) yield;
         }
         return this.#results.take();
       case "put":
@@ -92,8 +92,9 @@ export class Applier {
     if (step.kind === "grant" || step.kind === "revoke") checkCaller(state.admin.access, caller);
     else if (step.kind !== "write") checkRoot(state.admin.access, caller);
     this.#heedAlarms(step);
-    if (step.kind === "write") yield* guardOperation(state, caller, step.operation, this.#pace);
-    else if (step.kind === "revoke") yield* guardLease(state, caller, "write", step.id, this.#pace);
+    if (step.kind === "write") yield* guardOperation(state, caller, step.operation, this.#slicer);
+    else if (step.kind === "revoke")
+      yield* guardLease(state, caller, "write", step.id, this.#slicer);
   }
 
   *#plain(command: PlainCommand, index: LogIndex): Work<PlainResult> {
@@ -142,7 +143,7 @@ export class Applier {
       case "compact":
         if (step.revision === state.compactedRevision) throw new RaftError("compacted", "");
         checkRevision(state, step.revision);
-        yield* state.compact(step.revision, this.#pace);
+        yield* state.compact(step.revision, this.#slicer);
         break;
       case "limit-history":
         state.limits = step.limits;
@@ -150,7 +151,7 @@ export class Applier {
         break;
       case "administer":
         state.setAdmin(changedAdmin(state.admin, step.change));
-        this.#pace.add(8 * (state.admin.access.users.size + state.admin.access.roles.size));
+        this.#slicer.add(8 * (state.admin.access.users.size + state.admin.access.roles.size));
         break;
       case "grant": {
         if (state.leases.get(step.id) !== undefined) throw new RaftError("lease_exists", "");
@@ -187,7 +188,7 @@ export class Applier {
 
   *#write(operation: Operation, index: LogIndex): Work<OperationResult> {
     const start = this.state.history.end;
-    const execution = new Execution(this.state, index, this.#pace);
+    const execution = new Execution(this.state, index, this.#slicer);
     const result =
       operation.kind === "put" ? execution.put(operation) : yield* execution.run(operation);
     yield* this.#commit(start);
@@ -199,9 +200,9 @@ export class Applier {
     const start = state.history.end;
     state.removeLease(lease);
     this.#observer.onEnded(lease);
-    for (const key of yield* keysOfLease(state, lease.key, this.#pace)) {
+    for (const key of yield* keysOfLease(state, lease.key, this.#slicer)) {
       state.change(state.keys.get(key), tombstone(key, state.revision + 1, index));
-      if (this.#pace.spend(8)) yield;
+      if (this.#slicer.spend(8)) yield;
     }
     yield* this.#commit(start);
   }
@@ -211,11 +212,11 @@ export class Applier {
     const { state } = this;
     const { history } = state;
     for (let position = start; position < history.end; position++) {
-      if (this.#pace.spend(0.25 + this.#observer.onChange(history.at(position)))) yield;
+      if (this.#slicer.spend(0.25 + this.#observer.onChange(history.at(position)))) yield;
     }
     if (history.end > start) this.#observer.onRevision(++state.revision);
     while (state.hasSurplus) {
-      yield* state.compact(history.at(history.start).after.modRevision + 1, this.#pace);
+      yield* state.compact(history.at(history.start).after.modRevision + 1, this.#slicer);
     }
   }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { Driven, put, when } from "../../test/driven.ts";
+import { DrivenMachine, put, when } from "../../test/driven-machine.ts";
 import { endOfKeys, prefixRange } from "../model/keys.ts";
 import { valueBytesMax } from "../model/limits.ts";
 import type { Comparison, Operation } from "../model/operations.ts";
@@ -9,7 +9,7 @@ const lease = "00000000000000aa";
 const remove = (key: string, end?: string): Operation => ({ kind: "delete", key, end });
 const both = (...operations: Operation[]): Operation => when([], operations);
 const puts = (count: number): Operation[] => Array.from({ length: count }, (_, n) => put(`k${n}`));
-const changes = ({ view: { history } }: Driven): unknown[] =>
+const changes = ({ view: { history } }: DrivenMachine): unknown[] =>
   Array.from(
     { length: history.end - history.start },
     (_, n) => history.at(history.start + n).after,
@@ -17,24 +17,27 @@ const changes = ({ view: { history } }: Driven): unknown[] =>
 
 describe("the revisions of a StoreMachine", () => {
   test("begin at 1, and the first write makes 2", () => {
-    expect([new Driven().view.revision, new Driven([put("a")]).view.revision]).toEqual([1, 2]);
+    expect([
+      new DrivenMachine().view.revision,
+      new DrivenMachine([put("a")]).view.revision,
+    ]).toEqual([1, 2]);
   });
 
   test("grow by one for all keys of a transaction", () => {
-    const store = new Driven([both(put("a"), both(put("b")))]);
+    const store = new DrivenMachine([both(put("a"), both(put("b")))]);
     expect(store.range(all).entries).toMatchObject([{ modRevision: 2 }, { modRevision: 2 }]);
     expect(store.view.revision).toBe(2);
   });
 
   test("do not grow if no key changes", () => {
-    const store = new Driven([both(remove("a"), { kind: "range", ...all })]);
+    const store = new DrivenMachine([both(remove("a"), { kind: "range", ...all })]);
     store.step({ kind: "grant", id: lease, ttlMs: 1 });
     store.step({ kind: "revoke", id: lease });
     expect(store.view.revision).toBe(1);
   });
 
   test("and the version of a key start again after a delete, which keeps nothing of it", () => {
-    expect(changes(new Driven([put("a"), put("a"), remove("a"), put("a")]))).toMatchObject([
+    expect(changes(new DrivenMachine([put("a"), put("a"), remove("a"), put("a")]))).toMatchObject([
       { createRevision: 2, modRevision: 2, version: 1 },
       { createRevision: 2, modRevision: 3, version: 2 },
       { createRevision: 0, modRevision: 4, version: 0, key: "a", value: "", lease: "" },
@@ -45,7 +48,7 @@ describe("the revisions of a StoreMachine", () => {
 
 describe("a range of a StoreMachine", () => {
   const keys = ["\0", "B", "a", "a\0", "a\xff", "a\xff\xff", "b", "\x80", "\xff"];
-  const store = new Driven(keys.toReversed().map((key) => put(key)));
+  const store = new DrivenMachine(keys.toReversed().map((key) => put(key)));
 
   test("is in the order of the bytes", () => {
     expect(store.keys(all)).toEqual(keys);
@@ -73,30 +76,30 @@ describe("a range of a StoreMachine", () => {
 describe("a transaction of a StoreMachine", () => {
   test("is checked for its size, then for empty keys, then for duplicates", () => {
     const invalid = [put("a"), put("a"), put("")];
-    expect(() => new Driven([both(...invalid, ...puts(126))])).toThrow(/too many/);
-    expect(() => new Driven([both(...invalid, ...puts(125))])).toThrow(/empty/);
+    expect(() => new DrivenMachine([both(...invalid, ...puts(126))])).toThrow(/too many/);
+    expect(() => new DrivenMachine([both(...invalid, ...puts(125))])).toThrow(/empty/);
   });
 
   test("leaves nested ones the rest of 128 operations", () => {
-    expect(new Driven([both(put("a"), both(...puts(126)))]).machine.keyCount).toBe(127);
-    expect(() => new Driven([both(put("a"), both(...puts(127)))])).toThrow(/too many/);
+    expect(new DrivenMachine([both(put("a"), both(...puts(126)))]).machine.keyCount).toBe(127);
+    expect(() => new DrivenMachine([both(put("a"), both(...puts(127)))])).toThrow(/too many/);
   });
 
   test("must not write a key that it puts again, in any order or depth", () => {
     for (const other of [put("b"), remove("a", "c"), both(put("b")), when([], [], [remove("b")])]) {
-      expect(() => new Driven([both(put("b"), other)])).toThrow(/twice/);
-      expect(() => new Driven([both(other, put("b"))])).toThrow(/twice/);
+      expect(() => new DrivenMachine([both(put("b"), other)])).toThrow(/twice/);
+      expect(() => new DrivenMachine([both(other, put("b"))])).toThrow(/twice/);
     }
   });
 
   test("may put a key in both branches, and delete one twice", () => {
-    const store = new Driven([both(when([], [put("a")], [put("a")]))]);
+    const store = new DrivenMachine([both(when([], [put("a")], [put("a")]))]);
     const result = store.write(both(remove("a"), remove("a", "b")));
     expect(result).toMatchObject({ results: [{ count: 1 }, { count: 0 }] });
   });
 
   test.each(["=", "!=", "<", ">"] as const)("finds no value, and else 0, in no key: %s", (is) => {
-    const store = new Driven([put("deleted"), remove("deleted")]);
+    const store = new DrivenMachine([put("deleted"), remove("deleted")]);
     for (const range of [{ key: "deleted" }, { key: "never" }, all]) {
       const ofValue = store.write(when([{ ...range, is, target: "value", operand: "" }]));
       expect(ofValue).toMatchObject({ succeeded: false });
@@ -108,7 +111,7 @@ describe("a transaction of a StoreMachine", () => {
   });
 
   test("compares all keys of a range", () => {
-    const store = new Driven([put("a"), put("b", "other"), put("c")]);
+    const store = new DrivenMachine([put("a"), put("b", "other"), put("c")]);
     const same = when([{ ...all, is: "=", target: "value", operand: "v" }], [], [put("b")]);
     expect(store.write(same)).toMatchObject({ succeeded: false });
     expect(store.write(same)).toMatchObject({ succeeded: true });
@@ -117,7 +120,7 @@ describe("a transaction of a StoreMachine", () => {
   test("compares with the state before it, while its operations see earlier ones", () => {
     const isAbsent: Comparison = { key: "a", is: "=", target: "version", operand: 0 };
     const get: Operation = { kind: "range", key: "a" };
-    expect(new Driven().write(both(get, put("a"), when([isAbsent], [get])))).toMatchObject({
+    expect(new DrivenMachine().write(both(get, put("a"), when([isAbsent], [get])))).toMatchObject({
       results: [{ entries: [] }, {}, { succeeded: true, results: [{ entries: [{ key: "a" }] }] }],
     });
   });
@@ -129,7 +132,7 @@ describe("a transaction of a StoreMachine", () => {
     ["future_revision", { kind: "range", key: "a", revision: 4 }],
     ["too_large", both(...puts(4).map((): Operation => ({ kind: "range", key: "big" })))],
   ])("fails as a whole with %s", (code, last) => {
-    const store = new Driven([put("a"), put("big", "x".repeat(valueBytesMax))]);
+    const store = new DrivenMachine([put("a"), put("big", "x".repeat(valueBytesMax))]);
     store.step({ kind: "compact", revision: 3 });
     const look = (): unknown => [store.keys(all), store.machine.digest(), store.machine.figures()];
     const before = look();
@@ -140,7 +143,7 @@ describe("a transaction of a StoreMachine", () => {
 
 describe("a lease of a StoreMachine", () => {
   test("ends with the keys that still have it, in order and at one revision", () => {
-    const store = new Driven();
+    const store = new DrivenMachine();
     store.step({ kind: "grant", id: lease, ttlMs: 1 });
     store.write(both(...["c", "b", "a"].map((key) => put(key, "v", lease))));
     store.write(put("b"));
@@ -150,7 +153,7 @@ describe("a lease of a StoreMachine", () => {
   });
 
   test("outlasts the expiry of another grant or term", () => {
-    const store = new Driven();
+    const store = new DrivenMachine();
     for (const kind of ["grant", "revoke", "grant"] as const) {
       store.step({ kind, id: lease, ttlMs: 1 });
     }
@@ -161,7 +164,13 @@ describe("a lease of a StoreMachine", () => {
 });
 
 describe("a compaction of a StoreMachine", () => {
-  const store = new Driven([put("a", "1"), put("a", "2"), put("b"), remove("b"), put("a", "3")]);
+  const store = new DrivenMachine([
+    put("a", "1"),
+    put("a", "2"),
+    put("b"),
+    remove("b"),
+    put("a", "3"),
+  ]);
   store.step({ kind: "compact", revision: 5 });
 
   test("must be after the last one, and not in the future", () => {

@@ -11,7 +11,7 @@ import type { StoreStatus } from "../model/status.ts";
 import { State } from "../state/state.ts";
 import { live } from "../state/version.ts";
 import type { View } from "../state/view.ts";
-import { atOnce, Pace, type Work } from "../tree/work.ts";
+import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
 import { Applier } from "./applier.ts";
 import { type MachineObserver, nobody } from "./observer.ts";
 
@@ -33,7 +33,7 @@ export type KvAnswer = KvValue | undefined;
 
 /** The state machine of the store. It begins in format 1; an entry takes it to the next. */
 export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
-  readonly #pace: Pace;
+  readonly #slicer: TimeSlicer;
   readonly #observer: MachineObserver;
   #applier: Applier;
   #view: View | undefined;
@@ -44,16 +44,16 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   #isBlank = true;
   readonly snapshots: MemorySnapshots;
 
-  /** With a `pace`, long work is done in slices. */
-  constructor(pace?: Pace, observer: MachineObserver = nobody) {
-    this.#pace = pace ?? new Pace();
+  /** With a `slicer`, long work is done in slices. */
+  constructor(slicer?: TimeSlicer, observer: MachineObserver = nobody) {
+    this.#slicer = slicer ?? new TimeSlicer();
     this.#observer = observer;
-    this.#applier = new Applier(new State(), this.#pace, observer);
+    this.#applier = new Applier(new State(), this.#slicer, observer);
     this.snapshots = {
       kind: "memory",
       save: () => {
         const chunks = encodeStoreSnapshot(this.#applier.state.view());
-        return pace === undefined ? chunks : paced(chunks, pace);
+        return slicer === undefined ? chunks : sliced(chunks, slicer);
       },
       restore: (chunks) => this.#restore(chunks),
     };
@@ -120,7 +120,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   }
 
   apply(entries: readonly Entry[]): readonly Uint8Array[] | Promise<readonly Uint8Array[]> {
-    return this.#pace.run(this.#apply(entries));
+    return this.#slicer.run(this.#apply(entries));
   }
 
   /** Like `apply`, but without a rest, however long it takes. */
@@ -167,11 +167,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     this.#observer.onRestoring();
     // The old state is released first, so that two are in memory only if somebody still reads it.
     const state = new State();
-    this.#applier = new Applier(state, this.#pace, this.#observer);
-    await restoreState(state, chunks, this.#pace);
+    this.#applier = new Applier(state, this.#slicer, this.#observer);
+    await restoreState(state, chunks, this.#slicer);
     for (const some of state.leases.walk({ from: "", to: endOfKeys })) {
       for (const lease of some) this.#observer.onGranted(lease);
-      if (this.#pace.spend(2 * some.length)) await this.#pace.rest();
+      if (this.#slicer.spend(2 * some.length)) await this.#slicer.rest();
     }
     this.#lastAdmin = undefined;
     this.#observer.onRevision(state.revision);
@@ -190,12 +190,12 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   }
 }
 
-async function* paced(
+async function* sliced(
   chunks: Iterable<Uint8Array>,
-  pace: Pace,
+  slicer: TimeSlicer,
 ): AsyncGenerator<Uint8Array, undefined> {
   for (const chunk of chunks) {
     yield chunk;
-    await pace.rest();
+    await slicer.rest();
   }
 }

@@ -4,7 +4,7 @@ import type { Lease } from "../state/view.ts";
 
 /** Hears what happens to the state of one member. It has no influence on it, and must not throw. */
 export interface MachineObserver {
-  /** A key has changed for good. Returns the effort that this caused: see `Pace`. */
+  /** A key has changed for good. Returns the effort that this caused: see `TimeSlicer`. */
   onChange(change: Change): number;
   /** All changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;

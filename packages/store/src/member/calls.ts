@@ -30,7 +30,7 @@ import { inspect } from "../state/execution.ts";
 import { guardLease, guardOperation, guardRead } from "../state/guard.ts";
 import { findKey, findRange } from "../state/range.ts";
 import { keysOfLease, type View } from "../state/view.ts";
-import { type Home, unstarted } from "./home.ts";
+import { type MemberContext, unstarted } from "./context.ts";
 import type { Written } from "./writes.ts";
 
 /** At about this size a page of a scan is full, in bytes. */
@@ -64,24 +64,24 @@ export interface GuardedStore extends RawStore {
 
 /** The calls to a member. A write is checked when it is applied, and a read against its view. */
 export class StoreCalls implements GuardedStore {
-  readonly #home: Home;
+  readonly #context: MemberContext;
   /** Undefined for the member's own process, which may do anything. */
   readonly #caller: Caller | undefined;
 
-  constructor(home: Home, caller: Caller | undefined) {
-    this.#home = home;
+  constructor(context: MemberContext, caller: Caller | undefined) {
+    this.#context = context;
     this.#caller = caller;
   }
 
   async range(request: RangeRequest, options: StoreReadOptions = {}): Promise<RawPage> {
     checkRangeRequest(request);
-    const { views } = this.#home.running;
+    const { views } = this.#context.running;
     const view = views.atHand(options) ?? (await views.fresh(options));
     this.#guardRead(view, request);
     const { entries, more, count } =
       request.end === undefined
         ? findKey(view, request)
-        : await this.#home.pace.run(findRange(view, request, this.#home.pace));
+        : await this.#context.pace.run(findRange(view, request, this.#context.pace));
     return { entries, more, count, revision: view.revision };
   }
 
@@ -90,11 +90,11 @@ export class StoreCalls implements GuardedStore {
     if (!onlyReads(operation)) {
       throw new RaftError("invalid_argument", "a read must change nothing");
     }
-    const { pace, running } = this.#home;
+    const { pace: slicer, running } = this.#context;
     const view = await running.views.fresh(options);
     const caller = this.#caller;
-    if (caller !== undefined) await pace.run(guardOperation(view, caller, operation, pace));
-    return { revision: view.revision, result: await pace.run(inspect(view, operation, pace)) };
+    if (caller !== undefined) await slicer.run(guardOperation(view, caller, operation, slicer));
+    return { revision: view.revision, result: await slicer.run(inspect(view, operation, slicer)) };
   }
 
   async *scan(
@@ -104,27 +104,27 @@ export class StoreCalls implements GuardedStore {
     checkRangeRequest(request);
     const { revision, descending, keysOnly, limit: wanted = 0 } = request;
     let { key, end } = request;
-    const view = await this.#home.running.views.fresh(options);
+    const view = await this.#context.running.views.fresh(options);
     this.#guardRead(view, request);
     for (let left = wanted > 0 ? wanted : Infinity; ;) {
-      const limit = Math.min(left, this.#home.options.pageCountMax);
+      const limit = Math.min(left, this.#context.options.pageCountMax);
       const asked = { key, end, revision, descending, keysOnly, limit, bytesMax: pageBytesMax };
-      const page = await this.#home.pace.run(findRange(view, asked, this.#home.pace));
+      const page = await this.#context.pace.run(findRange(view, asked, this.#context.pace));
       const last = page.entries.at(-1);
       left -= page.entries.length;
       yield { ...page, revision: view.revision };
       if (!page.more || last === undefined || left === 0) return;
       if (descending === true) end = last.key;
       else key = `${last.key}\0`;
-      await this.#home.pace.rest();
+      await this.#context.pace.rest();
       // Throws if the store was closed meanwhile, or the signal aborted.
-      this.#home.running.views.deadlineOf(options);
+      this.#context.running.views.deadlineOf(options);
     }
   }
 
   write(operation: Operation, options: RawWriteOptions = {}): Promise<Written> {
     const step: Step = { kind: "write", operation, caller: this.#caller };
-    return this.#home.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
+    return this.#context.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
   }
 
   async watch(request: WatchRequest, options: CallOptions = {}): Promise<RawWatch> {
@@ -132,12 +132,12 @@ export class StoreCalls implements GuardedStore {
     const { from = 0, only = "put" } = request;
     checkWhole("from", from);
     checkChoice("only", only, ["put", "delete"]);
-    const { views, group } = this.#home.running;
+    const { views, group } = this.#context.running;
     const deadline = views.deadlineOf(options);
     if (from === 0) await group.catchUp(deadline.left);
     this.#guardRead(await views.reach(0, deadline), request);
     if (group.end !== undefined) throw group.end;
-    const { watches } = this.#home;
+    const { watches } = this.#context;
     return watches.open(request, from === 0 ? watches.revision : from - 1, this.#review(request));
   }
 
@@ -163,9 +163,9 @@ export class StoreCalls implements GuardedStore {
 
   async renew(id: LeaseId, options: CallOptions = {}): Promise<number> {
     checkLeaseId(id);
-    const { views, renewals } = this.#home.running;
+    const { views, renewals } = this.#context.running;
     const deadline = views.deadlineOf(options);
-    if (this.#home.machine.format === 1) await views.reach(0, deadline);
+    if (this.#context.machine.format === 1) await views.reach(0, deadline);
     if (this.#caller !== undefined) {
       await this.#guardLease(await views.fresh(deadline.left), "write", id);
     }
@@ -177,7 +177,7 @@ export class StoreCalls implements GuardedStore {
     options: CallOptions & { readonly keys?: boolean | undefined } = {},
   ): Promise<LeaseState | undefined> {
     checkLeaseId(id);
-    const { views, renewals } = this.#home.running;
+    const { views, renewals } = this.#context.running;
     const deadline = views.deadlineOf(options);
     const view = await views.fresh(deadline.left);
     this.#guardCaller(view);
@@ -187,14 +187,14 @@ export class StoreCalls implements GuardedStore {
     if (lease === undefined || leftMs === undefined) return undefined;
     const keys =
       options.keys === true
-        ? await this.#home.pace.run(keysOfLease(view, id, this.#home.pace))
+        ? await this.#context.pace.run(keysOfLease(view, id, this.#context.pace))
         : [];
     return { ttlMs: lease.ttlMs, leftMs: Math.min(leftMs, lease.ttlMs), keys };
   }
 
   async leases(after: LeaseId, limit: number, options: CallOptions = {}): Promise<LeaseId[]> {
     checkWhole("limit", limit, 1);
-    const view = await this.#home.running.views.fresh(options);
+    const view = await this.#context.running.views.fresh(options);
     this.#guardCaller(view);
     const { isEnabled } = view.admin.access;
     const ids: LeaseId[] = [];
@@ -203,17 +203,17 @@ export class StoreCalls implements GuardedStore {
         if (isEnabled) await this.#guardLease(view, "read", key);
         if (ids.push(key) === limit) return ids;
       }
-      if (this.#home.pace.spend(some.length / 4)) await this.#home.pace.rest();
+      if (this.#context.pace.spend(some.length / 4)) await this.#context.pace.rest();
     }
     return ids;
   }
 
   async close(): Promise<void> {
-    if (this.#caller === undefined) await this.#home.parts?.group.replica.close();
+    if (this.#caller === undefined) await this.#context.parts?.group.replica.close();
   }
 
   async #submit(step: Step, options: RawWriteOptions = {}): Promise<RawWritten> {
-    const { writes } = this.#home.running;
+    const { writes } = this.#context.running;
     const written = await writes.submit({ ...step, caller: this.#caller }, options);
     return { revision: written.revision, index: written.index, isReplay: written.isReplay };
   }
@@ -223,8 +223,9 @@ export class StoreCalls implements GuardedStore {
   }
 
   async #guardLease(view: View, right: "read" | "write", id: LeaseId): Promise<void> {
-    const { pace } = this.#home;
-    if (this.#caller !== undefined) await pace.run(guardLease(view, this.#caller, right, id, pace));
+    const { pace: slicer } = this.#context;
+    if (this.#caller !== undefined)
+      await slicer.run(guardLease(view, this.#caller, right, id, slicer));
   }
 
   #guardCaller({ admin }: View): void {
@@ -235,7 +236,7 @@ export class StoreCalls implements GuardedStore {
   #review({ key, end }: KeyRange): (() => void) | undefined {
     if (this.#caller === undefined) return undefined;
     const caller = { user: this.#caller.user, since: 0 };
-    const { machine } = this.#home;
+    const { machine } = this.#context;
     return () => guardRead(machine.admin.access, caller, { key, end });
   }
 }

@@ -6,7 +6,7 @@ import type { StoreReadOptions } from "../model/raw-store.ts";
 import type { StoreStatus } from "../model/status.ts";
 import type { View } from "../state/view.ts";
 import { type GuardedStore, StoreCalls } from "./calls.ts";
-import { Home } from "./home.ts";
+import { MemberContext } from "./context.ts";
 import { completeOptions, type StoreMemberOptions } from "./options.ts";
 
 /**
@@ -18,21 +18,21 @@ export class StoreMember extends StoreCalls {
   /** The same, with sessions. */
   readonly stateMachine: StateMachine<KvQuery, KvAnswer>;
   readonly companion: Companion<KvQuery, KvAnswer>;
-  readonly #home: Home;
+  readonly #context: MemberContext;
 
   /** Throws `invalid_options`. */
   constructor(options: StoreMemberOptions) {
-    const home = new Home(completeOptions(options));
-    super(home, undefined);
-    this.#home = home;
-    this.machine = home.machine;
-    this.stateMachine = exactlyOnce(home.machine);
-    this.companion = home.companion;
+    const context = new MemberContext(completeOptions(options));
+    super(context, undefined);
+    this.#context = context;
+    this.machine = context.machine;
+    this.stateMachine = exactlyOnce(context.machine);
+    this.companion = context.companion;
   }
 
   /** The revision that has been applied here. */
   get revision(): Revision {
-    return this.#home.watches.revision;
+    return this.#context.watches.revision;
   }
 
   /** Users, roles, alarms and notes, as they have been applied here. */
@@ -47,12 +47,12 @@ export class StoreMember extends StoreCalls {
 
   /** The store for `caller`. It costs nothing to make one for each call. */
   as(caller: Caller): GuardedStore {
-    return new StoreCalls(this.#home, caller);
+    return new StoreCalls(this.#context, caller);
   }
 
   /** The whole state at one moment. Holding it keeps its memory from being freed. */
   async view(options: StoreReadOptions = {}): Promise<View> {
-    return this.#home.running.views.fresh(options);
+    return this.#context.running.views.fresh(options);
   }
 
   /** Reads users, roles, alarms and notes. */
@@ -62,7 +62,7 @@ export class StoreMember extends StoreCalls {
 
   /** Calls `listener` soon after `admin` has changed, until the returned function is called. */
   onAdmin(listener: (admin: Admin) => void): () => void {
-    const { adminListeners } = this.#home;
+    const { adminListeners } = this.#context;
     const tell = (admin: Admin): void => {
       if (adminListeners.has(tell)) listener(admin);
     };
@@ -71,7 +71,7 @@ export class StoreMember extends StoreCalls {
   }
 
   status(): StoreStatus {
-    const { parts, options, watches } = this.#home;
+    const { parts, options, watches } = this.#context;
     const waitsFor = parts?.formats.waitsFor ?? [];
     return {
       format: { used: this.machine.format, newest: options.formatMax, waitsFor },

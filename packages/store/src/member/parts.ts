@@ -6,7 +6,7 @@ import { Expiry } from "../leases/expiry.ts";
 import { Renewals } from "../leases/renewals.ts";
 import type { LeaseTimes } from "../leases/times.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
-import { FormatKeeper } from "./format-keeper.ts";
+import { FormatUpgrader } from "./format-upgrader.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import { OnceProposer } from "./proposer.ts";
 import { Views } from "./views.ts";
@@ -22,7 +22,7 @@ const stirring = new Set<ReplicaEvent["kind"]>([
 /** The parts of a member that need its replica, connected to one another. */
 export class MemberParts {
   readonly group: Group;
-  readonly formats: FormatKeeper;
+  readonly formats: FormatUpgrader;
   readonly views: Views;
   readonly writes: Writes;
   readonly expiry: Expiry;
@@ -38,7 +38,7 @@ export class MemberParts {
   ) {
     this.#formatMax = options.formatMax;
     this.group = new Group(host, options.clock, options.callTimeoutMs);
-    this.formats = new FormatKeeper(this.group, machine, options);
+    this.formats = new FormatUpgrader(this.group, machine, options);
     this.views = new Views(this.group, machine, this.formats);
     this.#proposer = new OnceProposer(this.group);
     this.writes = new Writes(this.views, this.#proposer, options);

@@ -8,16 +8,16 @@ import type { Revision } from "../model/keys.ts";
 import type { StoreReadOptions } from "../model/raw-store.ts";
 import { checkWhole } from "../model/rules.ts";
 import type { View } from "../state/view.ts";
-import type { FormatKeeper } from "./format-keeper.ts";
+import type { FormatUpgrader } from "./format-upgrader.ts";
 
 /** Hands out views of the state that are fresh enough. Reading one holds up nobody, however long it takes. */
 export class Views {
   readonly #group: Group;
   readonly #machine: StoreMachine;
-  readonly #formats: FormatKeeper;
+  readonly #formats: FormatUpgrader;
   readonly #waiters = new Waiters();
 
-  constructor(group: Group, machine: StoreMachine, formats: FormatKeeper) {
+  constructor(group: Group, machine: StoreMachine, formats: FormatUpgrader) {
     this.#group = group;
     this.#machine = machine;
     this.#formats = formats;

@@ -10,7 +10,7 @@ import type {
   PutOperation,
   TransactionOperation,
 } from "../model/operations.ts";
-import type { Pace, Work } from "../tree/work.ts";
+import type { TimeSlicer, Work } from "../tree/work.ts";
 import { eachKey, findRange } from "./range.ts";
 import type { State } from "./state.ts";
 import { effortOf, live, tombstone } from "./version.ts";
@@ -22,15 +22,15 @@ const absent = tombstone("", 0, 0);
 export class Execution {
   readonly #state: State;
   readonly #index: LogIndex;
-  readonly #pace: Pace;
+  readonly #slicer: TimeSlicer;
   /** The transactions whose comparisons hold. */
   #succeeding: Set<TransactionOperation> | undefined;
   #resultBytes = 0;
 
-  constructor(state: State, index: LogIndex, pace: Pace) {
+  constructor(state: State, index: LogIndex, slicer: TimeSlicer) {
     this.#state = state;
     this.#index = index;
-    this.#pace = pace;
+    this.#slicer = slicer;
   }
 
   /** If this throws a `RaftError`, nothing has changed. */
@@ -43,7 +43,7 @@ export class Execution {
     } catch (error) {
       while (history.end > end) {
         this.#state.undo();
-        if (this.#pace.spend(4)) yield;
+        if (this.#slicer.spend(4)) yield;
       }
       throw error;
     }
@@ -51,7 +51,7 @@ export class Execution {
 
   /** Chooses all branches before anything changes. */
   *#decide(transaction: TransactionOperation): Work {
-    const holds = yield* allHold(this.#state, transaction, this.#pace);
+    const holds = yield* allHold(this.#state, transaction, this.#slicer);
     if (holds) (this.#succeeding ??= new Set()).add(transaction);
     for (const operation of holds ? transaction.success : transaction.failure) {
       if (operation.kind === "transaction") yield* this.#decide(operation);
@@ -65,7 +65,7 @@ export class Execution {
       case "delete":
         return yield* this.#delete(operation);
       case "range": {
-        const found = yield* findRange(this.#state, operation, this.#pace);
+        const found = yield* findRange(this.#state, operation, this.#slicer);
         for (const entry of found.entries) this.#returned(entry);
         return { kind: "range", ...found };
       }
@@ -74,7 +74,7 @@ export class Execution {
         const results: OperationResult[] = [];
         for (const inner of succeeded ? operation.success : operation.failure) {
           results.push(yield* this.#perform(inner));
-          if (this.#pace.spend(1)) yield;
+          if (this.#slicer.spend(1)) yield;
         }
         return { kind: "transaction", succeeded, results };
       }
@@ -102,7 +102,7 @@ export class Execution {
       index: this.#index,
     };
     state.change(before, entry);
-    this.#pace.add(effortOf(entry));
+    this.#slicer.add(effortOf(entry));
     return {
       kind: "put",
       previous: put.previous === true ? old && this.#returned(old) : undefined,
@@ -113,9 +113,9 @@ export class Execution {
     const state = this.#state;
     const previous: KeyValue[] = [];
     let count = 0;
-    yield* eachKey(state, operation, this.#pace, (old) => {
+    yield* eachKey(state, operation, this.#slicer, (old) => {
       state.change(old, tombstone(old.key, state.revision + 1, this.#index));
-      this.#pace.add(4);
+      this.#slicer.add(4);
       count += 1;
       if (operation.previous === true) previous.push(this.#returned(old));
       return true;
@@ -132,30 +132,38 @@ export class Execution {
 }
 
 /** Answers an operation that changes nothing, on any of its branches. Its result has no limit. */
-export function* inspect(view: View, operation: Operation, pace: Pace): Work<OperationResult> {
+export function* inspect(
+  view: View,
+  operation: Operation,
+  slicer: TimeSlicer,
+): Work<OperationResult> {
   if (operation.kind === "range") {
-    return { kind: "range", ...(yield* findRange(view, operation, pace)) };
+    return { kind: "range", ...(yield* findRange(view, operation, slicer)) };
   }
   assert(operation.kind === "transaction", "an operation that only reads is inspected");
-  const succeeded = yield* allHold(view, operation, pace);
+  const succeeded = yield* allHold(view, operation, slicer);
   const results: OperationResult[] = [];
   for (const inner of succeeded ? operation.success : operation.failure) {
-    results.push(yield* inspect(view, inner, pace));
-    if (pace.spend(1)) yield;
+    results.push(yield* inspect(view, inner, slicer));
+    if (slicer.spend(1)) yield;
   }
   return { kind: "transaction", succeeded, results };
 }
 
-function* allHold(view: View, transaction: TransactionOperation, pace: Pace): Work<boolean> {
+function* allHold(
+  view: View,
+  transaction: TransactionOperation,
+  slicer: TimeSlicer,
+): Work<boolean> {
   let holds = true;
-  for (const comparison of transaction.comparisons) holds &&= yield* held(view, comparison, pace);
+  for (const comparison of transaction.comparisons) holds &&= yield* held(view, comparison, slicer);
   return holds;
 }
 
-function* held(view: View, comparison: Comparison, pace: Pace): Work<boolean> {
+function* held(view: View, comparison: Comparison, slicer: TimeSlicer): Work<boolean> {
   let holds = comparison.target !== "value" && isMet(comparison, absent);
-  yield* eachKey(view, comparison, pace, (version) => {
-    pace.add(comparison.target === "value" ? effortOf(version) : 0);
+  yield* eachKey(view, comparison, slicer, (version) => {
+    slicer.add(comparison.target === "value" ? effortOf(version) : 0);
     holds = isMet(comparison, version);
     return holds;
   });

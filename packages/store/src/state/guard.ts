@@ -3,7 +3,7 @@ import { AccessError } from "../model/access-error.ts";
 import type { AccessRules, Caller } from "../model/admin.ts";
 import { endOf, endOfKeys, type KeyRange, type LeaseId, noLease } from "../model/keys.ts";
 import type { Operation } from "../model/operations.ts";
-import type { Pace, Work } from "../tree/work.ts";
+import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { View } from "./view.ts";
 
 // All of these throw an `AccessError` unless the rules let the caller do it (I24).
@@ -19,7 +19,7 @@ export function* guardOperation(
   view: View,
   caller: Caller,
   operation: Operation,
-  pace: Pace,
+  slicer: TimeSlicer,
 ): Work {
   const rights = rightsOf(view.admin.access, caller);
   if (rights === undefined) return;
@@ -32,12 +32,12 @@ export function* guardOperation(
       need(rights, "write", operation);
       if (operation.previous === true) need(rights, "read", operation);
       if (operation.kind === "delete" || (operation.lease ?? noLease) === noLease) break;
-      yield* guardLease(view, caller, "write", operation.lease ?? noLease, pace);
+      yield* guardLease(view, caller, "write", operation.lease ?? noLease, slicer);
       break;
     case "transaction":
       for (const comparison of operation.comparisons) need(rights, "read", comparison);
       for (const inner of [...operation.success, ...operation.failure]) {
-        yield* guardOperation(view, caller, inner, pace);
+        yield* guardOperation(view, caller, inner, slicer);
       }
       break;
   }
@@ -49,13 +49,13 @@ export function* guardLease(
   caller: Caller,
   right: keyof Rights,
   id: LeaseId,
-  pace: Pace,
+  slicer: TimeSlicer,
 ): Work {
   const rights = rightsOf(view.admin.access, caller);
   if (rights === undefined) return;
   for (let key = attachedFrom(view, id, ""); key !== undefined;) {
     key = attachedFrom(view, id, reachFrom(rights[right], key));
-    if (pace.spend(4)) yield;
+    if (slicer.spend(4)) yield;
   }
 }
 

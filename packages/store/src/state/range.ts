@@ -2,7 +2,7 @@ import { compareBytes } from "../model/bytes.ts";
 import { endOf, type KeyRange, type KeyValue, type Revision } from "../model/keys.ts";
 import type { RangeRequest, RangeResult } from "../model/operations.ts";
 import type { Summary } from "../tree/tree.ts";
-import { type Pace, sorted, type Work } from "../tree/work.ts";
+import { sorted, type TimeSlicer, type Work } from "../tree/work.ts";
 import type { Version } from "./version.ts";
 import { checkRevision, versionAt, type View } from "./view.ts";
 
@@ -10,39 +10,43 @@ import { checkRevision, versionAt, type View } from "./view.ts";
 const newest: Revision = Infinity;
 
 /** Answers `request`. Throws `compacted` or `future_revision`. */
-export function* findRange(view: View, request: RangeRequest, pace: Pace): Work<RangeResult> {
-  if (request.end === undefined) return findKey(view, request, pace);
+export function* findRange(
+  view: View,
+  request: RangeRequest,
+  slicer: TimeSlicer,
+): Work<RangeResult> {
+  if (request.end === undefined) return findKey(view, request, slicer);
   const revision = revisionOf(view, request);
-  const count = request.count && (yield* countKeys(view, request, revision, pace));
+  const count = request.count && (yield* countKeys(view, request, revision, slicer));
   if (request.count === "only") return { entries: [], more: false, count };
 
   const { sortBy = "key", descending = false } = request;
   const page = new Page(request);
   if (sortBy === "key") {
     const add = (version: Version): boolean => page.add(version);
-    yield* eachKey(view, request, pace, add, revision, descending);
+    yield* eachKey(view, request, slicer, add, revision, descending);
   } else {
     const all: Version[] = [];
     const keep = (version: Version): boolean =>
       !isInBounds(version, request) || all.push(version) > 0;
-    yield* eachKey(view, request, pace, keep, revision);
+    yield* eachKey(view, request, slicer, keep, revision);
     const sign = descending ? -1 : 1;
     const compare = (one: Version, other: Version): number => {
       if (sortBy !== "value") return sign * (one[sortBy] - other[sortBy]);
-      pace.add(Math.min(one.value.length, other.value.length) / 256);
+      slicer.add(Math.min(one.value.length, other.value.length) / 256);
       return sign * compareBytes(one.value, other.value);
     };
-    for (const version of yield* sorted(all, compare, pace, sortBy === "value" ? 2 : undefined)) {
+    for (const version of yield* sorted(all, compare, slicer, sortBy === "value" ? 2 : undefined)) {
       if (!page.add(version)) break;
-      if (pace.spend(0.25)) yield;
+      if (slicer.spend(0.25)) yield;
     }
   }
   return { entries: page.entries, more: page.more, count };
 }
 
 /** The same for a request without an `end`. */
-export function findKey(view: View, request: RangeRequest, pace?: Pace): RangeResult {
-  const found = versionAt(view, view.keys.get(request.key), revisionOf(view, request), pace);
+export function findKey(view: View, request: RangeRequest, slicer?: TimeSlicer): RangeResult {
+  const found = versionAt(view, view.keys.get(request.key), revisionOf(view, request), slicer);
   const count = request.count && (found === undefined ? 0 : 1);
   const isShown = found !== undefined && request.count !== "only" && isInBounds(found, request);
   return { entries: isShown ? [shownOf(found, request)] : [], more: false, count };
@@ -52,7 +56,7 @@ export function findKey(view: View, request: RangeRequest, pace?: Pace): RangeRe
 export function* eachKey(
   view: View,
   range: KeyRange,
-  pace: Pace,
+  slicer: TimeSlicer,
   visit: (version: Version) => boolean,
   revision: Revision = newest,
   descending = false,
@@ -64,15 +68,20 @@ export function* eachKey(
       : view.keys.walk({ from: range.key, to: range.end, descending, skips });
   for (const some of parts) {
     for (const one of some) {
-      const version = versionAt(view, one, revision, pace);
+      const version = versionAt(view, one, revision, slicer);
       if (version !== undefined && !visit(version)) return;
-      if (pace.spend(0.5)) yield;
+      if (slicer.spend(0.5)) yield;
     }
   }
 }
 
 /** Looks only into the parts of the tree that are at the edges, or have changed since `revision`. */
-function* countKeys(view: View, range: KeyRange, revision: Revision, pace: Pace): Work<number> {
+function* countKeys(
+  view: View,
+  range: KeyRange,
+  revision: Revision,
+  slicer: TimeSlicer,
+): Work<number> {
   let count = 0;
   const skips = (part: Summary, isWithin: boolean): boolean => {
     if (!isWithin || part.stamp > revision) return false;
@@ -80,8 +89,8 @@ function* countKeys(view: View, range: KeyRange, revision: Revision, pace: Pace)
     return true;
   };
   for (const some of view.keys.walk({ from: range.key, to: endOf(range), skips })) {
-    for (const one of some) if (versionAt(view, one, revision, pace) !== undefined) count += 1;
-    if (pace.spend(some.length / 4)) yield;
+    for (const one of some) if (versionAt(view, one, revision, slicer) !== undefined) count += 1;
+    if (slicer.spend(some.length / 4)) yield;
   }
   return count;
 }

@@ -3,9 +3,9 @@ import { type Admin, blankAdmin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
 import { type KeyValue, noLease, type Revision } from "../model/keys.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
-import { Tape } from "../tree/tape.ts";
+import { PersistentQueue } from "../tree/persistent-queue.ts";
 import { type Keyed, type Measure, Tree } from "../tree/tree.ts";
-import type { Pace, Work } from "../tree/work.ts";
+import type { TimeSlicer, Work } from "../tree/work.ts";
 import { Hash, HashSum } from "./hash.ts";
 import { type Change, live, Version } from "./version.ts";
 import type { Lease, View } from "./view.ts";
@@ -28,7 +28,7 @@ export class State implements View {
   grantCount = 0;
   limits: HistoryLimits = historyDefault;
   readonly keys: Tree<Version> = new Tree(measure);
-  readonly history: Tape<Change> = new Tape();
+  readonly history: PersistentQueue<Change> = new PersistentQueue();
   readonly leases: Tree<Lease> = new Tree();
   readonly attachments: Tree<Keyed> = new Tree();
   /** The memory of keys and leases that is in the heap, and outside of it. */
@@ -92,7 +92,7 @@ export class State implements View {
   }
 
   /** Forgets the changes before `revision`. */
-  *compact(revision: Revision, pace: Pace): Work {
+  *compact(revision: Revision, slicer: TimeSlicer): Work {
     const { history, keys } = this;
     this.compactedRevision = revision;
     while (history.start < history.end && history.at(history.start).after.modRevision < revision) {
@@ -100,7 +100,7 @@ export class State implements View {
       const { after } = change;
       this.#countChange(change, -1);
       if (after.version === 0 && keys.get(after.key) === after) keys.delete(after.key);
-      if (pace.spend(after.version === 0 ? 3 : 0.5)) yield;
+      if (slicer.spend(after.version === 0 ? 3 : 0.5)) yield;
     }
   }
 

@@ -79,7 +79,7 @@ export function plainKey(key: ByteString, value: Bytes, index: LogIndex): KeyVal
   };
 }
 
-/** The effort of handling `entry` with all its bytes: see `Pace`. */
+/** The effort of handling `entry` with all its bytes: see `TimeSlicer`. */
 export function effortOf(entry: KeyValue): number {
   return 4 + ((entry.key.length + entry.value.length) >> 8);
 }

@@ -4,9 +4,9 @@ import type { ByteString } from "../model/bytes.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import { type LeaseId, prefixRange, type Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
-import type { TapeView } from "../tree/tape.ts";
+import type { QueueView } from "../tree/persistent-queue.ts";
 import type { Keyed, Tree } from "../tree/tree.ts";
-import type { Pace, Work } from "../tree/work.ts";
+import type { TimeSlicer, Work } from "../tree/work.ts";
 import { type Change, live, type Version } from "./version.ts";
 
 /** What the log says about a lease. */
@@ -34,7 +34,7 @@ export interface View extends StateHead {
   /** The newest version of each key, stamped with its revision. Tombstones weigh nothing. */
   readonly keys: Readable<Version>;
   /** All changes from `compactedRevision` on. */
-  readonly history: TapeView<Change>;
+  readonly history: QueueView<Change>;
   readonly admin: Admin;
   readonly leases: Readable<Lease>;
   /** For each key that has a lease, the id followed by the key. */
@@ -46,12 +46,12 @@ export function versionAt(
   view: View,
   newest: Version | undefined,
   revision: Revision,
-  pace?: Pace,
+  slicer?: TimeSlicer,
 ): Version | undefined {
   let version = newest;
   while (version !== undefined && version.modRevision > revision) {
     version = view.history.at(version.position).before;
-    pace?.add(0.05);
+    slicer?.add(0.05);
   }
   return live(version);
 }
@@ -75,11 +75,11 @@ export function positionOf({ history }: View, revision: Revision): number {
 }
 
 /** The keys that have the lease `id`, in order. */
-export function* keysOfLease(view: View, id: LeaseId, pace: Pace): Work<ByteString[]> {
+export function* keysOfLease(view: View, id: LeaseId, slicer: TimeSlicer): Work<ByteString[]> {
   const keys: ByteString[] = [];
   for (const some of view.attachments.walk({ from: id, to: prefixRange(id).end })) {
     for (const { key } of some) keys.push(key.slice(id.length));
-    if (pace.spend(some.length / 2)) yield;
+    if (slicer.spend(some.length / 2)) yield;
   }
   return keys;
 }

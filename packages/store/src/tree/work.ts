@@ -4,7 +4,7 @@ import type { Clock } from "@quorate/runtime";
 export type Work<Result = void> = Generator<undefined, Result, undefined>;
 
 /** Divides work into slices. Effort is estimated, not timed: a unit is about a microsecond. */
-export class Pace {
+export class TimeSlicer {
   readonly #sliceEffort: number;
   #effort = 0;
   readonly #clock: Pick<Clock, "defer">;
@@ -75,25 +75,25 @@ export function atOnce<Result>(work: Work<Result>): Result {
 export function* sorted<Item extends object>(
   items: readonly Item[],
   compare: (one: Item, other: Item) => number,
-  pace: Pace,
+  slicer: TimeSlicer,
   runMax = 256,
 ): Work<Item[]> {
   if (items.length <= runMax) {
-    if (pace.spend(items.length)) yield;
+    if (slicer.spend(items.length)) yield;
     return items.toSorted(compare);
   }
   const half = items.length >> 1;
-  const left = yield* sorted(items.slice(0, half), compare, pace, runMax);
-  const right = yield* sorted(items.slice(half), compare, pace, runMax);
+  const left = yield* sorted(items.slice(0, half), compare, slicer, runMax);
+  const right = yield* sorted(items.slice(half), compare, slicer, runMax);
   const merged: Item[] = [];
   let taken = 0;
   for (const one of left) {
     for (let other = right[taken]; other && compare(other, one) < 0; other = right[++taken]) {
       merged.push(other);
-      if (pace.spend(0.25)) yield;
+      if (slicer.spend(0.25)) yield;
     }
     merged.push(one);
-    if (pace.spend(0.25)) yield;
+    if (slicer.spend(0.25)) yield;
   }
   return merged.concat(right.slice(taken));
 }

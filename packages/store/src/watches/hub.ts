@@ -3,7 +3,7 @@ import type { Revision } from "../model/keys.ts";
 import type { RawWatch, WatchRequest } from "../model/raw-store.ts";
 import type { Change } from "../state/version.ts";
 import type { View } from "../state/view.ts";
-import type { Pace } from "../tree/work.ts";
+import type { TimeSlicer } from "../tree/work.ts";
 import { RangeIndex } from "./range-index.ts";
 import { Watcher, type WatcherHost } from "./watcher.ts";
 
@@ -13,7 +13,7 @@ const watchCountMax = 1_000_000;
 /** The watches of one member. A change costs by those that it concerns. */
 export class WatchHub implements WatcherHost {
   revision: Revision = 0;
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   readonly queueCountMax: number;
   readonly #view: () => View | undefined;
   readonly #all = new Set<Watcher>();
@@ -25,9 +25,9 @@ export class WatchHub implements WatcherHost {
   #serial = 0;
 
   /** `view` returns the state if it is at rest. */
-  constructor(view: () => View | undefined, pace: Pace, queueCountMax: number) {
+  constructor(view: () => View | undefined, slicer: TimeSlicer, queueCountMax: number) {
     this.#view = view;
-    this.pace = pace;
+    this.pace = slicer;
     this.queueCountMax = queueCountMax;
   }
 

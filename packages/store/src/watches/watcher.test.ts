@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
-import { Driven, put } from "../../test/driven.ts";
+import { DrivenMachine, put } from "../../test/driven-machine.ts";
 import { prefixRange } from "../model/keys.ts";
-import { Pace } from "../tree/work.ts";
+import { TimeSlicer } from "../tree/work.ts";
 import { WatchHub } from "./hub.ts";
 
 test("a Watcher searches the history only if one of its keys has changed", async () => {
   const others = Array.from({ length: 2000 }, (_, number) => put(`k${number}`));
-  const { view } = new Driven([put("a"), put("b"), { kind: "delete", key: "b" }, ...others]);
+  const { view } = new DrivenMachine([put("a"), put("b"), { kind: "delete", key: "b" }, ...others]);
   let restCount = 0;
   const defer = (resume: () => void): void => {
     restCount += 1;
     queueMicrotask(resume);
   };
-  const hub = new WatchHub(() => view, new Pace(100, { defer }), 10);
+  const hub = new WatchHub(() => view, new TimeSlicer(100, { defer }), 10);
   const { revision } = view;
   hub.onRevision(revision);
   const quiet = await hub.open(prefixRange("a"), 2).next();

@@ -5,14 +5,14 @@ import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw
 import { type Change, live } from "../state/version.ts";
 import { positionOf, type View } from "../state/view.ts";
 import type { Summary } from "../tree/tree.ts";
-import type { Pace, Work } from "../tree/work.ts";
+import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { Ranged } from "./range-index.ts";
 
 /** What a watcher needs of its member. */
 export interface WatcherHost {
   /** All changes up to this revision have been offered to those who listened. */
   readonly revision: Revision;
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   /** With so many changes, a batch takes no further revision. */
   readonly queueCountMax: number;
   /**
@@ -206,7 +206,7 @@ export class Watcher implements RawWatch, Ranged {
 
   *#search(view: View): Work<WatchBatch> {
     const { history } = view;
-    const { pace, queueCountMax } = this.#host;
+    const { pace: slicer, queueCountMax } = this.#host;
     const found = new Queue();
     const { changes } = found;
     const start = (yield* this.#hasMissed(view)) ? positionOf(view, this.#told + 1) : history.end;
@@ -217,7 +217,7 @@ export class Watcher implements RawWatch, Ranged {
       if (isWanted && !found.add(this.#shown(change), queueCountMax)) {
         return { changes, revision: modRevision - 1, isCurrent: false };
       }
-      if (pace.spend(isWanted ? 2 : 0.25)) yield;
+      if (slicer.spend(isWanted ? 2 : 0.25)) yield;
     }
     return { changes, revision: view.revision, isCurrent: view.revision >= this.#host.revision };
   }

@@ -38,7 +38,7 @@ export interface DoorLimits extends ConnectionLimits {
 }
 
 /** Guards the HTTP interface: decides who may use it, and how much at a time. */
-export class HttpDoor {
+export class AdmissionControl {
   readonly #access: HttpAccess;
   readonly #limiter: RateLimiter;
   readonly #requestCountMax: number;

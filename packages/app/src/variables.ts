@@ -4,19 +4,19 @@ import { type NodeId, RaftError } from "@quorate/core";
 import { parseAddress } from "@quorate/node";
 
 /** The variables of a process, and what its machine is called. */
-export interface Surroundings {
+export interface ProcessEnvironment {
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly hostname: string;
   readonly addresses: readonly string[];
 }
 
 /** The value of `QUORATE_name`; undefined if it is empty. */
-export function variable({ variables }: Surroundings, name: string): string | undefined {
+export function variable({ variables }: ProcessEnvironment, name: string): string | undefined {
   return variables[`QUORATE_${name}`]?.trim() || undefined;
 }
 
 /** The items of a variable that is a list. */
-export function listed(here: Surroundings, name: string): string[] {
+export function listed(here: ProcessEnvironment, name: string): string[] {
   return variable(here, name)?.match(/[^,\s]+/g) ?? [];
 }
 
@@ -35,7 +35,7 @@ export function hostIn(name: string, address: string): string {
 }
 
 /** The members in `QUORATE_CLUSTER`. One without an id has that of its place. Throws `invalid_options`. */
-export function clusterOf(here: Surroundings): ReadonlyMap<NodeId, string> {
+export function clusterOf(here: ProcessEnvironment): ReadonlyMap<NodeId, string> {
   const cluster = new Map<NodeId, string>();
   for (const [place, item] of listed(here, "CLUSTER").entries()) {
     const [, id = place + 1, address = item] = /^([1-9]\d{0,14})=(.*)$/.exec(item) ?? [];
@@ -49,7 +49,10 @@ export function clusterOf(here: Surroundings): ReadonlyMap<NodeId, string> {
 }
 
 /** The members that this process may be: at least one. Throws `invalid_options`. */
-export function seatsOf(here: Surroundings, cluster: ReadonlyMap<NodeId, string>): NodeId[] {
+export function candidatesOf(
+  here: ProcessEnvironment,
+  cluster: ReadonlyMap<NodeId, string>,
+): NodeId[] {
   const given = variable(here, "ID");
   if (given !== undefined) {
     if (cluster.has(Number(given))) return [Number(given)];

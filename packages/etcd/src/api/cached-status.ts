@@ -2,7 +2,7 @@ import type { NodeId } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
 
 /** What each call asks about the replica. It is kept at hand, since a whole status takes long to make. */
-export class Standing {
+export class CachedStatus {
   /** Never 0. */
   term = 1;
   /** 0 if none is known. */

@@ -19,7 +19,7 @@ export class Http1Channel implements Channel {
     this.#lingerMs = lingerMs;
     request.on("data", (chunk: Buffer) => this.listener?.onData(chunk));
     request.on("end", () => this.listener?.onEnd());
-    response.on("drain", () => this.listener?.onRoom());
+    response.on("drain", () => this.listener?.onDrain());
   }
 
   respond(status: number, headers: Readonly<Record<string, string>>): void {

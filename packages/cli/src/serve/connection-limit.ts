@@ -5,7 +5,7 @@ import type { Logger } from "pino";
  * that this process may have open. A log that cannot open its next file ends its node, so clients must not
  * take the last one.
  */
-export function connectionRoom(
+export function connectionLimit(
   wanted: number,
   log: Pick<Logger, "warn">,
   fileCountMax: number = openFileCountMax(),
@@ -21,7 +21,7 @@ export function connectionRoom(
 }
 
 /** The same for etcd's API: half of the files that the `httpCount` connections of HTTP leave. */
-export function etcdConnectionRoom(
+export function etcdConnectionLimit(
   httpCount = 0,
   fileCountMax: number = openFileCountMax(),
 ): number {

@@ -5,7 +5,7 @@ import { RaftError } from "@quorate/core";
 import { type Address, formatAddress, parseAddress } from "@quorate/node";
 
 /** Where a listener listens. */
-export interface Place {
+export interface ListenUrl {
   readonly scheme: string;
   readonly isSecure: boolean;
   /** An address, or the path of a socket. */
@@ -13,7 +13,7 @@ export interface Place {
 }
 
 /** Parses a URL to listen at. Throws `invalid_options`. */
-export function parsePlace(url: string): Place {
+export function parseListenUrl(url: string): ListenUrl {
   const [, scheme = "http", rest = ""] = /^(?:(\w+):\/\/)?(.*)$/s.exec(url) ?? [];
   const isSecure = scheme.endsWith("s");
   if (/^https?$/.test(scheme)) {
@@ -25,7 +25,7 @@ export function parsePlace(url: string): Place {
 }
 
 /** Makes `server` listen, and returns its URL. Rejects with the error of the system. */
-export async function listenAt(server: Server, { scheme, at }: Place): Promise<string> {
+export async function listenAt(server: Server, { scheme, at }: ListenUrl): Promise<string> {
   if (typeof at === "string") {
     if (await isAbandoned(at)) await rm(at, { force: true });
     await once(server.listen({ path: at }), "listening");

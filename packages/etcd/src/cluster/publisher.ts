@@ -2,8 +2,14 @@ import { setTimeout as delay } from "node:timers/promises";
 import { RaftError } from "@quorate/core";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
-import { forgetting, type NoteChange, seating, seatOf, signing } from "./notes.ts";
-import { nameOfNode, type Roster } from "./roster.ts";
+import {
+  deleteAttributes,
+  type NoteChange,
+  raftAttributesOf,
+  setAttributes,
+  setRaftAttributes,
+} from "./attributes.ts";
+import { type MemberList, nameOfNode } from "./member-list.ts";
 
 /** How long to wait before the next attempt, in milliseconds. */
 const retryMs = 200;
@@ -14,36 +20,41 @@ const catchUpMs = 120_000;
  * Keeps the notes about members: tells the others who this one is, takes the vote that it was promised, and
  * forgets those that were removed.
  */
-export class Enrolment {
-  readonly #node: Pick<EtcdNode, "store" | "replica" | "standing">;
-  readonly #roster: Roster;
+export class MemberPublisher {
+  readonly #node: Pick<EtcdNode, "store" | "replica" | "cachedStatus">;
+  readonly #memberList: MemberList;
   readonly #closing = new AbortController();
   readonly #unsubscribe: () => void;
   #isSweeping = false;
 
-  constructor(node: Pick<EtcdNode, "store" | "replica" | "standing">, roster: Roster) {
+  constructor(node: Pick<EtcdNode, "store" | "replica" | "cachedStatus">, memberList: MemberList) {
     this.#node = node;
-    this.#roster = roster;
+    this.#memberList = memberList;
     this.#unsubscribe = node.replica.subscribe(({ kind }) => {
       if (kind === "members-changed" || kind === "leader-changed") void this.#sweep();
     });
   }
 
   /** Tries until the group knows this member, which serves at `urls`. False if it was closed before that. */
-  enrol(member: EtcdMemberOptions, urls: readonly string[]): Promise<boolean> {
+  publish(member: EtcdMemberOptions, urls: readonly string[]): Promise<boolean> {
     return this.#persist(async () => {
       const { store, replica } = this.#node;
       const admin = await store.readAdmin({ signal: this.#closing.signal });
       const { members } = replica.members.list();
       const changes = members.flatMap(({ id }): NoteChange[] => {
-        const seat = seatOf(admin, id) === undefined ? this.#roster.founders.get(id) : undefined;
-        return seat === undefined ? [] : [{ ...seating(id, seat), ifAbsent: true }];
+        const raftAttributes =
+          raftAttributesOf(admin, id) === undefined ? this.#memberList.founders.get(id) : undefined;
+        return raftAttributes === undefined
+          ? []
+          : [{ ...setRaftAttributes(id, raftAttributes), ifAbsent: true }];
       });
       const address = members.find(({ id }) => id === replica.id)?.address ?? "";
       const { name = nameOfNode(replica.id), clientUrls = reachable(urls, address) } = member;
-      const sign = signing(replica.id, { name, clientUrls });
+      const attributes = setAttributes(replica.id, { name, clientUrls });
       await this.#takeVote();
-      await this.#note(admin.notes.get(sign.name) === sign.text ? changes : [...changes, sign]);
+      await this.#note(
+        admin.notes.get(attributes.name) === attributes.text ? changes : [...changes, attributes],
+      );
     });
   }
 
@@ -54,23 +65,25 @@ export class Enrolment {
 
   async #takeVote(): Promise<void> {
     const { replica } = this.#node;
-    if (this.#roster.seatOf(replica.id)?.isVoteDue !== true) return;
+    if (this.#memberList.raftAttributesOf(replica.id)?.isVoteDue !== true) return;
     const { signal } = this.#closing;
     await replica.members.promote(replica.id, { signal, timeoutMs: catchUpMs });
     // Once only: whoever demotes this member later means it.
-    const seat = this.#roster.seatOf(replica.id);
-    await this.#note([seating(replica.id, seat && { ...seat, isVoteDue: false })]);
+    const raftAttributes = this.#memberList.raftAttributesOf(replica.id);
+    await this.#note([
+      setRaftAttributes(replica.id, raftAttributes && { ...raftAttributes, isVoteDue: false }),
+    ]);
   }
 
   async #sweep(): Promise<void> {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
-    const { store, replica, standing } = this.#node;
+    const { store, replica, cachedStatus } = this.#node;
     // Not from within the event of the replica.
     await Promise.resolve();
     await this.#persist(async () => {
-      if (standing.leader !== replica.id) return;
-      await this.#note(forgetting(store.admin, replica.members.list().removed));
+      if (cachedStatus.leader !== replica.id) return;
+      await this.#note(deleteAttributes(store.admin, replica.members.list().removed));
     });
     this.#isSweeping = false;
   }

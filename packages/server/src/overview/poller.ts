@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { Clock, ReplicaStatus, Timer } from "@quorate/runtime";
-import { newestMembers, type Picture, pictureOf } from "./picture.ts";
+import { type GroupView, groupViewOf, newestMembers } from "./group-view.ts";
 import type { MemberReport, ReportQuestion } from "./report.ts";
 import { type Ask, Source } from "./source.ts";
 
@@ -11,8 +11,8 @@ const soonMs = 100;
 /** How long a round waits for members that have been answering, in milliseconds. */
 const graceMs = 100;
 
-/** What a gathering works with. */
-export interface GatheringHost {
+/** What a poller works with. */
+export interface GroupPollerHost {
   readonly id: NodeId;
   readonly clock: Clock;
   readonly ask: Ask;
@@ -20,23 +20,23 @@ export interface GatheringHost {
   report(question: ReportQuestion): MemberReport;
 }
 
-/** Gets each picture of the group. It must not throw. */
-export type Viewer = (picture: Picture) => void;
+/** Gets each view of the group. It must not throw. */
+export type Viewer = (groupView: GroupView) => void;
 
 /** Asks all members in rounds, and shows the result to all viewers. Without a viewer it does nothing. */
-export class Gathering {
-  readonly #host: GatheringHost;
+export class GroupPoller {
+  readonly #host: GroupPollerHost;
   readonly #own: Source;
   readonly #sources = new Map<NodeId, Source>();
   readonly #viewers = new Set<Viewer>();
-  #picture: Picture | undefined;
+  #groupView: GroupView | undefined;
   /** Begins the next round, at `#dueMs`. */
   #next: Timer | undefined;
   #dueMs = 0;
   /** Ends the present round; undefined between rounds. */
   #grace: Timer | undefined;
 
-  constructor(host: GatheringHost) {
+  constructor(host: GroupPollerHost) {
     this.#host = host;
     this.#own = new Source(host.id, host.clock);
   }
@@ -47,13 +47,13 @@ export class Gathering {
     if (this.#viewers.size === 1) {
       for (const source of this.#sources.values()) source.resume();
       this.#begin();
-    } else if (this.#picture !== undefined) viewer(this.#picture);
+    } else if (this.#groupView !== undefined) viewer(this.#groupView);
     return () => {
       if (!this.#viewers.delete(viewer) || this.#viewers.size > 0) return;
       this.#next?.cancel();
       this.#grace?.cancel();
       this.#grace = undefined;
-      this.#picture = undefined;
+      this.#groupView = undefined;
     };
   }
 
@@ -69,9 +69,9 @@ export class Gathering {
     this.#grace?.cancel();
     this.#grace = undefined;
     const own = this.#look();
-    const picture = pictureOf(own, [...this.#sources.values()], this.#host.clock.wall());
-    this.#picture = picture;
-    for (const viewer of this.#viewers) viewer(picture);
+    const groupView = groupViewOf(own, [...this.#sources.values()], this.#host.clock.wall());
+    this.#groupView = groupView;
+    for (const viewer of this.#viewers) viewer(groupView);
   }
 
   #beginIn(ms: number): void {
@@ -97,7 +97,7 @@ export class Gathering {
     this.#showIfComplete();
     if (this.#grace !== undefined || source.present === undefined) return;
     // A round does not wait for a member that is back.
-    const shown = this.#picture?.members.find(({ member }) => member.id === source.id);
+    const shown = this.#groupView?.members.find(({ member }) => member.id === source.id);
     if (shown?.member.silence !== undefined) this.hurry();
   }
 
@@ -109,7 +109,7 @@ export class Gathering {
   /** Takes the reporter's own report, and finds out whom to ask. Returns its status. */
   #look(): ReplicaStatus {
     const { id, clock } = this.#host;
-    const report = this.#host.report(this.#own.trail.question);
+    const report = this.#host.report(this.#own.history.question);
     this.#own.take(report, 0);
     this.#sources.set(id, this.#own);
     const members = newestMembers(this.#sources.values());

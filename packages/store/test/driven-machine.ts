@@ -12,7 +12,7 @@ import type {
 } from "../src/model/operations.ts";
 import { findRange } from "../src/state/range.ts";
 import type { View } from "../src/state/view.ts";
-import { atOnce, Pace } from "../src/tree/work.ts";
+import { atOnce, TimeSlicer } from "../src/tree/work.ts";
 
 /** An entry of term 1. */
 export function entryOf(index: number, command: Uint8Array): Entry {
@@ -34,7 +34,7 @@ export function when(
 }
 
 /** A machine of format 2 without a replica. A step that fails throws. */
-export class Driven {
+export class DrivenMachine {
   readonly machine: StoreMachine = new StoreMachine();
   #index = 0;
 
@@ -62,7 +62,7 @@ export class Driven {
   }
 
   range(request: RangeRequest): RangeResult {
-    return atOnce(findRange(this.view, request, new Pace()));
+    return atOnce(findRange(this.view, request, new TimeSlicer()));
   }
 
   keys(request: RangeRequest): string[] {

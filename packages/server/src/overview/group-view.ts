@@ -7,15 +7,15 @@ import {
   type MemberUpdate,
   type ReplicaStatus,
 } from "@quorate/runtime";
+import type { MemberHistory } from "./member-history.ts";
 import type { ListedMember, MemberReport } from "./report.ts";
 import type { Source } from "./source.ts";
-import type { Trail } from "./trail.ts";
 
-/** The group at one moment: what all viewers get, and the trails from which each takes its own news. */
-export interface Picture extends Omit<GroupUpdate, "mayWrite" | "members"> {
+/** The group at one moment: what all viewers get, and the histories from which each takes its own news. */
+export interface GroupView extends Omit<GroupUpdate, "mayWrite" | "members"> {
   readonly members: readonly {
     readonly member: Omit<MemberUpdate, "samples" | "events">;
-    readonly trail: Trail;
+    readonly trail: MemberHistory;
   }[];
 }
 
@@ -30,13 +30,17 @@ export function newestMembers(sources: Iterable<Source>): ReadonlyMap<NodeId, Li
 }
 
 /** What the reporter, whose status is `own`, knows from `sources`; it is one of them. */
-export function pictureOf(own: ReplicaStatus, sources: readonly Source[], atMs: number): Picture {
+export function groupViewOf(
+  own: ReplicaStatus,
+  sources: readonly Source[],
+  atMs: number,
+): GroupView {
   const listed = newestMembers(sources);
   const reports: GroupReport[] = [];
   const members = sources
     .toSorted((a, b) => a.id - b.id)
-    .map((source): Picture["members"][number] => {
-      const { id, report, heardAtMs, trail } = source;
+    .map((source): GroupView["members"][number] => {
+      const { id, report, heardAtMs, history } = source;
       const isRemoved = report?.status.state === "removed";
       const listing = isRemoved ? undefined : listed.get(id);
       const { role = "none", address = "", priority = 0 } = listing ?? {};
@@ -51,7 +55,7 @@ export function pictureOf(own: ReplicaStatus, sources: readonly Source[], atMs: 
       const { status, version } = report ?? {};
       return {
         member: { id, role, address, priority, status, version, heardAtMs, silence },
-        trail,
+        trail: history,
       };
     });
   const findings = explainGroup(reports);
@@ -71,18 +75,18 @@ function silenceOf(
   return source.present === undefined ? source.silence(own.id, sources) : undefined;
 }
 
-/** How much of each trail one viewer has been told. */
-export class Bookmarks {
-  readonly #told = new WeakMap<Trail, readonly [sampleCount: number, eventCount: number]>();
+/** How much of each history one viewer has been told. */
+export class Cursors {
+  readonly #told = new WeakMap<MemberHistory, readonly [sampleCount: number, eventCount: number]>();
 
-  /** `picture` with the samples and events that are new to this viewer. They count as told from now on. */
-  updateOf(picture: Picture, mayWrite: boolean): GroupUpdate {
-    const members = picture.members.map(({ member, trail }) => {
-      const { samples, events } = trail;
-      const [sampleCount, eventCount] = this.#told.get(trail) ?? [0, 0];
-      this.#told.set(trail, [samples.count, events.count]);
+  /** `groupView` with the samples and events that are new to this viewer. They count as told from now on. */
+  updateOf(groupView: GroupView, mayWrite: boolean): GroupUpdate {
+    const members = groupView.members.map(({ member, trail: history }) => {
+      const { samples, events } = history;
+      const [sampleCount, eventCount] = this.#told.get(history) ?? [0, 0];
+      this.#told.set(history, [samples.count, events.count]);
       return { ...member, samples: samples.after(sampleCount), events: events.after(eventCount) };
     });
-    return { ...picture, mayWrite, members };
+    return { ...groupView, mayWrite, members };
   }
 }

@@ -3,7 +3,7 @@ import type { Headers } from "../calls/metadata.ts";
 import type { Channel } from "../http2/channel.ts";
 
 /** A request that is not one of gRPC. */
-export interface Visit {
+export interface GatewayRequest {
   readonly method: string;
   /** The path, with the query. */
   readonly target: string;
@@ -25,7 +25,7 @@ export interface Page {
 
 /** Answers with `page`, or with `body` in place of its text. */
 export function show(
-  { channel, method }: Visit,
+  { channel, method }: GatewayRequest,
   page: Page,
   body: readonly Buffer[] = [Buffer.from(page.text)],
 ): void {

@@ -92,7 +92,7 @@ function bodyTarget(
 }
 
 /** What the port of etcd's API reads. */
-export const etcdDoorTargets: readonly Target[] = [
+export const etcdPortTargets: readonly Target[] = [
   target((bytes) => tryHttp2(cut(join([greeting, bytes]))), conversations, {
     name: "tryHttp2",
     codes: [],

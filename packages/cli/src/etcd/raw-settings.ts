@@ -2,7 +2,7 @@ import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { kindOf, presentName } from "./flags.ts";
 
 /** The settings of a member as text, by the present names of their flags. */
-export interface Given {
+export interface RawSettings {
   readonly values: ReadonlyMap<string, string>;
   /** The variables and keys that mean nothing, and the flags that a file overrules. */
   readonly unknown: readonly string[];
@@ -43,7 +43,7 @@ function notFlag(word: string): string {
 export function withVariables(
   flags: ReadonlyMap<string, string>,
   environment: Readonly<Record<string, string | undefined>>,
-): Given {
+): RawSettings {
   const values = new Map(flags);
   const unknown: string[] = [];
   for (const [variable, value = ""] of Object.entries(environment)) {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Tape, type TapeView } from "./tape.ts";
+import { PersistentQueue, type QueueView } from "./persistent-queue.ts";
 
 interface Item {
   readonly serial: number;
@@ -12,29 +12,29 @@ const step = fc.tuple(
 );
 
 const textOf = (items: Item[]): string => items.map(({ serial }) => serial).join();
-const itemsOf = (view: TapeView<Item>): Item[] =>
+const itemsOf = (view: QueueView<Item>): Item[] =>
   Array.from({ length: view.end - view.start }, (_, place) => view.at(view.start + place));
 
-test("a Tape holds what an array would, and its views never change", () => {
+test("a PersistentQueue holds what an array would, and its views never change", () => {
   const holds = fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), (steps) => {
-    const tape = new Tape<Item>();
+    const queue = new PersistentQueue<Item>();
     const model: Item[] = [];
-    const views: { view: TapeView<Item>; text: string }[] = [];
+    const views: { view: QueueView<Item>; text: string }[] = [];
     let serial = 0;
     for (const [kind, length] of steps) {
-      if (kind === "view") views.push({ view: tape.view(), text: textOf(model) });
+      if (kind === "view") views.push({ view: queue.view(), text: textOf(model) });
       else if (kind === "push") {
         const items = Array.from({ length }, () => ({ serial: ++serial }));
         model.push(...items);
-        for (const item of items) tape.push(item);
+        for (const item of items) queue.push(item);
       } else {
-        const unseen = tape.end - (views.at(-1)?.view.end ?? 0);
+        const unseen = queue.end - (views.at(-1)?.view.end ?? 0);
         const kept = Math.max(0, model.length - Math.min(length, unseen));
         const taken = kind === "shift" ? model.splice(0, length) : model.splice(kept).toReversed();
-        expect(textOf(taken.map(() => tape[kind]()))).toBe(textOf(taken));
+        expect(textOf(taken.map(() => queue[kind]()))).toBe(textOf(taken));
       }
     }
-    expect(textOf(itemsOf(tape))).toBe(textOf(model));
+    expect(textOf(itemsOf(queue))).toBe(textOf(model));
     for (const { view, text } of views) expect(textOf(itemsOf(view))).toBe(text);
   });
   fc.assert(holds, { numRuns: 50 });

@@ -7,7 +7,7 @@ import { CommandError } from "../shell/exit-status.ts";
  * the command's process group when told to, or when this process is gone or silent. It is text so that it
  * starts quickly, however this file is bundled.
  */
-const keeperSource = `
+const watchdogSource = `
 const { spawn } = require("node:child_process");
 const tell = (report, then = () => {}) => process.send(report, then);
 for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => {});
@@ -39,7 +39,7 @@ process.once("message", ({ argv, env, graceMs, silenceMs }) => {
   tell({ isReady: true });
 });`;
 
-/** What the keeper has told. */
+/** What the watchdog has told. */
 interface Report {
   readonly isReady?: boolean;
   readonly pid?: number;
@@ -50,7 +50,7 @@ interface Report {
 }
 
 /** A command that runs only while a lock is held. */
-export interface Kept {
+export interface GuardedCommand {
   /** Its exit status as a shell has it; undefined if it was ended since the lock was no longer certain. */
   readonly ended: Promise<number | undefined>;
   pass(signal: NodeJS.Signals): void;
@@ -62,34 +62,34 @@ export function statusAfter(signal: NodeJS.Signals): number {
 }
 
 /** Runs `argv` until `held` aborts, which is the signal of a lock with `ttlMs`. */
-export function keep(
+export function runGuarded(
   argv: readonly string[],
   env: NodeJS.ProcessEnv,
   held: AbortSignal,
   ttlMs: number,
-): Kept {
-  const keeper = spawn(process.execPath, ["-e", keeperSource], {
+): GuardedCommand {
+  const watchdog = spawn(process.execPath, ["-e", watchdogSource], {
     detached: true,
     env: { ...process.env, NODE_OPTIONS: "" },
     stdio: ["inherit", "inherit", "inherit", "ipc"],
   });
   let report: Report = {};
   const early: NodeJS.Signals[] = [];
-  const send = (order: string | object): void => void keeper.send(order, () => {});
+  const send = (order: string | object): void => void watchdog.send(order, () => {});
   const beat = (): void => send(held.aborted ? "end" : "alive");
   const timer = setInterval(beat, ttlMs / 20);
   held.addEventListener("abort", beat);
   // A lease is renewed by 0.35 of its time, and its signal aborts at 0.82.
   send({ argv, env, graceMs: 0.1 * ttlMs, silenceMs: 0.5 * ttlMs });
-  keeper.on("message", (told: Report) => {
+  watchdog.on("message", (told: Report) => {
     report = { ...report, ...told };
     if (told.isReady !== true) return;
-    // The keeper may have taken long to start.
-    if (held.aborted) keeper.kill("SIGKILL");
+    // The watchdog may have taken long to start.
+    if (held.aborted) watchdog.kill("SIGKILL");
     else for (const order of ["start", ...early]) send(order);
   });
   const ended = new Promise(
-    (resolve, reject) => void keeper.on("close", resolve).on("error", reject),
+    (resolve, reject) => void watchdog.on("close", resolve).on("error", reject),
   )
     .then(() => statusOf(report, argv))
     .finally(() => clearInterval(timer));
@@ -105,7 +105,7 @@ function statusOf(report: Report, [name = ""]: readonly string[]): number | unde
   if (failure !== undefined) throw new CommandError(`${name}: cannot be run (${failure})`, 126);
   if (isLost === false) return status ?? statusAfter(signal ?? "SIGKILL");
   try {
-    // The keeper itself was killed.
+    // The watchdog itself was killed.
     if (isLost === undefined && pid !== undefined) process.kill(-pid, "SIGKILL");
   } catch {
     // So was the command.

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseConfig, withConfigFile } from "./config-file.ts";
-import { parseFlags, withVariables } from "./given.ts";
+import { parseFlags, withVariables } from "./raw-settings.ts";
 import { Values } from "./values.ts";
 
 const flagsOf = (line: string): object => Object.fromEntries(parseFlags(line.split(" ")));

@@ -23,7 +23,7 @@ const pipelineCountMax = 64;
 const sliceMs = 5;
 
 /** Finds out which version of HTTP a connection speaks, and takes its requests to gRPC or the gateway. */
-export class Reception {
+export class ProtocolMux {
   readonly #calls: Calls;
   readonly #gateway: Gateway;
   /** It does not listen, but is handed its connections. */

@@ -5,18 +5,18 @@ import { commonNameOf, isAtLoopback, TlsCredentials } from "@quorate/node";
 import type { EtcdServerOptions, EtcdTlsOptions } from "../api/options.ts";
 import type { Calls } from "../calls/calls.ts";
 import type { Gateway } from "../gateway/gateway.ts";
-import { listenAt, parsePlace, type Place } from "./place.ts";
-import { Reception } from "./reception.ts";
+import { listenAt, type ListenUrl, parseListenUrl } from "./listen-url.ts";
+import { ProtocolMux } from "./protocol-mux.ts";
 
 /** How long clients have to take their last answers and hang up, in milliseconds. */
-const farewellMs = 500;
+const shutdownGraceMs = 500;
 
 /** The listeners of a server, and all their connections. */
-export class Door {
+export class Listeners {
   readonly urls: string[] = [];
   readonly metricsUrls: string[] = [];
   readonly #calls: Calls;
-  readonly #reception: Reception;
+  readonly #mux: ProtocolMux;
   readonly #servers: Server[] = [];
   /** Including those whose handshake is not over. */
   readonly #sockets = new Set<Socket>();
@@ -24,14 +24,14 @@ export class Door {
 
   constructor(calls: Calls, gateway: Gateway) {
     this.#calls = calls;
-    this.#reception = new Reception(calls, gateway);
+    this.#mux = new ProtocolMux(calls, gateway);
   }
 
   /** Starts to listen. Rejects with `invalid_options`, or the error of the system; `close` it even then. */
   async open(options: Pick<EtcdServerOptions, "listen" | "listenMetrics" | "tls">): Promise<void> {
     const { listen = "http://127.0.0.1:2379", listenMetrics = [], tls } = options;
-    const places = [listen].flat().map(parsePlace);
-    const metricsPlaces = listenMetrics.map(parsePlace);
+    const places = [listen].flat().map(parseListenUrl);
+    const metricsPlaces = listenMetrics.map(parseListenUrl);
     if (tls?.commonNameIsUser === true && tls.ca === undefined) {
       throw new RaftError("invalid_options", "tls.commonNameIsUser needs tls.ca");
     }
@@ -43,20 +43,27 @@ export class Door {
   async close(): Promise<void> {
     const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)));
     this.#credentials?.close();
-    this.#reception.leave();
+    this.#mux.leave();
     await this.#calls.close();
-    const timer = setTimeout(() => this.#sockets.forEach((socket) => socket.destroy()), farewellMs);
+    const timer = setTimeout(
+      () => this.#sockets.forEach((socket) => socket.destroy()),
+      shutdownGraceMs,
+    );
     await Promise.all(closed);
     clearTimeout(timer);
-    this.#reception.close();
+    this.#mux.close();
   }
 
-  async #listen(place: Place, tls: EtcdTlsOptions | undefined, mayCall: boolean): Promise<string> {
+  async #listen(
+    place: ListenUrl,
+    tls: EtcdTlsOptions | undefined,
+    mayCall: boolean,
+  ): Promise<string> {
     const { limits, onError } = this.#calls;
     const receive = (socket: Socket, commonName?: string): void => {
       const isPlainLoopback = !place.isSecure && isAtLoopback(socket);
       const client = { commonName, isPlainLoopback, account: this.#calls.newAccount() };
-      this.#reception.receive({ socket, client, mayCall });
+      this.#mux.receive({ socket, client, mayCall });
     };
     const secure = place.isSecure ? this.#secureServer(tls, receive) : undefined;
     const tcp = { noDelay: true, keepAlive: true, keepAliveInitialDelay: limits.idleMs };

@@ -2,8 +2,8 @@ import type { NodeId } from "@quorate/core";
 import type { MembersView, Replica } from "@quorate/runtime";
 import type { Admin, StoreMember } from "@quorate/store";
 import type { EtcdFounder } from "../api/options.ts";
+import { attributesOf, type RaftAttributes, raftAttributesOf } from "./attributes.ts";
 import { clusterIdOf, nodeIdOf } from "./ids.ts";
-import { type Seat, seatOf, signOf } from "./notes.ts";
 
 /** A member of the group, as etcd's clients see it. */
 export interface Listed {
@@ -23,10 +23,10 @@ export interface Listed {
  * The members of a group in etcd's terms, as far as they are applied here. The group says who is a member,
  * and the store's notes add the rest. A node without notes has the id that it has in the group.
  */
-export class Roster {
+export class MemberList {
   readonly clusterId: bigint;
-  /** The seats that the founders have until the notes say otherwise. */
-  readonly founders: ReadonlyMap<NodeId, Seat>;
+  /** The Raft attributes that the founders have until the notes say otherwise. */
+  readonly founders: ReadonlyMap<NodeId, RaftAttributes>;
   readonly #store: Pick<StoreMember, "admin">;
   readonly #replica: Replica<never, unknown>;
   /** Every answer has the id of this member, so it is looked up only when the notes have changed. */
@@ -56,11 +56,11 @@ export class Roster {
 
   /** 0 for no node. */
   idOf(node: NodeId): bigint {
-    return this.seatOf(node)?.id ?? BigInt(node);
+    return this.raftAttributesOf(node)?.id ?? BigInt(node);
   }
 
-  seatOf(node: NodeId): Seat | undefined {
-    return seatOf(this.#store.admin, node) ?? this.founders.get(node);
+  raftAttributesOf(node: NodeId): RaftAttributes | undefined {
+    return raftAttributesOf(this.#store.admin, node) ?? this.founders.get(node);
   }
 
   /** The members of `view`, in the order of their ids. */
@@ -68,14 +68,14 @@ export class Roster {
     const { certificates } = this.#replica.status();
     const scheme = certificates.some(({ use }) => use === "peers") ? "https" : "http";
     const members = view.members.map(({ id: node, role, address }): Listed => {
-      const seat = this.seatOf(node);
-      const sign = signOf(this.#store.admin, node);
+      const raftAttributes = this.raftAttributesOf(node);
+      const attributes = attributesOf(this.#store.admin, node);
       return {
-        id: seat?.id ?? BigInt(node),
-        name: sign?.name ?? seat?.name ?? nameOfNode(node),
-        peerUrls: seat?.peerUrls ?? (address === "" ? [] : [`${scheme}://${address}`]),
-        clientUrls: sign?.clientUrls ?? [],
-        isLearner: role === "learner" && seat?.isVoteDue !== true,
+        id: raftAttributes?.id ?? BigInt(node),
+        name: attributes?.name ?? raftAttributes?.name ?? nameOfNode(node),
+        peerUrls: raftAttributes?.peerUrls ?? (address === "" ? [] : [`${scheme}://${address}`]),
+        clientUrls: attributes?.clientUrls ?? [],
+        isLearner: role === "learner" && raftAttributes?.isVoteDue !== true,
         node,
         address,
         votes: role !== "learner",

@@ -14,7 +14,7 @@ const surveyMs = 500;
  * Members are asked each time, since one may have gone back to an older version. All of them ask, so that
  * each can say whom the group waits for, but only the leader proposes. See docs/internals/upgrades.md.
  */
-export class FormatKeeper {
+export class FormatUpgrader {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #options: CompleteMemberOptions;
@@ -66,8 +66,8 @@ export class FormatKeeper {
   get #owesLimits(): boolean {
     const { history, formatMax } = this.#options;
     const { ledTerm } = this.#group;
-    const hasWish = formatMax > 1 && (history.countMax ?? history.bytesMax) !== undefined;
-    return hasWish && ledTerm !== none && ledTerm !== this.#limitedIn;
+    const hasTarget = formatMax > 1 && (history.countMax ?? history.bytesMax) !== undefined;
+    return hasTarget && ledTerm !== none && ledTerm !== this.#limitedIn;
   }
 
   async #work(): Promise<void> {
@@ -107,7 +107,7 @@ export class FormatKeeper {
     if (ledTerm === none || !isSame || !isAgreed) return false;
     const bytesMax = Math.min(historyDefault.bytesMax, group.historyRoom);
     await group.propose([
-      { kind: "upgrade", limits: this.#wished({ ...historyDefault, bytesMax }) },
+      { kind: "upgrade", limits: this.#target({ ...historyDefault, bytesMax }) },
     ]);
     this.#limitedIn = ledTerm;
     return true;
@@ -129,7 +129,7 @@ export class FormatKeeper {
     const { ledTerm } = this.#group;
     await this.#group.catchUp();
     const { history } = this.#machine.figures();
-    const limits = this.#wished(history);
+    const limits = this.#target(history);
     if (limits.countMax !== history.countMax || limits.bytesMax !== history.bytesMax) {
       await this.#group.propose([{ kind: "limit-history", limits }]);
     }
@@ -137,7 +137,7 @@ export class FormatKeeper {
     return true;
   }
 
-  #wished(otherwise: HistoryLimits): HistoryLimits {
+  #target(otherwise: HistoryLimits): HistoryLimits {
     const { countMax = otherwise.countMax, bytesMax = otherwise.bytesMax } = this.#options.history;
     return { countMax, bytesMax };
   }

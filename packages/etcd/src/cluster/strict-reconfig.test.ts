@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Listed } from "./roster.ts";
-import { checkGrowth, checkRemoval } from "./strictness.ts";
+import type { Listed } from "./member-list.ts";
+import { checkGrowth, checkRemoval } from "./strict-reconfig.ts";
 
 /** One letter for each member: it runs, is down, is unstarted, or is a learner that runs. */
 function outcome(letters: string, leaver = -1): string {

@@ -7,7 +7,7 @@ import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.
 const overlapMs = 3000;
 
 /** The load and the events of one member, through all its runs, by the wall clock of the reporter. */
-export class Trail {
+export class MemberHistory {
   readonly samples: Recent<LoadSample> = new Recent(sampleCountMax);
   readonly events: Recent<ReportedEvent> = new Recent(eventCountMax);
   /** Asks for what is not here yet. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { etcdError } from "../api/errors.ts";
-import type { Listed } from "./roster.ts";
+import type { Listed } from "./member-list.ts";
 
 /** Throws unless the members that run would be a majority with one more voter. One alone may always grow. */
 export function checkGrowth(members: readonly Listed[], reached: readonly NodeId[]): void {

@@ -5,18 +5,18 @@ import { LeaseTimes } from "../leases/times.ts";
 import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { MachineObserver } from "../machine/observer.ts";
 import { type Admin, blankAdmin } from "../model/admin.ts";
-import { Pace } from "../tree/work.ts";
+import { TimeSlicer } from "../tree/work.ts";
 import { WatchHub } from "../watches/hub.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import { MemberParts } from "./parts.ts";
 
 /** All that a member consists of, and that its callers share. */
-export class Home {
+export class MemberContext {
   readonly options: CompleteMemberOptions;
   readonly machine: StoreMachine;
   readonly companion: Companion<KvQuery, KvAnswer>;
   /** Of all reads together. */
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   readonly watches: WatchHub;
   readonly adminListeners: Set<(admin: Admin) => void> = new Set();
   /** Undefined until the replica has started. */
@@ -29,9 +29,9 @@ export class Home {
     this.options = options;
     const { clock, sliceEffort, watchQueueCountMax } = options;
     const times = new LeaseTimes();
-    this.pace = new Pace(sliceEffort, clock);
+    this.pace = new TimeSlicer(sliceEffort, clock);
     this.watches = new WatchHub(() => this.machine.view, this.pace, watchQueueCountMax);
-    this.machine = new StoreMachine(new Pace(sliceEffort, clock), this.#observer(times));
+    this.machine = new StoreMachine(new TimeSlicer(sliceEffort, clock), this.#observer(times));
     this.companion = {
       awaitsCommits: true,
       start: (host) => {

@@ -2,15 +2,15 @@ import { assert, at } from "@quorate/core";
 
 const blockLength = 512;
 
-/** The items of a tape, which are at the positions from `start` to before `end`. */
-export interface TapeView<Item> {
+/** The items of a queue, which are at the positions from `start` to before `end`. */
+export interface QueueView<Item> {
   readonly start: number;
   readonly end: number;
   at(position: number): Item;
 }
 
 /** A queue whose items keep their positions, with views that cost nothing. */
-export class Tape<Item extends object> implements TapeView<Item> {
+export class PersistentQueue<Item extends object> implements QueueView<Item> {
   start = 0;
   end = 0;
   #blocks: (Item | undefined)[][] = [];
@@ -22,13 +22,13 @@ export class Tape<Item extends object> implements TapeView<Item> {
   at(position: number): Item {
     const place = position - this.#offset;
     const item = this.#blocks[Math.floor(place / blockLength)]?.[place % blockLength];
-    assert(item !== undefined, "the position is on the tape");
+    assert(item !== undefined, "the position is in the queue");
     return item;
   }
 
   /** The items as they are now. None of them may be taken back by `pop`. */
-  view(): TapeView<Item> {
-    const view = new Tape<Item>();
+  view(): QueueView<Item> {
+    const view = new PersistentQueue<Item>();
     view.start = this.start;
     view.end = this.end;
     view.#blocks = this.#blocks;

@@ -5,7 +5,7 @@ import { hexOf, idOfHex } from "./ids.ts";
 // Each member has two notes in the store, since they have different authors. Both are JSON.
 
 /** What the founders, or whoever added a member, say about it. */
-export interface Seat {
+export interface RaftAttributes {
   readonly id: bigint;
   /** Empty unless it is a founder. */
   readonly name: string;
@@ -15,31 +15,31 @@ export interface Seat {
 }
 
 /** What a member says about itself once it has started. */
-export interface Sign {
+export interface Attributes {
   readonly name: string;
   readonly clientUrls: readonly string[];
 }
 
-/** The seat of `node`; undefined if it has none that can be read. */
-export function seatOf({ notes }: Admin, node: NodeId): Seat | undefined {
+/** The Raft attributes of `node`; undefined if it has none that can be read. */
+export function raftAttributesOf({ notes }: Admin, node: NodeId): RaftAttributes | undefined {
   return parseSeat(notes.get(`etcd/seat/${node}`) ?? "");
 }
 
-/** The same for its sign. */
-export function signOf({ notes }: Admin, node: NodeId): Sign | undefined {
+/** The same for the attributes that it has published. */
+export function attributesOf({ notes }: Admin, node: NodeId): Attributes | undefined {
   return parseSign(notes.get(`etcd/sign/${node}`) ?? "");
 }
 
-/** Parses the note with a seat. */
-export function parseSeat(text: ByteString): Seat | undefined {
+/** Parses the note with Raft attributes, which is stored as a seat. */
+export function parseSeat(text: ByteString): RaftAttributes | undefined {
   const { id: digits, name, peerUrls, isVoteDue } = fieldsOf(text);
   const id = idOfHex(digits);
   if (id === undefined || typeof name !== "string" || !areTexts(peerUrls)) return undefined;
   return { id, name, peerUrls, isVoteDue: isVoteDue === true };
 }
 
-/** Parses the note with a sign. */
-export function parseSign(text: ByteString): Sign | undefined {
+/** Parses the note with attributes, which is stored as a sign. */
+export function parseSign(text: ByteString): Attributes | undefined {
   const { name, clientUrls } = fieldsOf(text);
   return typeof name === "string" && areTexts(clientUrls) ? { name, clientUrls } : undefined;
 }
@@ -47,19 +47,23 @@ export function parseSign(text: ByteString): Sign | undefined {
 /** A change of a note. */
 export type NoteChange = Extract<AdminChange, { readonly kind: "note" }>;
 
-/** The change that gives `node` this seat, or none. */
-export function seating(node: NodeId, seat: Seat | undefined): NoteChange {
-  const text = seat === undefined ? "" : textOf({ ...seat, id: hexOf(seat.id) });
+/** The change that gives `node` these Raft attributes, or none. */
+export function setRaftAttributes(
+  node: NodeId,
+  raftAttributes: RaftAttributes | undefined,
+): NoteChange {
+  const text =
+    raftAttributes === undefined ? "" : textOf({ ...raftAttributes, id: hexOf(raftAttributes.id) });
   return { kind: "note", name: `etcd/seat/${node}`, text };
 }
 
-/** The change that gives `node` this sign. */
-export function signing(node: NodeId, sign: Sign): NoteChange {
-  return { kind: "note", name: `etcd/sign/${node}`, text: textOf(sign) };
+/** The change that gives `node` these attributes. */
+export function setAttributes(node: NodeId, attributes: Attributes): NoteChange {
+  return { kind: "note", name: `etcd/sign/${node}`, text: textOf(attributes) };
 }
 
 /** The changes that delete what is noted about the `removed` nodes. */
-export function forgetting({ notes }: Admin, removed: readonly NodeId[]): NoteChange[] {
+export function deleteAttributes({ notes }: Admin, removed: readonly NodeId[]): NoteChange[] {
   return [...notes.keys()]
     .filter((name) => removed.includes(Number(/^etcd\/(?:seat|sign)\/(\d+)$/.exec(name)?.[1])))
     .map((name) => ({ kind: "note", name, text: "" }));
