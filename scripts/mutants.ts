@@ -7,12 +7,12 @@ import { Build } from "./mutants/packages.ts";
 import { pageOf, pagePath } from "./mutants/page.ts";
 import { formatRecord, outcomeOf, parseRecord, recordPath } from "./mutants/record.ts";
 import {
-  fateOf,
   isAlarming,
   jsonOf,
   lineOf,
   lineOfUnmutated,
   type MutantResult,
+  statusOf,
   summaryOf,
 } from "./mutants/result.ts";
 import { subjects } from "./mutants/rows.ts";
@@ -37,7 +37,7 @@ async function main(args: readonly string[]): Promise<number> {
     // At once, so that nothing is lost if this run is interrupted.
     if (write) record(result, range);
   });
-  print(summaryOf(results.map(fateOf)));
+  print(summaryOf(results.map(statusOf)));
   if (json) process.stdout.write(jsonOf(unmutated, results));
   return isUnmutatedClean(unmutated) && !results.some(isAlarming) ? 0 : 1;
 }

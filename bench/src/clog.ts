@@ -1,7 +1,7 @@
 import net from "node:net";
 
 /** How long a connection on loopback may take before it counts as unanswered, in milliseconds. */
-const patienceMs = 100;
+const waitMsMax = 100;
 
 /** How many connections are made at a time. */
 const batchCount = 64;
@@ -24,7 +24,7 @@ function isAnswered(port: number): Promise<boolean> {
     const timer = setTimeout(() => {
       socket.destroy();
       resolve(false);
-    }, patienceMs);
+    }, waitMsMax);
     socket.on("error", () => {});
     socket.once("connect", () => {
       clearTimeout(timer);

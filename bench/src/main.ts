@@ -14,7 +14,7 @@ import { measureCoreRecorder, measureWholeOverheads } from "./overheads.ts";
 import { fullGrowth, measureGrowth, quickGrowth } from "./growth/measure-growth.ts";
 import { measureMessages } from "./messages.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
-import { measureDoorPeers } from "./peers/door-peers.ts";
+import { measureServerPeers } from "./peers/server-peers.ts";
 import { measureFailoverPeers } from "./peers/failover-peers.ts";
 import { peerWords } from "./peers/peer-builds.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
@@ -27,7 +27,7 @@ import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
                             [--growth] [--store] [--locks] [--typed]
-                            [--peers [--door] [--only NAME,...]]
+                            [--peers [--server] [--only NAME,...]]
                             [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
@@ -44,9 +44,9 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
-  --peers      beside other systems instead, the first three and --door, or some of them: builds the others
+  --peers      beside other systems instead, the first three and --server, or some of them: builds the others
                first, and takes turns with them
-  --door       with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
+  --server     with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
   --charts     only draws the charts of docs/charts from the JSON file, or from several
@@ -74,7 +74,7 @@ interface Choice {
   readonly core: boolean;
   readonly whole: boolean;
   readonly failover: boolean;
-  readonly door: boolean;
+  readonly server: boolean;
   readonly store: boolean;
   readonly locks: boolean;
   readonly counts: boolean;
@@ -104,7 +104,7 @@ async function main(): Promise<void> {
       typed: { type: "boolean", default: false },
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
-      door: { type: "boolean", default: false },
+      server: { type: "boolean", default: false },
       etcd: { type: "boolean", default: false },
       only: { type: "string" },
       charts: { type: "boolean", default: false },
@@ -162,12 +162,12 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
-  const { core, whole, failover, door, counts, growth, typed, "catch-up": catchUp } = values;
+  const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
   if (values.peers && (counts || catchUp || growth || typed || values.store || values.locks)) {
-    throw new Error("--peers is about --core, --whole, --failover and --door alone");
+    throw new Error("--peers is about --core, --whole, --failover and --server alone");
   }
-  if (!values.peers && (door || values.only !== undefined)) {
-    throw new Error("--door and --only need --peers");
+  if (!values.peers && (server || values.only !== undefined)) {
+    throw new Error("--server and --only need --peers");
   }
   const only = values.only?.split(",") ?? peerWords;
   const unknown = only.find((word) => !peerWords.includes(word));
@@ -178,7 +178,7 @@ function choiceOf(values: Values): Choice {
     core ||
     whole ||
     failover ||
-    door ||
+    server ||
     counts ||
     catchUp ||
     growth ||
@@ -193,7 +193,7 @@ function choiceOf(values: Values): Choice {
     core: isAll || core,
     whole: isAll || whole,
     failover: isAll || failover,
-    door: isAll || door,
+    server: isAll || server,
     only,
     counts: isAll || counts,
     minutes,
@@ -257,8 +257,8 @@ async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
   if (choice.whole) {
     parts.push(await withRunDir(choice.dir, (dir) => measureWholePeers(dir, effort, peers)));
   }
-  if (choice.door) {
-    parts.push(await withRunDir(choice.dir, (dir) => measureDoorPeers(dir, effort, peers)));
+  if (choice.server) {
+    parts.push(await withRunDir(choice.dir, (dir) => measureServerPeers(dir, effort, peers)));
   }
   if (choice.failover) {
     const { elections } = effort;

@@ -1,10 +1,10 @@
 import type { Term } from "@quorate/core";
-import { endOf, extendLog, type Stretch } from "./prepared-log.ts";
+import { endOf, type EntryRun, extendLog } from "./prepared-log.ts";
 import type { ProcessGroup } from "./process-group.ts";
 
 /** What to append to the log of one replica. */
 export interface Tail {
-  readonly stretches: readonly Stretch[];
+  readonly stretches: readonly EntryRun[];
   /** Whether its node knows that the entries are committed; a majority must then get the same ones. */
   readonly isCommitted: boolean;
 }

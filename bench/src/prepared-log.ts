@@ -5,7 +5,7 @@ import { encodedEntryBytes, incarnationBytes } from "@quorate/wire";
 import { openNodeDisk } from "@quorate/app";
 
 /** Successive commands that one leader appended. */
-export interface Stretch {
+export interface EntryRun {
   readonly term: Term;
   readonly count: number;
   /** The size of each command. */
@@ -43,7 +43,7 @@ export async function endOf(log: PreparedLog): Promise<LogEnd> {
  */
 export async function extendLog(
   log: PreparedLog,
-  stretches: readonly Stretch[],
+  stretches: readonly EntryRun[],
   isCommitted: boolean,
 ): Promise<void> {
   await withWal(log, async (wal) => {
@@ -56,7 +56,7 @@ export async function extendLog(
 }
 
 /** The entries of `stretch`, starting at `firstIndex`, in the batches in which they are written. */
-export function* batchesOf(stretch: Stretch, firstIndex: number): Generator<Entry[], void> {
+export function* batchesOf(stretch: EntryRun, firstIndex: number): Generator<Entry[], void> {
   const { term, count, bytes } = stretch;
   const data = new Uint8Array(bytes).fill(7);
   const batchCount = Math.max(1, Math.min(batchCountMax, Math.floor(batchBytesMax / (bytes + 1))));
@@ -68,7 +68,7 @@ export function* batchesOf(stretch: Stretch, firstIndex: number): Generator<Entr
 }
 
 /** The size of `stretch` in a log, starting at `firstIndex`, without the heads of batches. */
-export function logBytesOf(stretch: Stretch, firstIndex: number): number {
+export function logBytesOf(stretch: EntryRun, firstIndex: number): number {
   let bytes = 0;
   for (const entries of batchesOf(stretch, firstIndex)) {
     for (const entry of entries) bytes += lengthBytes + encodedEntryBytes(entry);

@@ -15,7 +15,7 @@ function isAnswer<K extends Reply["kind"]>(reply: Reply, kind: K): reply is Answ
 }
 
 /** How long to wait without any progress before giving up, in milliseconds. */
-const patienceMs = 60_000;
+const waitMsMax = 60_000;
 
 /** Starts the process of replica `id` of `cluster`, with its files in `dir`. */
 export type Launch = (
@@ -188,12 +188,12 @@ export class ProcessGroup {
   }
 
   /** Calls `look` every `everyMs` until there is a result; gives up when there is no more progress. */
-  async #await(failure: string, everyMs: number, look: () => Promise<Look>): Promise<number> {
+  async #await(failure: string, everyMs: number, look: () => Promise<PollResult>): Promise<number> {
     let latest = -1;
-    for (let end = Date.now() + patienceMs; Date.now() < end; await delay(everyMs)) {
+    for (let end = Date.now() + waitMsMax; Date.now() < end; await delay(everyMs)) {
       const seen = await look();
       if ("result" in seen) return seen.result;
-      if (seen.progress > latest) end = Date.now() + patienceMs;
+      if (seen.progress > latest) end = Date.now() + waitMsMax;
       latest = Math.max(latest, seen.progress);
     }
     throw new Error(failure);
@@ -221,7 +221,7 @@ export async function withGroup<T>(
 }
 
 /** The result of one look at the group: what was awaited, or how far it has got. */
-type Look = { readonly result: number } | { readonly progress: number };
+type PollResult = { readonly result: number } | { readonly progress: number };
 
 /** Whether a process ended by itself, or never started. */
 function hasEnded({ pid, exitCode, signalCode }: ChildProcess): boolean {

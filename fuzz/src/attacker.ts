@@ -2,7 +2,7 @@ import net from "node:net";
 import tls from "node:tls";
 
 /** How to connect: in plain text, or over TLS with these credentials. */
-export interface Way {
+export interface Transport {
   readonly port: number;
   readonly tls?: { readonly ca: string; readonly cert?: string; readonly key?: string };
 }
@@ -35,20 +35,20 @@ export class Attack {
   #onData: (chunk: Buffer) => void = () => {};
 
   /** Connects. Resolves even if that fails; the attack is then already over. */
-  static async open(way: Way): Promise<Attack> {
-    const { port } = way;
+  static async open(transport: Transport): Promise<Attack> {
+    const { port } = transport;
     const socket =
-      way.tls === undefined
+      transport.tls === undefined
         ? net.connect({ host: "127.0.0.1", port })
         : tls.connect({
             host: "127.0.0.1",
             port,
-            ...way.tls,
+            ...transport.tls,
             checkServerIdentity: () => undefined,
           });
     const attack = new Attack(socket);
     let isReady = false;
-    socket.once(way.tls === undefined ? "connect" : "secureConnect", () => {
+    socket.once(transport.tls === undefined ? "connect" : "secureConnect", () => {
       isReady = true;
       attack.#wake();
     });

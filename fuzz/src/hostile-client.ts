@@ -1,4 +1,4 @@
-import { Attack, type Way } from "./attacker.ts";
+import { Attack, type Transport } from "./attacker.ts";
 import { type Draw, mutate, noise, pick } from "./mutation.ts";
 import { bodies, paths } from "./server-targets.ts";
 
@@ -18,8 +18,12 @@ const heads = [
 ].map((text) => Buffer.from(text));
 
 /** Attacks the client port once, with `token` if there is one. Resolves with the number of inputs. */
-export async function attackHttpPort(draw: Draw, way: Way, token?: string): Promise<number> {
-  const attack = await Attack.open(way);
+export async function attackHttpPort(
+  draw: Draw,
+  transport: Transport,
+  token?: string,
+): Promise<number> {
+  const attack = await Attack.open(transport);
   try {
     switch (draw(8)) {
       case 0:

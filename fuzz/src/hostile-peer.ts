@@ -5,7 +5,7 @@ import {
   isOfHandshake,
   protocolVersion,
 } from "@quorate/wire";
-import { Attack, type Way } from "./attacker.ts";
+import { Attack, type Transport } from "./attacker.ts";
 import { type Draw, mutate, noise, pick } from "./mutation.ts";
 import { join } from "./target.ts";
 import { frames, payloads, raftPayloads } from "./wire-samples.ts";
@@ -17,8 +17,12 @@ const laterTypes = frameTypes.filter((type) => !isOfHandshake(type));
 const frameCount = 2000;
 
 /** Attacks the peer port once. Resolves with the number of inputs. */
-export async function attackPeerPort(draw: Draw, way: Way, from: number): Promise<number> {
-  const attack = await Attack.open(way);
+export async function attackPeerPort(
+  draw: Draw,
+  transport: Transport,
+  from: number,
+): Promise<number> {
+  const attack = await Attack.open(transport);
   try {
     switch (draw(6)) {
       case 0:

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Way } from "./attacker.ts";
+import type { Transport } from "./attacker.ts";
 import { attackHttpPort } from "./hostile-client.ts";
 import { attackPeerPort } from "./hostile-peer.ts";
 import { type Draw, newDraw } from "./mutation.ts";
@@ -72,13 +72,13 @@ function frontsOf({ ports }: ServeProcess, secrets: Secrets | undefined): Front[
   const http = { port: ports.http };
   // Each attacker acts as a different node, and is admitted as a guest, since the group does not know it.
   const asPeer =
-    (way: Way): Attack =>
+    (transport: Transport): Attack =>
     (draw, who) =>
-      attackPeerPort(draw, way, who);
+      attackPeerPort(draw, transport, who);
   const asClient =
-    (way: Way, token?: string): Attack =>
+    (transport: Transport, token?: string): Attack =>
     (draw) =>
-      attackHttpPort(draw, way, token);
+      attackHttpPort(draw, transport, token);
   if (secrets === undefined) {
     return [
       { name: "peers, plain", share: 0.4, attack: asPeer(peers) },

@@ -17,7 +17,7 @@ const program = fileURLToPath(new URL("../../bin/quorate.js", import.meta.url));
 /** Makes the process collect its garbage on a signal; its memory is measured after that. */
 const collector = "data:text/javascript,process.on('SIGUSR2',()=>globalThis.gc())";
 /** The maximum time that a node may take to start or to answer, in milliseconds. */
-const patienceMs = 60_000;
+const waitMsMax = 60_000;
 /** How many characters of the process's output are kept. */
 const logMax = 64 * 1024;
 
@@ -42,7 +42,7 @@ export class ServeProcess {
     }
     const scheme = client.tls === undefined ? "http" : "https";
     const endpoints = [`${scheme}://127.0.0.1:${ports.http}`];
-    this.client = new Client({ ...client, endpoints, timeoutMs: patienceMs });
+    this.client = new Client({ ...client, endpoints, timeoutMs: waitMsMax });
   }
 
   /** Starts a node with its data in `directory`, with the options in `secrets`, or without any protection. */

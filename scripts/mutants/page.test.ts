@@ -44,7 +44,7 @@ test("the record keeps the outcome of every mutant that was run, and of no other
 });
 
 test("the record keeps a reason of several lines on one", () => {
-  const broken = new Map([["E1-early", { fate: "broken", seeds: "", catchers: "it\n\thangs" }]]);
+  const broken = new Map([["E1-early", { status: "broken", seeds: "", catchers: "it\n\thangs" }]]);
   expect(parseRecord(formatRecord(mutants, broken)).get("E1-early")?.catchers).toBe("it hangs");
 });
 

@@ -13,7 +13,7 @@ interface Entry extends Outcome {
   readonly mutant: Mutant;
 }
 
-const unproven: Outcome = { fate: "unproven", seeds: "", catchers: "" };
+const unproven: Outcome = { status: "unproven", seeds: "", catchers: "" };
 
 /** The page in the documentation that sums up which deliberate bugs are caught, and by what. */
 export function pageOf(
@@ -46,7 +46,7 @@ cluster, within a generous time.
 
 ## Results
 
-${summaryOf(entries.map(({ fate }) => fate))}. [The record](../../${recordPath}) has the
+${summaryOf(entries.map(({ status }) => status))}. [The record](../../${recordPath}) has the
 outcome of each, and the median and the largest number of seeds that it took.
 
 ${subjectTable(subjects, entries)}
@@ -96,13 +96,13 @@ function catcherTable(entries: readonly Entry[]): string {
   return `${tableOf(["caught most often by", "mutants"], rows)}\n\n${explored}`;
 }
 
-function survivorLine({ mutant, fate, seeds, catchers }: Entry): string {
+function survivorLine({ mutant, status, seeds, catchers }: Entry): string {
   const share = /\d+ of \d+$/.exec(seeds)?.[0];
   const test = mutant.level === "unit" ? undefined : mutant.alsoCaughtBy;
   return [
     `\`${mutant.id}\`: ${mutant.why}`,
     share === undefined
-      ? `Outcome: ${fate} (${catchers}).`
+      ? `Outcome: ${status} (${catchers}).`
       : `The simulator found it from only ${share} starts.`,
     isSafetyMutant(mutant) ? "It breaks safety, so the command fails." : [],
     test === undefined ? [] : `[\`${basename(test)}\`](../../${test}) catches it.`,
@@ -128,12 +128,12 @@ function entriesOf({ rows }: Subject, entries: readonly Entry[]): readonly Entry
   return entries.filter(({ mutant }) => rows.some(({ id }) => id === mutant.rows[0]));
 }
 
-function isCaught({ fate }: Entry): boolean {
-  return fate === "caught";
+function isCaught({ status }: Entry): boolean {
+  return status === "caught";
 }
 
-function isUnproven({ fate }: Entry): boolean {
-  return fate === unproven.fate;
+function isUnproven({ status }: Entry): boolean {
+  return status === unproven.status;
 }
 
 function isSurvivor(entry: Entry): boolean {

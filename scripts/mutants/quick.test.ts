@@ -3,7 +3,7 @@ import { sampled, sized } from "../suite/effort.ts";
 import { isUnmutatedClean, tryMutants, tryUnmutated } from "./campaign.ts";
 import { catalogue } from "./catalogue.ts";
 import { Build } from "./packages.ts";
-import { catchersOf, fateOf } from "./result.ts";
+import { catchersOf, statusOf } from "./result.ts";
 
 // A few mutants of each kind that are caught quickly, to show that the simulator still detects them.
 // `npm run mutants` tries all of them.
@@ -32,7 +32,7 @@ test(
     const mutants = sampled(named, 1);
     expect(isUnmutatedClean(await tryUnmutated(build, mutants, range, 1))).toBe(true);
     const results = await tryMutants(build, mutants, range, 1, () => undefined);
-    const escaped = results.filter((result) => fateOf(result) !== "caught");
+    const escaped = results.filter((result) => statusOf(result) !== "caught");
     expect(escaped.map((result) => `${result.mutant.id}: ${catchersOf(result)}`)).toEqual([]);
   },
 );

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import type { Mutant, Property } from "./mutant.ts";
 import {
-  fateOf,
   isAlarming,
   lineOf,
   lineOfUnmutated,
   type MutantResult,
+  statusOf,
   summaryOf,
 } from "./result.ts";
 import type { StartReport } from "./seeds-process.ts";
@@ -35,9 +35,9 @@ const other = (verdict: Verdict): MutantResult => ({
 });
 
 test("a bug that can harm a user must be caught from every start; another may survive", () => {
-  expect(fateOf(result([found, found]))).toBe("caught");
+  expect(statusOf(result([found, found]))).toBe("caught");
   expect(isAlarming(result([found, found]))).toBe(false);
-  expect(fateOf(result([found, nothing]))).toBe("survived");
+  expect(statusOf(result([found, nothing]))).toBe("survived");
   expect(isAlarming(result([found, nothing]))).toBe(true);
   expect(isAlarming(result([nothing], "LIVE"))).toBe(false);
   expect(isAlarming(result([nothing], "AVAIL"))).toBe(false);
@@ -46,12 +46,12 @@ test("a bug that can harm a user must be caught from every start; another may su
 
 test("a mutant for the exhaustive search must be found by that too", () => {
   const missed = { ...result([found]), exploration: { kind: "seeds", starts: [nothing] } } as const;
-  expect(fateOf(missed)).toBe("survived");
+  expect(statusOf(missed)).toBe("survived");
   expect(lineOf(missed)).toMatch(/I7; search: nobody$/);
   const both = { ...result([found]), exploration: { kind: "seeds", starts: [found] } } as const;
-  expect(fateOf(both)).toBe("caught");
+  expect(statusOf(both)).toBe("caught");
   const later = { ...result([found]), exploration: { kind: "absent" } } as const;
-  expect([fateOf(later), lineOf(later)]).toEqual(["caught", lineOf(result([found]))]);
+  expect([statusOf(later), lineOf(later)]).toEqual(["caught", lineOf(result([found]))]);
 });
 
 test("a mutant that does not run is an alarm, and one without a level is none", () => {
@@ -59,7 +59,7 @@ test("a mutant that does not run is an alarm, and one without a level is none", 
   expect(isAlarming(other({ kind: "absent" }))).toBe(false);
 });
 
-test("lineOf tells fate, seeds and detectors", () => {
+test("lineOf tells status, seeds and detectors", () => {
   expect(lineOf(result([found, found])).split(/ {2,}/)).toEqual([
     "caught",
     "E1-early",
@@ -86,7 +86,7 @@ test("lineOfUnmutated says which seed found what in the code as it is", () => {
   expect(line({ kind: "absent" })).toBe("absent   level core");
 });
 
-test("summaryOf counts fates", () => {
+test("summaryOf counts statuses", () => {
   const results = [result([found]), result([nothing]), result([found])];
-  expect(summaryOf(results.map(fateOf))).toBe("3 mutants: 2 caught, 1 survived");
+  expect(summaryOf(results.map(statusOf))).toBe("3 mutants: 2 caught, 1 survived");
 });

@@ -21,10 +21,10 @@ export interface UnmutatedResult {
  * must find it. `survived`: from at least one start, or in that search. `absent`: the level that must catch
  * it does not exist. `broken`: it does not run at all.
  */
-export type Fate = "caught" | "survived" | "absent" | "broken";
+export type MutantStatus = "caught" | "survived" | "absent" | "broken";
 
-/** The fate of a mutant. */
-export function fateOf({ verdict, exploration }: MutantResult): Fate {
+/** The status of a mutant. */
+export function statusOf({ verdict, exploration }: MutantResult): MutantStatus {
   if (verdict.kind === "absent" || verdict.kind === "broken") return verdict.kind;
   const isFound = isCaught(verdict);
   if (exploration === undefined || exploration.kind === "absent") {
@@ -36,8 +36,8 @@ export function fateOf({ verdict, exploration }: MutantResult): Fate {
 
 /** Whether this result must be fixed before anything else. */
 export function isAlarming(result: MutantResult): boolean {
-  const fate = fateOf(result);
-  return fate === "broken" || (fate === "survived" && isSafetyMutant(result.mutant));
+  const status = statusOf(result);
+  return status === "broken" || (status === "survived" && isSafetyMutant(result.mutant));
 }
 
 /** What caught a mutant, most frequent first; if nothing did, the reason. */
@@ -79,8 +79,8 @@ const idWidth = 44;
 /** One line of the table for the terminal. */
 export function lineOf(result: MutantResult): string {
   const { id, property, level } = result.mutant;
-  const fate = fateOf(result);
-  const mark = isAlarming(result) ? fate.toUpperCase() : fate;
+  const status = statusOf(result);
+  const mark = isAlarming(result) ? status.toUpperCase() : status;
   const columns = [
     mark.padEnd(9),
     id.padEnd(idWidth),
@@ -110,11 +110,11 @@ function findingIn(verdict: Verdict): string {
 }
 
 /** The last line: the number of mutants for each result. */
-export function summaryOf(fates: readonly string[]): string {
+export function summaryOf(statuses: readonly string[]): string {
   const counts = new Map<string, number>();
-  for (const fate of fates) counts.set(fate, (counts.get(fate) ?? 0) + 1);
-  const parts = [...counts].map(([fate, count]) => `${count} ${fate}`);
-  return `${fates.length} mutants: ${parts.join(", ")}`;
+  for (const status of statuses) counts.set(status, (counts.get(status) ?? 0) + 1);
+  const parts = [...counts].map(([status, count]) => `${count} ${status}`);
+  return `${statuses.length} mutants: ${parts.join(", ")}`;
 }
 
 /** All results, for programs. */
@@ -125,7 +125,7 @@ export function jsonOf(
   const mutants = results.map((result) => {
     const { mutant, verdict, exploration } = result;
     const { id, rows, property, level } = mutant;
-    return { id, rows, property, level, fate: fateOf(result), verdict, exploration };
+    return { id, rows, property, level, status: statusOf(result), verdict, exploration };
   });
   return `${JSON.stringify({ unmutated, mutants }, undefined, 2)}\n`;
 }

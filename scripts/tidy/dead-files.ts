@@ -11,9 +11,9 @@ import { type Finding, isTest, isTypeScript, type SourceText } from "./source.ts
  */
 export function noDeadFiles(files: readonly SourceText[]): readonly Finding[] {
   const byPath = new Map(files.map((file) => [file.path, file]));
-  const doors = files.flatMap((file) => doorsOf(file, byPath));
+  const entryPoints = files.flatMap((file) => entryPointsOf(file, byPath));
   const tests = files.filter(({ path }) => path.endsWith(".test.ts")).map(({ path }) => path);
-  const live = reach(doors, byPath);
+  const live = reach(entryPoints, byPath);
   const tested = reach(tests, byPath);
   return files
     .filter(
@@ -27,7 +27,10 @@ export function noDeadFiles(files: readonly SourceText[]): readonly Finding[] {
 }
 
 /** The entry points that `file` provides, if it is a manifest, a configuration or an example. */
-function doorsOf(file: SourceText, byPath: ReadonlyMap<string, SourceText>): readonly string[] {
+function entryPointsOf(
+  file: SourceText,
+  byPath: ReadonlyMap<string, SourceText>,
+): readonly string[] {
   if (/^examples\/[^/]+\/[^/]+\.ts$/.test(file.path)) return [file.path];
   if (/^[^/]+\.config\.ts$/.test(file.path)) return [file.path];
   // index.html loads it.

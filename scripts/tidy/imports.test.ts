@@ -105,7 +105,7 @@ test("rowsNameFiles refuses a row that names a file which is not there", () => {
   ]);
 });
 
-test("rowsNameFiles judges nothing without the table", () => {
+test("rowsNameFiles checks nothing without the table", () => {
   expect(rowsNameFiles([], rows)).toEqual([]);
 });
 

@@ -45,5 +45,5 @@ export function readReferences(file: SourceText): readonly string[] {
 
 function sourcesOf(json: unknown): readonly string[] {
   if (typeof json !== "object" || json === null) return [];
-  return Object.values(json).flatMap((door) => textAt(door, "@quorate/source") ?? []);
+  return Object.values(json).flatMap((entryPoint) => textAt(entryPoint, "@quorate/source") ?? []);
 }

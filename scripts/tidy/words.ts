@@ -108,16 +108,16 @@ export function noMachinePaths(file: SourceText): readonly Finding[] {
   return matches(file, machinePath, "no-machine-paths", (found) => `${found} is one machine's`);
 }
 
-/** A finding for each line of `file` that matches `pattern`, unless `judge` accepts it. */
+/** A finding for each line of `file` that matches `pattern`, unless `messageOf` accepts it. */
 function matches(
   file: SourceText,
   pattern: RegExp,
   rule: string,
-  judge: (found: string) => string | undefined,
+  messageOf: (found: string) => string | undefined,
 ): readonly Finding[] {
   return file.text.split("\n").flatMap((text, index) => {
     const found = pattern.exec(text);
-    const message = found === null ? undefined : judge(found[0]);
+    const message = found === null ? undefined : messageOf(found[0]);
     return message === undefined ? [] : [{ path: file.path, line: index + 1, rule, message }];
   });
 }

@@ -2,7 +2,7 @@ import type { Figure } from "../figure.ts";
 import { measureRoundTrip } from "../floors.ts";
 import { extendLogs } from "../prepared-group.ts";
 import { ProcessGroup, withGroup } from "../process-group.ts";
-import { heardMsOf } from "./latecomer.ts";
+import { heardMsOf } from "./lagging-follower.ts";
 
 const tickMs = 100;
 const entriesPerTerm = 5;

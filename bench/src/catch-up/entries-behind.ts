@@ -1,11 +1,11 @@
 import { type Figure, short } from "../figure.ts";
 import { measureDiskBandwidth, measureLoopbackBandwidth } from "../floors.ts";
 import { extendLogs } from "../prepared-group.ts";
-import { logBytesOf, type Stretch } from "../prepared-log.ts";
+import { type EntryRun, logBytesOf } from "../prepared-log.ts";
 import { ProcessGroup, withGroup } from "../process-group.ts";
 import { Samples } from "../samples.ts";
 import { measureCodec } from "./codec-floor.ts";
-import { type CatchUp, catchUp } from "./latecomer.ts";
+import { type CatchUp, catchUp } from "./lagging-follower.ts";
 
 /** How far a follower has fallen behind. */
 export interface Gap {
@@ -72,7 +72,7 @@ async function proposed(group: ProcessGroup, gap: Gap): Promise<readonly Result[
 async function prepared(group: ProcessGroup, { count, bytes }: Gap): Promise<Result> {
   const [follower, ...others] = group.ids;
   if (follower === undefined) throw new Error("the group is empty");
-  let stretch: Stretch = { term: 1, count, bytes };
+  let stretch: EntryRun = { term: 1, count, bytes };
   const before = await extendLogs(group, (id, term) => {
     stretch = { term, count, bytes };
     return id === follower ? undefined : { stretches: [stretch], isCommitted: true };

@@ -3,7 +3,7 @@ import { measureDiskBandwidth, measureLoopbackBandwidth, measureReadBandwidth } 
 import { forgetPeak, peakBytesOf, residentBytesOf } from "../process-memory.ts";
 import { ProcessGroup, withGroup } from "../process-group.ts";
 import type { LoadResult } from "../replica-protocol.ts";
-import { lastMsOf } from "./latecomer.ts";
+import { lastMsOf } from "./lagging-follower.ts";
 
 /** The snapshot that a follower needs, and how it is sent. */
 export interface SnapshotGap {

@@ -1,12 +1,12 @@
 import type { Report } from "../report.ts";
 import { inFont, line, mark, type Point, text, textWidth } from "./marks.ts";
-import { cardBorder, cardColor, floorColor, type Look, quietInk } from "./style.ts";
+import { cardBorder, cardColor, floorColor, quietInk, type SeriesStyle } from "./style.ts";
 import { element } from "./svg.ts";
 
 /** One item of a legend; without a look, it stands for the floor. */
 export interface LegendItem {
   readonly name: string;
-  readonly look: Look | undefined;
+  readonly look: SeriesStyle | undefined;
 }
 
 /** Everything in a chart except the drawing itself. */
@@ -83,7 +83,7 @@ function drawItem({ x, y }: Point, { name, look }: LegendItem): readonly string[
   return [drawKey({ x, y: y - 4 }, look), text({ x: x + keyWidth, y }, name, { size: legendSize })];
 }
 
-function drawKey({ x, y }: Point, look: Look | undefined): string {
+function drawKey({ x, y }: Point, look: SeriesStyle | undefined): string {
   if (look !== undefined) return mark({ x: x + 6, y }, look);
   return line({ x, y }, { x: x + 13, y }, floorColor, "4 3");
 }

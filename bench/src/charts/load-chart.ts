@@ -10,7 +10,7 @@ import { floorColor, lookAt } from "./style.ts";
 const plotHeight = 290;
 
 /** One line of the chart. */
-interface Course {
+interface Curve {
   readonly name: string;
   readonly figures: readonly Figure[];
 }
@@ -21,7 +21,7 @@ export function loadChart(report: Report): string | undefined {
     { name: "frames of the whole group", begin: "frames of the group," },
     { name: "read and write calls of the leader", begin: "read and write calls of the leader," },
     { name: "data syncs of the leader", begin: "data syncs of the leader," },
-  ].flatMap(({ name, begin }): Course[] => {
+  ].flatMap(({ name, begin }): Curve[] => {
     const figures = report.figures.filter(
       (figure) => figure.group === "counts" && figure.name.startsWith(begin),
     );
@@ -46,7 +46,7 @@ export function loadChart(report: Report): string | undefined {
   );
 }
 
-function drawPlot(area: Area, courses: readonly Course[], frames: readonly Figure[]): string[] {
+function drawPlot(area: Area, courses: readonly Curve[], frames: readonly Figure[]): string[] {
   const clients = frames.map(clientsOf);
   const values = courses.flatMap(({ figures }) => figures.map(({ value }) => value));
   const x = scaleLog()

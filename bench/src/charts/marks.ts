@@ -1,4 +1,4 @@
-import { cardColor, fontFamily, ink, type Look } from "./style.ts";
+import { cardColor, fontFamily, ink, type SeriesStyle } from "./style.ts";
 import { element, escapeText } from "./svg.ts";
 
 /** A position in a chart, in pixels from its upper left corner. */
@@ -50,7 +50,7 @@ export function line(from: Point, to: Point, color: string, dashes?: string): st
 }
 
 /** A line through `points`, in the style of `look`. */
-export function polyline(points: readonly Point[], { color, dashes }: Look): string {
+export function polyline(points: readonly Point[], { color, dashes }: SeriesStyle): string {
   const path = points.map(({ x, y }) => `${x.toFixed(1)},${y.toFixed(1)}`).join(" ");
   return element("polyline", {
     points: path,
@@ -63,7 +63,7 @@ export function polyline(points: readonly Point[], { color, dashes }: Look): str
 }
 
 /** A mark with the shape and colour of `look`; a hollow one has only an outline. */
-export function mark({ x, y }: Point, look: Look, isHollow = false, radius = 5): string {
+export function mark({ x, y }: Point, look: SeriesStyle, isHollow = false, radius = 5): string {
   const paint = {
     fill: isHollow ? cardColor : look.color,
     stroke: look.color,

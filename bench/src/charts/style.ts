@@ -13,7 +13,7 @@ export const fontFamily = "-apple-system,'Segoe UI',Helvetica,Arial,sans-serif";
 export type Shape = "circle" | "square" | "diamond" | "triangle" | "cross";
 
 /** How one series is distinguished from the others. */
-export interface Look {
+export interface SeriesStyle {
   readonly color: string;
   readonly shape: Shape;
   /** The dashes of a line, as in `stroke-dasharray`; undefined for a solid one. */
@@ -21,7 +21,7 @@ export interface Look {
 }
 
 /** The colours of Okabe and Ito, which colour-blind readers can distinguish. */
-const looks: readonly Look[] = [
+const looks: readonly SeriesStyle[] = [
   { color: "#0072b2", shape: "circle", dashes: undefined },
   { color: "#e69f00", shape: "square", dashes: "7 3" },
   { color: "#009e73", shape: "diamond", dashes: "2 3" },
@@ -31,7 +31,7 @@ const looks: readonly Look[] = [
 ];
 
 /** The look of the series at `position`, counted from 0; the product always comes first. */
-export function lookAt(position: number): Look {
+export function lookAt(position: number): SeriesStyle {
   const look = looks[position % looks.length];
   if (look === undefined) throw new RangeError(`there is no look at position ${position}`);
   return look;

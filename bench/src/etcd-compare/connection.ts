@@ -4,7 +4,7 @@ import { methodNamed, routes } from "./methods.ts";
 import { type Message, messageOf, type Outcome, textOf } from "./step.ts";
 
 /** How long any answer may take. Long, since a busy machine must not look like a difference. */
-export const patienceMs = 30_000;
+export const waitMsMax = 30_000;
 
 /** The outcome for the error with which a call has ended. */
 export function failureOf(error: unknown): Outcome {
@@ -105,7 +105,7 @@ async function within(
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<Outcome>((resolve) => {
-      timer = setTimeout(() => resolve({ error: { message: "no answer" } }), patienceMs);
+      timer = setTimeout(() => resolve({ error: { message: "no answer" } }), waitMsMax);
       begin(resolve);
     });
   } finally {

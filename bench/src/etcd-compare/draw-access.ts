@@ -1,4 +1,4 @@
-import type { Dice } from "./dice.ts";
+import type { Choices } from "./choices.ts";
 import type { KvDraws } from "./draw-kv.ts";
 import { type Message, textOf } from "./step.ts";
 
@@ -14,7 +14,7 @@ const passwords: readonly string[] = ["secret", "gehëim"];
 
 /** Draws the requests of the service Auth. */
 export class AccessDraws {
-  readonly #dice: Dice;
+  readonly #choices: Choices;
   readonly #kv: KvDraws;
   readonly #passwords = new Map<string, string>();
   /** The latest spans that roles were permitted. */
@@ -22,8 +22,8 @@ export class AccessDraws {
   /** For each role and first key, the ends that it was ever permitted. */
   readonly #ends = new Map<string, Set<string>>();
 
-  constructor(dice: Dice, kv: KvDraws) {
-    this.#dice = dice;
+  constructor(choices: Choices, kv: KvDraws) {
+    this.#choices = choices;
     this.#kv = kv;
   }
 
@@ -48,13 +48,17 @@ export class AccessDraws {
   }
 
   any(): Request {
-    const dice = this.#dice;
+    const choices = this.#choices;
     const [name, role] = [this.#name(users), this.#name(roles)];
-    const password = this.#kv.isOdd() ? dice.pick(["", "p".repeat(73)]) : dice.pick(passwords);
-    const options = dice.maybe(25, () => ({ no_password: dice.flag(60) }));
+    const password = this.#kv.isOdd()
+      ? choices.pick(["", "p".repeat(73)])
+      : choices.pick(passwords);
+    const options = choices.maybe(25, () => ({ no_password: choices.flag(60) }));
     const span =
-      this.#permitted.length > 0 && dice.chance(70) ? dice.pick(this.#permitted) : this.#kv.span();
-    return dice.weighted<Request>(
+      this.#permitted.length > 0 && choices.chance(70)
+        ? choices.pick(this.#permitted)
+        : this.#kv.span();
+    return choices.weighted<Request>(
       [this.#kv.isControlled ? 1 : 12, () => ["AuthEnable", {}]],
       [1, () => ["AuthDisable", {}]],
       [3, () => ["AuthStatus", {}]],
@@ -87,17 +91,17 @@ export class AccessDraws {
   }
 
   #name(usual: readonly string[]): string {
-    return this.#dice.pick(this.#kv.isOdd() ? oddNames : usual);
+    return this.#choices.pick(this.#kv.isOdd() ? oddNames : usual);
   }
 
   #permit(): Request {
     const span = this.#kv.span();
     this.#permitted = [span, ...this.#permitted.slice(0, 7)];
     const perm = {
-      permType: this.#dice.chance(90) ? this.#dice.pick([0, 1, 2, 2]) : this.#kv.choice(3),
+      permType: this.#choices.chance(90) ? this.#choices.pick([0, 1, 2, 2]) : this.#kv.choice(3),
       ...span,
     };
-    const name = this.#name(this.#dice.chance(90) ? roles.slice(0, 2) : roles);
+    const name = this.#name(this.#choices.chance(90) ? roles.slice(0, 2) : roles);
     const request = { name, perm: this.#kv.isOdd() ? undefined : perm };
     return this.#mayBeDoubled(name, span)
       ? ["RoleGet", { role: name }]

@@ -1,4 +1,4 @@
-import type { Dice } from "./dice.ts";
+import type { Choices } from "./choices.ts";
 import { hasBackwardRange, hasNegativeRevision, hasOverlookedOverlap } from "./operations.ts";
 import { bytes, type Message, messageOf, textOf } from "./step.ts";
 
@@ -43,91 +43,95 @@ export class KvDraws {
   compactedRevision = 0;
   /** Whether access is. */
   isControlled = false;
-  readonly #dice: Dice;
+  readonly #choices: Choices;
   readonly #limits: Limits;
   readonly #keys: readonly string[];
   /** How often a part of a request is invalid or odd, in percent. */
   readonly #oddness: number;
 
-  constructor(dice: Dice, limits: Limits) {
-    this.#dice = dice;
+  constructor(choices: Choices, limits: Limits) {
+    this.#choices = choices;
     this.#limits = limits;
-    const share = dice.pick([15, 30, 45, 100]);
-    this.#keys = ["a", ...allKeys.slice(1).filter(() => dice.chance(share))];
-    this.#oddness = dice.pick([0.5, 2, 6]);
+    const share = choices.pick([15, 30, 45, 100]);
+    this.#keys = ["a", ...allKeys.slice(1).filter(() => choices.chance(share))];
+    this.#oddness = choices.pick([0.5, 2, 6]);
   }
 
   /** Whether to make the next part odd. */
   isOdd(): boolean {
-    return this.#dice.chance(this.#oddness);
+    return this.#choices.chance(this.#oddness);
   }
 
   key(): string {
-    return bytes(this.isOdd() ? this.#dice.pick(["", ...allKeys]) : this.#dice.pick(this.#keys));
+    return bytes(
+      this.isOdd() ? this.#choices.pick(["", ...allKeys]) : this.#choices.pick(this.#keys),
+    );
   }
 
   value(): string {
-    return bytes(this.#dice.pick(values));
+    return bytes(this.#choices.pick(values));
   }
 
   /** A key, and mostly an end. While access is controlled, that is seldom before the key. */
   span(): Message {
     for (;;) {
       const span = this.#span();
-      if (!this.isControlled || !hasBackwardRange(span) || this.#dice.chance(0.5)) return span;
+      if (!this.isControlled || !hasBackwardRange(span) || this.#choices.chance(0.5)) return span;
     }
   }
 
   #span(): Message {
-    const dice = this.#dice;
+    const choices = this.#choices;
     const key = this.key();
     const after = (tail: string): string => bytes(atob(key) + tail);
-    return dice.weighted<Message>(
+    return choices.weighted<Message>(
       [30, () => ({ key })],
       [25, () => ({ key, range_end: this.key() })],
       [12, () => ({ key, range_end: bytes("\0") })],
       [15, () => ({ key: bytes("\0"), range_end: bytes("\0") })],
-      [8, () => ({ key: bytes("a"), range_end: bytes(dice.pick(["b", "a0", "z"])) })],
-      [10, () => ({ key, range_end: after(dice.pick(["", "\0", "\xff", "\xff\xff\xff"])) })],
+      [8, () => ({ key: bytes("a"), range_end: bytes(choices.pick(["b", "a0", "z"])) })],
+      [10, () => ({ key, range_end: after(choices.pick(["", "\0", "\xff", "\xff\xff\xff"])) })],
     );
   }
 
   /** Mostly one that can be read, often one at the edge of those. */
   someRevision(): string {
-    const dice = this.#dice;
-    if (this.isOdd()) return dice.pick(oddNumbers);
+    const choices = this.#choices;
+    if (this.isOdd()) return choices.pick(oddNumbers);
     const [low, high] = [this.compactedRevision, this.revision];
     return String(
-      dice.weighted(
-        [5, () => low + dice.below(high - low + 1)],
-        [4, () => Math.max(0, high - dice.below(6))],
-        [1, () => high + 1 + dice.below(2)],
-        [2, () => low - 1 + dice.below(3)],
+      choices.weighted(
+        [5, () => low + choices.below(high - low + 1)],
+        [4, () => Math.max(0, high - choices.below(6))],
+        [1, () => high + 1 + choices.below(2)],
+        [2, () => low - 1 + choices.below(3)],
       ),
     );
   }
 
   lease(): string {
-    return this.isOdd() ? this.#dice.pick(["0", "-1", "404"]) : this.#dice.pick(leaseIds);
+    return this.isOdd() ? this.#choices.pick(["0", "-1", "404"]) : this.#choices.pick(leaseIds);
   }
 
   /** One of `count` values of an enumeration, or none of them. */
   choice(count: number): number {
-    return this.isOdd() ? this.#dice.pick([count, 99, -1]) : this.#dice.below(count);
+    return this.isOdd() ? this.#choices.pick([count, 99, -1]) : this.#choices.below(count);
   }
 
   range(): Message {
-    const dice = this.#dice;
-    const bound = (): string | undefined => dice.maybe(8, () => this.someRevision());
+    const choices = this.#choices;
+    const bound = (): string | undefined => choices.maybe(8, () => this.someRevision());
     return {
       ...this.span(),
-      limit: dice.maybe(35, () => (this.isOdd() ? dice.pick(oddNumbers) : String(dice.below(5)))),
-      revision: dice.maybe(25, () => this.someRevision()),
-      sort_order: dice.maybe(40, () => this.choice(3)),
-      sort_target: dice.maybe(40, () => this.choice(5)),
-      serializable: dice.flag(15),
-      keys_only: dice.flag(15),
-      count_only: dice.flag(10),
+      limit: choices.maybe(35, () =>
+        this.isOdd() ? choices.pick(oddNumbers) : String(choices.below(5)),
+      ),
+      revision: choices.maybe(25, () => this.someRevision()),
+      sort_order: choices.maybe(40, () => this.choice(3)),
+      sort_target: choices.maybe(40, () => this.choice(5)),
+      serializable: choices.flag(15),
+      keys_only: choices.flag(15),
+      count_only: choices.flag(10),
       min_mod_revision: bound(),
       max_mod_revision: bound(),
       min_create_revision: bound(),
@@ -136,13 +140,13 @@ export class KvDraws {
   }
 
   put(): Message {
-    const dice = this.#dice;
-    const [keepsValue, keepsLease] = [dice.flag(7), dice.flag(7)];
+    const choices = this.#choices;
+    const [keepsValue, keepsLease] = [choices.flag(7), choices.flag(7)];
     return {
       key: this.key(),
       value: keepsValue && !this.isOdd() ? undefined : this.value(),
-      lease: keepsLease && !this.isOdd() ? undefined : dice.maybe(15, () => this.lease()),
-      prev_kv: dice.flag(35),
+      lease: keepsLease && !this.isOdd() ? undefined : choices.maybe(15, () => this.lease()),
+      prev_kv: choices.flag(35),
       ignore_value: keepsValue,
       ignore_lease: keepsLease,
     };
@@ -151,7 +155,7 @@ export class KvDraws {
   /** A put of a value so large that a few make fragments, or near the limit of requests. */
   largePut(): Message {
     const { requestBytesMax } = this.#limits;
-    const length = this.#dice.weighted(
+    const length = this.#choices.weighted(
       [6, () => Math.floor(requestBytesMax * 0.9)],
       [1, () => requestBytesMax - 1200],
       [1, () => requestBytesMax + 1],
@@ -161,8 +165,8 @@ export class KvDraws {
   }
 
   deleteRange(): Message {
-    const span = this.#dice.chance(60) ? { key: this.key() } : this.span();
-    return { ...span, prev_kv: this.#dice.flag(50) };
+    const span = this.#choices.chance(60) ? { key: this.key() } : this.span();
+    return { ...span, prev_kv: this.#choices.flag(50) };
   }
 
   /** Seldom one after which the stores are known to differ, since that ends the episode. */
@@ -170,24 +174,28 @@ export class KvDraws {
     for (;;) {
       const txn = this.#txn(0);
       const isParting = hasOverlookedOverlap(txn) || hasNegativeRevision(txn);
-      if (!isParting || this.#dice.chance(0.5)) return txn;
+      if (!isParting || this.#choices.chance(0.5)) return txn;
     }
   }
 
   #txn(depth: number): Message {
-    const dice = this.#dice;
-    if (this.isOdd() && dice.chance(30)) return this.#longTxn(depth);
-    const isReading = dice.chance(15);
+    const choices = this.#choices;
+    if (this.isOdd() && choices.chance(30)) return this.#longTxn(depth);
+    const isReading = choices.chance(15);
     const branch = (): Message[] =>
-      dice.some(depth === 0 ? 4 : 2, () =>
+      choices.some(depth === 0 ? 4 : 2, () =>
         isReading ? { request_range: this.range() } : this.#operation(depth),
       );
-    return { compare: dice.some(2, () => this.#compare()), success: branch(), failure: branch() };
+    return {
+      compare: choices.some(2, () => this.#compare()),
+      success: branch(),
+      failure: branch(),
+    };
   }
 
   compact(): Message {
     // Only a physical compaction has happened for sure when etcd answers.
-    return { revision: this.someRevision(), physical: this.#dice.flag(70) };
+    return { revision: this.someRevision(), physical: this.#choices.flag(70) };
   }
 
   /** Takes note of a compaction that has succeeded. */
@@ -197,18 +205,18 @@ export class KvDraws {
 
   /** One with about as many parts as are allowed, some of them nested. */
   #longTxn(depth: number): Message {
-    const dice = this.#dice;
-    const length = this.#limits.operationCountMax - 2 + dice.below(4);
+    const choices = this.#choices;
+    const length = this.#limits.operationCountMax - 2 + choices.below(4);
     const key = bytes("a");
-    const part = dice.pick(["compare", "success", "failure"]);
+    const part = choices.pick(["compare", "success", "failure"]);
     const item = part === "compare" ? { key } : { request_range: { key, count_only: true } };
-    const nested = depth < 2 && dice.chance(50) ? [{ request_txn: this.#txn(depth + 1) }] : [];
+    const nested = depth < 2 && choices.chance(50) ? [{ request_txn: this.#txn(depth + 1) }] : [];
     return { success: nested, failure: nested, [part]: Array.from({ length }, () => item) };
   }
 
   #operation(depth: number): Message {
-    if (this.isOdd() && this.#dice.chance(20)) return {};
-    return this.#dice.weighted<Message>(
+    if (this.isOdd() && this.#choices.chance(20)) return {};
+    return this.#choices.weighted<Message>(
       [4, () => ({ request_range: this.range() })],
       [5, () => ({ request_put: this.put() })],
       [2, () => ({ request_delete_range: this.deleteRange() })],
@@ -217,19 +225,19 @@ export class KvDraws {
   }
 
   #compare(): Message {
-    const dice = this.#dice;
+    const choices = this.#choices;
     const target = this.choice(5);
-    const revision = (): string => (dice.chance(30) ? "0" : this.someRevision());
+    const revision = (): string => (choices.chance(30) ? "0" : this.someRevision());
     const operands = [
-      () => ({ version: this.isOdd() ? dice.pick(oddNumbers) : String(dice.below(4)) }),
+      () => ({ version: this.isOdd() ? choices.pick(oddNumbers) : String(choices.below(4)) }),
       () => ({ create_revision: revision() }),
       () => ({ mod_revision: revision() }),
       () => ({ value: this.value() }),
-      () => ({ lease: dice.chance(40) ? "0" : this.lease() }),
+      () => ({ lease: choices.chance(40) ? "0" : this.lease() }),
     ];
     // An operand may be of another kind than the target, or missing.
-    const operand = operands[this.isOdd() ? dice.below(6) : target];
-    const span = dice.chance(70) ? { key: this.key() } : this.span();
+    const operand = operands[this.isOdd() ? choices.below(6) : target];
+    const span = choices.chance(70) ? { key: this.key() } : this.span();
     return { ...span, result: this.choice(4), target, ...messageOf(operand?.()) };
   }
 }

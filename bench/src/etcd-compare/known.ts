@@ -216,9 +216,9 @@ function says({ answer, error }: Outcome, words: string): boolean {
 }
 
 /** Takes something out of the answer to a range. */
-type Blur = (request: Message, answer: Message) => Message;
+type Redaction = (request: Message, answer: Message) => Message;
 
-function isSameWhenBlurred({ step, etcd, quorate }: Difference, blur: Blur): boolean {
+function isSameWhenBlurred({ step, etcd, quorate }: Difference, blur: Redaction): boolean {
   const blurred = ({ answer, ...rest }: Outcome): Json => [
     rest,
     answer &&
@@ -227,7 +227,7 @@ function isSameWhenBlurred({ step, etcd, quorate }: Difference, blur: Blur): boo
   return isDeepStrictEqual(blurred(etcd), blurred(quorate));
 }
 
-function blurTxn(request: Message, answer: Message, blur: Blur): Message {
+function blurTxn(request: Message, answer: Message, blur: Redaction): Message {
   const operations = listOf(request[answer["succeeded"] === true ? "success" : "failure"]);
   const responses = listOf(answer["responses"]).map((response, index) => {
     const { request_range: range, request_txn: txn } = messageOf(operations[index]);

@@ -1,4 +1,4 @@
-import { Dice } from "./dice.ts";
+import { Choices } from "./choices.ts";
 import { AccessDraws, type Request, users } from "./draw-access.ts";
 import { KvDraws, leaseIds, type Limits } from "./draw-kv.ts";
 import { lastingSecondsMin } from "./mask.ts";
@@ -27,7 +27,7 @@ const watchIds: readonly string[] = ["0", "1", "2", "3", "7", "-2", "92233720368
 /** The steps of one episode. They follow from the seed, and from what etcd has answered so far. */
 export class Script {
   readonly setting: Setting;
-  readonly #dice: Dice;
+  readonly #choices: Choices;
   readonly #kv: KvDraws;
   readonly #access: AccessDraws;
   /** The weights of the subjects that only some episodes have. */
@@ -42,30 +42,30 @@ export class Script {
   #briefLeaseId = 1000;
 
   constructor(seed: number) {
-    const dice = new Dice(seed);
-    const isLarge = dice.chance(12);
+    const choices = new Choices(seed);
+    const isLarge = choices.chance(12);
     const limits: Limits = {
-      operationCountMax: dice.pick([128, 128, 8]),
-      requestBytesMax: isLarge && dice.chance(80) ? 200_000 : 1_572_864,
+      operationCountMax: choices.pick([128, 128, 8]),
+      requestBytesMax: isLarge && choices.chance(80) ? 200_000 : 1_572_864,
     };
     this.setting = {
-      size: dice.chance(20) ? 3 : 1,
+      size: choices.chance(20) ? 3 : 1,
       flags: [
         `--max-txn-ops=${limits.operationCountMax}`,
         `--max-request-bytes=${limits.requestBytesMax}`,
         ...["--unsafe-no-fsync", "--bcrypt-cost=4", "--auth-token-ttl=3600"],
       ],
     };
-    this.#dice = dice;
-    this.#kv = new KvDraws(dice, limits);
-    this.#access = new AccessDraws(dice, this.#kv);
+    this.#choices = choices;
+    this.#kv = new KvDraws(choices, limits);
+    this.#access = new AccessDraws(choices, this.#kv);
     this.#weights = {
-      access: dice.pick([0, 0, 0, 60, 150]),
-      alarm: dice.pick([0, 0, 8]),
+      access: choices.pick([0, 0, 0, 60, 150]),
+      alarm: choices.pick([0, 0, 8]),
       large: isLarge ? Math.ceil(12_000_000 / limits.requestBytesMax) : 0,
     };
-    this.#jsonPercent = dice.pick([0, 5, 40]);
-    if (this.#weights.access > 0 && dice.chance(85)) {
+    this.#jsonPercent = choices.pick([0, 5, 40]);
+    if (this.#weights.access > 0 && choices.chance(85)) {
       this.#due.push(...this.#access.opening().map((request) => this.#call(request, undefined)));
     }
   }
@@ -86,7 +86,7 @@ export class Script {
     if (step.kind !== "call") return;
     const { method, request, user } = step;
     const isStale = textOf(error?.["message"]).includes("invalid auth token");
-    if (isStale && user !== undefined && method !== "Authenticate" && this.#dice.chance(50)) {
+    if (isStale && user !== undefined && method !== "Authenticate" && this.#choices.chance(50)) {
       this.#due.push(this.#call(this.#access.login(user), undefined));
     }
     if (answer === undefined) return;
@@ -101,10 +101,10 @@ export class Script {
   }
 
   #draw(): Step[] {
-    const [dice, kv] = [this.#dice, this.#kv];
+    const [choices, kv] = [this.#choices, this.#kv];
     const call = (request: Request): Step[] => [this.#call(request, this.#user())];
     const asRoot = (request: Request): Step[] => [
-      this.#call(request, dice.chance(75) ? "root" : this.#user()),
+      this.#call(request, choices.chance(75) ? "root" : this.#user()),
     ];
     // What etcd sends to a watch that lags depends on whether a compaction overtakes it.
     const settled = (): Step[] => this.#onAllStreams("settle");
@@ -112,11 +112,11 @@ export class Script {
     const administer = (request: Request): Step[] => {
       const mayForbid = /Enable|Delete|Revoke|GrantPermission/.test(request[0]);
       return [
-        ...(mayForbid && dice.chance(95) ? this.#onAllStreams("close") : []),
+        ...(mayForbid && choices.chance(95) ? this.#onAllStreams("close") : []),
         ...asRoot(request),
       ];
     };
-    return dice.weighted<Step[]>(
+    return choices.weighted<Step[]>(
       [170, () => call(["Range", kv.range()])],
       [190, () => call(["Put", kv.put()])],
       [40, () => call(["DeleteRange", kv.deleteRange()])],
@@ -136,41 +136,47 @@ export class Script {
 
   #user(): string | undefined {
     if (this.#weights.access === 0) return undefined;
-    return this.#dice.maybe(this.#kv.isControlled ? 96 : 10, () => this.#dice.pick(users));
+    return this.#choices.maybe(this.#kv.isControlled ? 96 : 10, () => this.#choices.pick(users));
   }
 
   #call([method, request]: Request, user: string | undefined): CallStep {
-    const dice = this.#dice;
+    const choices = this.#choices;
     const token =
       user === undefined && this.#kv.isControlled && method !== "Authenticate"
-        ? dice.maybe(30, () => dice.pick(["nonsense", "nonsense.1"]))
+        ? choices.maybe(30, () => choices.pick(["nonsense", "nonsense.1"]))
         : undefined;
-    const isJson = dice.chance(this.#jsonPercent);
-    return { kind: "call", method, request, member: dice.below(3), user, token, isJson };
+    const isJson = choices.chance(this.#jsonPercent);
+    return { kind: "call", method, request, member: choices.below(3), user, token, isJson };
   }
 
   #lease(): Request {
-    const [dice, kv] = [this.#dice, this.#kv];
-    const lasting = String(lastingSecondsMin + dice.below(1000));
-    const long = dice.pick(["9000000000", "9000000001", "4294967297", "9223372036854775807"]);
-    const brief = dice.pick(["0", "1", "2", "60", "-1", "-9223372036854775808"]);
-    return dice.weighted<Request>(
-      [8, () => ["LeaseGrant", { ID: dice.pick(leaseIds), TTL: dice.chance(15) ? long : lasting }]],
+    const [choices, kv] = [this.#choices, this.#kv];
+    const lasting = String(lastingSecondsMin + choices.below(1000));
+    const long = choices.pick(["9000000000", "9000000001", "4294967297", "9223372036854775807"]);
+    const brief = choices.pick(["0", "1", "2", "60", "-1", "-9223372036854775808"]);
+    return choices.weighted<Request>(
+      [
+        8,
+        () => [
+          "LeaseGrant",
+          { ID: choices.pick(leaseIds), TTL: choices.chance(15) ? long : lasting },
+        ],
+      ],
       [1, () => ["LeaseGrant", { TTL: lasting }]],
       [1, () => ["LeaseGrant", { ID: String(this.#briefLeaseId++), TTL: brief }]],
       [2, () => ["LeaseRevoke", { ID: kv.lease() }]],
       [3, () => ["LeaseKeepAlive", { ID: kv.lease() }]],
-      [5, () => ["LeaseTimeToLive", { ID: kv.lease(), keys: dice.flag(70) }]],
+      [5, () => ["LeaseTimeToLive", { ID: kv.lease(), keys: choices.flag(70) }]],
       [2, () => ["LeaseLeases", {}]],
     );
   }
 
   #watch(): WatchStep {
-    const dice = this.#dice;
-    const stream = dice.below(streamCount);
-    return dice.weighted(
+    const choices = this.#choices;
+    const stream = choices.below(streamCount);
+    return choices.weighted(
       [12, () => this.#watchStep(stream, "create", this.#watchRequest())],
-      [3, () => this.#watchStep(stream, "cancel", { watch_id: dice.pick(watchIds) })],
+      [3, () => this.#watchStep(stream, "cancel", { watch_id: choices.pick(watchIds) })],
       [2, () => this.#watchStep(stream, "settle", {})],
       [1, () => this.#watchStep(stream, "close", {})],
     );
@@ -179,7 +185,7 @@ export class Script {
   #watchStep(stream: number, action: WatchStep["action"], request: Message): WatchStep {
     if (action === "close") this.#openStreams.delete(stream);
     else this.#openStreams.add(stream);
-    const [member, user] = [this.#dice.below(3), this.#user()];
+    const [member, user] = [this.#choices.below(3), this.#user()];
     return { kind: "watch", stream, action, request, member, user };
   }
 
@@ -189,7 +195,7 @@ export class Script {
     const put = (key: string): Step =>
       this.#call(["Put", { ...this.#kv.largePut(), key: bytes(key) }], "root");
     return [
-      this.#watchStep(0, "create", { ...all, prev_kv: true, fragment: this.#dice.flag(80) }),
+      this.#watchStep(0, "create", { ...all, prev_kv: true, fragment: this.#choices.flag(80) }),
       ...["a", "a/", "a0", "aa", "b", "c"].slice(0, this.#weights.large > 10 ? 6 : 2).map(put),
       this.#call(["DeleteRange", all], "root"),
       this.#watchStep(0, "close", {}),
@@ -201,37 +207,37 @@ export class Script {
   }
 
   #watchRequest(): Message {
-    const [dice, kv] = [this.#dice, this.#kv];
-    const future = (): string => String(kv.revision + 1 + dice.below(8));
+    const [choices, kv] = [this.#choices, this.#kv];
+    const future = (): string => String(kv.revision + 1 + choices.below(8));
     return {
       ...kv.span(),
-      start_revision: dice.maybe(65, () => (dice.chance(25) ? future() : kv.someRevision())),
-      progress_notify: dice.flag(10),
-      filters: dice.maybe(30, () => dice.some(2, () => kv.choice(2))),
-      prev_kv: dice.flag(50),
-      watch_id: dice.maybe(30, () => dice.pick(watchIds)),
-      fragment: dice.flag(this.#weights.large > 0 ? 70 : 10),
+      start_revision: choices.maybe(65, () => (choices.chance(25) ? future() : kv.someRevision())),
+      progress_notify: choices.flag(10),
+      filters: choices.maybe(30, () => choices.some(2, () => kv.choice(2))),
+      prev_kv: choices.flag(50),
+      watch_id: choices.maybe(30, () => choices.pick(watchIds)),
+      fragment: choices.flag(this.#weights.large > 0 ? 70 : 10),
     };
   }
 
   /** Each name is only ever asked for with one lease, so nobody has to wait. */
   #concurrency(): Request {
-    const [dice, kv] = [this.#dice, this.#kv];
-    const lease = dice.pick(leaseIds);
+    const [choices, kv] = [this.#choices, this.#kv];
+    const lease = choices.pick(leaseIds);
     const prefix = `a-${leaseIds.indexOf(lease)}\xff`;
     const name = bytes(prefix);
     const key = bytes(`${prefix}/${BigInt(lease).toString(16)}`);
     const known = this.#leaders.get(lease) ?? { name, key, lease };
-    const leader = dice.weighted<Message | undefined>(
+    const leader = choices.weighted<Message | undefined>(
       [12, () => known],
       [2, () => ({ ...known, rev: kv.someRevision() })],
-      [1, () => ({ ...known, lease: dice.pick(leaseIds) })],
+      [1, () => ({ ...known, lease: choices.pick(leaseIds) })],
       [1, () => ({ ...known, key: kv.key() })],
       [1, () => undefined],
     );
-    return dice.weighted<Request>(
+    return choices.weighted<Request>(
       [3, () => ["Lock", { name, lease }]],
-      [2, () => ["Unlock", { key: dice.chance(80) ? key : kv.key() }]],
+      [2, () => ["Unlock", { key: choices.chance(80) ? key : kv.key() }]],
       [4, () => ["Campaign", { name, lease, value: kv.value() }]],
       [3, () => ["Proclaim", { leader, value: kv.value() }]],
       [3, () => ["Leader", { name }]],
@@ -240,26 +246,26 @@ export class Script {
   }
 
   #maintenance(): Request {
-    return this.#dice.weighted<Request>(
+    return this.#choices.weighted<Request>(
       [2, () => ["Status", {}]],
-      [2, () => ["MemberList", { linearizable: this.#dice.flag(50) }]],
-      [4, () => ["HashKV", { revision: this.#dice.maybe(60, () => this.#kv.someRevision()) }]],
+      [2, () => ["MemberList", { linearizable: this.#choices.flag(50) }]],
+      [4, () => ["HashKV", { revision: this.#choices.maybe(60, () => this.#kv.someRevision()) }]],
       [1, () => ["Hash", {}]],
       [1, () => ["Defragment", {}]],
     );
   }
 
   #alarm(): Request {
-    const [dice, kv] = [this.#dice, this.#kv];
-    const raised = dice.chance(60) ? this.#alarms.shift() : undefined;
+    const [choices, kv] = [this.#choices, this.#kv];
+    const raised = choices.chance(60) ? this.#alarms.shift() : undefined;
     if (raised !== undefined) return ["Alarm", { ...raised, action: 2 }];
-    const memberID = dice.pick(["0", "1", "18446744073709551615"]);
+    const memberID = choices.pick(["0", "1", "18446744073709551615"]);
     return [
       "Alarm",
       {
-        action: dice.chance(80) ? dice.below(3) : kv.choice(3),
+        action: choices.chance(80) ? choices.below(3) : kv.choice(3),
         memberID,
-        alarm: dice.chance(60) ? 1 : kv.choice(3),
+        alarm: choices.chance(60) ? 1 : kv.choice(3),
       },
     ];
   }

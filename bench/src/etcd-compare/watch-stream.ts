@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClientDuplexStream } from "@grpc/grpc-js";
-import { failureOf, patienceMs } from "./connection.ts";
+import { failureOf, waitMsMax } from "./connection.ts";
 import { maskHeaders } from "./mask.ts";
 import { type Json, listOf, type Message, messageOf, revisionOf, textOf } from "./step.ts";
 
@@ -40,7 +40,7 @@ export class WatchStream {
   /** The answer to a request to create a watch, or why the stream has ended. */
   async create(request: Message): Promise<Message> {
     if (this.#end !== undefined) return this.#end;
-    const timer = setTimeout(() => this.#finish({ error: { message: "no answer" } }), patienceMs);
+    const timer = setTimeout(() => this.#finish({ error: { message: "no answer" } }), waitMsMax);
     const answer = await new Promise<Message>((resolve) => {
       this.#creating = { request, resolve };
       this.#stream.write({ create_request: request });
@@ -61,7 +61,7 @@ export class WatchStream {
    * watch is compacted or waits for a future revision, so those are cancelled.
    */
   async settle(): Promise<void> {
-    const deadline = performance.now() + patienceMs;
+    const deadline = performance.now() + waitMsMax;
     const revision = await this.#roundTrip();
     const stuck = (): string[] =>
       [...this.#watches]

@@ -18,7 +18,7 @@ const sampleCountMin = 60;
 const stateBytes = 4 * mebi;
 
 /** One sample of a replica, in bytes. */
-interface Look {
+interface MemorySample {
   readonly resident: number;
   readonly heap: number;
   readonly files: number;
@@ -37,7 +37,7 @@ export async function measureMemory(parent: string, minutes: number): Promise<Fi
     const leader = await group.leader();
     const end = Date.now() + minutes * 60_000;
     const writing = writeUntil(group, leader, end);
-    const looks = new Map<number, Look[]>(group.ids.map((id) => [id, []]));
+    const looks = new Map<number, MemorySample[]>(group.ids.map((id) => [id, []]));
     const everyMs = Math.min(5000, (minutes * 60_000) / sampleCountMin);
     for (; Date.now() < end; await delay(everyMs)) {
       for (const [id, seen] of looks) seen.push(await lookAt(group, id));
@@ -62,7 +62,7 @@ async function writeUntil(group: ProcessGroup, leader: number, endMs: number): P
   return count;
 }
 
-async function lookAt(group: ProcessGroup, id: number): Promise<Look> {
+async function lookAt(group: ProcessGroup, id: number): Promise<MemorySample> {
   const { usage } = await group.ask(id, { kind: "usage" }, "usage");
   const files = filesBytes(group.directoryOf(id));
   return { resident: usage.rssBytes, heap: usage.heapUsedBytes, files };
@@ -77,11 +77,11 @@ function filesBytes(directory: string): number {
   return sum;
 }
 
-function figuresOf(name: string, looks: readonly Look[]): Figure[] {
+function figuresOf(name: string, looks: readonly MemorySample[]): Figure[] {
   const kinds = [
-    [name, "in memory", (look: Look) => look.resident],
-    ["…", "of it on the heap", (look: Look) => look.heap],
-    ["…", "in files", (look: Look) => look.files],
+    [name, "in memory", (look: MemorySample) => look.resident],
+    ["…", "of it on the heap", (look: MemorySample) => look.heap],
+    ["…", "in files", (look: MemorySample) => look.files],
   ] as const;
   return kinds.map(([who, what, bytesOf]) => {
     const { first, last } = thirdsOf(looks.map((look) => bytesOf(look) / mebi));

@@ -7,7 +7,7 @@ import {
   type MemberChange,
   type NodeId,
 } from "@quorate/core";
-import type { Applied, Beginning, Member, MemberStatus, Outcome, Request } from "./member.ts";
+import type { Applied, InitialState, Member, MemberStatus, Outcome, Request } from "./member.ts";
 import { nameOf } from "./quorate-member.ts";
 
 /** A request as the program expects it. Bytes are in Base64, as Go writes them in JSON. */
@@ -62,7 +62,7 @@ export class EtcdProcess {
     await this.ask({ kind: "seed", seed });
   }
 
-  async start(id: NodeId, { voters, from }: Beginning): Promise<Member> {
+  async start(id: NodeId, { voters, from }: InitialState): Promise<Member> {
     const member = new EtcdMember(this, id);
     const bootstrap = from === "log" && voters.length > 0;
     member.note(await this.ask({ kind: "start", node: id, voters, bootstrap }));

@@ -41,7 +41,7 @@ export interface MemberStatus {
 }
 
 /** How a node begins. */
-export interface Beginning {
+export interface InitialState {
   /** The first members; empty for a node that joins later. */
   readonly voters: readonly NodeId[];
   /** Where later members find them: in a snapshot of the first entry, or in the first entries. */

@@ -11,7 +11,7 @@ import {
 } from "@quorate/core";
 import { decodeMessage } from "@quorate/wire";
 import type { EtcdProcess } from "./etcd-members.ts";
-import type { Applied, Beginning, FinishedRead, Member, Outcome, Request } from "./member.ts";
+import type { Applied, FinishedRead, InitialState, Member, Outcome, Request } from "./member.ts";
 import { nameOf, QuorateMember } from "./quorate-member.ts";
 
 /** What one run saw. */
@@ -88,7 +88,7 @@ class Run implements MixedRun {
     for (const id of founders) await this.#start(id, { voters: founders, from });
   }
 
-  async #start(id: NodeId, beginning: Beginning): Promise<void> {
+  async #start(id: NodeId, beginning: InitialState): Promise<void> {
     const isTheirs =
       id === 2 || (id > 2 && this.#random.below(2) === 0) || (id === 3 && beginning.from === "log");
     const etcd = isTheirs ? this.#etcd : undefined;
@@ -211,22 +211,22 @@ class Run implements MixedRun {
     }
     const outcome = await member.ask(request);
     this.#network.push(...outcome.messages);
-    this.#judge(member, outcome);
+    this.#check(member, outcome);
   }
 
-  #judge({ id }: Member, { applied, reads, refusal }: Outcome): void {
+  #check({ id }: Member, { applied, reads, refusal }: Outcome): void {
     if (refusal !== undefined && !untimely.test(refusal)) {
       throw new Error(`node ${id} refuses: ${refusal}`);
     }
     for (const entry of applied) {
       // Who joins meets the first members one by one, if they are in the log; the others know them all.
       const isKnown = entry.index >= founders.length;
-      this.#judgeApplied(id, isKnown ? entry : { ...entry, configuration: "" });
+      this.#checkApplied(id, isKnown ? entry : { ...entry, configuration: "" });
     }
-    for (const read of reads) this.#judgeRead(id, read);
+    for (const read of reads) this.#checkRead(id, read);
   }
 
-  #judgeApplied(id: NodeId, entry: Applied): void {
+  #checkApplied(id: NodeId, entry: Applied): void {
     this.appliedCount += 1;
     this.#log?.(`  n${id} applies ${JSON.stringify(entry)}`);
     const first = this.#history.get(entry.index);
@@ -241,7 +241,7 @@ class Run implements MixedRun {
     }
   }
 
-  #judgeRead(id: NodeId, { name, index }: FinishedRead): void {
+  #checkRead(id: NodeId, { name, index }: FinishedRead): void {
     this.readCount += 1;
     const least = this.#reads.get(name) ?? 0;
     if (index < least) {

@@ -16,8 +16,8 @@ import {
 import { decodeMessage, encodeMessage } from "@quorate/wire";
 import type {
   Applied,
-  Beginning,
   FinishedRead,
+  InitialState,
   Member,
   MemberStatus,
   Outcome,
@@ -27,7 +27,7 @@ import type {
 const nothing = new Uint8Array(0);
 
 /** What a node begins with. If the first members are in the log, it gets that from a founder of etcd's. */
-function firstStorage({ voters, from }: Beginning): Storage {
+function firstStorage({ voters, from }: InitialState): Storage {
   if (voters.length === 0) return { ...emptyStorage, snapshot: joiningSnapshot };
   if (from === "log") {
     const snapshot = snapshotAtStart(confStateOf(voters));
@@ -47,7 +47,7 @@ export class QuorateMember implements Member {
   /** The states of snapshots, by index. */
   readonly #states = new Map<number, Uint8Array>([[1, nothing]]);
 
-  constructor(id: NodeId, beginning: Beginning, seed: number) {
+  constructor(id: NodeId, beginning: InitialState, seed: number) {
     this.id = id;
     this.#seed = seed;
     const storage = firstStorage(beginning);

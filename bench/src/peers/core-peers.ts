@@ -63,7 +63,7 @@ const unusable: readonly MissingPeer[] = [
 ];
 
 /** A program that is measured, with its samples so far. */
-interface Contestant extends Omit<CorePeer, "build"> {
+interface Competitor extends Omit<CorePeer, "build"> {
   readonly program: PeerProgram;
   readonly samples: Map<Setting, CoreSample[]>;
 }
@@ -96,7 +96,7 @@ export async function measureCorePeers(
   if (chosen.length === 0) return { figures: [], missing: [] };
   const { built, missing: notBuilt } = await buildPeers(chosen, log);
   const missing = [...unusable, ...notBuilt];
-  const peers = built.map(({ peer, program }): Contestant => ({
+  const peers = built.map(({ peer, program }): Competitor => ({
     ...peer,
     program,
     samples: new Map(),
@@ -122,7 +122,7 @@ export async function measureCorePeers(
 }
 
 /** The product's core, run in the same way as its peers. */
-function newProduct(): Contestant {
+function newProduct(): Competitor {
   const script = fileURLToPath(new URL("./core-process.js", import.meta.url));
   const program = { command: process.execPath, args: [script] };
   return { name: "Quorate", program, samples: new Map() };
@@ -138,7 +138,7 @@ function settingName({ voters, bytes, batch }: Setting): string {
  * one.
  */
 async function take(
-  { program, options, samples }: Contestant,
+  { program, options, samples }: Competitor,
   setting: Setting,
   seconds: number,
 ): Promise<void> {
@@ -155,10 +155,10 @@ async function take(
 /** The rate by wall-clock time, and by processor time: the latter hardly depends on other work. */
 function figuresOf(
   setting: Setting,
-  product: Contestant,
-  peers: readonly Contestant[],
+  product: Competitor,
+  peers: readonly Competitor[],
 ): readonly Figure[] {
-  const sampled = ({ name, samples }: Contestant): Sampled<CoreSample> => ({
+  const sampled = ({ name, samples }: Competitor): Sampled<CoreSample> => ({
     name,
     samples: (samples.get(setting) ?? []).slice(1),
   });

@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { electionMs, failOver, failoverOf } from "../failover.ts";
 import { ProcessGroup } from "../process-group.ts";
-import { Field } from "./field.ts";
+import { Competitors } from "./competitors.ts";
 import { buildPeers, chosenOf, goProgram, type Peer, type PeerChoice } from "./peer-builds.ts";
 import { figureBeside, type PeerFigures } from "./peer-figures.ts";
 import { peerLauncher } from "./spawn-peer.ts";
@@ -44,7 +44,7 @@ export async function measureFailoverPeers(
     const start = (at: string): Promise<ProcessGroup> => ProcessGroup.launch(launch, voters, at);
     return { name: peer.name, start, samples: [] };
   });
-  const field = new Field(product);
+  const field = new Competitors(product);
   try {
     for (const [offset, system] of [product, ...peers].entries()) {
       const own = join(dir, String(offset));

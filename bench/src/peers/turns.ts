@@ -7,7 +7,7 @@ import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
 import { ProcessGroup } from "../process-group.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import type { Effort } from "../whole-figures.ts";
-import { Field } from "./field.ts";
+import { Competitors } from "./competitors.ts";
 import type { PeerProgram } from "./peer-builds.ts";
 import { figureBeside, type MissingPeer, type Sampled } from "./peer-figures.ts";
 import { peerLauncher } from "./spawn-peer.ts";
@@ -108,7 +108,7 @@ async function measureRound(
   { settings, warmUp, effort }: Plan,
   dir: string,
 ): Promise<readonly MissingPeer[]> {
-  const field = new Field(product);
+  const field = new Competitors(product);
   try {
     for (const [offset, system] of [product, ...peers].entries()) {
       const own = join(dir, String(offset));

@@ -109,7 +109,7 @@ function watchTasks(store: MemberStore): Record<string, Task> {
 }
 
 function largeTasks(store: MemberStore): Record<string, Task> {
-  const patient = { timeoutMs: 600_000 };
+  const longTimeout = { timeoutMs: 600_000 };
   return {
     fill: (count = 0) => rate(count, 1024, (number) => store.put(keyOf(number), value)),
     async heap() {
@@ -117,8 +117,8 @@ function largeTasks(store: MemberStore): Record<string, Task> {
       await setImmediate();
       return [process.memoryUsage().heapUsed];
     },
-    reach: (count = 0) => timed(() => store.count("", { ...patient, atLeast: count })),
-    snapshot: () => timed(() => store.replica.snapshot(patient)),
+    reach: (count = 0) => timed(() => store.count("", { ...longTimeout, atLeast: count })),
+    snapshot: () => timed(() => store.replica.snapshot(longTimeout)),
     compact: () => timed(() => store.compact(store.status().revision)),
     list: (count = 0) =>
       timed(async () => {

@@ -105,7 +105,7 @@ test("a record of the released version is chosen as a file, and a damaged one is
 
 test("a seed of whole replicas runs in the worker", async () => {
   const page = await openPage(`${await servePage()}#seed=20&level=whole`);
-  await page.getByText("The run ends, and no judge objects.").waitFor();
+  await page.getByText("The run ends, and no checker objects.").waitFor();
   await page.getByRole("slider", { name: "Step" }).press("End");
   await page
     .getByRole("region", { name: "The state of each node" })

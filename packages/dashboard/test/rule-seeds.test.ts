@@ -1,11 +1,11 @@
 import { at, type Message, type NodeId, type Status } from "@quorate/core";
 import { drawPlan, type Stage, World } from "@quorate/sim";
 import { expect, test } from "vitest";
-import type { Happening } from "../src/runs/happening.ts";
+import type { NodeStep } from "../src/runs/node-step.ts";
 import { ruleOf } from "../src/runs/rule.ts";
 import { isMajority, termAt } from "../src/runs/rule-facts.ts";
 import type { Rule } from "../src/runs/run.ts";
-import { Witness } from "./witness.ts";
+import { StepCollector } from "./step-collector.ts";
 
 const seedCount = process.env["THOROUGH"] === "1" ? 200 : 12;
 
@@ -42,15 +42,15 @@ class Auditor {
   readonly #due = new Map<NodeId, { must: string[]; may: string[] }>();
   readonly #votes = new Set<string>();
 
-  audit(happening: Happening, stage: Stage): void {
-    const rule = ruleOf(happening);
-    const { before, after } = happening;
+  audit(nodeStep: NodeStep, stage: Stage): void {
+    const rule = ruleOf(nodeStep);
+    const { before, after } = nodeStep;
     const complain = (what: string): void => {
-      this.wrong.push(`${what}, at ${happening.cause} n${after.id}: ${rule?.text}`);
+      this.wrong.push(`${what}, at ${nodeStep.cause} n${after.id}: ${rule?.text}`);
     };
-    for (const what of this.#answers(happening, rule, stage)) complain(what);
+    for (const what of this.#answers(nodeStep, rule, stage)) complain(what);
     const blind = ruleOf({
-      ...happening,
+      ...nodeStep,
       before: { ...before, terms: [] },
       after: { ...after, terms: [], votes: [] },
     });
@@ -60,12 +60,12 @@ class Auditor {
     if (rule === undefined) return;
     this.names.add(rule.name);
     if (/undefined|NaN|Infinity|(node|entry) 0| {2}/i.test(rule.text)) complain("garbled");
-    if (before.status && after.status && !this.#isTrue(rule, happening, after.status, stage)) {
+    if (before.status && after.status && !this.#isTrue(rule, nodeStep, after.status, stage)) {
       complain("untrue");
     }
   }
 
-  *#answers({ cause, received, after, sent }: Happening, rule: Rule | undefined, stage: Stage) {
+  *#answers({ cause, received, after, sent }: NodeStep, rule: Rule | undefined, stage: Stage) {
     const due = this.#due.get(after.id) ?? { must: [], may: [] };
     this.#due.set(after.id, due);
     const key = `${received?.kind}: ${rule?.name}`;
@@ -86,8 +86,8 @@ class Auditor {
     this.#due.delete(after.id);
   }
 
-  #isTrue({ name, text }: Rule, happening: Happening, now: Status, stage: Stage): boolean {
-    const { before, after } = happening;
+  #isTrue({ name, text }: Rule, nodeStep: NodeStep, now: Status, stage: Stage): boolean {
+    const { before, after } = nodeStep;
     const { last = now.last, firstIndex = 1 } = before.status ?? {};
     const changed: number[] = [];
     if (name === "Entries are appended" || name === "The leader's log wins") {
@@ -126,11 +126,11 @@ test("ruleOf says of the steps of simulated runs only what really happens", () =
   const names = new Set<string>();
   for (let seed = 1; seed <= seedCount; seed++) {
     const auditor = new Auditor();
-    const witness = new Witness((happening, stage) => auditor.audit(happening, stage));
+    const collector = new StepCollector((nodeStep, stage) => auditor.audit(nodeStep, stage));
     const plan = drawPlan(seed);
-    const world = new World(plan, witness.audience);
+    const world = new World(plan, collector.audience);
     while (world.eventCount < plan.stepCount) world.advance();
-    witness.end();
+    collector.end();
     expect.soft({ seed, wrong: auditor.wrong.slice(0, 3) }).toEqual({ seed, wrong: [] });
     for (const name of auditor.names) names.add(name);
   }

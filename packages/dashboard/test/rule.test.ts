@@ -1,24 +1,24 @@
 import { at } from "@quorate/core";
 import { parseScenario } from "@quorate/sim";
 import { expect, test } from "vitest";
-import type { Happening } from "../src/runs/happening.ts";
+import type { NodeStep } from "../src/runs/node-step.ts";
 import { ruleOf } from "../src/runs/rule.ts";
 import { storyText } from "../src/stories/texts.ts";
-import { happeningsOf } from "./witness.ts";
+import { nodeStepsOf } from "./step-collector.ts";
 
 /** The last step of three nodes, after `script`, in which `1>2 heartbeat` stands for a delivery. */
-function lastOf(script: string, head = "raft preVote=false\nhost auto"): Happening {
+function lastOf(script: string, head = "raft preVote=false\nhost auto"): NodeStep {
   const nodes = [1, 2, 3].map((id) => `node n${id} pipelined memory\n`).join("");
   const starts = [1, 2, 3].map((id) => `start n${id} seed=1\n`).join("");
   const lines = script.replaceAll(/(\d)>(\d)/g, "deliver n$1 -> n$2").replaceAll("; ", "\n");
   const scenario = parseScenario(`${head}\n${nodes}expect holds\n${starts}${lines}`);
-  const happenings = happeningsOf(scenario);
-  expect(happenings).toHaveLength(scenario.lines.length);
-  return at(happenings, happenings.length - 1);
+  const nodeSteps = nodeStepsOf(scenario);
+  expect(nodeSteps).toHaveLength(scenario.lines.length);
+  return at(nodeSteps, nodeSteps.length - 1);
 }
 
-function said(happening: Happening): string | undefined {
-  const rule = ruleOf(happening);
+function said(nodeStep: NodeStep): string | undefined {
+  const rule = ruleOf(nodeStep);
   return rule && `${rule.source} ${rule.name}: ${rule.text}`;
 }
 
@@ -118,8 +118,8 @@ test.each([
   ["snapshot", "Node 1 would go back to entry 3, but has only a snapshot in its place."],
   ["snapshot", "Node 3 replaces its log and its state by the snapshot of node 1"],
 ])("in the story %s, ruleOf says: %s", (name, words) => {
-  const happenings = happeningsOf(parseScenario(storyText(name) ?? ""));
-  expect(happenings.map(said)).toContainEqual(expect.stringContaining(words));
+  const nodeSteps = nodeStepsOf(parseScenario(storyText(name) ?? ""));
+  expect(nodeSteps.map(said)).toContainEqual(expect.stringContaining(words));
 });
 
 test("ruleOf tells of a vote when it is decided, and of the disk when the answer leaves", () => {

@@ -1,20 +1,20 @@
 import { at, describeConfState, type Message } from "@quorate/core";
 import { parseScenario, type Scenario } from "@quorate/sim";
 import { describe, expect, test } from "vitest";
-import type { Happening } from "../src/runs/happening.ts";
+import type { NodeStep } from "../src/runs/node-step.ts";
 import { ruleOf } from "../src/runs/rule.ts";
 import type { SceneNode } from "../src/scene/scene.ts";
 import { stories } from "../src/stories/catalogue.ts";
 import { storyText } from "../src/stories/texts.ts";
+import { nodeStepsOf } from "./step-collector.ts";
 import { claims, type Facts } from "./story-claims.ts";
-import { happeningsOf } from "./witness.ts";
 
 function scenarioOf(name: string): Scenario {
   return parseScenario(storyText(name) ?? "");
 }
 
-/** What is so after the first `to` happenings, and what happened from `from` on. */
-function factsOf(all: readonly Happening[], from: number, to: number): Facts {
+/** What is so after the first `to` node steps, and what happened from `from` on. */
+function factsOf(all: readonly NodeStep[], from: number, to: number): Facts {
   const latest = new Map(all.slice(0, to).map(({ after }) => [after.id, after]));
   const nodes = [...latest.values()];
   const each = (word: (node: SceneNode) => unknown): string => nodes.map(word).join(" ");
@@ -40,7 +40,7 @@ function factsOf(all: readonly Happening[], from: number, to: number): Facts {
     members: [...new Set(nodes.map(({ status }) => status && describeConfState(status.confState)))],
     answers: part.flatMap(({ sent }) => sent.flatMap(answerOf)).join(" "),
     lost: [...new Set(lost.map((message) => `${message.from}>${message.to}`))].sort().join(" "),
-    rules: part.map((happening) => `${happening.after.id}: ${ruleOf(happening)?.name}`),
+    rules: part.map((nodeStep) => `${nodeStep.after.id}: ${ruleOf(nodeStep)?.name}`),
   };
 }
 
@@ -60,7 +60,7 @@ describe.each(stories)("the story $name", ({ name }) => {
     const scenario = scenarioOf(name);
     const { cast, lines, notes = [] } = scenario;
     expect(scenario).toMatchObject({ auto: true, expect: "holds" });
-    expect(happeningsOf(scenario)).toHaveLength(lines.length);
+    expect(nodeStepsOf(scenario)).toHaveLength(lines.length);
     expect(cast.raft.heartbeatTicks).toBe(3);
     expect(cast.hosts.length).toBeLessThanOrEqual(7);
     expect(notes.length).toBeGreaterThanOrEqual(5);
@@ -72,12 +72,12 @@ describe.each(stories)("the story $name", ({ name }) => {
   test("shows in each chapter what its text says, and loses no other messages", () => {
     const scenario = scenarioOf(name);
     const { notes = [] } = scenario;
-    const happenings = happeningsOf(scenario);
+    const nodeSteps = nodeStepsOf(scenario);
     const expected = claims[name] ?? [];
     expect(expected).toHaveLength(notes.length - 1);
     for (const [offset, [words, { rules = [], ...claim }]] of expected.entries()) {
       const { before, text } = at(notes, offset);
-      const facts = factsOf(happenings, before, at(notes, offset + 1).before);
+      const facts = factsOf(nodeSteps, before, at(notes, offset + 1).before);
       expect.soft(text).toContain(words);
       expect.soft({ words, ...facts }).toMatchObject({ words, lost: "", ...claim });
       expect.soft(facts.rules).toEqual(expect.arrayContaining([...rules]));
@@ -87,6 +87,6 @@ describe.each(stories)("the story $name", ({ name }) => {
 
 test("the story of log repair opens with the logs of Figure 7", () => {
   const scenario = scenarioOf("log-repair");
-  const { logs } = factsOf(happeningsOf(scenario), 0, scenario.notes?.[0]?.before ?? 0);
+  const { logs } = factsOf(nodeStepsOf(scenario), 0, scenario.notes?.[0]?.before ?? 0);
   expect(logs).toBe("1114455666 111445566 1114 11144556666 111445566677 1114444 11122233333");
 });

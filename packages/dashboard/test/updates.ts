@@ -2,12 +2,12 @@ import type { GroupUpdate, MemberUpdate, ReplicaStatus } from "@quorate/runtime"
 import { type GroupHistory, withUpdate } from "../src/live/history.ts";
 
 /** What a test says of a member. Its status has only what the page reads. */
-interface Sketch extends Partial<Omit<MemberUpdate, "status">> {
+interface MemberStub extends Partial<Omit<MemberUpdate, "status">> {
   readonly status?: { readonly [Field in keyof ReplicaStatus]?: unknown };
 }
 
 /** A member that has applied all up to `index`, in term 2, in which node 1 leads. */
-export function member(id: number, index: number, sketch: Sketch = {}): MemberUpdate {
+export function member(id: number, index: number, sketch: MemberStub = {}): MemberUpdate {
   const status = {
     ...{ id, role: id === 1 ? "leader" : "follower", term: 2, leader: 1 },
     ...{ firstIndex: 1, last: { term: 2, index }, commitIndex: index, appliedIndex: index },

@@ -7,7 +7,7 @@ import { Dialog } from "./calls/dialog.tsx";
 import { counted, sentence } from "./calls/words.ts";
 
 /** A change of members, as `POST /v1/members` takes it. */
-interface Wish {
+interface MemberChangeBody {
   readonly kind: "add" | "remove" | "promote";
   readonly id: NodeId;
   readonly address?: string;
@@ -36,14 +36,16 @@ const verbs = {
 } as const;
 
 interface ChangeProps {
-  readonly wish: Wish;
+  readonly wish: MemberChangeBody;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
 
 /** Shows the dry run of a change, and then makes it, provided that the members are still the same. */
 export function ChangeDialog({ wish, onClose, children }: ChangeProps): VNode {
-  const [planned, setPlanned] = useState<{ wish: Wish; plan: Plan } | undefined>(undefined);
+  const [planned, setPlanned] = useState<{ wish: MemberChangeBody; plan: Plan } | undefined>(
+    undefined,
+  );
   const plan = planned?.wish === wish ? planned.plan : undefined;
   const [verb, done] = verbs[wish.kind];
   const action = `${verb} node ${wish.id}`;
@@ -110,9 +112,10 @@ function Steps({ steps }: { readonly steps: readonly Step[] }): VNode {
 
 /** Asks who the new member is, and goes on as for any change. */
 export function AddDialog({ onClose }: { readonly onClose: () => void }): VNode {
-  const [wish, setWish] = useState<Wish>({ kind: "add", id: 0, as: "voter" });
+  const [wish, setWish] = useState<MemberChangeBody>({ kind: "add", id: 0, as: "voter" });
   const onInput =
-    (change: (text: string) => Partial<Wish>) => (event: { currentTarget: { value: string } }) =>
+    (change: (text: string) => Partial<MemberChangeBody>) =>
+    (event: { currentTarget: { value: string } }) =>
       setWish({ ...wish, ...change(event.currentTarget.value) });
   return (
     <ChangeDialog wish={wish} onClose={onClose}>

@@ -11,7 +11,7 @@ export interface LogWindow {
 }
 
 /** Successive entries that look alike. */
-export interface Stretch {
+export interface EntryRun {
   readonly first: LogIndex;
   readonly last: LogIndex;
   /** Undefined if it is not known. */
@@ -41,14 +41,14 @@ export function stretchesOf(
   status: Status,
   terms: readonly TermRun[],
   window: LogWindow,
-): Stretch[] {
+): EntryRun[] {
   const ends = [
     ["snapshot", status.firstIndex - 1],
     ["committed", status.commitIndex],
     ["durable", status.persistedIndex],
     ["writing", status.last.index],
   ] as const;
-  const stretches: Stretch[] = [];
+  const stretches: EntryRun[] = [];
   let { first } = window;
   for (const [state, end] of ends) {
     while (first <= Math.min(end, window.last)) {

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { lagIn, leaderIn, matchIn, roleIn } from "../scene/facts.ts";
 import type { Scene, SceneNode } from "../scene/scene.ts";
 import { formatCount, termClass } from "./format.ts";
-import { type LogWindow, type Stretch, stretchesOf, windowOf } from "./log-layout.ts";
+import { type EntryRun, type LogWindow, stretchesOf, windowOf } from "./log-layout.ts";
 
 interface Props {
   readonly scene: Scene;
@@ -117,10 +117,10 @@ function Log({ scene, node, window, isLagging, tellsVoters }: LogProps): JSX.Ele
 }
 
 /** What a leader knows that a node has. */
-function matched(scene: Scene, node: SceneNode, { first }: LogWindow): Stretch[] {
+function matched(scene: Scene, node: SceneNode, { first }: LogWindow): EntryRun[] {
   const last = matchIn(scene, node) ?? 0;
   const committed = Math.min(last, leaderIn(scene)?.commitIndex ?? 0);
-  const stretches: Stretch[] = [
+  const stretches: EntryRun[] = [
     { first, last: committed, term: undefined, state: "committed" },
     { first: Math.max(first, committed + 1), last, term: undefined, state: "durable" },
   ];

@@ -3,7 +3,7 @@ import { none } from "@quorate/core";
 import type { JSX } from "preact";
 import type { Edit } from "../runs/run.ts";
 import type { SceneNode } from "../scene/scene.ts";
-import type { Showing } from "./timeline.tsx";
+import type { PlayerProps } from "./timeline.tsx";
 
 /** What a visitor has picked on the map. */
 export type Choice = { readonly kind: "node" | "message"; readonly id: number } | undefined;
@@ -17,7 +17,7 @@ const messageOffers: readonly Offer[] = [
 ];
 
 /** What can be done to the group, and to the node or message that is picked. */
-export function Actions(props: Showing & { readonly choice: Signal<Choice> }): JSX.Element {
+export function Actions(props: PlayerProps & { readonly choice: Signal<Choice> }): JSX.Element {
   const { player, outline, moment, choice } = props;
   const { scene, position, hasClient } = moment;
   const { kind, id = none } = choice.value ?? {};

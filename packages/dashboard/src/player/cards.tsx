@@ -3,10 +3,10 @@ import type { JSX } from "preact";
 import { formatCount } from "../parts/format.ts";
 import { stories } from "../stories/catalogue.ts";
 import { titleOfFailure } from "./invariants.ts";
-import type { Showing } from "./timeline.tsx";
+import type { PlayerProps } from "./timeline.tsx";
 
 /** The chapter that is being told, and the way to the others. */
-export function ChapterCard({ player, outline, moment }: Showing): JSX.Element | undefined {
+export function ChapterCard({ player, outline, moment }: PlayerProps): JSX.Element | undefined {
   const { chapters, title, isEditable, ending } = outline;
   const place = player.chapter.value;
   const chapter = chapters[place];
@@ -56,7 +56,7 @@ export function ChapterCard({ player, outline, moment }: Showing): JSX.Element |
 }
 
 /** How the run ends. A story that ends well says so itself. */
-export function EndingCard({ player, outline, moment }: Showing): JSX.Element | undefined {
+export function EndingCard({ player, outline, moment }: PlayerProps): JSX.Element | undefined {
   const { ending, chapters } = outline;
   if (ending === undefined) return undefined;
   const { failure, text } = ending;
@@ -77,7 +77,7 @@ export function EndingCard({ player, outline, moment }: Showing): JSX.Element | 
 }
 
 /** The step that led here, and the rule behind it. A screen reader is told only while time stands still. */
-export function StepCard({ player, moment }: Showing): JSX.Element {
+export function StepCard({ player, moment }: PlayerProps): JSX.Element {
   const { rule, lines, position } = player.isPlaying.value
     ? (player.notable.value ?? moment)
     : moment;
@@ -99,7 +99,7 @@ export function StepCard({ player, moment }: Showing): JSX.Element {
 export function StatusLines({
   moment,
   picked,
-}: Pick<Showing, "moment"> & { readonly picked: NodeId | undefined }): JSX.Element {
+}: Pick<PlayerProps, "moment"> & { readonly picked: NodeId | undefined }): JSX.Element {
   return (
     <section class="card statuses" aria-label="The state of each node">
       {moment.scene.nodes.map(({ id, presence, status }) => (

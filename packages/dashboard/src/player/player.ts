@@ -4,7 +4,7 @@ import type { Reply, Request } from "../runs/session.ts";
 import { WorkerLine } from "./line.ts";
 
 /** A run, what was done to it, and a position in it: all that an address holds. */
-export interface Place {
+export interface PlayerLocation {
   readonly origin: Origin;
   readonly edits: readonly Edit[];
   readonly position: number | undefined;
@@ -37,7 +37,7 @@ export class Player {
   /** When it last asked for a scene while playing. */
   #askedAt = -Infinity;
 
-  constructor(place: Place) {
+  constructor(place: PlayerLocation) {
     this.edits = signal(place.edits);
     this.#line.ask({ kind: "open", ...place });
   }
@@ -104,7 +104,7 @@ export class Player {
       if (isIdle) this.pause();
       return;
     }
-    const passed = (Math.min(frameMsMax, now - before) / 1000) * outline.pace * this.speed.value;
+    const passed = (Math.min(frameMsMax, now - before) / 1000) * outline.rate * this.speed.value;
     const time = this.time.value + passed;
     this.time.value = time;
     if (!isIdle || time < (moment.nextTime ?? 0) || now < this.#askedAt + sceneMsMin) return;

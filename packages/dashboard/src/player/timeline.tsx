@@ -16,14 +16,14 @@ const slotCount = 90;
 const ranks: readonly Mark["kind"][] = ["crash", "elected", "edit", "failure"];
 
 /** What the parts of the player are given. */
-export interface Showing {
+export interface PlayerProps {
   readonly player: Player;
   readonly outline: Outline;
   readonly moment: Moment;
 }
 
 /** The controls of time: play, step, speed, and a slider over all steps with the marks of the run. */
-export function Timeline({ player, outline, moment }: Showing): JSX.Element {
+export function Timeline({ player, outline, moment }: PlayerProps): JSX.Element {
   const { length } = outline;
   const { position } = moment;
   const isPlaying = player.isPlaying.value;
@@ -93,7 +93,7 @@ function Icon({ path }: { readonly path: string }): JSX.Element {
   );
 }
 
-function Marks({ player, outline }: Omit<Showing, "moment">): JSX.Element {
+function Marks({ player, outline }: Omit<PlayerProps, "moment">): JSX.Element {
   const slots = new Map<number, Mark>();
   for (const mark of outline.marks) {
     const slot = Math.round((slotCount * mark.position) / (outline.length || 1));

@@ -7,7 +7,7 @@ import { GroupMap } from "../parts/map.tsx";
 import { Actions, type Choice } from "./actions.tsx";
 import { ChapterCard, EndingCard, StatusLines, StepCard } from "./cards.tsx";
 import type { Player } from "./player.ts";
-import { type Showing, Timeline } from "./timeline.tsx";
+import { type PlayerProps, Timeline } from "./timeline.tsx";
 
 /** A run of any kind. `children` stand beside its title. */
 export function PlayerView({
@@ -55,7 +55,7 @@ export function Unopened({ error }: { readonly error: string | undefined }): JSX
   );
 }
 
-function Cards(showing: Showing): JSX.Element {
+function Cards(showing: PlayerProps): JSX.Element {
   const { player, moment } = showing;
   const choice = useSignal<Choice>(undefined);
   const { kind, id } = choice.value ?? {};

@@ -1,14 +1,14 @@
 import { at, membersOf, type Message, type NodeId, none, type Status } from "@quorate/core";
 import { type FlightGlance, FlightReplay, type FlightStep } from "@quorate/runtime";
-import type { Happening } from "../runs/happening.ts";
-import { sceneMessageOf } from "../runs/reel.ts";
+import type { NodeStep } from "../runs/node-step.ts";
+import { sceneMessageOf } from "../runs/recording.ts";
 import { ruleOf } from "../runs/rule.ts";
 import type { Moment, Outline, Run } from "../runs/run.ts";
 import type { SceneMessage, SceneNode } from "../scene/scene.ts";
-import { type Survey, survey } from "./flight-survey.ts";
+import { type FlightSummary, survey } from "./flight-summary.ts";
 
 /** A record has no clock, so its time is its position. This many steps pass in a second. */
-const pace = 4;
+const rate = 4;
 /** A message is seen during this many steps before it is received, or after it is sent. */
 const travelCount = 2;
 /** How many frames are made ahead for somebody who steps back, since going back is what takes long. */
@@ -17,7 +17,7 @@ const backCount = 256;
 const frameCountMax = 4 * backCount;
 const shownCountMax = 64;
 
-const causes: ReadonlyMap<FlightGlance["kind"], Happening["cause"]> = new Map([
+const causes: ReadonlyMap<FlightGlance["kind"], NodeStep["cause"]> = new Map([
   ["tick", "tick"],
   ["step", "deliver"],
   ["propose", "propose"],
@@ -52,7 +52,7 @@ export function flightRun(bytes: Uint8Array): Run {
 /** Replays the steps that are asked for, and keeps the frames of only the latest. */
 class FlightRun implements Run {
   readonly #replay: FlightReplay;
-  readonly #survey: Survey;
+  readonly #survey: FlightSummary;
   readonly #id: NodeId;
   /** Those of successive positions, from `#first` up to where the replay is. */
   #frames: Frame[] = [];
@@ -67,7 +67,7 @@ class FlightRun implements Run {
   outline(): Outline {
     const { length, marks, ending } = this.#survey;
     const title = `The flight record of node ${this.#id}`;
-    return { title, length, pace, marks, chapters: [], ending, isEditable: false };
+    return { title, length, rate, marks, chapters: [], ending, isEditable: false };
   }
 
   momentAt(wanted: number): Moment {

@@ -48,7 +48,7 @@ test.each(sampled(readdirSync(folder), 1))(
     expect(momentsOf(run).flatMap(problemsOf)).toEqual([]);
     expect(run.outline().marks.map(({ kind }) => kind)).toContain("elected");
     expect(run.outline().ending).toEqual({
-      text: "The run ends, and no judge objects.",
+      text: "The run ends, and no checker objects.",
       failure: undefined,
     });
   },

@@ -9,7 +9,7 @@ import {
   wholeServiceOf,
 } from "@quorate/sim";
 import type { Ending, Outline, Run } from "../runs/run.ts";
-import { WholeCamera } from "./whole-camera.ts";
+import { WholeRecorder } from "./whole-recorder.ts";
 
 /** How many ticks pass in a second at normal speed. */
 const ticksPerSecond = 1;
@@ -17,7 +17,7 @@ const ticksPerSecond = 1;
 /** A seed of `quorate sim --level whole` as a run. Without a service, the seed decides. */
 export function wholeSeedRun(seed: number, wanted: WholeService | undefined): Promise<Run> {
   const service = wanted ?? wholeServiceOf(seed);
-  return film(`Seed ${seed}: whole replicas of the ${service}`, async (observer) => {
+  return record(`Seed ${seed}: whole replicas of the ${service}`, async (observer) => {
     try {
       await simulateWhole(seed, { service, observer });
       return {};
@@ -32,7 +32,7 @@ export function wholeSeedRun(seed: number, wanted: WholeService | undefined): Pr
 
 /** A scenario of the whole level as a run. Rejects with a `ScenarioError` if the text is none. */
 export function wholeScenarioRun(text: string): Promise<Run> {
-  return film("A scenario of whole replicas", (observer) => playWhole(text, { observer }));
+  return record("A scenario of whole replicas", (observer) => playWhole(text, { observer }));
 }
 
 /** How a run ended, and how it was meant to. */
@@ -41,40 +41,40 @@ interface Result {
   readonly expect?: string;
 }
 
-/** Records all of a run. Rejects with a `RangeError` if it is too long for a reel. */
-async function film(
+/** Records all of a run. Rejects with a `RangeError` if it is too long for a recording. */
+async function record(
   title: string,
   play: (observer: WholeObserver) => Promise<Result>,
 ): Promise<Run> {
-  const camera = new WholeCamera();
-  const result = await play((sight, timeMs) => camera.see(sight, timeMs));
-  camera.finish();
-  const ending = endOn(camera, result);
-  const { reel, tickMs } = camera;
-  const { length, marks } = reel;
-  const pace = Math.max(1, tickMs) * ticksPerSecond;
-  const outline: Outline = { title, length, pace, marks, chapters: [], ending, isEditable: false };
+  const recorder = new WholeRecorder();
+  const result = await play((sight, timeMs) => recorder.see(sight, timeMs));
+  recorder.finish();
+  const ending = endOn(recorder, result);
+  const { recording, tickMs } = recorder;
+  const { length, marks } = recording;
+  const rate = Math.max(1, tickMs) * ticksPerSecond;
+  const outline: Outline = { title, length, rate, marks, chapters: [], ending, isEditable: false };
   return {
     outline: () => outline,
-    momentAt: (position) => reel.momentAt(position),
-    positionAt: (time) => reel.positionAt(time),
-    beside: (position, direction) => reel.beside(position, direction),
+    momentAt: (position) => recording.momentAt(position),
+    positionAt: (time) => recording.positionAt(time),
+    beside: (position, direction) => recording.beside(position, direction),
   };
 }
 
-/** Adds the failure as the last step. If it is that the reel is full, this throws again. */
-function endOn(camera: WholeCamera, { failure, expect }: Result): Ending {
+/** Adds the failure as the last step. If it is that the recording is full, this throws again. */
+function endOn(recorder: WholeRecorder, { failure, expect }: Result): Ending {
   const name = failure === undefined ? "holds" : nameWholeFailure(failure);
   const surprise =
     expect === undefined || expect === name ? "" : ` The scenario expects "${expect}".`;
   if (failure === undefined) {
-    return { text: `The run ends, and no judge objects.${surprise}`, failure: undefined };
+    return { text: `The run ends, and no checker objects.${surprise}`, failure: undefined };
   }
   const [line = ""] = failure.message.split("\n");
-  camera.note(none, line);
-  camera.reel.mark("failure", line);
+  recorder.note(none, line);
+  recorder.recording.mark("failure", line);
   return {
     text: `The run fails: ${failure.message.replace(/\.?$/, ".")}${surprise}`,
-    failure: { position: camera.reel.length, name },
+    failure: { position: recorder.recording.length, name },
   };
 }

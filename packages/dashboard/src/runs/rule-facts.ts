@@ -11,11 +11,11 @@ import {
   votersOf,
 } from "@quorate/core";
 import type { SceneNode } from "../scene/scene.ts";
-import type { Happening } from "./happening.ts";
+import type { NodeStep } from "./node-step.ts";
 import type { Rule } from "./run.ts";
 
 /** A step of a node that was up before it and after it. */
-export interface Turn extends Happening {
+export interface Turn extends NodeStep {
   readonly old: Status;
   readonly now: Status;
   /** `Node 3`, to begin a sentence. */

@@ -1,5 +1,5 @@
 import { isJoint, type Message, none, type Status } from "@quorate/core";
-import type { Happening } from "./happening.ts";
+import type { NodeStep } from "./node-step.ts";
 import { proposalRule, readingRule, releaseRule, transferRule } from "./rule-calls.ts";
 import { endText, majorityText, nodesText, rule, type Turn } from "./rule-facts.ts";
 import {
@@ -17,8 +17,8 @@ import type { Rule } from "./run.ts";
  * The rule that best explains a step; undefined if there is nothing to explain, or if what is known of the
  * step does not show which rule applied. A node's options are not known, and its answer may leave later.
  */
-export function ruleOf(happening: Happening): Rule | undefined {
-  const { cause, before, after } = happening;
+export function ruleOf(nodeStep: NodeStep): Rule | undefined {
+  const { cause, before, after } = nodeStep;
   const who = `Node ${after.id}`;
   if (cause === "crash") {
     return rule(
@@ -32,7 +32,7 @@ export function ruleOf(happening: Happening): Rule | undefined {
   if (now === undefined || after.presence !== "up") return undefined;
   if (cause === "start") return startRule(now);
   if (old === undefined || before.presence !== "up") return undefined;
-  const turn: Turn = { ...happening, old, now, who };
+  const turn: Turn = { ...nodeStep, old, now, who };
   return victoryRule(turn) ?? causeRule(turn) ?? effectRule(turn) ?? sendingRule(turn);
 }
 

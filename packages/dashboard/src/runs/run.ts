@@ -54,7 +54,7 @@ export interface Outline {
   /** The last position. That of an editable run grows as it is played. */
   readonly length: number;
   /** How much of the run's time passes in a second at normal speed. */
-  readonly pace: number;
+  readonly rate: number;
   /** Ascending by position. */
   readonly marks: readonly Mark[];
   /** The parts of a story, in order; otherwise empty. */

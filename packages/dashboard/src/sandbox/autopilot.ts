@@ -7,10 +7,10 @@ import {
   unreachable,
 } from "@quorate/core";
 import type { Stage, Step } from "@quorate/sim";
-import type { Packet, Reel } from "../runs/reel.ts";
+import type { Packet, Recording } from "../runs/recording.ts";
 import type { Edit } from "../runs/run.ts";
 import { leaderIn } from "../scene/facts.ts";
-import { beatOf, type Camera } from "./camera.ts";
+import { recordedStepOf, type StageRecorder } from "./stage-recorder.ts";
 
 /** How long a message travels at least, and by how much links differ. */
 const travelMin = 130;
@@ -24,32 +24,32 @@ const firstCommand = 2 ** 31;
 
 /**
  * A world in which only time passes: clocks tick, messages arrive, and hosts work at once. All that it does
- * next follows from the end of the reel, so it can take over any run at any position, and the same edits
+ * next follows from the end of the recording, so it can take over any run at any position, and the same edits
  * always give the same run.
  */
 export class Autopilot {
-  readonly #camera: Camera;
-  readonly #reel: Reel;
+  readonly #recorder: StageRecorder;
+  readonly #recording: Recording;
   readonly #stage: Stage;
   /** The messages that will arrive, in the order of their ids. */
   readonly #packets: Set<Packet>;
   /** The time between two ticks: an election timeout leaves room for a few round trips. */
   readonly #tickTime: number;
 
-  /** Forgets all that `camera` has filmed after `position`, and goes on from there. */
-  constructor(camera: Camera, position: number, cast: Stage["cast"]) {
-    const { stage, packets } = camera.rewind(position, cast);
-    this.#camera = camera;
-    this.#reel = camera.reel;
+  /** Forgets all that `recorder` has recorded after `position`, and goes on from there. */
+  constructor(recorder: StageRecorder, position: number, cast: Stage["cast"]) {
+    const { stage, packets } = recorder.rewind(position, cast);
+    this.#recorder = recorder;
+    this.#recording = recorder.recording;
     this.#stage = stage;
     this.#packets = new Set(packets);
     this.#tickTime = Math.max(100, Math.ceil(1000 / (cast.raft.electionTimeoutTicks ?? 10)));
-    camera.onSent = (message) => this.#send(message);
+    recorder.onSent = (message) => this.#send(message);
   }
 
-  /** Films the next thing that happens. Throws what a checker throws. */
+  /** Records the next thing that happens. Throws what a checker throws. */
   advance(): void {
-    const { now, hasClient } = this.#reel;
+    const { now, hasClient } = this.#recording;
     const { ids } = this.#stage;
     const tickTime = this.#tickTime;
     // No two of these are ever at one time, and they go before a message that is due then.
@@ -65,22 +65,24 @@ export class Autopilot {
     if (due !== undefined) this.#deliver(due);
     else if (id === none) this.#write(time, none, false);
     else this.#tick(time, id);
-    this.#camera.end();
+    this.#recorder.end();
   }
 
-  /** Films what a visitor does. An edit that is not possible here is a step without effect. */
+  /** Records what a visitor does. An edit that is not possible here is a step without effect. */
   perform({ act, target }: Edit): void {
     if (act === "client") {
       this.#note(
         target === 0 ? "let the group run without a client" : "start a client that writes",
       );
-      this.#reel.hasClient = target !== 0;
+      this.#recording.hasClient = target !== 0;
     } else if (act === "drop" || act === "delay" || act === "repeat") {
-      const packet = this.#reel.packetsAt(this.#reel.length).find(({ id }) => id === target);
+      const packet = this.#recording
+        .packetsAt(this.#recording.length)
+        .find(({ id }) => id === target);
       if (packet === undefined) this.#note(`${act} a message that is not on its way`);
       else this.#meddle(act, packet);
     } else if (act === "write") {
-      this.#write(this.#reel.now, target, true);
+      this.#write(this.#recording.now, target, true);
     } else if (!this.#stage.ids.includes(target)) {
       this.#note(`${act} n${target}, which does not exist`);
     } else if (act === "cut" || act === "join") {
@@ -88,9 +90,9 @@ export class Autopilot {
     } else {
       const step = this.#stepFor(act, target);
       if (step === undefined) this.#note(`${act} n${target}, which is not possible now`);
-      else this.#take(this.#reel.now, step, true);
+      else this.#take(this.#recording.now, step, true);
     }
-    this.#camera.end();
+    this.#recorder.end();
   }
 
   #stepFor(act: "crash" | "start" | "campaign" | "snapshot", node: NodeId): Step | undefined {
@@ -104,7 +106,7 @@ export class Autopilot {
           kind: act,
           node,
           appliedIndex,
-          seed: new SeededRandom(this.#reel.length).below(1000),
+          seed: new SeededRandom(this.#recording.length).below(1000),
         };
       case "campaign":
         return { kind: act, node };
@@ -116,21 +118,21 @@ export class Autopilot {
   }
 
   #meddle(act: "drop" | "delay" | "repeat", packet: Packet): void {
-    const reel = this.#reel;
-    const { now } = reel;
+    const recording = this.#recording;
+    const { now } = recording;
     const { message, sentAt, dueAt, isLost } = packet;
     this.#note(`${act} ${describeMessage(message)}`);
     if (act === "repeat") {
-      this.#packets.add(reel.copy(packet, now, Math.max(now + travelOf(message), dueAt + 40)));
+      this.#packets.add(recording.copy(packet, now, Math.max(now + travelOf(message), dueAt + 40)));
       return;
     }
-    reel.end(packet);
+    recording.end(packet);
     this.#packets.delete(packet);
     if (act === "drop") return;
     // It goes on from where it is, more slowly.
     const share = Math.min(isLost ? 0.5 : 0.9, (now - sentAt) / (dueAt - sentAt || 1));
     const later = dueAt + delay;
-    this.#packets.add(reel.copy(packet, now - (share * (later - now)) / (1 - share), later));
+    this.#packets.add(recording.copy(packet, now - (share * (later - now)) / (1 - share), later));
   }
 
   /** Cuts all links of a node, or mends those to the nodes that are not cut off themselves. */
@@ -142,8 +144,8 @@ export class Autopilot {
     const alone = others.filter(isAlone);
     const apart = !isJoining ? others : alone.length < others.length ? alone : [];
     this.#note(isJoining ? `connect n${id} again` : `cut off n${id}`);
-    this.#reel.cuts = [
-      ...this.#reel.cuts.filter(({ from, to }) => from !== id && to !== id),
+    this.#recording.cuts = [
+      ...this.#recording.cuts.filter(({ from, to }) => from !== id && to !== id),
       ...apart.flatMap((other) => [
         { from: id, to: other },
         { from: other, to: id },
@@ -152,11 +154,11 @@ export class Autopilot {
   }
 
   #write(time: number, to: NodeId, isEdit: boolean): void {
-    const { nodes, length } = this.#reel;
+    const { nodes, length } = this.#recording;
     const node = to === none ? leaderIn({ nodes })?.id : to;
     if (node === undefined || nodes.find(({ id }) => id === node)?.presence !== "up") {
       const text = to === none ? "a client finds no leader" : `a client cannot reach n${to}`;
-      this.#camera.begin(time, { node: none, cause: "other", text, isEdit });
+      this.#recorder.begin(time, { node: none, cause: "other", text, isEdit });
       return;
     }
     this.#take(time, { kind: "propose", node, command: firstCommand + length, bytes: 4 }, isEdit);
@@ -165,7 +167,7 @@ export class Autopilot {
   #tick(time: number, id: NodeId): void {
     const node = this.#stage.node(id);
     if (!node.isUp) {
-      this.#camera.begin(time, { node: id, cause: "tick", text: `n${id} is down` });
+      this.#recorder.begin(time, { node: id, cause: "tick", text: `n${id} is down` });
       return;
     }
     this.#take(time, { kind: "tick", node: id }, false);
@@ -191,9 +193,12 @@ export class Autopilot {
     const isHeard = this.#stage.node(to).isUp && !this.#isCut(from, to);
     const step: Step = { kind: "deliver", node: to, message };
     const text = `lost: ${describeMessage(message)}`;
-    this.#camera.begin(dueAt, isHeard ? beatOf(step) : { node: none, cause: "other", text });
+    this.#recorder.begin(
+      dueAt,
+      isHeard ? recordedStepOf(step) : { node: none, cause: "other", text },
+    );
     this.#packets.delete(packet);
-    this.#reel.end(packet);
+    this.#recording.end(packet);
     if (!isHeard) return;
     this.#stage.take(step);
     this.#stage.settle(to);
@@ -201,23 +206,23 @@ export class Autopilot {
 
   #send(message: Message): void {
     const isLost = this.#isCut(message.from, message.to);
-    const packet = this.#reel.send(message, this.#reel.now + travelOf(message), isLost);
+    const packet = this.#recording.send(message, this.#recording.now + travelOf(message), isLost);
     if (!isLost) this.#packets.add(packet);
   }
 
   #take(time: number, step: Step, isEdit: boolean): void {
-    this.#camera.begin(time, { ...beatOf(step), isEdit });
+    this.#recorder.begin(time, { ...recordedStepOf(step), isEdit });
     const answer = this.#stage.take(step);
-    if (answer !== undefined && answer !== "done") this.#camera.remark(` -> refused: ${answer}`);
+    if (answer !== undefined && answer !== "done") this.#recorder.remark(` -> refused: ${answer}`);
     this.#stage.settle(step.node);
   }
 
   #note(text: string): void {
-    this.#camera.begin(this.#reel.now, { node: none, cause: "other", text, isEdit: true });
+    this.#recorder.begin(this.#recording.now, { node: none, cause: "other", text, isEdit: true });
   }
 
   #isCut(from: NodeId, to: NodeId): boolean {
-    return this.#reel.cuts.some((cut) => cut.from === from && cut.to === to);
+    return this.#recording.cuts.some((cut) => cut.from === from && cut.to === to);
   }
 }
 

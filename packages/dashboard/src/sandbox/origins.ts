@@ -10,10 +10,10 @@ import {
   type Step,
   World,
 } from "@quorate/sim";
-import { type Packet, reelLengthMax } from "../runs/reel.ts";
+import { type Packet, recordingLengthMax } from "../runs/recording.ts";
 import type { Chapter, Ending, Origin, Run } from "../runs/run.ts";
 import type { Cut } from "../scene/scene.ts";
-import { beatOf, Camera } from "./camera.ts";
+import { recordedStepOf, StageRecorder } from "./stage-recorder.ts";
 import { addedCountMax, failedEnding, StageRun } from "./stage-run.ts";
 
 /** A new group. All its nodes have just started. */
@@ -21,18 +21,18 @@ export function groupRun({ size, seed, preVote }: Extract<Origin, { kind: "group
   const host = { door: "pipelined", machine: "memory", joins: false } as const;
   const hosts = Array.from({ length: size }, () => host);
   const cast: Cast = { hosts, raft: { heartbeatTicks: 3, preVote }, flaw: "none" };
-  const camera = cameraFor(size, true);
-  const stage = new Stage(cast, camera.audience);
+  const recorder = recorderFor(size, true);
+  const stage = new Stage(cast, recorder.audience);
   const random = new SeededRandom(seed);
   for (const node of stage.ids) {
     stage.take({ kind: "start", node, seed: random.below(2 ** 32), appliedIndex: 0 });
     stage.settle(node);
   }
-  camera.end();
+  recorder.end();
   return new StageRun({
     title: `A group of ${size}`,
     cast,
-    camera,
+    recorder,
     chapters: [],
     ending: undefined,
   });
@@ -42,19 +42,19 @@ export function groupRun({ size, seed, preVote }: Extract<Origin, { kind: "group
 export function scenarioRun(text: string, title: string): Run {
   const scenario = parseScenario(text);
   const { cast, auto, notes = [], expect } = scenario;
-  const camera = cameraFor(cast.hosts.length, auto);
+  const recorder = recorderFor(cast.hosts.length, auto);
   const positions: number[] = [];
   const onLine = (): void => {
-    camera.end();
-    positions.push(camera.reel.length);
+    recorder.end();
+    positions.push(recorder.recording.length);
   };
-  const { error } = play(scenario, { ...camera.audience, onLine });
+  const { error } = play(scenario, { ...recorder.audience, onLine });
   const ending = endingOf(
-    camera,
+    recorder,
     error,
     expect === "holds" ? "" : ` The scenario expects ${expect}.`,
   );
-  const positionOf = (offset = Infinity): number => positions[offset] ?? camera.reel.length;
+  const positionOf = (offset = Infinity): number => positions[offset] ?? recorder.recording.length;
   const chapters = notes
     .filter(({ before }) => error === undefined || before < positions.length)
     .map((note, place): Chapter => {
@@ -64,7 +64,7 @@ export function scenarioRun(text: string, title: string): Run {
         text: note.text,
       };
     });
-  return new StageRun({ title, cast, camera, chapters, ending });
+  return new StageRun({ title, cast, recorder, chapters, ending });
 }
 
 /** The run that `quorate sim --seed` makes. */
@@ -72,8 +72,8 @@ export function seedRun(seed: number, flaw: Flaw): Run {
   const plan = drawPlan(seed);
   let world: World | undefined = undefined;
   const cutsNow = (): readonly Cut[] => (world === undefined ? [] : cutsOf(world));
-  const camera = cameraFor(plan.voterCount + plan.spareCount, false, cutsNow);
-  world = new World(plan, { ...camera.audience, flaw });
+  const recorder = recorderFor(plan.voterCount + plan.spareCount, false, cutsNow);
+  world = new World(plan, { ...recorder.audience, flaw });
   let error: unknown;
   try {
     liveThrough(world);
@@ -81,45 +81,52 @@ export function seedRun(seed: number, flaw: Flaw): Run {
     error = caught;
   }
   const title = flaw === "none" ? `Seed ${seed}` : `Seed ${seed}, with the flaw ${flaw}`;
-  const ending = endingOf(camera, error, "");
-  return new StageRun({ title, cast: world.stage.cast, camera, chapters: [], ending });
+  const ending = endingOf(recorder, error, "");
+  return new StageRun({ title, cast: world.stage.cast, recorder, chapters: [], ending });
 }
 
 class TooLong extends RangeError {}
 
-function endingOf(camera: Camera, error: unknown, doubt: string): Ending {
+function endingOf(recorder: StageRecorder, error: unknown, doubt: string): Ending {
   if (error instanceof TooLong) throw error;
-  if (error !== undefined) return failedEnding(camera, error);
-  camera.end();
+  if (error !== undefined) return failedEnding(recorder, error);
+  recorder.end();
   return { text: `All invariants hold to the end.${doubt}`, failure: undefined };
 }
 
 /** How long a message that never arrives is shown. */
 const lostTime = 300;
-const givenCountMax = reelLengthMax - addedCountMax - 1;
+const givenCountMax = recordingLengthMax - addedCountMax - 1;
 
 /**
- * A camera for steps that something else chooses. They have an order but no times, so each gets as long as
- * an eye needs for it. If `hostsWork` at once, their work is part of the shot that caused it.
+ * A recorder for steps that something else chooses. They have an order but no times, so each gets as long as
+ * an eye needs for it. If `hostsWork` at once, their work is part of the recorded step that caused it.
  */
-function cameraFor(count: number, hostsWork: boolean, cutsNow?: () => readonly Cut[]): Camera {
-  const camera = new Camera(Array.from({ length: count }, (_, offset): NodeId => offset + 1));
-  const { reel } = camera;
+function recorderFor(
+  count: number,
+  hostsWork: boolean,
+  cutsNow?: () => readonly Cut[],
+): StageRecorder {
+  const recorder = new StageRecorder(
+    Array.from({ length: count }, (_, offset): NodeId => offset + 1),
+  );
+  const { recording } = recorder;
   const packets = new WeakMap<Message, Packet>();
-  camera.onSent = (message) => packets.set(message, reel.send(message, reel.now + lostTime, true));
-  camera.onStep = (step) => {
-    if (hostsWork && isWork(step) && camera.shot?.node === step.node) return;
-    if (reel.length >= givenCountMax) {
+  recorder.onSent = (message) =>
+    packets.set(message, recording.send(message, recording.now + lostTime, true));
+  recorder.onStep = (step) => {
+    if (hostsWork && isWork(step) && recorder.openStep?.node === step.node) return;
+    if (recording.length >= givenCountMax) {
       throw new TooLong(`the run has more than ${givenCountMax} steps: shrink it first`);
     }
-    const isFirst = reel.now === 0 && step.kind === "start";
-    camera.begin(isFirst ? 0 : reel.now + timeFor(step), beatOf(step));
-    const cuts = cutsNow?.() ?? reel.cuts;
-    if (JSON.stringify(cuts) !== JSON.stringify(reel.cuts)) reel.cuts = cuts;
+    const isFirst = recording.now === 0 && step.kind === "start";
+    recorder.begin(isFirst ? 0 : recording.now + timeFor(step), recordedStepOf(step));
+    const cuts = cutsNow?.() ?? recording.cuts;
+    if (JSON.stringify(cuts) !== JSON.stringify(recording.cuts)) recording.cuts = cuts;
     const packet = step.kind === "deliver" ? packets.get(step.message) : undefined;
-    if (packet !== undefined) reel.arrive(packet);
+    if (packet !== undefined) recording.arrive(packet);
   };
-  return camera;
+  return recorder;
 }
 
 function isWork({ kind }: Step): boolean {

@@ -1,21 +1,21 @@
 import { type Cast, nameFailure } from "@quorate/sim";
-import type { Reel } from "../runs/reel.ts";
+import type { Recording } from "../runs/recording.ts";
 import type { Chapter, Edit, Ending, Moment, Outline, Run } from "../runs/run.ts";
 import { Autopilot } from "./autopilot.ts";
-import type { Camera } from "./camera.ts";
+import type { StageRecorder } from "./stage-recorder.ts";
 
 /** How much time passes in a second: a message takes about one. */
-const pace = 160;
-/** How far the future is filmed at a time. */
-const horizon = 45 * pace;
+const rate = 160;
+/** How far the future is recorded at a time. */
+const horizon = 45 * rate;
 /** The most steps that the autopilot adds to a run. */
 export const addedCountMax = 50_000;
 
-/** What was filmed before a visitor changed anything. */
-export interface Footage {
+/** What was recorded before a visitor changed anything. */
+export interface BaseRun {
   readonly title: string;
   readonly cast: Cast;
-  readonly camera: Camera;
+  readonly recorder: StageRecorder;
   readonly chapters: readonly Chapter[];
   /** Undefined if the run goes on by itself. */
   readonly ending: Ending | undefined;
@@ -23,84 +23,84 @@ export interface Footage {
 
 /** A run of the core on a stage. It can be changed at any position, and goes on by itself from there. */
 export class StageRun implements Run {
-  readonly #footage: Footage;
-  readonly #reel: Reel;
+  readonly #base: BaseRun;
+  readonly #recording: Recording;
   #chapters: readonly Chapter[];
   #ending: Ending | undefined;
   /** Undefined while the run has an ending. */
   #autopilot: Autopilot | undefined;
   readonly #lengthMax: number;
 
-  constructor(footage: Footage) {
-    const { camera, cast, chapters, ending } = footage;
-    this.#footage = footage;
-    this.#reel = camera.reel;
+  constructor(base: BaseRun) {
+    const { recorder, cast, chapters, ending } = base;
+    this.#base = base;
+    this.#recording = recorder.recording;
     this.#chapters = chapters;
     this.#ending = ending;
-    this.#lengthMax = this.#reel.length + addedCountMax;
+    this.#lengthMax = this.#recording.length + addedCountMax;
     if (ending !== undefined) return;
-    this.#autopilot = new Autopilot(camera, this.#reel.length, cast);
-    this.#filmBeyond(this.#reel.now);
+    this.#autopilot = new Autopilot(recorder, this.#recording.length, cast);
+    this.#recordBeyond(this.#recording.now);
   }
 
   outline(): Outline {
-    const { length, marks } = this.#reel;
+    const { length, marks } = this.#recording;
     const [chapters, ending] = [this.#chapters, this.#ending];
-    return { title: this.#footage.title, length, pace, marks, chapters, ending, isEditable: true };
+    return { title: this.#base.title, length, rate, marks, chapters, ending, isEditable: true };
   }
 
   momentAt(position: number): Moment {
-    if (position > this.#reel.length) {
-      this.#filmWhile(() => this.#reel.length < position);
-      this.#filmBeyond(this.#reel.now);
+    if (position > this.#recording.length) {
+      this.#recordWhile(() => this.#recording.length < position);
+      this.#recordBeyond(this.#recording.now);
     }
-    return this.#reel.momentAt(position);
+    return this.#recording.momentAt(position);
   }
 
   positionAt(time: number): number {
-    if (time >= this.#reel.now - horizon / 4) this.#filmBeyond(time);
-    return this.#reel.positionAt(time);
+    if (time >= this.#recording.now - horizon / 4) this.#recordBeyond(time);
+    return this.#recording.positionAt(time);
   }
 
   beside(position: number, direction: 1 | -1): number {
-    const next = this.#reel.beside(position, direction);
-    if (next < this.#reel.length) return next;
-    this.#filmBeyond(this.#reel.now);
-    return this.#reel.beside(position, direction);
+    const next = this.#recording.beside(position, direction);
+    if (next < this.#recording.length) return next;
+    this.#recordBeyond(this.#recording.now);
+    return this.#recording.beside(position, direction);
   }
 
   /** Throws a `RangeError` at an edit from whose position the run cannot go on. */
   edit(edits: readonly Edit[]): void {
     for (const edit of edits) this.#branch(edit);
-    this.#filmBeyond(this.#reel.now);
+    this.#recordBeyond(this.#recording.now);
   }
 
   #branch(edit: Edit): void {
     const { at } = edit;
-    const { camera, cast } = this.#footage;
-    this.#filmWhile(() => this.#reel.length < at);
-    if (at > this.#reel.length || at >= this.#lengthMax) {
+    const { recorder, cast } = this.#base;
+    this.#recordWhile(() => this.#recording.length < at);
+    if (at > this.#recording.length || at >= this.#lengthMax) {
       throw new RangeError(`nothing can be changed after step ${at}: the run is not that long`);
     }
     if (at >= (this.#ending?.failure?.position ?? Infinity)) {
       throw new RangeError(`nothing can be changed after step ${at}: the run has failed by then`);
     }
-    const goesOn = at === this.#reel.length ? this.#autopilot : undefined;
-    const autopilot = goesOn ?? new Autopilot(camera, at, cast);
+    const goesOn = at === this.#recording.length ? this.#autopilot : undefined;
+    const autopilot = goesOn ?? new Autopilot(recorder, at, cast);
     this.#autopilot = autopilot;
     this.#ending = undefined;
     this.#chapters = [];
-    this.#film(() => autopilot.perform(edit));
+    this.#record(() => autopilot.perform(edit));
   }
 
-  #filmBeyond(time: number): void {
-    this.#filmWhile(() => this.#reel.now < time + horizon);
+  #recordBeyond(time: number): void {
+    this.#recordWhile(() => this.#recording.now < time + horizon);
   }
 
-  #filmWhile(condition: () => boolean): void {
+  #recordWhile(condition: () => boolean): void {
     while (this.#autopilot !== undefined && condition()) {
       const autopilot = this.#autopilot;
-      if (this.#reel.length < this.#lengthMax) this.#film(() => autopilot.advance());
+      if (this.#recording.length < this.#lengthMax) this.#record(() => autopilot.advance());
       else {
         this.#end({
           text: "The run is as long as it can be. Go back, or start another.",
@@ -110,11 +110,11 @@ export class StageRun implements Run {
     }
   }
 
-  #film(work: () => void): void {
+  #record(work: () => void): void {
     try {
       work();
     } catch (error) {
-      this.#end(failedEnding(this.#footage.camera, error));
+      this.#end(failedEnding(this.#base.recorder, error));
     }
   }
 
@@ -124,13 +124,14 @@ export class StageRun implements Run {
   }
 }
 
-/** Ends the shot in which `error` was thrown, and marks it. */
-export function failedEnding(camera: Camera, error: unknown): Ending {
-  camera.end();
+/** Ends the recorded step in which `error` was thrown, and marks it. */
+export function failedEnding(recorder: StageRecorder, error: unknown): Ending {
+  recorder.end();
   // What has not arrived is not lost: the run is just over.
-  for (const packet of camera.reel.packetsAt(camera.reel.length)) packet.isLost = false;
+  for (const packet of recorder.recording.packetsAt(recorder.recording.length))
+    packet.isLost = false;
   const name = nameFailure(error);
-  camera.reel.mark("failure", `${name} fails`);
+  recorder.recording.mark("failure", `${name} fails`);
   const text = error instanceof Error ? error.message : name;
-  return { text, failure: { position: camera.reel.length, name } };
+  return { text, failure: { position: recorder.recording.length, name } };
 }

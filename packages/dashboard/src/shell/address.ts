@@ -1,5 +1,5 @@
 import type { Flaw, WholeService } from "@quorate/sim";
-import { editCountMax, type Place } from "../player/player.ts";
+import { editCountMax, type PlayerLocation } from "../player/player.ts";
 import { type Edit, messageActs, nodeActs, type Origin } from "../runs/run.ts";
 import { unpacked } from "./packing.ts";
 
@@ -18,7 +18,10 @@ const acts: readonly Edit["act"][] = [...messageActs, ...nodeActs, "client"];
  * What the parameters of an address say about a run; `origin` is given if it is that of a file. Rejects with
  * a `RangeError` that names the parameter which is wrong.
  */
-export async function placeOf(parameters: URLSearchParams, origin?: Origin): Promise<Place> {
+export async function placeOf(
+  parameters: URLSearchParams,
+  origin?: Origin,
+): Promise<PlayerLocation> {
   return {
     origin: origin ?? (await originOf(parameters)),
     edits: editsOf(parameters.get("do") ?? ""),

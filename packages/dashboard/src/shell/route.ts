@@ -1,6 +1,6 @@
 import { type Signal, signal } from "@preact/signals";
 import { messageOf } from "@quorate/core/internal";
-import type { Place } from "../player/player.ts";
+import type { PlayerLocation } from "../player/player.ts";
 import type { Origin } from "../runs/run.ts";
 import { placeOf } from "./address.ts";
 import { type Opened, opened } from "./files.ts";
@@ -9,7 +9,7 @@ import { type Opened, opened } from "./files.ts";
 export type Route =
   | { readonly kind: "live" | "keys" | "stories" | "open" }
   | { readonly kind: "unopened"; readonly error: string | undefined }
-  | { readonly kind: "run"; readonly parameters: URLSearchParams; readonly place: Place };
+  | { readonly kind: "run"; readonly parameters: URLSearchParams; readonly place: PlayerLocation };
 
 /** How long the file of the command may take to arrive, in milliseconds. */
 const fileMsMax = 60_000;

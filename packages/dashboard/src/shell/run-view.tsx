@@ -1,7 +1,7 @@
 import { effect, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
-import { type Place, Player } from "../player/player.ts";
+import { Player, type PlayerLocation } from "../player/player.ts";
 import { PlayerView } from "../player/view.tsx";
 import type { Origin } from "../runs/run.ts";
 import { addressOf, groupSizes } from "./address.ts";
@@ -11,7 +11,7 @@ const addressMs = 400;
 
 interface Props {
   readonly parameters: URLSearchParams;
-  readonly place: Place;
+  readonly place: PlayerLocation;
 }
 
 /** The run at an address. It keeps that address up to date. */

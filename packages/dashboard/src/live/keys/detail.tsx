@@ -5,7 +5,7 @@ import { CallError } from "../calls/call.ts";
 import { Dialog } from "../calls/dialog.tsx";
 import type { Bytes } from "./bytes.ts";
 import { draft, draftOf, keepDraft } from "./draft.ts";
-import { spelledKey } from "./spelling.ts";
+import { spelledKey } from "./escapes.ts";
 import { type Entry, writeIf } from "./store.ts";
 import { Value } from "./value.tsx";
 

@@ -1,6 +1,6 @@
 import { type ReadonlySignal, signal } from "@preact/signals";
 import { type Bytes, utf8Of } from "./bytes.ts";
-import { plainText, spelledKey, spelledValue, unspelled } from "./spelling.ts";
+import { plainText, spelledKey, spelledValue, unspelled } from "./escapes.ts";
 import type { Entry } from "./store.ts";
 
 /** A value that is being written. */

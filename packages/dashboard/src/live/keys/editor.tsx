@@ -4,7 +4,7 @@ import { formatCount } from "../../parts/format.ts";
 import { Failure, useAttempt } from "../calls/dialog.tsx";
 import type { Bytes } from "./bytes.ts";
 import { type Draft, draft as kept, keepDraft, respelled, valueOf } from "./draft.ts";
-import { unspelled } from "./spelling.ts";
+import { unspelled } from "./escapes.ts";
 import { type Entry, writeIf } from "./store.ts";
 import { Value } from "./value.tsx";
 

@@ -1,11 +1,11 @@
 import type { CallError } from "../calls/call.ts";
 import { eventsAt, keepTrying, pause } from "../calls/stream.ts";
 import { type Bytes, endOf, queryOf } from "./bytes.ts";
-import { type Entry, entryOf, type Page, pageAt, type Place, startOf } from "./store.ts";
+import { type Entry, entryOf, type KeysLocation, type Page, pageAt, startOf } from "./store.ts";
 
 /** What there is to see at a place. */
-export interface Sight {
-  readonly place: Place;
+export interface KeysView {
+  readonly place: KeysLocation;
   readonly page: Page;
   /** The chosen key; undefined if there is none, or it has no value. */
   readonly entry: Entry | undefined;
@@ -16,7 +16,7 @@ const lookMsMin = 500;
 const heartbeatMs = 5000;
 
 /** The one range with all keys whose changes would show: a browser has only six connections to a host. */
-export function watchedRange({ place, page }: Sight): { from: Bytes; to: Bytes | undefined } {
+export function watchedRange({ place, page }: KeysView): { from: Bytes; to: Bytes | undefined } {
   const last = page.more ? page.entries.at(-1) : undefined;
   const from = startOf(place);
   const to = last ? `${last.key}\0` : endOf(place.prefix);
@@ -32,8 +32,8 @@ export function watchedRange({ place, page }: Sight): { from: Bytes; to: Bytes |
  * missed, a gap or a compaction needs nothing special, and a thousand changes a second cost no more than two.
  */
 export function follow(
-  place: Place,
-  on: { readonly sight: (sight: Sight) => void; readonly failure: (error: CallError) => void },
+  place: KeysLocation,
+  on: { readonly sight: (sight: KeysView) => void; readonly failure: (error: CallError) => void },
   signal: AbortSignal,
 ): Promise<void> {
   let entry: Entry | undefined;

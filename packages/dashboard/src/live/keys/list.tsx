@@ -4,9 +4,9 @@ import { formatCount } from "../../parts/format.ts";
 import { useAttempt } from "../calls/dialog.tsx";
 import { counted, sentence } from "../calls/words.ts";
 import type { Bytes } from "./bytes.ts";
-import type { Sight } from "./follow.ts";
-import { spelledKey, unspelled } from "./spelling.ts";
-import { type Place, startBefore, startOf } from "./store.ts";
+import { spelledKey, unspelled } from "./escapes.ts";
+import type { KeysView } from "./follow.ts";
+import { type KeysLocation, startBefore, startOf } from "./store.ts";
 
 /** The field for the prefix, which is spelled like a key. */
 export function PrefixField(props: {
@@ -38,9 +38,9 @@ export function PrefixField(props: {
 }
 
 interface ListProps {
-  readonly sight: Sight;
+  readonly sight: KeysView;
   readonly chosen: Bytes;
-  readonly go: (change: Partial<Place>) => void;
+  readonly go: (change: Partial<KeysLocation>) => void;
 }
 
 /** A page of keys, and the way to the pages around it. */

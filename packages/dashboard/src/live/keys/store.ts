@@ -21,7 +21,7 @@ export interface Page<B = Bytes> {
 }
 
 /** Where the viewer is among the keys. What is not chosen is empty. */
-export interface Place {
+export interface KeysLocation {
   readonly prefix: Bytes;
   /** Where the page begins. */
   readonly from: Bytes;
@@ -42,18 +42,18 @@ async function list(query: Parameters<typeof queryOf>[0], signal: AbortSignal): 
 }
 
 /** Where the page at `place` begins. */
-export function startOf({ prefix, from }: Place): Bytes {
+export function startOf({ prefix, from }: KeysLocation): Bytes {
   return from.startsWith(prefix) ? from : prefix;
 }
 
 /** The page at `place`, without values. */
-export function pageAt(place: Place, signal: AbortSignal): Promise<Page> {
+export function pageAt(place: KeysLocation, signal: AbortSignal): Promise<Page> {
   const range = { from: startOf(place), to: endOf(place.prefix) };
   return list({ ...range, limit: pageLength, keysOnly: "true" }, signal);
 }
 
 /** Where the page before the one at `place` begins; empty if that is the first. */
-export async function startBefore(place: Place, signal: AbortSignal): Promise<Bytes> {
+export async function startBefore(place: KeysLocation, signal: AbortSignal): Promise<Bytes> {
   const range = { from: place.prefix, to: startOf(place) };
   const query = { ...range, limit: pageLength, keysOnly: "true", descending: "true" };
   const { entries, more } = await list(query, signal);

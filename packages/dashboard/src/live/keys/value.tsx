@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { size } from "../calls/words.ts";
 import type { Bytes } from "./bytes.ts";
-import { hexDump, indentedJson, plainText, spelledValue } from "./spelling.ts";
+import { hexDump, indentedJson, plainText, spelledValue } from "./escapes.ts";
 
 const forms = ["Text", "JSON", "Bytes"] as const;
 type Form = (typeof forms)[number];

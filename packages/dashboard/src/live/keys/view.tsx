@@ -8,10 +8,10 @@ import { type Bytes, fieldIn, queryOf } from "./bytes.ts";
 import { Detail } from "./detail.tsx";
 import { draft, keepDraft } from "./draft.ts";
 import { Editor } from "./editor.tsx";
-import { follow, type Sight } from "./follow.ts";
+import { spelledKey } from "./escapes.ts";
+import { follow, type KeysView } from "./follow.ts";
 import { KeyList, PrefixField } from "./list.tsx";
-import { spelledKey } from "./spelling.ts";
-import type { Place } from "./store.ts";
+import type { KeysLocation } from "./store.ts";
 
 /** The keys of the store as they change: a page of them, and the value of one. */
 export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
@@ -81,20 +81,20 @@ function OldFormat({ error }: { readonly error: CallError }): VNode {
   );
 }
 
-function placeInAddress(): Place {
+function placeInAddress(): KeysLocation {
   const field = (name: string): Bytes => fieldIn(location.hash, name);
   return { prefix: field("prefix"), from: field("from"), key: field("key") };
 }
 
 /** The place, which the address keeps, and the function that changes it. */
-function usePlace(): [Place, (change: Partial<Place>) => void] {
+function usePlace(): [KeysLocation, (change: Partial<KeysLocation>) => void] {
   const [place, setPlace] = useState(placeInAddress);
   useEffect(() => {
     const adopt = (): void => setPlace(placeInAddress());
     addEventListener("hashchange", adopt);
     return () => removeEventListener("hashchange", adopt);
   }, []);
-  const go = (change: Partial<Place>): void => {
+  const go = (change: Partial<KeysLocation>): void => {
     // A call may end after the viewer has left.
     if (!location.hash.startsWith("#keys")) return;
     const next = { ...placeInAddress(), ...change };
@@ -106,14 +106,14 @@ function usePlace(): [Place, (change: Partial<Place>) => void] {
 }
 
 interface Seen {
-  readonly sight?: Sight | undefined;
+  readonly sight?: KeysView | undefined;
   readonly error?: CallError;
 }
 
-function useSight(place: Place): Seen {
+function useSight(place: KeysLocation): Seen {
   const [seen, setSeen] = useState<Seen>({});
   const on = {
-    sight: (sight: Sight) => setSeen({ sight }),
+    sight: (sight: KeysView) => setSeen({ sight }),
     failure: (error: CallError) => setSeen(({ sight }) => ({ sight, error })),
   };
   useWhileVisible((signal) => follow(place, on, signal), [place, token.value, login.value]);

@@ -6,7 +6,7 @@ import { measureTurns, peerSystem, rateFigure, type Setting, voters } from "./tu
 import { etcd } from "./whole-peers.ts";
 
 const settings: readonly Setting[] = [64, 256].map((clients) => ({ clients, bytes: 256 }));
-const served = { name: "Quorate", build: goProgram("door-quorate") };
+const served = { name: "Quorate", build: goProgram("http-quorate") };
 const command = fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url));
 
 /**
@@ -14,7 +14,7 @@ const command = fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url
  * The clients of both are goroutines in a separate process, each with a key of its own. They all have one
  * address, so the server's limits for an address are raised; all else is at its default.
  */
-export async function measureDoorPeers(
+export async function measureServerPeers(
   dir: string,
   effort: Effort,
   { only, log }: PeerChoice,

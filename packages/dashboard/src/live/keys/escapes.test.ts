@@ -8,7 +8,7 @@ import {
   spelledKey,
   spelledValue,
   unspelled,
-} from "./spelling.ts";
+} from "./escapes.ts";
 
 const pieces = [
   ...[

@@ -1,28 +1,28 @@
 import { at, type Entry, type Message, type NodeId, none } from "@quorate/core";
 import { type Audience, type Cast, describeStep, Stage, type Step } from "@quorate/sim";
-import { type Beat, type Packet, Reel } from "../runs/reel.ts";
+import { type Packet, type RecordedStep, Recording } from "../runs/recording.ts";
 import type { TermRun } from "../scene/scene.ts";
 
 /**
- * Films a stage onto a reel. A shot is one position of the reel, and may cover several steps of one node:
+ * Turns the steps of a stage into a recording. One position of it may cover several steps of one node:
  * a message that arrives, say, and the work that it gives the node's host.
  */
-export class Camera {
-  readonly reel: Reel;
-  /** Receives every message that is sent, to put it on the reel. */
+export class StageRecorder {
+  readonly recording: Recording;
+  /** Receives every message that is sent, to put it in the recording. */
   onSent: (message: Message) => void = () => {};
-  /** Called before each step, possibly to begin a shot. */
+  /** Called before each step, possibly to begin a recorded step. */
   onStep: (step: Step) => void = () => {};
-  /** What a stage must be given to be filmed. */
+  /** What a stage must be given to be recorded. */
   readonly audience: Audience;
   #stage: Stage | undefined;
-  #shot: Beat | undefined;
+  #openStep: RecordedStep | undefined;
   #steps: Step[] = [];
   /** How many steps lead to each position. */
   readonly #stepCounts = [0];
 
   constructor(ids: readonly NodeId[]) {
-    this.reel = new Reel(ids);
+    this.recording = new Recording(ids);
     this.audience = {
       observers: [{ sent: (message) => this.onSent(message) }],
       recorder: (step, stage) => {
@@ -33,31 +33,31 @@ export class Camera {
     };
   }
 
-  /** The shot that has begun, and not ended. */
-  get shot(): Beat | undefined {
-    return this.#shot;
+  /** The recorded step that has begun, and not ended. */
+  get openStep(): RecordedStep | undefined {
+    return this.#openStep;
   }
 
-  /** Ends the present shot, and begins another at `time`. */
-  begin(time: number, beat: Beat): void {
+  /** Ends the present recorded step, and begins another at `time`. */
+  begin(time: number, recorded: RecordedStep): void {
     this.end();
-    this.reel.now = time;
-    this.#shot = beat;
+    this.recording.now = time;
+    this.#openStep = recorded;
   }
 
-  /** Adds words to the text of the present shot. */
+  /** Adds words to the text of the present recorded step. */
   remark(text: string): void {
-    if (this.#shot !== undefined) {
-      this.#shot = { ...this.#shot, text: `${this.#shot.text ?? ""}${text}` };
+    if (this.#openStep !== undefined) {
+      this.#openStep = { ...this.#openStep, text: `${this.#openStep.text ?? ""}${text}` };
     }
   }
 
-  /** Ends the present shot, if there is one. */
+  /** Ends the present recorded step, if there is one. */
   end(): void {
-    const shot = this.#shot;
-    if (shot === undefined) return;
-    this.#shot = undefined;
-    this.reel.add({ ...shot, state: this.#stateOf(shot.node) });
+    const openStep = this.#openStep;
+    if (openStep === undefined) return;
+    this.#openStep = undefined;
+    this.recording.add({ ...openStep, state: this.#stateOf(openStep.node) });
     this.#stepCounts.push(this.#steps.length);
   }
 
@@ -74,23 +74,23 @@ export class Camera {
     const stage = new Stage(cast, this.audience);
     this.#stage = stage;
     for (const step of steps) stage.take(step);
-    return { stage, packets: this.reel.rewind(position) };
+    return { stage, packets: this.recording.rewind(position) };
   }
 
-  #stateOf(id: NodeId): Beat["state"] {
+  #stateOf(id: NodeId): RecordedStep["state"] {
     const stage = this.#stage;
     if (stage === undefined || id === none) return undefined;
     const { status } = stage.node(id);
     if (status !== undefined) {
       return { presence: "up", status, terms: termsOf(stage.jury.logOf(id)) };
     }
-    const { status: last, terms } = at(this.reel.nodes, id - 1);
+    const { status: last, terms } = at(this.recording.nodes, id - 1);
     return { presence: "down", status: last, terms };
   }
 }
 
-/** The shot that begins with `step`. */
-export function beatOf(step: Step): Beat {
+/** The recorded step that begins with `step`. */
+export function recordedStepOf(step: Step): RecordedStep {
   const { node, kind: cause } = step;
   if (step.kind === "deliver") return { node, cause, received: step.message };
   return { node, cause, text: describeStep(step) };

@@ -5,7 +5,7 @@ import type { TermRun } from "../scene/scene.ts";
  * Tells the terms of a log from its last entry. One leader makes all entries of a term, and logs with the
  * same entry agree before it (Log Matching, §5.3), so it is enough to know which entry each term follows.
  */
-export class Lineage {
+export class TermHistory {
   readonly #follows = new Map<Term, EntryId>();
 
   /** Learns from the entries of a message. */

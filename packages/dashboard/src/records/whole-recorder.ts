@@ -1,27 +1,27 @@
 import { type NodeId, none, type Status } from "@quorate/core";
 import type { WholeSight } from "@quorate/sim";
-import type { Happening } from "../runs/happening.ts";
-import { type Beat, type Packet, Reel } from "../runs/reel.ts";
+import type { NodeStep } from "../runs/node-step.ts";
+import { type Packet, type RecordedStep, Recording } from "../runs/recording.ts";
 import type { SceneNode } from "../scene/scene.ts";
-import { Lineage } from "./lineage.ts";
+import { TermHistory } from "./term-history.ts";
 
-type State = NonNullable<Beat["state"]>;
+type State = NonNullable<RecordedStep["state"]>;
 
-/** Records the sights of a whole-level run on a reel, and leaves out those that show nothing. */
-export class WholeCamera {
-  reel: Reel = new Reel([]);
+/** Records the events of a whole-level run, and leaves out those that show nothing. */
+export class WholeRecorder {
+  recording: Recording = new Recording([]);
   tickMs = 0;
-  readonly #lineage = new Lineage();
+  readonly #terms = new TermHistory();
   /** By the number of their frame. */
   readonly #packets = new Map<number, readonly Packet[]>();
   /** Whether messages have left since the last step. */
   #hasSent = false;
 
-  /** Throws a `RangeError` if the reel is full. */
+  /** Throws a `RangeError` if the recording is full. */
   see(sight: WholeSight, timeMs: number): void {
-    if (sight.kind === "begin") this.reel = new Reel(sight.ids);
-    const { reel } = this;
-    reel.now = timeMs;
+    if (sight.kind === "begin") this.recording = new Recording(sight.ids);
+    const { recording } = this;
+    recording.now = timeMs;
     switch (sight.kind) {
       case "begin":
         this.tickMs = sight.tickMs;
@@ -33,9 +33,9 @@ export class WholeCamera {
       case "send": {
         // Each counts as lost until it arrives.
         const dueAt = timeMs + sight.travelMs;
-        const packets = sight.messages.map((message) => reel.send(message, dueAt, true));
+        const packets = sight.messages.map((message) => recording.send(message, dueAt, true));
         this.#packets.set(sight.frame, packets);
-        for (const message of sight.messages) this.#lineage.sent(message);
+        for (const message of sight.messages) this.#terms.sent(message);
         this.#hasSent = true;
         return;
       }
@@ -44,7 +44,7 @@ export class WholeCamera {
       case "work":
         return this.#work(sight.status);
       case "cuts": {
-        reel.cuts = sight.links;
+        recording.cuts = sight.links;
         const links = sight.links.map(({ from, to }) => `n${from}>n${to}`).join(", ");
         return this.note(none, links === "" ? "no link is cut any more" : `cut now: ${links}`);
       }
@@ -55,13 +55,13 @@ export class WholeCamera {
 
   /** Adds a step that is only a line. */
   note(node: NodeId, text: string): void {
-    this.reel.add({ node, cause: "other", text });
+    this.recording.add({ node, cause: "other", text });
   }
 
   /** The run is over: what is not due yet is on its way, and not lost. */
   finish(): void {
     for (const packets of this.#packets.values()) {
-      for (const packet of packets) if (packet.dueAt > this.reel.now) packet.isLost = false;
+      for (const packet of packets) if (packet.dueAt > this.recording.now) packet.isLost = false;
     }
   }
 
@@ -69,18 +69,23 @@ export class WholeCamera {
     const { id: node } = status;
     if (isApart) {
       const state: State = { presence: "unseen", status: undefined, terms: [] };
-      this.reel.add({ node, cause: "other", text: `n${node} begins a group of its own`, state });
+      this.recording.add({
+        node,
+        cause: "other",
+        text: `n${node} begins a group of its own`,
+        state,
+      });
       return;
     }
     const state = this.#stateOf(status, undefined);
-    this.reel.add({ node, cause: "start", text: `start n${node}`, state });
+    this.recording.add({ node, cause: "start", text: `start n${node}`, state });
   }
 
   #end(node: NodeId, isClosed: boolean): void {
     const { status, terms = [] } = this.#node(node) ?? {};
     const state: State = { presence: "down", status, terms };
-    if (isClosed) this.reel.add({ node, cause: "other", text: `n${node} has stopped`, state });
-    else this.reel.add({ node, cause: "crash", text: `crash n${node}`, state });
+    if (isClosed) this.recording.add({ node, cause: "other", text: `n${node} has stopped`, state });
+    else this.recording.add({ node, cause: "crash", text: `crash n${node}`, state });
   }
 
   /** Of the messages in one frame, only the joint effect is known, so no rule explains any of them. */
@@ -89,9 +94,9 @@ export class WholeCamera {
     const after = before?.presence === "up" ? this.#stateOf(status, before) : undefined;
     const cause = packets.length === 1 ? "deliver" : "other";
     for (const packet of packets) {
-      this.reel.arrive(packet);
+      this.recording.arrive(packet);
       const state = packet === packets.at(-1) ? after : before;
-      this.reel.add({ node: status.id, cause, received: packet.message, state });
+      this.recording.add({ node: status.id, cause, received: packet.message, state });
     }
   }
 
@@ -103,19 +108,24 @@ export class WholeCamera {
     this.#hasSent = false;
     if (work === undefined) return;
     const [cause, verb] = work;
-    this.reel.add({ node, cause, text: `n${node} ${verb}`, state: this.#stateOf(status, before) });
+    this.recording.add({
+      node,
+      cause,
+      text: `n${node} ${verb}`,
+      state: this.#stateOf(status, before),
+    });
   }
 
   #node(node: NodeId): SceneNode | undefined {
-    return this.reel.nodes.find(({ id }) => id === node);
+    return this.recording.nodes.find(({ id }) => id === node);
   }
 
   #stateOf(whole: Status, before: SceneNode | undefined): State {
     const status = coreOf(whole);
     const old = before?.status;
-    if (old !== undefined) this.#lineage.stepped(old, status);
+    if (old !== undefined) this.#terms.stepped(old, status);
     const isSameLog = old?.firstIndex === status.firstIndex && isSameEnd(old, status);
-    const terms = before !== undefined && isSameLog ? before.terms : this.#lineage.termsOf(status);
+    const terms = before !== undefined && isSameLog ? before.terms : this.#terms.termsOf(status);
     return { presence: "up", status, terms };
   }
 }
@@ -129,7 +139,7 @@ function workOf(
   old: Status,
   status: Status,
   hasSent: boolean,
-): readonly [Happening["cause"], string] | undefined {
+): readonly [NodeStep["cause"], string] | undefined {
   const { role, term, last, persistedIndex, commitIndex, appliedIndex, snapshotIndex } = status;
   if (old.role !== role || old.term !== term) return ["other", `becomes ${role} in term ${term}`];
   if (old.snapshotIndex !== snapshotIndex || old.firstIndex !== status.firstIndex) {

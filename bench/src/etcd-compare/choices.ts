@@ -4,7 +4,7 @@ import { SeededRandom } from "@quorate/core";
 export type Choice<T> = readonly [weight: number, draw: () => T];
 
 /** Draws from a seed. */
-export class Dice {
+export class Choices {
   readonly #random: SeededRandom;
 
   constructor(seed: number) {

@@ -1,7 +1,7 @@
-// Command door-quorate is one `quorate serve` in a process of its own, and beside it, here, the clients
+// Command http-quorate is one `quorate serve` in a process of its own, and beside it, here, the clients
 // that write to it through Go's own HTTP client. It is to Quorate what whole-etcd is to etcd.
 //
-//	door-quorate NODE.JS bin/quorate.js node --id 1 …
+//	http-quorate NODE.JS bin/quorate.js node --id 1 …
 package main
 
 import (
@@ -29,7 +29,7 @@ const (
 
 func main() {
 	if len(os.Args) < 3 {
-		fmt.Fprintln(os.Stderr, "usage: door-quorate NODE.JS bin/quorate.js node …")
+		fmt.Fprintln(os.Stderr, "usage: http-quorate NODE.JS bin/quorate.js node …")
 		os.Exit(2)
 	}
 	program, script := os.Args[1], os.Args[2]

@@ -1,15 +1,15 @@
 import { at, describeMessage, type Message, type NodeId, none } from "@quorate/core";
 import type { Cut, SceneMessage, SceneNode } from "../scene/scene.ts";
-import type { Happening } from "./happening.ts";
+import type { NodeStep } from "./node-step.ts";
 import { ruleOf } from "./rule.ts";
 import type { Mark, Moment } from "./run.ts";
 import { votesAfter } from "./votes.ts";
 
-/** The most steps that a reel holds: each takes about a kilobyte. */
-export const reelLengthMax = 200_000;
+/** The most steps that a recording holds: each takes about a kilobyte. */
+export const recordingLengthMax = 200_000;
 
-/** A step, as it is given to a reel. */
-export interface Beat extends Pick<Happening, "cause"> {
+/** A step, as it is given to a recording. */
+export interface RecordedStep extends Pick<NodeStep, "cause"> {
   /** The node that took it, or `none`. */
   readonly node: NodeId;
   readonly received?: Message | undefined;
@@ -37,7 +37,7 @@ export interface Packet {
 }
 
 interface Frame {
-  readonly beat: Beat;
+  readonly recorded: RecordedStep;
   readonly time: number;
   readonly nodes: readonly SceneNode[];
   readonly cuts: readonly Cut[];
@@ -48,7 +48,7 @@ interface Frame {
  * Records a run, and shows it at any position. For each step, set `now`, tell it of the messages that left
  * or arrived, and then `add` the step.
  */
-export class Reel {
+export class Recording {
   /** The time of the step that is being recorded. It never goes back. */
   now = 0;
   cuts: readonly Cut[] = [];
@@ -62,8 +62,8 @@ export class Reel {
     const nodes = ids.map((id): SceneNode => {
       return { id, presence: "down", status: undefined, terms: [], votes: [] };
     });
-    const beat: Beat = { node: none, cause: "other", text: "the beginning" };
-    this.#frames = [{ beat, time: 0, nodes, cuts: [], hasClient: false }];
+    const recorded: RecordedStep = { node: none, cause: "other", text: "the beginning" };
+    this.#frames = [{ recorded, time: 0, nodes, cuts: [], hasClient: false }];
   }
 
   /** The last position. */
@@ -108,11 +108,11 @@ export class Reel {
   }
 
   /** Completes a step. Throws a `RangeError` if there are too many. */
-  add(beat: Beat): void {
-    if (this.length >= reelLengthMax) {
-      throw new RangeError(`the run has more than ${reelLengthMax} steps: shrink it first`);
+  add(recorded: RecordedStep): void {
+    if (this.length >= recordingLengthMax) {
+      throw new RangeError(`the run has more than ${recordingLengthMax} steps: shrink it first`);
     }
-    const { node, state, received, cause, text = "" } = beat;
+    const { node, state, received, cause, text = "" } = recorded;
     const before = this.nodes.find(({ id }) => id === node);
     let { nodes } = this;
     if (before !== undefined && state !== undefined) {
@@ -120,9 +120,15 @@ export class Reel {
       const votes = presence === "up" && status ? votesAfter(before, status, received) : [];
       nodes = nodes.with(nodes.indexOf(before), { id: node, presence, status, terms, votes });
     }
-    this.#frames.push({ beat, time: this.now, nodes, cuts: this.cuts, hasClient: this.hasClient });
+    this.#frames.push({
+      recorded,
+      time: this.now,
+      nodes,
+      cuts: this.cuts,
+      hasClient: this.hasClient,
+    });
     const { role, term = 0 } = (state?.presence === "up" ? state.status : undefined) ?? {};
-    if (beat.isEdit === true) this.mark("edit", text);
+    if (recorded.isEdit === true) this.mark("edit", text);
     else if (cause === "crash") this.mark("crash", `node ${node} crashes`);
     if (role === "leader" && (before?.status?.role !== role || before.status.term !== term)) {
       this.mark("elected", `node ${node} is elected in term ${term}`);
@@ -160,11 +166,11 @@ export class Reel {
   /** See `Run`. */
   momentAt(wanted: number): Moment {
     const position = this.#within(wanted);
-    const { beat, time, nodes, cuts, hasClient } = this.#frame(position);
+    const { recorded, time, nodes, cuts, hasClient } = this.#frame(position);
     const sent = this.#packets
       .filter(({ from, isCopy }) => from === position && !isCopy)
       .map(({ message }) => message);
-    const { node, cause, received, text } = beat;
+    const { node, cause, received, text } = recorded;
     const [before, after] = this.#nodeAround(position);
     const reason = cause === "deliver" ? received : undefined;
     return {
@@ -206,12 +212,12 @@ export class Reel {
   #isIdleTick(position: number): boolean {
     const [before, after] = this.#nodeAround(position).map((node) => node?.status);
     const isSame = before?.role === after?.role && before?.term === after?.term;
-    return this.#frame(position).beat.cause === "tick" && isSame;
+    return this.#frame(position).recorded.cause === "tick" && isSame;
   }
 
   /** The node that took the step to `position`, before and after it. */
   #nodeAround(position: number): readonly (SceneNode | undefined)[] {
-    const { node } = this.#frame(position).beat;
+    const { node } = this.#frame(position).recorded;
     return [position - 1, position].map((each) =>
       this.#frames[each]?.nodes.find(({ id }) => id === node),
     );

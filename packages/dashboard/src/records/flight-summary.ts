@@ -5,7 +5,7 @@ import { votesAfter } from "../runs/votes.ts";
 import type { SceneNode } from "../scene/scene.ts";
 
 /** What one pass through a flight record finds. */
-export interface Survey {
+export interface FlightSummary {
   /** The last position: that of the last step, or of the one that fails. */
   readonly length: number;
   readonly marks: readonly Mark[];
@@ -28,12 +28,12 @@ const electionCountMax = 1000;
 const peerCountMax = 16;
 
 /** Takes `replay` from its beginning to its end. */
-export function survey(replay: FlightReplay): Survey {
+export function survey(replay: FlightReplay): FlightSummary {
   const idle = new Uint8Array(replay.stepCount + 1);
   const peers = new Set<NodeId>();
   const elections: Mark[] = [];
   const failures: Mark[] = [];
-  const teller = new Teller(replay);
+  const votes = new VoteTracker(replay);
   const meet = (id: NodeId): unknown => peers.size < peerCountMax && peers.add(id);
   let before = replay.glance();
   let electedTerm = before.leader === none ? undefined : before.term;
@@ -47,7 +47,7 @@ export function survey(replay: FlightReplay): Survey {
     if (kind === "tick" && isSame) idle[position] = 1;
     if (received !== undefined) meet(received.from);
     for (const { to } of sent) meet(to);
-    if (!isSame || role.endsWith("candidate")) teller.count(after);
+    if (!isSame || role.endsWith("candidate")) votes.count(after);
     if (leader !== none && term !== electedTerm) {
       electedTerm = term;
       const verb = role === "leader" ? "is elected" : "turns out to lead";
@@ -62,12 +62,12 @@ export function survey(replay: FlightReplay): Survey {
   }
   const marks = [...elections.slice(-electionCountMax), ...failures];
   marks.sort((a, b) => a.position - b.position);
-  const { tallies } = teller;
+  const { tallies } = votes;
   return { length: replay.position, marks, ending: endingOf(replay), idle, tallies, peers };
 }
 
 /** Follows the votes of the recorded node. Those that it got before the record begins are not known. */
-class Teller {
+class VoteTracker {
   readonly tallies: Tally[];
   readonly #replay: FlightReplay;
   #node: SceneNode;

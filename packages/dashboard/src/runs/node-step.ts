@@ -3,7 +3,7 @@ import type { Step } from "@quorate/sim";
 import type { SceneNode } from "../scene/scene.ts";
 
 /** One step of one node, as seen from outside. */
-export interface Happening {
+export interface NodeStep {
   /** `other` if the cause is not known, or is none of the simulator's steps. */
   readonly cause: Step["kind"] | "other";
   /** What arrived, if the cause is `deliver`. */

@@ -1,13 +1,13 @@
 import { at, type Entry, type Message, type NodeId, type Status } from "@quorate/core";
 import { type Audience, play, type Scenario, type Stage, type Step } from "@quorate/sim";
-import type { Happening } from "../src/runs/happening.ts";
+import type { NodeStep } from "../src/runs/node-step.ts";
 import { votesAfter } from "../src/runs/votes.ts";
 import type { SceneNode, TermRun } from "../src/scene/scene.ts";
 
-/** Turns the steps of a stage into happenings. Each is told when the next step begins, or at `end`. */
-export class Witness {
+/** Turns the steps of a stage into `NodeStep`s. Each is told when the next step begins, or at `end`. */
+export class StepCollector {
   readonly audience: Audience;
-  readonly #tell: (happening: Happening, stage: Stage) => void;
+  readonly #tell: (nodeStep: NodeStep, stage: Stage) => void;
   readonly #nodes = new Map<NodeId, SceneNode>();
   readonly #logs = new Map<NodeId, readonly Entry[]>();
   #open: readonly [Step, Stage] | undefined;
@@ -15,7 +15,7 @@ export class Witness {
 
   /** The steps that are `skipped` count as a part of the step before them. */
   constructor(
-    tell: (happening: Happening, stage: Stage) => void,
+    tell: (nodeStep: NodeStep, stage: Stage) => void,
     skipped: readonly Step["kind"][] = [],
   ) {
     this.#tell = tell;
@@ -76,13 +76,13 @@ function unborn(id: NodeId): SceneNode {
   return { id, presence: "down", status: undefined, terms: [], votes: [] };
 }
 
-/** One happening for each possible line of a scenario; with `host auto`, the host's work is a part of it. */
-export function happeningsOf(scenario: Scenario): Happening[] {
-  const happenings: Happening[] = [];
+/** One step for each possible line of a scenario; with `host auto`, the host's work is a part of it. */
+export function nodeStepsOf(scenario: Scenario): NodeStep[] {
+  const nodeSteps: NodeStep[] = [];
   const skipped = scenario.auto ? (["ready", "persist", "apply"] as const) : [];
-  const witness = new Witness((happening) => happenings.push(happening), skipped);
-  const { error } = play(scenario, witness.audience);
+  const collector = new StepCollector((nodeStep) => nodeSteps.push(nodeStep), skipped);
+  const { error } = play(scenario, collector.audience);
   if (error !== undefined) throw new Error("the scenario does not hold", { cause: error });
-  witness.end();
-  return happenings;
+  collector.end();
+  return nodeSteps;
 }
