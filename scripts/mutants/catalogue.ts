@@ -1,10 +1,12 @@
+import { bootstrapMutants } from "./bootstrap-mutants.ts";
 import { campaignMutants } from "./campaign-mutants.ts";
 import { changeMutants } from "./change-mutants.ts";
 import { readMutants, writeMutants } from "./client-mutants.ts";
 import { compactionMutants } from "./compaction-mutants.ts";
 import { connectionMutants } from "./connection-mutants.ts";
 import { digestMutants } from "./digest-mutants.ts";
-import { foundingMutants } from "./founding-mutants.ts";
+import { failoverMutants } from "./failover-mutants.ts";
+import { fullDiskMutants } from "./full-disk-mutants.ts";
 import { identityMutants } from "./identity-mutants.ts";
 import { leaseMutants } from "./lease-mutants.ts";
 import { memberMutants } from "./member-mutants.ts";
@@ -14,7 +16,6 @@ import { repairMutants } from "./repair-mutants.ts";
 import { spotMutants, stuckMutants } from "./replica-mutants.ts";
 import { commitMutants } from "./replication-mutants.ts";
 import { retirementMutants } from "./retirement-mutants.ts";
-import { roomMutants } from "./room-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
@@ -25,7 +26,6 @@ import { lockMutants } from "./store/locks.ts";
 import { transactionMutants } from "./store/transactions.ts";
 import { watchMutants } from "./store/watches.ts";
 import { streamMutants } from "./stream-mutants.ts";
-import { successionMutants } from "./succession-mutants.ts";
 import { transferMutants } from "./transfer-mutants.ts";
 import { voteMutants } from "./vote-mutants.ts";
 
@@ -33,7 +33,7 @@ import { voteMutants } from "./vote-mutants.ts";
 export const catalogue: readonly Mutant[] = [
   ...voteMutants,
   ...campaignMutants,
-  ...successionMutants,
+  ...failoverMutants,
   ...commitMutants,
   ...progressMutants,
   ...connectionMutants,
@@ -52,10 +52,10 @@ export const catalogue: readonly Mutant[] = [
   ...leaseMutants,
   ...streamMutants,
   ...identityMutants,
-  ...foundingMutants,
+  ...bootstrapMutants,
   ...digestMutants,
   ...stuckMutants,
-  ...roomMutants,
+  ...fullDiskMutants,
   ...spotMutants,
   ...transactionMutants,
   ...watchMutants,

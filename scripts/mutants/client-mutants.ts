@@ -104,8 +104,8 @@ export const readMutants: readonly Mutant[] = [
       },
       {
         file: applyQueue,
-        find: "      if (asker.readIndex > this.#appliedIndex) {\n",
-        replace: "      if (asker.readIndex < 0) {\n",
+        find: "      if (requester.readIndex > this.#appliedIndex) {\n",
+        replace: "      if (requester.readIndex < 0) {\n",
       },
     ],
     why: "A confirmed read is answered from a state that has not been applied that far.",
@@ -178,7 +178,7 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "    this.#host.watch?.proposed(proposal, index);\n    this.#host.wake();\n",
+        find: "    this.#host.monitor?.proposed(proposal, index);\n    this.#host.wake();\n",
         replace:
           "    this.#proposed.set(index, proposal);\n" +
           "    this.#settle(proposal, { index, result: new Uint8Array(0) });\n" +

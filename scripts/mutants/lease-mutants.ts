@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const reads = "packages/runtime/src/calls/reads.ts";
-const evidence = "packages/runtime/src/calls/evidence.ts";
+const readIndexCache = "packages/runtime/src/calls/read-index-cache.ts";
 const readLease = "packages/runtime/src/options/read-lease.ts";
 const leadership = "packages/runtime/src/leadership/leadership.ts";
 const whole = { level: "whole", explored: false } as const;
@@ -31,10 +31,10 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "      if (index !== none) this.#evidence.note({ began, term, index });\n",
+        find: "      if (index !== none) this.#cache.note({ began, term, index });\n",
         replace:
-          "      const arrived = { ...began, ...this.#evidence.moment() };\n" +
-          "      if (index !== none) this.#evidence.note({ began: arrived, term, index });\n",
+          "      const arrived = { ...began, ...this.#cache.moment() };\n" +
+          "      if (index !== none) this.#cache.note({ began: arrived, term, index });\n",
       },
     ],
     why: "A lease is counted from the answers to a round, which may be late, and not from its beginning.",
@@ -61,7 +61,7 @@ export const leaseMutants: readonly Mutant[] = [
     level: "unit",
     tests: [
       "packages/runtime/src/options/read-lease.test.ts",
-      "packages/runtime/src/calls/evidence.test.ts",
+      "packages/runtime/src/calls/read-index-cache.test.ts",
     ],
     patches: [
       {
@@ -70,7 +70,7 @@ export const leaseMutants: readonly Mutant[] = [
         replace: " * tickMs) / (1 + 0 * clockDriftMax);",
       },
       {
-        file: evidence,
+        file: readIndexCache,
         find: "ageMs: passedMs / (1 - driftMax)",
         replace: "ageMs: passedMs / (1 - 0 * driftMax)",
       },
@@ -85,7 +85,7 @@ export const leaseMutants: readonly Mutant[] = [
     tests: ["packages/runtime/test/lease-reads.test.ts"],
     patches: [
       {
-        file: evidence,
+        file: readIndexCache,
         find: "    if (Math.abs(this.#clock.wall() - began.wall - passedMs) > partingMsMax) {\n",
         replace: "    if (passedMs < 0) {\n",
       },

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 const kinds = "packages/wal/src/repair/damage-kinds.ts";
 const gap = "packages/wal/src/repair/gap.ts";
 const finder = "packages/wal/src/repair/damage-finder.ts";
-const lending = "packages/runtime/src/start/lending.ts";
+const serveEntries = "packages/runtime/src/start/serve-entries.ts";
 const repairing = { level: "unit", tests: ["packages/wal/test/repair.test.ts"] } as const;
 
 /** Bugs in how a damaged log is repaired. */
@@ -114,14 +114,14 @@ export const repairMutants: readonly Mutant[] = [
     rows: ["D6"],
     property: "LM",
     level: "unit",
-    tests: ["packages/runtime/src/start/lending.test.ts"],
+    tests: ["packages/runtime/src/start/serve-entries.test.ts"],
     patches: [
       {
-        file: lending,
+        file: serveEntries,
         find: "  if (lastTerm !== none && term !== lastTerm) {\n",
         replace: "  if (lastTerm !== none && term === none) {\n",
       },
     ],
-    why: "A member gives entries of a history that is not the borrower's.",
+    why: "A member gives entries of a history that is not that of the node that asks.",
   },
 ];

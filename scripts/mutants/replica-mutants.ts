@@ -11,11 +11,11 @@ export const stuckMutants: readonly Mutant[] = [
     rows: ["D14"],
     property: "LIVE",
     level: "unit",
-    tests: ["packages/runtime/test/leadership-watches.test.ts"],
+    tests: ["packages/runtime/test/leadership-monitors.test.ts"],
     patches: [
       {
         file: leadership,
-        find: "    if (this.#diskWatch.isStuck) this.#onStuck();\n    else if",
+        find: "    if (this.#diskMonitor.isStuck) this.#onStuck();\n    else if",
         replace: "    if",
       },
     ],
@@ -26,7 +26,7 @@ export const stuckMutants: readonly Mutant[] = [
     rows: ["D14"],
     property: "LIVE",
     level: "unit",
-    tests: ["packages/runtime/test/leadership-watches.test.ts"],
+    tests: ["packages/runtime/test/leadership-monitors.test.ts"],
     patches: [
       {
         file: leadership,
@@ -41,10 +41,10 @@ export const stuckMutants: readonly Mutant[] = [
     rows: ["D14"],
     property: "LIVE",
     level: "unit",
-    tests: ["packages/runtime/src/disk/watch.test.ts"],
+    tests: ["packages/runtime/src/disk/monitor.test.ts"],
     patches: [
       {
-        file: "packages/runtime/src/disk/watch.ts",
+        file: "packages/runtime/src/disk/monitor.ts",
         find: "    this.#writingTicks += count;\n",
         replace: "    this.#writingTicks = count;\n",
       },
@@ -56,12 +56,12 @@ export const stuckMutants: readonly Mutant[] = [
     rows: ["D14"],
     property: "AVAIL",
     level: "unit",
-    tests: ["packages/runtime/test/leadership-watches.test.ts"],
+    tests: ["packages/runtime/test/leadership-monitors.test.ts"],
     patches: [
       {
         file: leadership,
-        find: 'return this.#diskWatch.isStuck && this.#host.node.role !== "leader";',
-        replace: 'return this.#diskWatch.isStuck && this.#host.node.role === "pre-candidate";',
+        find: 'return this.#diskMonitor.isStuck && this.#host.node.role !== "leader";',
+        replace: 'return this.#diskMonitor.isStuck && this.#host.node.role === "pre-candidate";',
       },
     ],
     why: "A node whose disk hangs goes on to campaign, and cannot win.",

@@ -1,9 +1,9 @@
 import type { Mutant } from "./mutant.ts";
 
 const receiver = "packages/runtime/src/snapshots/receiver.ts";
-const reception = "packages/runtime/src/snapshots/reception.ts";
+const incoming = "packages/runtime/src/snapshots/incoming.ts";
 const sender = "packages/runtime/src/snapshots/sender.ts";
-const keeper = "packages/runtime/src/snapshots/keeper.ts";
+const snapshotter = "packages/runtime/src/snapshots/snapshotter.ts";
 const parts = "packages/runtime/src/loop/parts.ts";
 const whole = { level: "whole", explored: false } as const;
 
@@ -31,17 +31,17 @@ export const streamMutants: readonly Mutant[] = [
     ...whole,
     patches: [
       {
-        file: reception,
+        file: incoming,
         find: "if (chunk.offset > this.#takenBytes) {",
         replace: "if (chunk.offset < 0) {",
       },
       {
-        file: reception,
+        file: incoming,
         find: "    if (known > chunk.data.length) return;\n",
         replace: "",
       },
       {
-        file: reception,
+        file: incoming,
         find: "known === 0 ? chunk.data : chunk.data.subarray(known);",
         replace: "known === -1 ? new Uint8Array(0) : chunk.data;",
       },
@@ -56,7 +56,7 @@ export const streamMutants: readonly Mutant[] = [
     tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
     patches: [
       {
-        file: reception,
+        file: incoming,
         find: "known === 0 ? chunk.data : chunk.data.subarray(known);",
         replace: "chunk.data;",
       },
@@ -71,7 +71,7 @@ export const streamMutants: readonly Mutant[] = [
     tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
     patches: [
       {
-        file: reception,
+        file: incoming,
         find: "    if (writer.checksum !== chunk.checksum) {\n",
         replace: "    if (writer.checksum < 0) {\n",
       },
@@ -86,9 +86,9 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: receiver,
-        find: "if (sameBytes(incoming.reception.metadata.id, offer.snapshotId)) {",
+        find: "if (sameBytes(incoming.download.metadata.id, offer.snapshotId)) {",
         replace:
-          "if (sameBytes(incoming.reception.metadata.id.slice(16), offer.snapshotId.slice(16))) {",
+          "if (sameBytes(incoming.download.metadata.id.slice(16), offer.snapshotId.slice(16))) {",
       },
     ],
     why: "The beginning of one snapshot is gone on with by the rest of another.",
@@ -176,10 +176,10 @@ export const streamMutants: readonly Mutant[] = [
     rows: ["S9"],
     property: "SMS",
     level: "unit",
-    tests: ["packages/runtime/test/snapshot-keeper.test.ts"],
+    tests: ["packages/runtime/test/snapshotter.test.ts"],
     patches: [
       {
-        file: keeper,
+        file: snapshotter,
         find: "    this.#host.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });\n",
         replace: "    this.#onTurn();\n",
       },
@@ -193,7 +193,7 @@ export const streamMutants: readonly Mutant[] = [
     ...whole,
     patches: [
       {
-        file: keeper,
+        file: snapshotter,
         find: "    if (metadata.external) await this.#untilDurable(metadata.snapshot.index);\n",
         replace: "    if (this.#isStopped) await this.#untilDurable(metadata.snapshot.index);\n",
       },
@@ -209,7 +209,7 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: parts,
-        find: '        if (failure.code === "corrupt") this.keeper.need();\n',
+        find: '        if (failure.code === "corrupt") this.snapshotter.need();\n',
         replace: "",
       },
     ],

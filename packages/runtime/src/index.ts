@@ -1,6 +1,6 @@
 export type { LinkFigures, ReplicaCounters, ReplicaFigures } from "./api/figures.ts";
 export type { MemberPlan, PlannedStep, PlanWarning } from "./api/member-plan.ts";
-export type { Mended, Missing } from "./api/mending.ts";
+export type { Mended, Missing } from "./api/repair.ts";
 export type {
   Clock,
   Disk,

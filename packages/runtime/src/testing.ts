@@ -8,7 +8,7 @@ export { ManualClock } from "./testing/manual-clock.ts";
 export { SeededRandom } from "./testing/seeded-random.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
-export { decodeLent, decodeLoan, encodeLent, encodeLoan } from "./start/lending.ts";
+export { decodeLent, decodeLoan, encodeLent, encodeLoan } from "./start/serve-entries.ts";
 export {
   decodeChanged,
   decodeChangeMembers,

@@ -1,6 +1,6 @@
 import { type Entry, type EntryKind, newEntry } from "@quorate/core";
 import type { StateMachine } from "@quorate/runtime";
-import { ApplyQueue, type Asker } from "../src/state/apply-queue.ts";
+import { ApplyQueue, type Requester } from "../src/state/apply-queue.ts";
 
 /** What every command gives. */
 export const result: Uint8Array = Uint8Array.of(9);
@@ -12,7 +12,7 @@ export function newBench(
 ): {
   queue: ApplyQueue<string, string>;
   told: string[];
-  ask: (query: string, readIndex: number) => Asker<string, string>;
+  ask: (query: string, readIndex: number) => Requester<string, string>;
 } {
   const told: string[] = [];
   const whole: StateMachine<string, string> = {
@@ -32,16 +32,16 @@ export function newBench(
     0,
     restEveryCount,
   );
-  const ask = (query: string, readIndex: number): Asker<string, string> => {
-    const asker: Asker<string, string> = {
+  const ask = (query: string, readIndex: number): Requester<string, string> => {
+    const requester: Requester<string, string> = {
       query,
       readIndex,
       onAnswer: (index, answer) => told.push(`answer ${answer} at ${index}`),
       onError: (error) => told.push(`error ${String(error)}`),
     };
-    queue.ask(asker);
+    queue.ask(requester);
     queue.run();
-    return asker;
+    return requester;
   };
   return { queue, told, ask };
 }

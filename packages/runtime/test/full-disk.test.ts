@@ -4,15 +4,15 @@ import { describe, expect, test } from "vitest";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 import { HoldingDisk } from "./holding-disk.ts";
 import type { JournalQuery } from "./journal.ts";
-import { LastWord } from "./last-word.ts";
+import { LastCommand } from "./last-command.ts";
 import { big, close, fill, kinds, segmentBytes, usual } from "./small-disks.ts";
 
 /** A group of one over a disk with `capacityBytes`, and its state machine. */
 async function alone(
   capacityBytes: number,
   options: ClusterOptions = {},
-): Promise<{ cluster: Cluster; member: Member; machine: LastWord }> {
-  const machine = new LastWord();
+): Promise<{ cluster: Cluster; member: Member; machine: LastCommand }> {
+  const machine = new LastCommand();
   const cluster = new Cluster(1, { ...usual, ...options, stateMachine: machine });
   const member = await cluster.start(1, new MemoryDisk({ capacityBytes }));
   await cluster.untilLed();
@@ -78,7 +78,7 @@ describe("a disk at its limit", () => {
   test("that can hold no further file says so", async () => {
     const memory = new MemoryDisk();
     const disk = Object.assign(new HoldingDisk(memory), { isOutOfFiles: async () => true });
-    const cluster = new Cluster(1, { ...usual, stateMachine: new LastWord() });
+    const cluster = new Cluster(1, { ...usual, stateMachine: new LastCommand() });
     const member = await cluster.start(1, memory, { disk });
     await cluster.untilLed();
     close(member);
@@ -92,7 +92,7 @@ describe("a disk at its limit", () => {
   });
 
   test("that copies on write takes what it accepted, and goes on once there is room", async () => {
-    const cluster = new Cluster(1, { ...usual, stateMachine: new LastWord() });
+    const cluster = new Cluster(1, { ...usual, stateMachine: new LastCommand() });
     const member = await cluster.start(1, new MemoryDisk({ copiesOnWrite: true }));
     await cluster.untilLed();
     await cluster.write(member, "before");
@@ -117,7 +117,7 @@ describe("a disk at its limit", () => {
   });
 
   test("that copies on write and has no room at all keeps a write until it has, or is closed", async () => {
-    const options = { ...usual, reserveBytes: 0, stateMachine: new LastWord() };
+    const options = { ...usual, reserveBytes: 0, stateMachine: new LastCommand() };
     const cluster = new Cluster(1, options);
     const member = await cluster.start(1, new MemoryDisk({ copiesOnWrite: true }));
     await cluster.untilLed();
@@ -209,7 +209,7 @@ describe("a disk at its limit", () => {
     await left.remove("reserve");
     await left.syncDirectory();
     left.capacityBytes = left.bytes;
-    const machine = new LastWord();
+    const machine = new LastCommand();
     const again = await cluster.start(1, left, { stateMachine: machine });
     expect(again.replica.status()).toMatchObject({ state: "full", diskLacks: "reserve" });
     await cluster.untilLed();
@@ -233,7 +233,7 @@ describe("a disk at its limit", () => {
     await cluster.run(350);
     const left = await cluster.crash(1, () => true);
     // The state is small again, and so its snapshot makes room.
-    const again = await cluster.start(1, left, { stateMachine: new LastWord() });
+    const again = await cluster.start(1, left, { stateMachine: new LastCommand() });
     await cluster.until(() => again.replica.status().state === "running");
     expect(left.bytes).toBeLessThanOrEqual(left.capacityBytes);
     expect(await cluster.write(again, "after")).toBe("after");
@@ -242,7 +242,7 @@ describe("a disk at its limit", () => {
 });
 
 test("a write on a full disk waits for a snapshot that takes long, and leaves it the reserve", async () => {
-  const machine = new LastWord();
+  const machine = new LastCommand();
   machine.stateBytes = 7000;
   const slow: StateMachine<JournalQuery, readonly string[]> = {
     apply: (entries) => machine.apply(entries),
@@ -271,7 +271,7 @@ test("a write on a full disk waits for a snapshot that takes long, and leaves it
 });
 
 test("a full disk keeps room for the snapshot of a state machine that is behind", async () => {
-  const machine = new LastWord();
+  const machine = new LastCommand();
   machine.stateBytes = 4500;
   let release: () => void = () => {};
   const released = new Promise<void>((resolve) => (release = resolve));
@@ -300,9 +300,9 @@ test("a full disk keeps room for the snapshot of a state machine that is behind"
 });
 
 test("a write on a full disk does not wait for ever for a state machine with its own", async () => {
-  const machine = new LastWord();
+  const machine = new LastCommand();
   const durable = {
-    apply: (entries: Parameters<LastWord["apply"]>[0]) => machine.apply(entries),
+    apply: (entries: Parameters<LastCommand["apply"]>[0]) => machine.apply(entries),
     query: () => machine.query(),
     snapshots: {
       kind: "durable",

@@ -2,14 +2,14 @@ import type { NodeId } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
-import { LastWord } from "./last-word.ts";
+import { LastCommand } from "./last-command.ts";
 import { big, close, fill, kinds, segmentBytes, usual } from "./small-disks.ts";
 
 /** A group of three, each with a small state. */
 async function trio(options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = new Cluster(3, { ...usual, ...options });
   for (const id of cluster.voters) {
-    await cluster.start(id, new MemoryDisk(), { stateMachine: new LastWord() });
+    await cluster.start(id, new MemoryDisk(), { stateMachine: new LastCommand() });
   }
   await cluster.untilLed();
   await cluster.run(1500);
@@ -52,7 +52,7 @@ describe("a group with full disks", () => {
     const disks = [];
     for (const id of cluster.voters) disks.push(await crashFull(cluster, id));
     for (const [place, left] of disks.entries()) {
-      await cluster.start(place + 1, left, { stateMachine: new LastWord() });
+      await cluster.start(place + 1, left, { stateMachine: new LastCommand() });
     }
     await cluster.until(() =>
       cluster.members.some(({ replica }) => replica.status().role === "leader"),
@@ -83,7 +83,7 @@ describe("a group with full disks", () => {
     const left = await cluster.crash(behind.id);
     for (let number = 0; number < 30; number++) await cluster.write(cluster.leader, big);
     left.capacityBytes = left.bytes;
-    const again = await cluster.start(behind.id, left, { stateMachine: new LastWord() });
+    const again = await cluster.start(behind.id, left, { stateMachine: new LastCommand() });
     await cluster.until(() => kinds(again).includes("snapshot-received"));
     expect(kinds(again)).toContain("disk-full");
     left.capacityBytes += 3 * segmentBytes;
@@ -120,10 +120,10 @@ describe("a group with full disks", () => {
     const fullDisks = [await crashFull(cluster, 1), await crashFull(cluster, 2)];
     for (const [place, left] of fullDisks.entries()) {
       // They have been full for different times, so that one is silent when the other is not.
-      await cluster.start(place + 1, left, { stateMachine: new LastWord() });
+      await cluster.start(place + 1, left, { stateMachine: new LastCommand() });
       await cluster.run(5000);
     }
-    const again = await cluster.start(3, behind, { stateMachine: new LastWord() });
+    const again = await cluster.start(3, behind, { stateMachine: new LastCommand() });
     await cluster.until(() => kinds(again).includes("snapshot-received"));
     await cluster.until(() => again.replica.status().role === "leader");
     expect(await cluster.write(again, "after")).toBe("after");

@@ -29,7 +29,7 @@ export const tickMs = 100;
 export const electionTimeoutTicks = 10;
 
 /** What one node sends another: a message of the core (with a snapshot's membership), or a frame. */
-type Parcel =
+type Packet =
   | { readonly kind: "message"; readonly message: Message; readonly membership: Membership }
   | { readonly kind: "frame"; readonly chunks: readonly Uint8Array[] };
 
@@ -54,7 +54,7 @@ export class MemberNode {
   refusal: RaftError | undefined = undefined;
   isAwake = true;
   readonly deadlines: Deadlines;
-  readonly #send: (to: NodeId, parcel: Parcel) => boolean;
+  readonly #send: (to: NodeId, packet: Packet) => boolean;
   /** The membership of the newest snapshot. */
   #saved: Membership = { confState: emptyConfState, table: emptyMemberTable };
   /** The memberships that came with snapshots, by their indexes. */
@@ -68,7 +68,7 @@ export class MemberNode {
     id: NodeId,
     start: { readonly storage: Storage; readonly membership: Membership; readonly seed: number },
     clock: ManualClock,
-    send: (to: NodeId, parcel: Parcel) => boolean,
+    send: (to: NodeId, packet: Packet) => boolean,
   ) {
     this.id = id;
     this.#send = send;
@@ -121,15 +121,15 @@ export class MemberNode {
     this.members.start();
   }
 
-  take(from: NodeId, parcel: Parcel): void {
+  take(from: NodeId, packet: Packet): void {
     this.isAwake = true;
-    if (parcel.kind === "frame") {
-      const { type, payload } = decodeFrame(parcel.chunks);
+    if (packet.kind === "frame") {
+      const { type, payload } = decodeFrame(packet.chunks);
       if (type === "call") this.calls.onCall(from, decodeCall(payload));
       else this.calls.onResult(from, decodeCallResult(payload));
       return;
     }
-    const { message, membership } = parcel;
+    const { message, membership } = packet;
     this.raft.step(message);
     // The state of a snapshot, which goes beside the message, is its membership.
     if (message.kind === "install-snapshot") this.#arrived.set(message.snapshot.index, membership);
@@ -211,7 +211,7 @@ export class MemberGroup {
   /** Frames are delivered so often. */
   copies = 1;
   readonly #seed: number;
-  #parcels: { from: NodeId; to: NodeId; parcel: Parcel; at: number }[] = [];
+  #parcels: { from: NodeId; to: NodeId; packet: Packet; at: number }[] = [];
 
   /** A group that begins with nodes 1 to `count`, which know one another's addresses. */
   constructor(count: number, seed = 1) {
@@ -231,7 +231,7 @@ export class MemberGroup {
 
   #start(id: NodeId, storage: Storage, membership: Membership): MemberNode {
     const start = { storage, membership, seed: this.#seed * 100 + id };
-    const node = new MemberNode(id, start, this.clock, (to, parcel) => this.#send(id, to, parcel));
+    const node = new MemberNode(id, start, this.clock, (to, packet) => this.#send(id, to, packet));
     this.nodes.set(id, node);
     return node;
   }
@@ -315,18 +315,18 @@ export class MemberGroup {
       const due = this.#parcels.filter(({ at }) => at <= now);
       if (due.length === 0 && ![...this.nodes.values()].some(({ isAwake }) => isAwake)) return;
       this.#parcels = this.#parcels.filter(({ at }) => at > now);
-      for (const { from, to, parcel } of due) {
+      for (const { from, to, packet } of due) {
         if (this.cut.has(from) || this.cut.has(to)) continue;
-        this.nodes.get(to)?.take(from, parcel);
+        this.nodes.get(to)?.take(from, packet);
       }
     }
   }
 
-  #send(from: NodeId, to: NodeId, parcel: Parcel): boolean {
+  #send(from: NodeId, to: NodeId, packet: Packet): boolean {
     if (this.cut.has(from) || this.cut.has(to) || !this.nodes.has(to)) return false;
     const at = this.clock.now() + (this.delayMs.get(to) ?? 0);
-    const copies = parcel.kind === "frame" ? this.copies : 1;
-    for (let copy = 0; copy < copies; copy++) this.#parcels.push({ from, to, parcel, at });
+    const copies = packet.kind === "frame" ? this.copies : 1;
+    for (let copy = 0; copy < copies; copy++) this.#parcels.push({ from, to, packet, at });
     return true;
   }
 }

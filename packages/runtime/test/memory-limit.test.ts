@@ -3,13 +3,13 @@ import { exactlyOnce, explain, type MemorySnapshots, type StateMachine } from "@
 import { expect, test } from "vitest";
 import { Cluster, type ClusterOptions, type Member, type Watched } from "./cluster.ts";
 import { bytesOf, textOf } from "./journal.ts";
-import { LastWord } from "./last-word.ts";
+import { LastCommand } from "./last-command.ts";
 
 const memoryBytesMax = 100_000;
 const value = "v".repeat(1000);
 
 /** Keeps texts, until a command that begins with "-" removes as many as it has characters. */
-class Shelf implements StateMachine<unknown, readonly string[]> {
+class TextStore implements StateMachine<unknown, readonly string[]> {
   texts: string[] = [];
   readonly snapshots: MemorySnapshots = {
     kind: "memory",
@@ -36,7 +36,7 @@ class Shelf implements StateMachine<unknown, readonly string[]> {
 }
 
 /** One that says how large it is, and what makes it smaller. */
-class ScaledShelf extends Shelf {
+class ScaledTextStore extends TextStore {
   memoryBytes(): number {
     return this.texts.join("").length;
   }
@@ -58,7 +58,7 @@ async function fill(cluster: Cluster, member: Member): Promise<Watched<unknown>>
   return expect.unreachable("there is no memory left by now");
 }
 
-async function alone(machine: Shelf, options: ClusterOptions = {}) {
+async function alone(machine: TextStore, options: ClusterOptions = {}) {
   const cluster = new Cluster(1, { memoryBytesMax, stateMachine: machine, ...options });
   const member = await cluster.start(1);
   await cluster.untilLed();
@@ -66,10 +66,10 @@ async function alone(machine: Shelf, options: ClusterOptions = {}) {
 }
 
 test.each([
-  ["by itself", (machine: Shelf) => machine],
-  ["with sessions", (machine: Shelf) => exactlyOnce(machine)],
+  ["by itself", (machine: TextStore) => machine],
+  ["with sessions", (machine: TextStore) => exactlyOnce(machine)],
 ])("a state machine may have a size that means something else, %s", async (_, wrap) => {
-  const machine = Object.assign(new Shelf(), { size: 0 });
+  const machine = Object.assign(new TextStore(), { size: 0 });
   const { cluster, member } = await alone(machine, { stateMachine: wrap(machine) });
   await cluster.write(member, "a");
   expect(await cluster.read(member)).toEqual(["a"]);
@@ -77,7 +77,7 @@ test.each([
 });
 
 test("at its limit a replica refuses what needs memory, and nothing else", async () => {
-  const machine = new ScaledShelf();
+  const machine = new ScaledTextStore();
   const { cluster, member } = await alone(machine);
   const { error } = await fill(cluster, member);
   expect([error.code, error.outcome]).toEqual(["busy", "not-applied"]);
@@ -98,7 +98,7 @@ test("at its limit a replica refuses what needs memory, and nothing else", async
 });
 
 test("a state machine that does not tell its size is as large as its snapshots", async () => {
-  const { cluster, member } = await alone(new Shelf());
+  const { cluster, member } = await alone(new TextStore());
   await fill(cluster, member);
   const { stateBytes } = member.replica.status().memory;
   const bytes = (await cluster.read(member)).join("").length;
@@ -112,7 +112,7 @@ test("a state machine that does not tell its size is as large as its snapshots",
 });
 
 test("small commands that leave the state small never use up the memory", async () => {
-  const options = { memoryBytesMax, segmentBytes: 65_536, stateMachine: new LastWord() };
+  const options = { memoryBytesMax, segmentBytes: 65_536, stateMachine: new LastCommand() };
   const cluster = new Cluster(1, options);
   const member = await cluster.start(1);
   await cluster.untilLed();
@@ -125,13 +125,13 @@ test("small commands that leave the state small never use up the memory", async 
   }
   // The file in which the log begins holds much more of it.
   const memory = await cluster.crash(1);
-  const restarted = await cluster.start(1, memory, { stateMachine: new LastWord() });
+  const restarted = await cluster.start(1, memory, { stateMachine: new LastCommand() });
   expect(restarted.replica.status().memory.logBytes).toBeLessThan(memoryBytesMax / 2);
   await cluster.close();
 });
 
 test("a log that takes the last of the memory is shortened, so that writes go on", async () => {
-  const machine = new LastWord();
+  const machine = new LastCommand();
   machine.stateBytes = 0.7 * memoryBytesMax;
   const cluster = new Cluster(1, { memoryBytesMax, stateMachine: machine });
   const member = await cluster.start(1);
@@ -153,7 +153,7 @@ test("a log that takes the last of the memory is shortened, so that writes go on
 async function withSlowFollower(stateBytes: number) {
   const cluster = new Cluster(3, { memoryBytesMax });
   for (const id of cluster.voters) {
-    const stateMachine = Object.assign(new LastWord(), { stateBytes });
+    const stateMachine = Object.assign(new LastCommand(), { stateBytes });
     await cluster.start(id, undefined, { stateMachine });
   }
   await cluster.untilLed();
@@ -192,7 +192,7 @@ test("what a slow follower needed of the log is dropped once it has it", async (
 
 test("a replica that is told that the process has no memory left refuses commands until it has", async () => {
   let isFull = false;
-  const { cluster, member } = await alone(new ScaledShelf(), { isMemoryFull: () => isFull });
+  const { cluster, member } = await alone(new ScaledTextStore(), { isMemoryFull: () => isFull });
   await cluster.write(member, value);
   isFull = true;
   await cluster.run(200);
@@ -211,10 +211,10 @@ test("a replica that is told that the process has no memory left refuses command
 });
 
 test("a replica at its limit starts again with all that it acknowledged, and little of its log", async () => {
-  const { cluster, member } = await alone(new ScaledShelf(), { segmentBytes: 65_536 });
+  const { cluster, member } = await alone(new ScaledTextStore(), { segmentBytes: 65_536 });
   await fill(cluster, member);
   const { length } = await cluster.read(member);
-  const again = new ScaledShelf();
+  const again = new ScaledTextStore();
   const memory = await cluster.crash(1);
   const restarted = await cluster.start(1, memory, { stateMachine: again });
   await cluster.untilLed();

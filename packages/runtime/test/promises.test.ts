@@ -21,7 +21,7 @@ interface Write {
 }
 
 /** One run of a cluster whose disks fill up, fail, stop and lose power, and whose callers give up. */
-class HardTimes {
+class FaultyRun {
   readonly cluster: Cluster = new Cluster(3, {
     callTimeoutMs: 2000,
     diskFullRetryMs: 300,
@@ -140,8 +140,8 @@ class HardTimes {
     const timeoutMs = this.#below(3) === 0 ? 1 + this.#below(200) : 2000;
     const { signal } = controller;
     const call = new Watched(member.replica.propose(bytesOf(text), { timeoutMs, signal }));
-    const patienceMs = this.#below(800);
-    if (patienceMs < 100) this.cluster.clock.setTimer(patienceMs, () => controller.abort());
+    const waitMsMax = this.#below(800);
+    if (waitMsMax < 100) this.cluster.clock.setTimer(waitMsMax, () => controller.abort());
     this.writes.push({ text, call });
   }
 
@@ -196,7 +196,7 @@ async function checkPromise({ message, disk }: Promised): Promise<void> {
 const seeds = Array.from({ length: sized(2, 10) }, (_, seed) => seed);
 
 test.each(seeds)("no promise leaves before its disk can keep it, seed %i", async (seed) => {
-  const times = new HardTimes(seed);
+  const times = new FaultyRun(seed);
   const { cluster, writes } = times;
   for (const id of cluster.voters) await cluster.start(id);
   for (let step = 0; step < 80; step++) await times.step();

@@ -59,7 +59,7 @@ class Swarm {
     await this.#group.until(() => this.#questions.every(({ read }) => read.isSettled));
     const last = this.#questions.slice(-this.#group.nodes.length);
     expect(last.map(({ read }) => read.code)).toEqual(last.map(() => "resolved"));
-    this.#judge();
+    this.#check();
     for (const end of this.#group.nodes.flatMap(({ ends }) => ends)) seen.endings.add(String(end));
     this.#group.stop();
   }
@@ -162,7 +162,7 @@ class Swarm {
     }
   }
 
-  #judge(): void {
+  #check(): void {
     const all = this.#group.nodes.map(({ journal }) => journal.commands);
     const longest = all.reduce((a, b) => (a.length >= b.length ? a : b));
     for (const { read, options, lengthMin } of this.#questions) {

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { type Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 import { followerOf, lastSegment, overwriteBatchOf, turnBitOf, written } from "./rot.ts";
 
-/** Starts a node whose log must be mended, which takes time. */
+/** Starts a node whose log must be repaired, which takes time. */
 async function startRotten(
   cluster: Cluster,
   id: number,
@@ -58,7 +58,7 @@ test("two members whose logs went bad are helped by the third", async () => {
   const two = await cluster.crash(second);
   await turnBitOf(one, "command 3.");
   await turnBitOf(two, "command 3.", 5);
-  // Meanwhile the third leads nobody: whoever is asked lends, also a follower.
+  // Meanwhile the third leads nobody: whoever is asked answers, also a follower.
   await cluster.run(3000);
   await startRotten(cluster, first, one);
   const { start } = await startRotten(cluster, second, two);
@@ -68,7 +68,7 @@ test("two members whose logs went bad are helped by the third", async () => {
   await cluster.close();
 });
 
-test("a log that nobody can mend is refused when time is up, and nothing is left running", async () => {
+test("a log that nobody can repair is refused when time is up, and nothing is left running", async () => {
   const cluster = await written(10);
   const other = followerOf(cluster);
   const memory = await cluster.crash(other);

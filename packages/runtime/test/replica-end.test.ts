@@ -196,7 +196,7 @@ test("a database that answers nonsense is a coded error", async () => {
 });
 
 /** A ledger whose methods do something first. */
-class Meddler extends Ledger implements StateMachine<null, readonly string[]> {
+class HookedLedger extends Ledger implements StateMachine<null, readonly string[]> {
   onSave: () => void = () => {};
   onApply: () => void = () => {};
   onQuery: () => void = () => {};
@@ -231,14 +231,14 @@ class Meddler extends Ledger implements StateMachine<null, readonly string[]> {
 
 test.each(["onSave", "onApply", "onQuery"] as const)(
   "a state machine that closes its replica in %s: it ends, and leaves nothing",
-  async (door) => {
-    const machine = new Meddler();
+  async (loop) => {
+    const machine = new HookedLedger();
     const cluster = new Cluster(1);
     const member = await cluster.start(1, new MemoryDisk(), { stateMachine: machine });
     await cluster.untilLed();
     await cluster.write(member, "a");
     let closing: Watched<void> | undefined;
-    machine[door] = () => {
+    machine[loop] = () => {
       closing ??= new Watched(member.replica.close());
     };
     const calls = allCalls(member);
@@ -266,14 +266,14 @@ function counting(memory: MemoryDisk): { writeCount: () => number } {
 
 test.each(["onSave", "onApply", "onQuery"] as const)(
   "a state machine that calls its replica in %s",
-  async (door) => {
-    const machine = new Meddler();
+  async (loop) => {
+    const machine = new HookedLedger();
     const cluster = new Cluster(1);
     const member = await cluster.start(1, new MemoryDisk(), { stateMachine: machine });
     await cluster.untilLed();
     let hasCalled = false;
     let calls: Watched<unknown>[] = [];
-    machine[door] = () => {
+    machine[loop] = () => {
       if (hasCalled) return;
       hasCalled = true;
       calls = allCalls(member);

@@ -19,7 +19,7 @@ interface Read {
 }
 
 /** What a node has that outlives its process. */
-interface Belongings {
+interface DurableState {
   memory: MemoryDisk;
   readonly database: DurableLedgerDisk | undefined;
   readonly joins: boolean;
@@ -60,7 +60,7 @@ class Swarm {
   /** What each run of each node told. */
   readonly events: (readonly ReplicaEvent[])[] = [];
   readonly #random: SeededRandom;
-  readonly #belongings = new Map<NodeId, Belongings>();
+  readonly #durable = new Map<NodeId, DurableState>();
   readonly #leaseReads: boolean;
 
   constructor(seed: number) {
@@ -90,11 +90,11 @@ class Swarm {
   }
 
   async start(id: NodeId): Promise<void> {
-    let own = this.#belongings.get(id);
+    let own = this.#durable.get(id);
     if (own === undefined) {
       const database = this.#below(3) === 0 ? { commands: [], index: 0 } : undefined;
       own = { memory: new MemoryDisk(), database, joins: !this.cluster.voters.includes(id) };
-      this.#belongings.set(id, own);
+      this.#durable.set(id, own);
     }
     const { clock } = this.cluster;
     const ledger = this.#below(3) === 0 ? new SlowLedger(clock) : new Ledger();
@@ -108,7 +108,7 @@ class Swarm {
 
   async step(): Promise<void> {
     const { cluster } = this;
-    const ids = [...this.#belongings.keys()];
+    const ids = [...this.#durable.keys()];
     const id = ids[this.#below(ids.length)] ?? 1;
     const peer = ids[this.#below(ids.length)] ?? 2;
     const member = cluster.members.find((each) => each.id === id);
@@ -133,7 +133,7 @@ class Swarm {
         break;
       case 8:
       case 9:
-        this.#mendDisks();
+        this.#repairDisks();
         for (const each of cluster.members) if (hasFailed(each)) await this.#restart(each);
         break;
       case 10:
@@ -162,12 +162,12 @@ class Swarm {
   async heal(): Promise<void> {
     const { cluster } = this;
     cluster.hub.meddle(() => 1);
-    this.#mendDisks();
+    this.#repairDisks();
     for (const each of cluster.members) if (hasFailed(each)) await this.#restart(each);
-    for (const id of this.#belongings.keys()) {
+    for (const id of this.#durable.keys()) {
       if (cluster.members.every((member) => member.id !== id)) await this.start(id);
     }
-    for (const id of this.#belongings.keys()) cluster.hub.rejoin(id);
+    for (const id of this.#durable.keys()) cluster.hub.rejoin(id);
     await cluster.until(() => this.present.every((member) => isLed(member, this.present)));
     const calls = [...this.writes, ...this.reads].map(({ call }) => call);
     await cluster.until(() => [...calls, ...this.changes].every(({ isSettled }) => isSettled));
@@ -183,7 +183,7 @@ class Swarm {
   }
 
   async #crash(member: Member): Promise<void> {
-    const own = this.#belongings.get(member.id);
+    const own = this.#durable.get(member.id);
     if (own === undefined) throw new Error("who runs has belongings");
     const crash = this.cluster.crash(member.id, () => this.#below(2) === 0);
     // What is left of the process waits in vain for another to lead.
@@ -199,7 +199,7 @@ class Swarm {
     else memory.intercept = () => (this.#below(20) === 0 ? "fail" : undefined);
   }
 
-  #mendDisks(): void {
+  #repairDisks(): void {
     for (const { disk, memory } of this.cluster.members) {
       memory.intercept = undefined;
       disk.release();
@@ -215,7 +215,7 @@ class Swarm {
     const closing = new Watched(member.replica.close());
     await this.cluster.run(handOverTimeoutMs / 2);
     this.#write(member);
-    this.#mendDisks();
+    this.#repairDisks();
     await this.cluster.until(() => closing.isSettled);
     await this.start(member.id);
   }
@@ -223,7 +223,7 @@ class Swarm {
   async #change({ members }: Member["replica"]): Promise<void> {
     const view = members.list();
     const target = view.members[this.#below(view.members.length)]?.id ?? 1;
-    const fresh = this.#belongings.size + 1;
+    const fresh = this.#durable.size + 1;
     const wishes: MemberWish[] = [
       { kind: "promote", id: target },
       { kind: "demote", id: target },

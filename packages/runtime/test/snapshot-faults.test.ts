@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
+import type { Machine } from "./bare-node.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
-import type { Machine } from "./outpost.ts";
 import { Trio, Wiretap } from "./trio.ts";
 
 test("the follower's disk alone brings back what was installed", async () => {

@@ -10,24 +10,24 @@ import {
   type SnapshotOffer,
 } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { BareNode, BareWorld, type Machine } from "./bare-node.ts";
 import { bytesOf } from "./journal.ts";
 import { Ledger } from "./ledger.ts";
-import { type Machine, Outland, Outpost } from "./outpost.ts";
 
 /** A node that says to another whatever a test wants. */
-class Stranger {
+class ScriptedPeer {
   /** What the other answered: state, or code of the refusal, and bytes. */
   readonly answers: string[] = [];
   readonly #network: Network;
-  readonly #land: Outland;
+  readonly #land: BareWorld;
 
-  private constructor(land: Outland, id: number) {
+  private constructor(land: BareWorld, id: number) {
     this.#land = land;
     this.#network = land.hub.network(id);
   }
 
-  static async open(land: Outland, id: number): Promise<Stranger> {
-    const stranger = new Stranger(land, id);
+  static async open(land: BareWorld, id: number): Promise<ScriptedPeer> {
+    const stranger = new ScriptedPeer(land, id);
     await stranger.#network.open({
       onFrame: (_, { type, payload }) => {
         if (type !== "snapshot-receipt") return;
@@ -106,15 +106,15 @@ const offered: SnapshotOffer = {
 async function newScene(
   machine: Machine = new Ledger(),
   snapshots: SnapshotOptions = {},
-): Promise<{ land: Outland; post: Outpost; one: Stranger; two: Stranger }> {
-  const land = new Outland();
-  const post = await Outpost.open(land, { id: 3, voters: [1, 2, 3], machine, snapshots });
-  const [one, two] = [await Stranger.open(land, 1), await Stranger.open(land, 2)];
+): Promise<{ land: BareWorld; post: BareNode; one: ScriptedPeer; two: ScriptedPeer }> {
+  const land = new BareWorld();
+  const post = await BareNode.open(land, { id: 3, voters: [1, 2, 3], machine, snapshots });
+  const [one, two] = [await ScriptedPeer.open(land, 1), await ScriptedPeer.open(land, 2)];
   await land.settle();
   return { land, post, one, two };
 }
 
-async function snapshotFileCount(post: Outpost): Promise<number> {
+async function snapshotFileCount(post: BareNode): Promise<number> {
   return (await post.memory.list()).filter((name) => name.includes("snap")).length;
 }
 

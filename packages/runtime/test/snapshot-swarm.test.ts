@@ -1,12 +1,12 @@
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
+import type { BareNode, Machine } from "./bare-node.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
-import type { Machine, Outpost } from "./outpost.ts";
 import { Trio, voters } from "./trio.ts";
 
 /** What a seed decides. */
-class Dice {
+class Choices {
   readonly #random: SeededRandom;
 
   constructor(seed: number) {
@@ -25,44 +25,44 @@ class Dice {
 
 /** One run: faults as the dice fall, then none; in the end all must have the same. */
 class Swarm {
-  readonly #dice: Dice;
+  readonly #choices: Choices;
   readonly #trio: Trio<Machine>;
   #commandCount = 0;
 
-  private constructor(dice: Dice, trio: Trio<Machine>) {
-    this.#dice = dice;
+  private constructor(choices: Choices, trio: Trio<Machine>) {
+    this.#choices = choices;
     this.#trio = trio;
   }
 
   static async run(seed: number): Promise<{ installCount: number }> {
-    const dice = new Dice(seed);
+    const choices = new Choices(seed);
     const disks = new Map<number, DurableLedgerDisk>();
-    const isDurable = dice.below(3) === 0;
+    const isDurable = choices.below(3) === 0;
     const newMachine = (id: number): Machine => {
       if (!isDurable) return new Ledger();
       const disk = disks.get(id) ?? { commands: [], index: 0 };
       disks.set(id, disk);
       return new DurableLedger(disk);
     };
-    const chunkBytes = dice.one([1, 7, 64]);
+    const chunkBytes = choices.one([1, 7, 64]);
     const trio = await Trio.ready(newMachine, {
-      snapshotEveryCount: dice.one([3, 10, 25]),
-      snapshotTailCount: dice.one([0, 2, 30]),
-      snapshotTailBytes: dice.one([0, 100]),
-      snapshotKeepBytesMax: dice.one([100, 100, 1000]),
+      snapshotEveryCount: choices.one([3, 10, 25]),
+      snapshotTailCount: choices.one([0, 2, 30]),
+      snapshotTailBytes: choices.one([0, 100]),
+      snapshotKeepBytesMax: choices.one([100, 100, 1000]),
       snapshotChunkBytes: chunkBytes,
-      snapshotWindowBytes: chunkBytes * dice.one([1, 4]),
-      snapshotBytesPerSecond: dice.one([500, 5000, Infinity]),
+      snapshotWindowBytes: chunkBytes * choices.one([1, 4]),
+      snapshotBytesPerSecond: choices.one([500, 5000, Infinity]),
     });
-    const swarm = new Swarm(dice, trio);
+    const swarm = new Swarm(choices, trio);
     for (let round = 0; round < 40; round++) await swarm.#round();
     return swarm.#settle();
   }
 
   async #round(): Promise<void> {
     const { land } = this.#trio;
-    const id = this.#dice.one(voters);
-    switch (this.#dice.below(10)) {
+    const id = this.#choices.one(voters);
+    switch (this.#choices.below(10)) {
       case 0:
       case 5:
         land.hub.isolate(id);
@@ -75,12 +75,12 @@ class Swarm {
         await this.#restart(id);
         break;
       case 3: {
-        const odds = this.#dice.below(20);
-        land.hub.meddle(() => [0, 2][this.#dice.below(20 + odds)] ?? 1);
+        const odds = this.#choices.below(20);
+        land.hub.meddle(() => [0, 2][this.#choices.below(20 + odds)] ?? 1);
         break;
       }
       case 4: {
-        const isFull = this.#dice.below(2) === 0;
+        const isFull = this.#choices.below(2) === 0;
         this.#trio.post(id).memory.intercept = ({ kind, name }) =>
           isFull && kind === "write" && name.includes("snap") ? "full" : undefined;
         break;
@@ -88,27 +88,27 @@ class Swarm {
       default:
         this.#propose();
     }
-    await land.run(this.#dice.below(20) * 10);
+    await land.run(this.#choices.below(20) * 10);
   }
 
   #propose(): void {
     const leader = this.#leader();
-    const count = 1 + this.#dice.below(30);
+    const count = 1 + this.#choices.below(30);
     if (leader === undefined) return;
     leader.propose(this.#commandCount + 1, this.#commandCount + count);
     this.#commandCount += count;
   }
 
-  #leader(): Outpost | undefined {
+  #leader(): BareNode | undefined {
     return [...this.#trio.posts.values()].find(({ node }) => node.role === "leader");
   }
 
   /** Ends a node at any moment, and starts it with what its disk holds. */
   async #restart(id: number): Promise<void> {
     const { land } = this.#trio;
-    for (let turns = this.#dice.below(5); turns > 0; turns--) await land.turn();
-    const left = await this.#trio.post(id).crash(() => this.#dice.below(2) === 0);
-    await land.run(this.#dice.below(30) * 10);
+    for (let turns = this.#choices.below(5); turns > 0; turns--) await land.turn();
+    const left = await this.#trio.post(id).crash(() => this.#choices.below(2) === 0);
+    await land.run(this.#choices.below(30) * 10);
     await this.#trio.start(id, left);
   }
 

@@ -6,7 +6,7 @@ import { Ledger } from "./ledger.ts";
 import { followerOf, overwriteBatchOf, turnBitOf, written } from "./rot.ts";
 
 /** A signal that is aborted once it has been looked at `lookCount` times. */
-class Patience implements AbortSignalLike {
+class AbortsAfterLooks implements AbortSignalLike {
   readonly reason = "enough";
   #lookCount: number;
 
@@ -81,7 +81,7 @@ test("a start that is aborted wherever it is rejects, and leaves the disk as it 
     let lookCount = 0;
     for (; ; lookCount++) {
       const memory = left.afterKill();
-      const options = { stateMachine: ledgerThat(what), signal: new Patience(lookCount) };
+      const options = { stateMachine: ledgerThat(what), signal: new AbortsAfterLooks(lookCount) };
       const watched = await start(cluster, 1, memory, options);
       if (watched.ending.kind === "resolved") break;
       expectAborted(cluster, watched);
@@ -103,7 +103,7 @@ const damages: [string, (memory: MemoryDisk) => Promise<void>][] = [
 ];
 
 test.each(damages)(
-  "a start that is aborted while %s is mended leaves all or nothing",
+  "a start that is aborted while %s is repaired leaves all or nothing",
   async (_, damage) => {
     const cluster = await written(20);
     const other = followerOf(cluster);
@@ -114,18 +114,20 @@ test.each(damages)(
     const kinds = new Set<string>();
     for (let lookCount = 0; ; lookCount++) {
       const memory = left.afterKill();
-      const watched = await start(cluster, other, memory, { signal: new Patience(lookCount) });
+      const watched = await start(cluster, other, memory, {
+        signal: new AbortsAfterLooks(lookCount),
+      });
       if (watched.ending.kind === "resolved") break;
       expectAborted(cluster, watched);
       const after = await filesOf(memory);
       expect([...after.keys()]).toEqual([...before.keys()]);
-      const isMended = [...after].some(([name, bytes]) => bytes !== before.get(name));
-      kinds.add(isMended ? "mended" : "damaged");
+      const isRepaired = [...after].some(([name, bytes]) => bytes !== before.get(name));
+      kinds.add(isRepaired ? "mended" : "damaged");
 
-      let mendedCount = 0;
-      const again = await start(cluster, other, memory, { onMended: () => mendedCount++ });
+      let repairedCount = 0;
+      const again = await start(cluster, other, memory, { onMended: () => repairedCount++ });
       expect(again.value.id).toBe(other);
-      expect(mendedCount).toBe(isMended ? 0 : 1);
+      expect(repairedCount).toBe(isRepaired ? 0 : 1);
       await cluster.crash(other);
     }
     expect([...kinds].toSorted()).toEqual(["damaged", "mended"]);

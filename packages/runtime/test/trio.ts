@@ -3,15 +3,15 @@ import type { LoopbackFrame } from "@quorate/runtime/testing";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { decodeSnapshotChunk, decodeSnapshotOffer, decodeSnapshotReceipt } from "@quorate/wire";
 import { expect } from "vitest";
-import { type Machine, Outland, Outpost } from "./outpost.ts";
+import { BareNode, BareWorld, type Machine } from "./bare-node.ts";
 
 /** The nodes of a trio. */
 export const voters: readonly number[] = [1, 2, 3];
 
 /** Three nodes, the first of which leads. */
 export class Trio<M extends Machine> {
-  readonly land: Outland = new Outland();
-  readonly posts = new Map<number, Outpost>();
+  readonly land: BareWorld = new BareWorld();
+  readonly posts = new Map<number, BareNode>();
   readonly machines = new Map<number, M>();
   readonly #newMachine: (id: number) => M;
   readonly #snapshots: SnapshotOptions;
@@ -47,17 +47,17 @@ export class Trio<M extends Machine> {
     return trio;
   }
 
-  async start(id: number, memory?: MemoryDisk): Promise<Outpost> {
+  async start(id: number, memory?: MemoryDisk): Promise<BareNode> {
     const machine = this.#newMachine(id);
     const options = { id, voters, machine, snapshots: this.#snapshots };
     const given = memory === undefined ? options : { ...options, memory };
-    const post = await Outpost.open(this.land, given);
+    const post = await BareNode.open(this.land, given);
     this.posts.set(id, post);
     this.machines.set(id, machine);
     return post;
   }
 
-  post(id: number): Outpost {
+  post(id: number): BareNode {
     return this.posts.get(id) ?? expect.unreachable();
   }
 
@@ -102,7 +102,7 @@ export class Wiretap {
   #sentTo = 0;
   copies: (frame: LoopbackFrame) => number = () => 1;
 
-  constructor(land: Outland) {
+  constructor(land: BareWorld) {
     land.hub.meddle((frame) => {
       this.#note(frame);
       return this.copies(frame);

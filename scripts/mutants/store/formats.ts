@@ -2,7 +2,7 @@ import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
-const keeper = "packages/store/src/member/format-upgrader.ts";
+const snapshotter = "packages/store/src/member/format-upgrader.ts";
 const parts = "packages/store/src/member/parts.ts";
 const writes = "packages/store/src/member/writes.ts";
 
@@ -13,7 +13,9 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...guarded,
-    patches: [{ file: keeper, find: "this.#waitsFor.length === 0 && group", replace: "group" }],
+    patches: [
+      { file: snapshotter, find: "this.#waitsFor.length === 0 && group", replace: "group" },
+    ],
     why: "A majority switches the format against a member that says no.",
   },
   {
@@ -23,7 +25,7 @@ export const formatMutants: readonly Mutant[] = [
     ...guarded,
     patches: [
       {
-        file: keeper,
+        file: snapshotter,
         find: " && group.agreed((id) => said.get(id) ?? 0) >= formatMax",
         replace: "",
       },
@@ -37,7 +39,7 @@ export const formatMutants: readonly Mutant[] = [
     ...guarded,
     patches: [
       {
-        file: keeper,
+        file: snapshotter,
         find: "isAbsent && (isBlank || incarnation === undefined)",
         replace: "isAbsent",
       },
@@ -51,7 +53,7 @@ export const formatMutants: readonly Mutant[] = [
     ...guarded,
     patches: [
       {
-        file: keeper,
+        file: snapshotter,
         find: '"unknown_message") return 1',
         replace: '"unknown_message") return undefined',
       },
@@ -64,7 +66,7 @@ export const formatMutants: readonly Mutant[] = [
     property: "CRASH",
     ...guarded,
     patches: [
-      { file: keeper, find: " && group.replica.members.list().index === index", replace: "" },
+      { file: snapshotter, find: " && group.replica.members.list().index === index", replace: "" },
     ],
     why: "Answers count although the members have changed since.",
   },
@@ -73,7 +75,9 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...guarded,
-    patches: [{ file: keeper, find: "if (ledTerm !== none) await group.catchUp();", replace: "" }],
+    patches: [
+      { file: snapshotter, find: "if (ledTerm !== none) await group.catchUp();", replace: "" },
+    ],
     why: "A new leader takes the store for new before it has applied its log.",
   },
   {
@@ -81,7 +85,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...guarded,
-    patches: [{ file: keeper, find: 'answer.code === "unavailable"', replace: "true" }],
+    patches: [{ file: snapshotter, find: 'answer.code === "unavailable"', replace: "true" }],
     why: "A member that is connected but slow counts as absent.",
   },
   {
@@ -91,7 +95,7 @@ export const formatMutants: readonly Mutant[] = [
     ...guarded,
     patches: [
       {
-        file: keeper,
+        file: snapshotter,
         find: "members.map(hear)",
         replace: "members.filter(({ id }) => group.node.confState.voters.includes(id)).map(hear)",
       },
@@ -103,7 +107,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...guarded,
-    patches: [{ file: keeper, find: "group.ledTerm === ledTerm && ", replace: "" }],
+    patches: [{ file: snapshotter, find: "group.ledTerm === ledTerm && ", replace: "" }],
     why: "A leader that is deposed while it asks forwards the switch.",
   },
   {
@@ -111,7 +115,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...guarded,
-    patches: [{ file: keeper, find: "ledTerm === none || ", replace: "" }],
+    patches: [{ file: snapshotter, find: "ledTerm === none || ", replace: "" }],
     why: "A follower proposes the switch, by the members that it knows of.",
   },
   {
@@ -165,7 +169,7 @@ export const formatMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: keeper,
+        file: snapshotter,
         find: "    const { isBlank } = this.#machine;",
         replace: "if (this.#waitsFor.length > 0) return false;\nconst { isBlank } = this.#machine;",
       },
@@ -177,7 +181,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K27"],
     property: "LIVE",
     ...guarded,
-    patches: [{ file: keeper, find: "isBlank || incarnation", replace: "incarnation" }],
+    patches: [{ file: snapshotter, find: "isBlank || incarnation", replace: "incarnation" }],
     why: "A new group does not work until all its members run.",
   },
 ];

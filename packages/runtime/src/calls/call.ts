@@ -10,7 +10,7 @@ export type CallReply = (result: Uint8Array | RaftError) => void;
 export type CallEnd = "deadline" | "aborted" | "stopped";
 
 /** The work of a method for one call, until it replies. */
-export interface Performance {
+export interface CallBody {
   /**
    * Nobody is waiting any longer: start nothing more, and do not reply. Returns the error for the caller, or
    * undefined for the default, which says that what was started may still take effect. `cause` is the
@@ -24,7 +24,7 @@ export interface Performance {
  * later, or throw a `RaftError`. After `not_leader`, `leader_not_ready`, `transferring` or `disk_full`,
  * which mean that nothing happened, the call is retried. Called while this node is the leader.
  */
-export type Method = (payload: Uint8Array, timeoutMs: number, reply: CallReply) => Performance;
+export type Method = (payload: Uint8Array, timeoutMs: number, reply: CallReply) => CallBody;
 
 /**
  * The state of a call.
@@ -38,7 +38,7 @@ export type Method = (payload: Uint8Array, timeoutMs: number, reply: CallReply) 
 export type CallPlace =
   | { readonly kind: "waiting" }
   /** `performance` is undefined until the method has returned. */
-  | { readonly kind: "performed"; performance: Performance | undefined }
+  | { readonly kind: "performed"; performance: CallBody | undefined }
   | { readonly kind: "forwarded"; readonly leader: NodeId; readonly requestId: RequestId }
   | { readonly kind: "settled" };
 

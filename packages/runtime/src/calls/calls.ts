@@ -20,7 +20,7 @@ export const callCountMax = 1024;
 export const methods = {
   changeMembers: 1,
   transferLeadership: 2,
-  lend: 3,
+  entries: 3,
   tellDigests: 4,
   askCompanion: 5,
 } as const;

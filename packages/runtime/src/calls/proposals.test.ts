@@ -33,7 +33,7 @@ function newProposals(): { proposals: Proposals; bench: Bench } {
     deadlines: new Deadlines(clock, (work) => work()),
     refusal: () => undefined,
     refusalOf: () => undefined,
-    isFounding: () => false,
+    isBootstrapping: () => false,
     memoryRefusal: () => undefined,
     forward: (_leader, command) =>
       bench.isConnected ? bench.forwarded.push(command[0] ?? 0) : none,

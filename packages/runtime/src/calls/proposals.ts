@@ -23,7 +23,7 @@ import {
   settled,
   waiting,
 } from "./proposal.ts";
-import type { ProposalWatch } from "./proposal-watch.ts";
+import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
 
 /** How much may be pending at once, and how long refused commands wait. */
@@ -44,7 +44,7 @@ export interface ProposalsHost {
   /** Why this replica never accepts `command`; undefined if it may. */
   refusalOf(command: Uint8Array): RaftError | undefined;
   /** Whether the leader still has to record who founded the group: no command may come before that. */
-  isFounding(): boolean;
+  isBootstrapping(): boolean;
   /** Why this leader has no memory for `command`, which is pending; undefined if it has. */
   memoryRefusal(command: Uint8Array): RaftError | undefined;
   /** Forwards a command to another node. Returns the id of the request, or `none` if it was not sent. */
@@ -54,7 +54,7 @@ export interface ProposalsHost {
   /** Runs `work`, which a timer delayed, as a separate event. */
   resume(work: () => void): void;
   /** Follows commands through their stages, if anybody observes them. */
-  readonly watch?: ProposalWatch<Proposal> | undefined;
+  readonly monitor?: ProposalMonitor<Proposal> | undefined;
 }
 
 /** The codes that mean that another node, or the same one a little later, may accept the command. */
@@ -221,7 +221,7 @@ export class Proposals {
     proposal.deadlineKey = this.#host.deadlines.add(proposal, timeoutMs, now);
     this.#count++;
     this.#bytes += own.length;
-    this.#host.watch?.accepted(proposal);
+    this.#host.monitor?.accepted(proposal);
     return proposal;
   }
 
@@ -265,7 +265,7 @@ export class Proposals {
       return true;
     }
     if (this.#host.node.role === "leader") {
-      if (!this.#host.isFounding()) return this.#propose(proposal);
+      if (!this.#host.isBootstrapping()) return this.#propose(proposal);
       this.#wait(proposal);
       return false;
     }
@@ -306,7 +306,7 @@ export class Proposals {
     proposal.place = this.#inLog;
     proposal.index = index;
     this.#proposed.add(proposal);
-    this.#host.watch?.proposed(proposal, index);
+    this.#host.monitor?.proposed(proposal, index);
     this.#host.wake();
     return true;
   }
@@ -345,7 +345,7 @@ export class Proposals {
     this.#count--;
     this.#bytes -= proposal.command.length;
     this.#host.deadlines.remove(proposal.deadlineKey);
-    this.#host.watch?.settled(proposal, !(result instanceof RaftError));
+    this.#host.monitor?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
     if (!proposal.remote) this.#tally(result);
     if (result instanceof RaftError) proposal.reject(result);

@@ -8,9 +8,9 @@ import {
   type Term,
 } from "@quorate/core";
 import { abortedUntouched, listen } from "../options/abort-signal.ts";
-import type { ApplyQueue, Asker } from "../state/apply-queue.ts";
+import type { ApplyQueue, Requester } from "../state/apply-queue.ts";
 import type { DeadlineKey, Deadlines, Expiring } from "../time/deadlines.ts";
-import { Evidence, type Moment } from "./evidence.ts";
+import { ReadIndexCache, type Moment } from "./read-index-cache.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import { clockTrustOf, leaseMsOf, type LeaseTerms } from "../options/read-lease.ts";
 import { type ReadDemand, readDemandOf } from "../options/read.ts";
@@ -39,7 +39,7 @@ export interface ReadsHost<Query, Answer> {
 }
 
 /** A read that waits for its answer. */
-class Read<Query, Answer> implements Asker<Query, Answer>, Expiring {
+class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
   readonly query: Query;
   /** The core's id for the round that it shares, or `none` before it was requested. */
   readId: ReadId = none;
@@ -87,7 +87,7 @@ class Read<Query, Answer> implements Asker<Query, Answer>, Expiring {
 }
 
 /** A requested read index. */
-interface Question<Query, Answer> {
+interface PendingReadIndex<Query, Answer> {
   readonly began: Moment;
   readonly term: Term;
   /** The reads that share it; empty if it was requested to renew the evidence. */
@@ -116,12 +116,12 @@ export class Reads<Query, Answer> {
   readonly outcomes: { answered: number; failed: number } = { answered: 0, failed: 0 };
   readonly #host: ReadsHost<Query, Answer>;
   readonly #limits: ReadLimits;
-  readonly #evidence: Evidence;
+  readonly #cache: ReadIndexCache;
   /** How old evidence may be before another leader is possible; without leases, no age is young enough. */
   readonly #leaseMs: number;
   readonly #pending = new Set<Read<Query, Answer>>();
   readonly #arrived = new Set<Read<Query, Answer>>();
-  readonly #asked = new Map<ReadId, Question<Query, Answer>>();
+  readonly #asked = new Map<ReadId, PendingReadIndex<Query, Answer>>();
   /** Whether to request a read index although no read waits for it. */
   #renews = false;
   #retry: Timer | undefined;
@@ -129,7 +129,7 @@ export class Reads<Query, Answer> {
   constructor(limits: ReadLimits, host: ReadsHost<Query, Answer>) {
     this.#host = host;
     this.#limits = limits;
-    this.#evidence = new Evidence(host.clock, clockTrustOf(limits));
+    this.#cache = new ReadIndexCache(host.clock, clockTrustOf(limits));
     this.#leaseMs = limits.leaseReads ? leaseMsOf(limits) : 0;
   }
 
@@ -175,7 +175,7 @@ export class Reads<Query, Answer> {
     this.#renews = false;
     const { node } = this.#host;
     // Taken before the core is asked, and therefore before anything is sent.
-    const began = this.#evidence.moment();
+    const began = this.#cache.moment();
     let readId: ReadId;
     try {
       readId = node.readIndex();
@@ -197,7 +197,7 @@ export class Reads<Query, Answer> {
       if (question === undefined) continue;
       this.#asked.delete(readId);
       const { began, term, reads } = question;
-      if (index !== none) this.#evidence.note({ began, term, index });
+      if (index !== none) this.#cache.note({ began, term, index });
       for (const read of reads) {
         if (index === none) this.#arrived.add(read);
         else this.#await(read, index);
@@ -208,7 +208,7 @@ export class Reads<Query, Answer> {
 
   /** The process was paused: anything confirmed or requested before no longer counts as evidence. */
   onPause(): void {
-    this.#evidence.onPause();
+    this.#cache.onPause();
   }
 
   /** Asks again without further delay: another leader may now be known. */
@@ -282,7 +282,7 @@ export class Reads<Query, Answer> {
   #leaseTerm(): Term {
     const { node } = this.#host;
     if (node.role !== "leader") return none;
-    const fact = this.#evidence.newest();
+    const fact = this.#cache.newest();
     // It was confirmed in this very term, so something is committed in it (§8).
     if (fact === undefined || fact.term !== node.term || fact.ageMs >= this.#leaseMs) return none;
     if (this.#host.hasTransferred()) return none;
@@ -295,7 +295,7 @@ export class Reads<Query, Answer> {
    * known.
    */
   #indexWithin(ageMsMax: number): LogIndex | undefined {
-    const fact = this.#evidence.newest();
+    const fact = this.#cache.newest();
     if (fact === undefined || fact.ageMs > ageMsMax) return undefined;
     this.#renewAfter(fact.ageMs, ageMsMax);
     return fact.index;

@@ -8,7 +8,7 @@ import {
   type StateDigest,
 } from "@quorate/wire";
 import { expect, test } from "vitest";
-import type { Interlude } from "../state/apply-queue.ts";
+import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { Digests, keptDigestCount } from "./digests.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 
@@ -19,7 +19,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
   const events: ReplicaEvent[] = [];
   const failures: Error[] = [];
   const sent: { to: NodeId; digests: readonly StateDigest[] }[] = [];
-  const interludes: Interlude[] = [];
+  const exclusiveTasks: ExclusiveTask[] = [];
   const disk = new MemoryDisk();
   let requestId = 0;
   const digests = new Digests(
@@ -39,13 +39,13 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
       node: new RaftNode(1, [2, 3]),
       events: { emit: (event) => events.push(event) },
       forwarding: { newRequestId: () => ++requestId },
-      door: { fail: (error) => failures.push(error), resume: (work) => work() },
-      interrupt: (interlude) => interludes.push(interlude),
+      loop: { fail: (error) => failures.push(error), resume: (work) => work() },
+      interrupt: (task) => exclusiveTasks.push(task),
     },
   );
   const apply = async (index: number, term = 1): Promise<void> => {
     digests.onEntryApplied(newEntry({ index, term }, "no-op"));
-    for (const interlude of interludes.splice(0)) await interlude.run();
+    for (const task of exclusiveTasks.splice(0)) await task.run();
   };
   const tell = (from: NodeId, digest: number, index: number, term = 1): void => {
     digests.onTold(from, encodeDigests([{ index, term, digest: Uint8Array.of(digest) }]));

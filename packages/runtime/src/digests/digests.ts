@@ -19,7 +19,7 @@ import {
   type StateDigest,
 } from "@quorate/wire";
 import type { DigestStatus } from "../api/status.ts";
-import type { Interlude } from "../state/apply-queue.ts";
+import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { methods } from "../calls/calls.ts";
 import { type DigestOptions, digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
 import type { Events } from "../observe/events.ts";
@@ -47,9 +47,9 @@ export interface DigestsHost {
   readonly node: RaftNode;
   readonly events: Pick<Events, "emit">;
   readonly forwarding: Pick<Forwarding, "newRequestId">;
-  readonly door: { fail(error: Error): void; resume(work: () => void): void };
+  readonly loop: { fail(error: Error): void; resume(work: () => void): void };
   /** Queues work to be done between applies, and makes sure that it runs. */
-  interrupt(interlude: Interlude): void;
+  interrupt(task: ExclusiveTask): void;
 }
 
 /** A digest in a form that can be compared. */
@@ -152,7 +152,7 @@ export class Digests {
     this.#told.set(from, told.slice(-keptDigestCount));
     const others = new Set(this.#others());
     for (const id of this.#told.keys()) if (!others.has(id)) this.#told.delete(id);
-    for (const own of this.#own) this.#judge(own);
+    for (const own of this.#own) this.#check(own);
   }
 
   /** A connection to `peer` was made. It may have missed earlier digests. */
@@ -174,7 +174,7 @@ export class Digests {
   /** Runs between applies: gets the digest from the state machine. */
   #take(index: LogIndex, term: Term): void | Promise<void> {
     const { stateMachine } = this.#options;
-    const { door } = this.#host;
+    const { loop } = this.#host;
     if (this.#isStopped) return;
     let digest: unknown;
     try {
@@ -188,8 +188,8 @@ export class Digests {
       return;
     }
     return Promise.resolve(digest).then(
-      (given) => door.resume(() => this.#onTaken(index, term, given)),
-      (error: unknown) => door.resume(() => this.#fail(error)),
+      (given) => loop.resume(() => this.#onTaken(index, term, given)),
+      (error: unknown) => loop.resume(() => this.#fail(error)),
     );
   }
 
@@ -205,7 +205,7 @@ export class Digests {
     const forgotten = this.#own.length > keptDigestCount ? this.#own.shift() : undefined;
     if (forgotten !== undefined) this.#reported.delete(forgotten.index);
     this.#tell(this.#others());
-    this.#judge(own);
+    this.#check(own);
   }
 
   #tell(members: readonly NodeId[]): void {
@@ -223,7 +223,7 @@ export class Digests {
     }
   }
 
-  #judge(own: OwnDigest): void {
+  #check(own: OwnDigest): void {
     if (this.#isStopped) return;
     const { node, events } = this.#host;
     const { index, term } = own;
@@ -247,7 +247,7 @@ export class Digests {
   #stopServing({ index, term }: StateDigest, known: ReadonlyMap<NodeId, string>): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    const { node, door } = this.#host;
+    const { node, loop } = this.#host;
     const others = [...known].filter(([id]) => id !== node.id);
     const theirs = others.map(([id, digest]) => `node ${id} has ${digest}`).join(", ");
     const detail =
@@ -255,7 +255,7 @@ export class Digests {
       `${known.get(node.id) ?? ""}, and ${theirs}`;
     // If the disk cannot be marked, the node can start again, and will then detect the difference again.
     this.#marking = markDiverged(this.#options.disk, detail).catch(() => undefined);
-    door.fail(new RaftError("diverged", detail));
+    loop.fail(new RaftError("diverged", detail));
   }
 
   /** Whether the latest state of which both have a digest is the same; undefined if there is none. */
@@ -269,7 +269,7 @@ export class Digests {
   }
 
   #fail(error: unknown): void {
-    if (!this.#isStopped) this.#host.door.fail(failureOf("state_machine_failed", error));
+    if (!this.#isStopped) this.#host.loop.fail(failureOf("state_machine_failed", error));
   }
 }
 

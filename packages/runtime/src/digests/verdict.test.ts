@@ -26,7 +26,7 @@ test.each<[string, ConfState, readonly NodeId[]]>([
   ["1a 2b 3c", confStateOf([1, 2, 3]), []],
   ["1a 2a 3b 4b", confStateOf([1, 2, 3, 4]), []],
   ["1a 2a 3a 4b 5c", confStateOf([1, 2, 3, 4, 5]), [4, 5]],
-  // Learners are judged, but do not judge.
+  // Learners are checked, but have no say.
   ["1a 2b", { ...confStateOf([1]), learners: [2] }, [2]],
   ["1a 2b 3b 4b", { ...confStateOf([1, 2]), learners: [3, 4] }, []],
   ["1a 2a 3b 4b", { ...confStateOf([1, 2]), learners: [3, 4] }, [3, 4]],

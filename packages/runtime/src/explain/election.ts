@@ -5,7 +5,7 @@ import type { Finding } from "../api/finding.ts";
 import type { ElectionReport } from "../api/observations.ts";
 
 /** How many election timeouts an election may take before it is reported. */
-const patientTimeouts = 3;
+const graceTimeouts = 3;
 
 /** The state of the election, as seen by a voter that knows no leader and is connected to a majority. */
 export function explainElection(status: ReplicaStatus): Finding {
@@ -25,7 +25,7 @@ export function explainElection(status: ReplicaStatus): Finding {
 }
 
 function isLong({ strain, electionTimeoutMs }: ReplicaStatus): boolean {
-  return strain.leaderlessMs > patientTimeouts * electionTimeoutMs;
+  return strain.leaderlessMs > graceTimeouts * electionTimeoutMs;
 }
 
 /** The result of an election in which this node votes for itself, and the others as `vote` says. */

@@ -5,7 +5,7 @@ import { contactOf, counted, lost, majoritiesOf, nodes, span, votersIn } from ".
 import type { Finding } from "../api/finding.ts";
 
 /** How many election timeouts a leader may be silent before this is reported. */
-const patientTimeouts = 3;
+const graceTimeouts = 3;
 
 /** Why this replica knows no leader, or only a silent one. Empty if it leads, or follows an active leader. */
 export function explainLeader(status: ReplicaStatus): readonly Finding[] {
@@ -27,7 +27,7 @@ function leaderSilent(status: ReplicaStatus): readonly Finding[] {
   return [
     {
       code: "leader_silent",
-      severity: leaderHeard.agoMs > patientTimeouts * electionTimeoutMs ? "warning" : "info",
+      severity: leaderHeard.agoMs > graceTimeouts * electionTimeoutMs ? "warning" : "info",
       message:
         `Node ${id} follows node ${leader} and has not heard from it for ` +
         `${span(leaderHeard.agoMs)}.`,

@@ -1,6 +1,6 @@
 import { type Entry, type EntryKind, type LogIndex, newEntry, type Term } from "@quorate/core";
-import { malformed, type TapeReader } from "./tape-reader.ts";
-import type { TapeWriter } from "./tape-writer.ts";
+import { type FlightReader, malformed } from "./reader.ts";
+import type { FlightWriter } from "./writer.ts";
 
 /**
  * Consecutive entries are encoded as stretches of equal ones: their term, their kind, the length of their
@@ -18,18 +18,18 @@ export const entryCountMax: number = 2 ** 22;
 
 /** Writes consecutive `entries`; configuration changes up to `oldIndex` without their data. */
 export function writeEntries(
-  tape: TapeWriter,
+  stream: FlightWriter,
   entries: readonly Entry[],
   oldIndex: LogIndex,
 ): void {
-  tape.number(entries.length);
+  stream.number(entries.length);
   let start = 0;
-  while (start < entries.length) start = writeStretch(tape, entries, start, oldIndex);
+  while (start < entries.length) start = writeStretch(stream, entries, start, oldIndex);
 }
 
 /** Writes the stretch that starts at offset `start`, and returns where it ends. */
 function writeStretch(
-  tape: TapeWriter,
+  stream: FlightWriter,
   entries: readonly Entry[],
   start: number,
   oldIndex: LogIndex,
@@ -38,9 +38,9 @@ function writeStretch(
   if (first === undefined) return entries.length;
   const { term, kind, index, data } = first;
   if (kind === "conf-change" && index > oldIndex) {
-    tape.number(changeCode);
-    tape.number(term);
-    tape.prefixed(data);
+    stream.number(changeCode);
+    stream.number(term);
+    stream.prefixed(data);
     return start + 1;
   }
   const { length } = data;
@@ -51,15 +51,15 @@ function writeStretch(
     if (next?.term !== term || next.kind !== kind || next.data.length !== length) break;
     end += 1;
   }
-  tape.number(kind === "conf-change" ? oldChangeCode : kinds.indexOf(kind));
-  tape.number(term);
-  tape.number(length);
-  tape.number(end - start);
+  stream.number(kind === "conf-change" ? oldChangeCode : kinds.indexOf(kind));
+  stream.number(term);
+  stream.number(length);
+  stream.number(end - start);
   return end;
 }
 
 /** Consecutive entries that are equal except for their index. */
-export interface Stretch {
+export interface EntryRun {
   readonly kind: EntryKind;
   readonly term: Term;
   readonly length: number;
@@ -69,23 +69,23 @@ export interface Stretch {
 }
 
 /** Reads entries, the first of which has `index`; if `isBuilt` is false, only skips them. */
-export function readEntries(tape: TapeReader, index: LogIndex, isBuilt: boolean): Entry[] {
+export function readEntries(stream: FlightReader, index: LogIndex, isBuilt: boolean): Entry[] {
   const entries: Entry[] = [];
-  for (const { kind, term, length, data, times } of readStretches(tape)) {
+  for (const { kind, term, length, data, times } of readStretches(stream)) {
     for (let each = 0; isBuilt && each < times; each++) {
       const id = { term, index: index + entries.length };
-      entries.push(newEntry(id, kind, data ?? tape.blank(length)));
+      entries.push(newEntry(id, kind, data ?? stream.blank(length)));
     }
   }
   return entries;
 }
 
 /** Reads a list of entries as stretches. Throws `malformed`. */
-export function* readStretches(tape: TapeReader): Generator<Stretch, void, undefined> {
-  const count = tape.number();
+export function* readStretches(stream: FlightReader): Generator<EntryRun, void, undefined> {
+  const count = stream.number();
   if (count > entryCountMax) throw malformed(`${count} entries in a row`);
   for (let done = 0; done < count;) {
-    const stretch = readStretch(tape);
+    const stretch = readStretch(stream);
     if (stretch.times === 0 || stretch.times > count - done) {
       throw malformed("a stretch is longer than its list");
     }
@@ -94,14 +94,14 @@ export function* readStretches(tape: TapeReader): Generator<Stretch, void, undef
   }
 }
 
-function readStretch(tape: TapeReader): Stretch {
-  const code = tape.number();
-  const term = tape.number();
+function readStretch(stream: FlightReader): EntryRun {
+  const code = stream.number();
+  const term = stream.number();
   if (code === changeCode) {
-    const data = tape.bytes();
+    const data = stream.bytes();
     return { kind: "conf-change", term, length: data.length, data, times: 1 };
   }
   const kind = code === oldChangeCode ? "conf-change" : kinds[code];
   if (kind === undefined) throw malformed(`entries of kind ${code}`);
-  return { kind, term, length: tape.length(), data: undefined, times: tape.number() };
+  return { kind, term, length: stream.length(), data: undefined, times: stream.number() };
 }

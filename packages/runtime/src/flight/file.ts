@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { viewOf } from "@quorate/core/internal";
 import { crc32c, decodeUtf8, encodeUtf8 } from "@quorate/wire";
-import { malformed } from "./tape-reader.ts";
+import { malformed } from "./reader.ts";
 
 /** A state and the inputs that followed it, encoded. */
 export interface FlightPart {

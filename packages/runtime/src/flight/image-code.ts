@@ -19,8 +19,8 @@ import { readEntries, writeEntries } from "./entry-code.ts";
 import { readMessage, writeId, writeMessage } from "./message-code.ts";
 import type { OlderEntries } from "./older-entries.ts";
 import { readRole, writeRole } from "./role-code.ts";
-import { malformed, TapeReader } from "./tape-reader.ts";
-import { TapeWriter } from "./tape-writer.ts";
+import { malformed, FlightReader } from "./reader.ts";
+import { FlightWriter } from "./writer.ts";
 
 const reasons: readonly (StepDownReason | undefined)[] = [
   undefined,
@@ -34,27 +34,27 @@ const reasons: readonly (StepDownReason | undefined)[] = [
  * Writes all of `image`, starting with the index from which its log is described; only the lengths of
  * commands.
  */
-export function writeImage(tape: TapeWriter, image: NodeImage): void {
-  tape.number(image.log.from);
-  tape.number(image.id);
-  writeOptions(tape, image.options);
-  tape.prefixed(encodeConfState(image.confState));
-  tape.number(image.confIndex);
-  writeSnapshot(tape, image.snapshot);
-  writeSnapshot(tape, image.restoring);
-  writeLog(tape, image.log, image.appliedIndex);
-  tape.number(image.applyingChanges.length);
+export function writeImage(stream: FlightWriter, image: NodeImage): void {
+  stream.number(image.log.from);
+  stream.number(image.id);
+  writeOptions(stream, image.options);
+  stream.prefixed(encodeConfState(image.confState));
+  stream.number(image.confIndex);
+  writeSnapshot(stream, image.snapshot);
+  writeSnapshot(stream, image.restoring);
+  writeLog(stream, image.log, image.appliedIndex);
+  stream.number(image.applyingChanges.length);
   for (const change of image.applyingChanges) {
-    tape.number(change.index);
-    writeEntries(tape, [change], 0);
+    stream.number(change.index);
+    writeEntries(stream, [change], 0);
   }
-  writeOutbox(tape, image);
-  for (const value of numbersOf(image)) tape.number(value);
-  tape.number(reasons.indexOf(image.stepDownReason));
-  writeHardState(tape, image.handedHardState);
-  writeHardState(tape, image.persistedHardState);
-  writeRole(tape, image.role);
-  writeHandover(tape, image.handover);
+  writeOutbox(stream, image);
+  for (const value of numbersOf(image)) stream.number(value);
+  stream.number(reasons.indexOf(image.stepDownReason));
+  writeHardState(stream, image.handedHardState);
+  writeHardState(stream, image.persistedHardState);
+  writeRole(stream, image.role);
+  writeHandover(stream, image.handover);
 }
 
 /** The numeric fields, in the order in which they are written. */
@@ -76,21 +76,21 @@ function numbersOf(image: NodeImage): readonly number[] {
   ];
 }
 
-function readNumbers(tape: TapeReader) {
+function readNumbers(stream: FlightReader) {
   return {
-    randomState: tape.number(),
-    term: tape.number(),
-    vote: tape.number(),
-    commitIndex: tape.number(),
-    applyingIndex: tape.number(),
-    appliedIndex: tape.number(),
-    applyingBytes: tape.number(),
-    ticks: tape.number(),
-    leaderHeardAt: tape.number(),
-    electionElapsedTicks: tape.number(),
-    electionTimeoutTicks: tape.number(),
-    heartbeatElapsedTicks: tape.number(),
-    nextReadId: tape.number(),
+    randomState: stream.number(),
+    term: stream.number(),
+    vote: stream.number(),
+    commitIndex: stream.number(),
+    applyingIndex: stream.number(),
+    appliedIndex: stream.number(),
+    applyingBytes: stream.number(),
+    ticks: stream.number(),
+    leaderHeardAt: stream.number(),
+    electionElapsedTicks: stream.number(),
+    electionTimeoutTicks: stream.number(),
+    heartbeatElapsedTicks: stream.number(),
+    nextReadId: stream.number(),
   };
 }
 
@@ -98,30 +98,30 @@ function readNumbers(tape: TapeReader) {
  * Reads an image, with the whole log; `older` may know the lengths of entries that the image leaves out.
  * Throws `malformed`.
  */
-export function readImage(tape: TapeReader, older: OlderEntries): NodeImage {
-  const from = tape.number();
-  const id = tape.number();
-  const options = readOptions(tape, id);
-  const confState = tape.confState();
-  const confIndex = tape.number();
-  const snapshot = readSnapshot(tape);
-  const restoring = readSnapshot(tape);
-  const log = readLog(tape, from, older);
-  const applyingChanges = tape.list(() => readEntries(tape, tape.number(), true)).flat();
+export function readImage(stream: FlightReader, older: OlderEntries): NodeImage {
+  const from = stream.number();
+  const id = stream.number();
+  const options = readOptions(stream, id);
+  const confState = stream.confState();
+  const confIndex = stream.number();
+  const snapshot = readSnapshot(stream);
+  const restoring = readSnapshot(stream);
+  const log = readLog(stream, from, older);
+  const applyingChanges = stream.list(() => readEntries(stream, stream.number(), true)).flat();
   const outbox = {
-    messages: tape.list(() => readMessage(tape, true)),
-    messagesAfterPersist: tape.list(() => readMessage(tape, true)),
-    reads: tape.list(() => ({ readId: tape.number(), index: tape.number() })),
+    messages: stream.list(() => readMessage(stream, true)),
+    messagesAfterPersist: stream.list(() => readMessage(stream, true)),
+    reads: stream.list(() => ({ readId: stream.number(), index: stream.number() })),
   };
-  const numbers = readNumbers(tape);
+  const numbers = readNumbers(stream);
   if (numbers.commitIndex > log.base.index + log.entries.length) {
     throw malformed("more is committed than is in the log");
   }
-  const stepDownReason = reasons[tape.number()];
-  const handedHardState = readHardState(tape);
-  const persistedHardState = readHardState(tape);
-  const role = readRole(tape, options.inflight);
-  const handover = readHandover(tape);
+  const stepDownReason = reasons[stream.number()];
+  const handedHardState = readHardState(stream);
+  const persistedHardState = readHardState(stream);
+  const role = readRole(stream, options.inflight);
+  const handover = readHandover(stream);
   return {
     id,
     options,
@@ -143,54 +143,54 @@ export function readImage(tape: TapeReader, older: OlderEntries): NodeImage {
 
 /** The index from which the log is described in the encoded `image`. Throws `malformed`. */
 export function fromOf(image: Uint8Array): LogIndex {
-  return new TapeReader(image).number();
+  return new FlightReader(image).number();
 }
 
 /** Encodes `image`, starting with a buffer of `likelyBytes`. */
 export function encodeImage(image: NodeImage, likelyBytes: number): Uint8Array {
   for (let bytes = likelyBytes; ; bytes *= 2) {
-    const tape = new TapeWriter(new Uint8Array(bytes));
-    writeImage(tape, image);
-    if (tape.fits) return tape.bytes.subarray(0, tape.offset);
+    const stream = new FlightWriter(new Uint8Array(bytes));
+    writeImage(stream, image);
+    if (stream.fits) return stream.bytes.subarray(0, stream.offset);
   }
 }
 
-function writeOptions(tape: TapeWriter, options: CompleteOptions): void {
-  tape.number(options.electionTimeoutTicks);
-  tape.number(options.heartbeatTicks);
-  tape.flag(options.preVote);
-  tape.flag(options.checkQuorum);
-  tape.flag(options.leaseReads);
-  tape.number(options.campaignDelayTicks);
-  tape.flag(options.forwardProposals);
-  tape.number(options.commandBytesMax);
-  tape.number(options.messageBytesMax);
-  tape.number(options.applyBytesMax);
-  tape.number(options.uncommittedBytesMax);
-  tape.number(options.inflight.countMax);
-  tape.number(options.inflight.bytesMax);
-  tape.number(options.pendingReadCountMax);
-  tape.number(options.seed);
+function writeOptions(stream: FlightWriter, options: CompleteOptions): void {
+  stream.number(options.electionTimeoutTicks);
+  stream.number(options.heartbeatTicks);
+  stream.flag(options.preVote);
+  stream.flag(options.checkQuorum);
+  stream.flag(options.leaseReads);
+  stream.number(options.campaignDelayTicks);
+  stream.flag(options.forwardProposals);
+  stream.number(options.commandBytesMax);
+  stream.number(options.messageBytesMax);
+  stream.number(options.applyBytesMax);
+  stream.number(options.uncommittedBytesMax);
+  stream.number(options.inflight.countMax);
+  stream.number(options.inflight.bytesMax);
+  stream.number(options.pendingReadCountMax);
+  stream.number(options.seed);
 }
 
 /** Impossible options, such as limits of 0, are malformed: the core would loop forever. */
-function readOptions(tape: TapeReader, id: NodeId): CompleteOptions {
+function readOptions(stream: FlightReader, id: NodeId): CompleteOptions {
   const options: RaftOptions = {
-    electionTimeoutTicks: tape.number(),
-    heartbeatTicks: tape.number(),
-    preVote: tape.flag(),
-    checkQuorum: tape.flag(),
-    leaseReads: tape.flag(),
-    campaignDelayTicks: tape.number(),
-    forwardProposals: tape.flag(),
-    commandBytesMax: tape.number(),
-    messageBytesMax: tape.number(),
-    applyBytesMax: tape.number(),
-    uncommittedBytesMax: tape.number(),
-    inflightCountMax: tape.number(),
-    inflightBytesMax: tape.number(),
-    pendingReadCountMax: tape.number(),
-    seed: tape.number(),
+    electionTimeoutTicks: stream.number(),
+    heartbeatTicks: stream.number(),
+    preVote: stream.flag(),
+    checkQuorum: stream.flag(),
+    leaseReads: stream.flag(),
+    campaignDelayTicks: stream.number(),
+    forwardProposals: stream.flag(),
+    commandBytesMax: stream.number(),
+    messageBytesMax: stream.number(),
+    applyBytesMax: stream.number(),
+    uncommittedBytesMax: stream.number(),
+    inflightCountMax: stream.number(),
+    inflightBytesMax: stream.number(),
+    pendingReadCountMax: stream.number(),
+    seed: stream.number(),
   };
   try {
     return completeOptions(id, options);
@@ -200,28 +200,28 @@ function readOptions(tape: TapeReader, id: NodeId): CompleteOptions {
   }
 }
 
-function writeLog(tape: TapeWriter, log: LogImage, appliedIndex: number): void {
-  writeId(tape, log.base);
-  tape.number(log.terms.length);
-  for (const first of log.terms) writeId(tape, first);
-  writeEntries(tape, log.entries, appliedIndex);
-  tape.number(log.handedIndex);
-  tape.number(log.persistedIndex);
-  tape.number(log.writes.length);
+function writeLog(stream: FlightWriter, log: LogImage, appliedIndex: number): void {
+  writeId(stream, log.base);
+  stream.number(log.terms.length);
+  for (const first of log.terms) writeId(stream, first);
+  writeEntries(stream, log.entries, appliedIndex);
+  stream.number(log.handedIndex);
+  stream.number(log.persistedIndex);
+  stream.number(log.writes.length);
   for (const { number, lastIndex } of log.writes) {
-    tape.number(number);
-    tape.number(lastIndex);
+    stream.number(number);
+    stream.number(lastIndex);
   }
 }
 
-function readLog(tape: TapeReader, from: LogIndex, older: OlderEntries): LogImage {
-  const base = tape.id();
-  const terms = tape.list((): EntryId => tape.id());
-  const newer = readEntries(tape, from, true);
-  const handedIndex = tape.number();
-  const persistedIndex = tape.number();
-  const writes = tape.list(() => ({ number: tape.number(), lastIndex: tape.number() }));
-  const entries = older.fill(base, terms, from, tape).concat(newer);
+function readLog(stream: FlightReader, from: LogIndex, older: OlderEntries): LogImage {
+  const base = stream.id();
+  const terms = stream.list((): EntryId => stream.id());
+  const newer = readEntries(stream, from, true);
+  const handedIndex = stream.number();
+  const persistedIndex = stream.number();
+  const writes = stream.list(() => ({ number: stream.number(), lastIndex: stream.number() }));
+  const entries = older.fill(base, terms, from, stream).concat(newer);
   let { term } = base;
   for (const entry of entries) {
     if (entry.term < term) throw malformed("the terms of the log decrease");
@@ -230,54 +230,54 @@ function readLog(tape: TapeReader, from: LogIndex, older: OlderEntries): LogImag
   return { base, from: base.index + 1, terms: [], entries, handedIndex, persistedIndex, writes };
 }
 
-function writeOutbox(tape: TapeWriter, { outbox }: NodeImage): void {
+function writeOutbox(stream: FlightWriter, { outbox }: NodeImage): void {
   for (const messages of [outbox.messages, outbox.messagesAfterPersist]) {
-    tape.number(messages.length);
-    for (const message of messages) writeMessage(tape, message);
+    stream.number(messages.length);
+    for (const message of messages) writeMessage(stream, message);
   }
-  tape.number(outbox.reads.length);
+  stream.number(outbox.reads.length);
   for (const { readId, index } of outbox.reads) {
-    tape.number(readId);
-    tape.number(index);
+    stream.number(readId);
+    stream.number(index);
   }
 }
 
-function writeSnapshot(tape: TapeWriter, snapshot: Snapshot | undefined): void {
-  tape.flag(snapshot !== undefined);
-  if (snapshot !== undefined) tape.prefixed(encodeSnapshot(snapshot));
+function writeSnapshot(stream: FlightWriter, snapshot: Snapshot | undefined): void {
+  stream.flag(snapshot !== undefined);
+  if (snapshot !== undefined) stream.prefixed(encodeSnapshot(snapshot));
 }
 
-function readSnapshot(tape: TapeReader): Snapshot | undefined {
-  return tape.flag() ? decodeSnapshot(tape.bytes()) : undefined;
+function readSnapshot(stream: FlightReader): Snapshot | undefined {
+  return stream.flag() ? decodeSnapshot(stream.bytes()) : undefined;
 }
 
-function writeHardState(tape: TapeWriter, { term, vote, commitIndex }: HardState): void {
-  tape.number(term);
-  tape.number(vote);
-  tape.number(commitIndex);
+function writeHardState(stream: FlightWriter, { term, vote, commitIndex }: HardState): void {
+  stream.number(term);
+  stream.number(vote);
+  stream.number(commitIndex);
 }
 
-function readHardState(tape: TapeReader): HardState {
-  return { term: tape.number(), vote: tape.number(), commitIndex: tape.number() };
+function readHardState(stream: FlightReader): HardState {
+  return { term: stream.number(), vote: stream.number(), commitIndex: stream.number() };
 }
 
-function writeHandover(tape: TapeWriter, { madeNumber, pending }: HandoverImage): void {
-  tape.number(madeNumber);
-  tape.number(pending.length);
+function writeHandover(stream: FlightWriter, { madeNumber, pending }: HandoverImage): void {
+  stream.number(madeNumber);
+  stream.number(pending.length);
   for (const { number, lastNumber, hardState } of pending) {
-    tape.number(number);
-    tape.number(lastNumber);
-    tape.flag(hardState !== undefined);
-    if (hardState !== undefined) writeHardState(tape, hardState);
+    stream.number(number);
+    stream.number(lastNumber);
+    stream.flag(hardState !== undefined);
+    if (hardState !== undefined) writeHardState(stream, hardState);
   }
 }
 
-function readHandover(tape: TapeReader): HandoverImage {
-  const madeNumber = tape.number();
-  const pending = tape.list(() => ({
-    number: tape.number(),
-    lastNumber: tape.number(),
-    hardState: tape.flag() ? readHardState(tape) : undefined,
+function readHandover(stream: FlightReader): HandoverImage {
+  const madeNumber = stream.number();
+  const pending = stream.list(() => ({
+    number: stream.number(),
+    lastNumber: stream.number(),
+    hardState: stream.flag() ? readHardState(stream) : undefined,
   }));
   return { madeNumber, pending };
 }

@@ -12,8 +12,8 @@ import { decodeSnapshot } from "@quorate/wire";
 import { codes } from "./input-code.ts";
 import { readMessage } from "./message-code.ts";
 import type { OlderEntries } from "./older-entries.ts";
-import { malformed, type TapeReader } from "./tape-reader.ts";
-import { paddedMax } from "./tape-writer.ts";
+import { type FlightReader, malformed } from "./reader.ts";
+import { paddedMax } from "./writer.ts";
 
 /** One input of a core. */
 export type FlightInput =
@@ -36,7 +36,7 @@ export type FlightInput =
  * entries of messages are skipped. Throws `malformed`.
  */
 export function readInput(
-  tape: TapeReader,
+  tape: FlightReader,
   isBuilt: boolean,
   older: OlderEntries,
 ): FlightInput | undefined {
@@ -84,7 +84,7 @@ export function readInput(
   }
 }
 
-function readPropose(tape: TapeReader): FlightInput {
+function readPropose(tape: FlightReader): FlightInput {
   const command = tape.blank(tape.length());
   const times = tape.number();
   if (times < 1 || times > paddedMax) throw malformed(`${times} commands at once`);

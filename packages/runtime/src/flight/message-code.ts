@@ -10,8 +10,8 @@ import {
 } from "@quorate/core";
 import { decodeSnapshot, encodeSnapshot } from "@quorate/wire";
 import { readEntries, writeEntries } from "./entry-code.ts";
-import type { TapeReader } from "./tape-reader.ts";
-import type { TapeWriter } from "./tape-writer.ts";
+import type { FlightReader } from "./reader.ts";
+import type { FlightWriter } from "./writer.ts";
 
 /** A kind is encoded as its position in this list. Add new ones at the end. */
 const kinds: readonly MessageKind[] = [
@@ -33,64 +33,64 @@ const kinds: readonly MessageKind[] = [
 ];
 
 /** Writes everything in `message` that a core looks at; only the lengths of commands. */
-export function writeMessage(tape: TapeWriter, message: Message): void {
-  tape.number(kinds.indexOf(message.kind));
-  tape.number(message.from);
-  tape.number(message.to);
-  tape.number(message.term);
-  writeBody(tape, message);
+export function writeMessage(stream: FlightWriter, message: Message): void {
+  stream.number(kinds.indexOf(message.kind));
+  stream.number(message.from);
+  stream.number(message.to);
+  stream.number(message.term);
+  writeBody(stream, message);
 }
 
-function writeBody(tape: TapeWriter, message: Message): void {
+function writeBody(stream: FlightWriter, message: Message): void {
   switch (message.kind) {
     case "pre-vote":
-      writeId(tape, message.last);
+      writeId(stream, message.last);
       break;
     case "request-vote":
-      writeId(tape, message.last);
-      tape.flag(message.transfer === true);
+      writeId(stream, message.last);
+      stream.flag(message.transfer === true);
       break;
     case "pre-vote-response":
     case "request-vote-response":
-      tape.flag(message.granted);
-      tape.flag(message.committed !== undefined);
-      if (message.committed !== undefined) writeId(tape, message.committed);
+      stream.flag(message.granted);
+      stream.flag(message.committed !== undefined);
+      if (message.committed !== undefined) writeId(stream, message.committed);
       break;
     case "append-entries":
-      writeId(tape, message.prev);
-      tape.number(message.commitIndex);
-      writeEntries(tape, message.entries, 0);
+      writeId(stream, message.prev);
+      stream.number(message.commitIndex);
+      writeEntries(stream, message.entries, 0);
       break;
     case "append-entries-response":
-      tape.number(message.matchIndex);
+      stream.number(message.matchIndex);
       break;
     case "append-entries-rejection":
-      tape.number(message.prevIndex);
-      writeId(tape, message.hint);
+      stream.number(message.prevIndex);
+      writeId(stream, message.hint);
       break;
     case "install-snapshot":
-      tape.prefixed(encodeSnapshot(message.snapshot));
+      stream.prefixed(encodeSnapshot(message.snapshot));
       break;
     case "timeout-now":
     case "transfer-leader":
       break;
     case "heartbeat":
-      tape.number(message.commitIndex);
-      tape.number(message.readRound);
+      stream.number(message.commitIndex);
+      stream.number(message.readRound);
       break;
     case "heartbeat-response":
-      tape.number(message.readRound);
+      stream.number(message.readRound);
       break;
     case "propose":
-      tape.number(message.commands.length);
-      for (const { length } of message.commands) tape.number(length);
+      stream.number(message.commands.length);
+      for (const { length } of message.commands) stream.number(length);
       break;
     case "read-index":
-      tape.number(message.readId);
+      stream.number(message.readId);
       break;
     case "read-index-response":
-      tape.number(message.readId);
-      tape.number(message.index);
+      stream.number(message.readId);
+      stream.number(message.index);
       break;
     default:
       unreachable(message);
@@ -98,9 +98,9 @@ function writeBody(tape: TapeWriter, message: Message): void {
 }
 
 /** Writes the id of an entry. */
-export function writeId(tape: TapeWriter, { term, index }: EntryId): void {
-  tape.number(term);
-  tape.number(index);
+export function writeId(stream: FlightWriter, { term, index }: EntryId): void {
+  stream.number(term);
+  stream.number(index);
 }
 
 interface Envelope {
@@ -110,62 +110,62 @@ interface Envelope {
 }
 
 /** Reads a message; without its entries if `isBuilt` is false. Throws `malformed`. */
-export function readMessage(tape: TapeReader, isBuilt: boolean): Message {
-  const kind = tape.choice(kinds);
-  const envelope: Envelope = { from: tape.number(), to: tape.number(), term: tape.number() };
-  return readBody(tape, kind, envelope, isBuilt);
+export function readMessage(stream: FlightReader, isBuilt: boolean): Message {
+  const kind = stream.choice(kinds);
+  const envelope: Envelope = { from: stream.number(), to: stream.number(), term: stream.number() };
+  return readBody(stream, kind, envelope, isBuilt);
 }
 
 function readBody(
-  tape: TapeReader,
+  stream: FlightReader,
   kind: MessageKind,
   envelope: Envelope,
   isBuilt: boolean,
 ): Message {
   switch (kind) {
     case "pre-vote":
-      return { ...envelope, kind, last: tape.id() };
+      return { ...envelope, kind, last: stream.id() };
     case "request-vote": {
-      const last = tape.id();
-      return { ...envelope, kind, last, ...(tape.flag() ? { transfer: true } : {}) };
+      const last = stream.id();
+      return { ...envelope, kind, last, ...(stream.flag() ? { transfer: true } : {}) };
     }
     case "pre-vote-response":
     case "request-vote-response": {
-      const granted = tape.flag();
-      return { ...envelope, kind, granted, ...(tape.flag() ? { committed: tape.id() } : {}) };
+      const granted = stream.flag();
+      return { ...envelope, kind, granted, ...(stream.flag() ? { committed: stream.id() } : {}) };
     }
     case "append-entries": {
-      const prev = tape.id();
-      const commitIndex = tape.number();
-      const entries = readEntries(tape, prev.index + 1, isBuilt);
+      const prev = stream.id();
+      const commitIndex = stream.number();
+      const entries = readEntries(stream, prev.index + 1, isBuilt);
       return { ...envelope, kind, prev, commitIndex, entries };
     }
     case "append-entries-response":
-      return { ...envelope, kind, matchIndex: tape.number() };
+      return { ...envelope, kind, matchIndex: stream.number() };
     case "append-entries-rejection":
-      return { ...envelope, kind, prevIndex: tape.number(), hint: tape.id() };
+      return { ...envelope, kind, prevIndex: stream.number(), hint: stream.id() };
     case "install-snapshot":
-      return { ...envelope, kind, snapshot: decodeSnapshot(tape.bytes()) };
+      return { ...envelope, kind, snapshot: decodeSnapshot(stream.bytes()) };
     case "timeout-now":
     case "transfer-leader":
       return { ...envelope, kind };
     case "heartbeat":
-      return { ...envelope, kind, commitIndex: tape.number(), readRound: tape.number() };
+      return { ...envelope, kind, commitIndex: stream.number(), readRound: stream.number() };
     case "heartbeat-response":
-      return { ...envelope, kind, readRound: tape.number() };
+      return { ...envelope, kind, readRound: stream.number() };
     case "propose":
-      return { ...envelope, kind, commands: tape.list(() => tape.blank(tape.length())) };
+      return { ...envelope, kind, commands: stream.list(() => stream.blank(stream.length())) };
     case "read-index":
-      return { ...envelope, kind, ...readName(tape) };
+      return { ...envelope, kind, ...readName(stream) };
     case "read-index-response":
-      return { ...envelope, kind, ...readName(tape), index: tape.number() };
+      return { ...envelope, kind, ...readName(stream), index: stream.number() };
     default:
       return unreachable(kind);
   }
 }
 
 /** A read id. Reads of other implementations have bytes instead, which are not recorded. */
-function readName(tape: TapeReader): Pick<ReadIndex, "readId" | "context"> {
-  const readId = tape.number();
-  return readId === none ? { readId, context: tape.blank(0) } : { readId };
+function readName(stream: FlightReader): Pick<ReadIndex, "readId" | "context"> {
+  const readId = stream.number();
+  return readId === none ? { readId, context: stream.blank(0) } : { readId };
 }

@@ -1,6 +1,6 @@
 import { at, type Entry, type EntryId, type LogIndex, newEntry } from "@quorate/core";
 import { entryCountMax, readStretches } from "./entry-code.ts";
-import { malformed, type TapeReader } from "./tape-reader.ts";
+import { type FlightReader, malformed } from "./reader.ts";
 
 /** Recorded lengths of older entries: `times` entries, starting at `index`. */
 interface KnownLengths {
@@ -20,10 +20,10 @@ export class OlderEntries {
   readonly #known: KnownLengths[] = [];
   #knownCount = 0;
 
-  /** Reads lengths from `tape`. Throws `malformed`. */
-  learn(tape: TapeReader): void {
-    let index = tape.number();
-    for (const { length, times } of readStretches(tape)) {
+  /** Reads lengths from `stream`. Throws `malformed`. */
+  learn(stream: FlightReader): void {
+    let index = stream.number();
+    for (const { length, times } of readStretches(stream)) {
       this.#known.push({ index, length, times });
       this.#knownCount += times;
       if (this.#knownCount > knownCountMax) throw malformed("it tells too many lengths");
@@ -35,7 +35,7 @@ export class OlderEntries {
    * The entries after `base` and before `from`; `terms` lists the first entry of each term. Throws
    * `malformed` if this cannot be a log, or is one that is too long to be created here.
    */
-  fill(base: EntryId, terms: readonly EntryId[], from: LogIndex, tape: TapeReader): Entry[] {
+  fill(base: EntryId, terms: readonly EntryId[], from: LogIndex, stream: FlightReader): Entry[] {
     const firstIndex = base.index + 1;
     const count = from - firstIndex;
     if (count < 0 || count > entryCountMax) throw malformed(`it leaves out ${count} entries`);
@@ -48,7 +48,7 @@ export class OlderEntries {
         throw malformed("the terms of the log are out of order");
       }
       while (firstIndex + entries.length < end) {
-        const data = tape.blank(at(lengths, entries.length));
+        const data = stream.blank(at(lengths, entries.length));
         entries.push(newEntry({ term, index: firstIndex + entries.length }, "command", data));
       }
     }

@@ -17,7 +17,7 @@ import { encodeImage, writeImage } from "./image-code.ts";
 import { codes } from "./input-code.ts";
 import { writeMessage } from "./message-code.ts";
 import { digestOf } from "./ready-digest.ts";
-import { numberBytesMax, paddedBytes, paddedMax, TapeWriter } from "./tape-writer.ts";
+import { FlightWriter, numberBytesMax, paddedBytes, paddedMax } from "./writer.ts";
 
 /** The largest size of an input that consists only of numbers, with room for an `accept` after it. */
 const shortBytesMax = 8 * numberBytesMax;
@@ -28,7 +28,7 @@ const restCountMax = 65_536;
 
 /** One half of the ring: a state, and the inputs that followed it. */
 interface Half {
-  readonly tape: TapeWriter;
+  readonly stream: FlightWriter;
   /** The size of the state, in bytes. */
   readonly imageBytes: number;
 }
@@ -87,26 +87,30 @@ export class FlightRecorder {
 
   /** Records an input with one number. */
   numbered(code: number, value: number): void {
-    const tape = this.#room();
-    tape?.number(code);
-    tape?.number(value);
+    const stream = this.#room();
+    stream?.number(code);
+    stream?.number(value);
   }
 
   /** Records a command of `length` bytes. Consecutive commands of equal length form one input. */
   propose(length: number): void {
-    const tape = this.#room();
-    if (tape === undefined) return;
-    if (tape.offset === this.#runEnd && this.#runLength === length && this.#runCount < paddedMax) {
+    const stream = this.#room();
+    if (stream === undefined) return;
+    if (
+      stream.offset === this.#runEnd &&
+      this.#runLength === length &&
+      this.#runCount < paddedMax
+    ) {
       this.#runCount += 1;
     } else {
-      tape.number(codes.propose);
-      tape.number(length);
-      tape.offset += paddedBytes;
-      this.#runEnd = tape.offset;
+      stream.number(codes.propose);
+      stream.number(length);
+      stream.offset += paddedBytes;
+      this.#runEnd = stream.offset;
       this.#runLength = length;
       this.#runCount = 1;
     }
-    tape.padded(this.#runEnd - paddedBytes, this.#runCount);
+    stream.padded(this.#runEnd - paddedBytes, this.#runCount);
   }
 
   step(message: Message): void {
@@ -118,10 +122,10 @@ export class FlightRecorder {
   }
 
   reportSnapshot(peer: NodeId, ok: boolean): void {
-    const tape = this.#room();
-    tape?.number(codes.reportSnapshot);
-    tape?.number(peer);
-    tape?.flag(ok);
+    const stream = this.#room();
+    stream?.number(codes.reportSnapshot);
+    stream?.number(peer);
+    stream?.flag(ok);
   }
 
   compact(snapshot: Snapshot, index: LogIndex): void {
@@ -136,10 +140,10 @@ export class FlightRecorder {
 
   /** Records that `ready` is about to be accepted. */
   accept(ready: Ready): void {
-    const tape = this.#current?.tape;
-    tape?.number(codes.accept);
-    tape?.number(digestOf(ready));
-    if (tape?.fits === false) this.#lose(0);
+    const stream = this.#current?.stream;
+    stream?.number(codes.accept);
+    stream?.number(digestOf(ready));
+    if (stream?.fits === false) this.#lose(0);
   }
 
   /** The latest Ready was accepted. */
@@ -171,43 +175,43 @@ export class FlightRecorder {
   }
 
   /** Where the next short input goes; undefined if nothing is being recorded at present. */
-  #room(): TapeWriter | undefined {
-    const tape = this.#current?.tape;
-    if (tape !== undefined && tape.offset + shortBytesMax <= tape.bytes.length) return tape;
+  #room(): FlightWriter | undefined {
+    const stream = this.#current?.stream;
+    if (stream !== undefined && stream.offset + shortBytesMax <= stream.bytes.length) return stream;
     return this.#turn();
   }
 
   /** Records an input whose size is known only once it is written. */
-  #long<T>(write: (tape: TapeWriter, value: T) => void, value: T): void {
-    let tape = this.#room();
-    for (let attempt = 1; tape !== undefined; attempt++) {
-      const start = tape.offset;
-      write(tape, value);
-      if (tape.offset + spareBytes <= tape.bytes.length) return;
-      tape.offset = start;
-      tape = attempt === 1 ? this.#turn() : this.#lose(0);
+  #long<T>(write: (stream: FlightWriter, value: T) => void, value: T): void {
+    let stream = this.#room();
+    for (let attempt = 1; stream !== undefined; attempt++) {
+      const start = stream.offset;
+      write(stream, value);
+      if (stream.offset + spareBytes <= stream.bytes.length) return;
+      stream.offset = start;
+      stream = attempt === 1 ? this.#turn() : this.#lose(0);
     }
   }
 
   /** Starts a half again, with the current state of the core. */
-  #turn(): TapeWriter | undefined {
+  #turn(): FlightWriter | undefined {
     if (this.#restCount > 0) {
       this.#restCount -= 1;
       return undefined;
     }
     if (this.#isOffered) return this.#lose(0);
-    const buffer = this.#previous?.tape.bytes ?? new Uint8Array(this.#halfBytes);
-    const tape = new TapeWriter(buffer);
+    const buffer = this.#previous?.stream.bytes ?? new Uint8Array(this.#halfBytes);
+    const stream = new FlightWriter(buffer);
     const image = this.#node.image(
       Math.max(this.#from, this.#node.lastIndex - this.#tailCount + 1),
     );
     this.#from = image.log.from;
-    writeImage(tape, image);
-    if (tape.offset * 2 > this.#halfBytes) return this.#lose(restCountMax);
+    writeImage(stream, image);
+    if (stream.offset * 2 > this.#halfBytes) return this.#lose(restCountMax);
     this.#previous = this.#current;
-    this.#current = { tape, imageBytes: tape.offset };
+    this.#current = { stream, imageBytes: stream.offset };
     this.#runEnd = -1;
-    return tape;
+    return stream;
   }
 
   /** Records nothing for `restCount` inputs. */
@@ -218,35 +222,35 @@ export class FlightRecorder {
   }
 }
 
-function partOf({ tape, imageBytes }: Half): FlightPart {
+function partOf({ stream, imageBytes }: Half): FlightPart {
   return {
-    image: tape.bytes.subarray(0, imageBytes),
-    inputs: tape.bytes.subarray(imageBytes, tape.offset),
+    image: stream.bytes.subarray(0, imageBytes),
+    inputs: stream.bytes.subarray(imageBytes, stream.offset),
   };
 }
 
-function writeStep(tape: TapeWriter, message: Message): void {
-  tape.number(codes.step);
-  writeMessage(tape, message);
+function writeStep(stream: FlightWriter, message: Message): void {
+  stream.number(codes.step);
+  writeMessage(stream, message);
 }
 
-function writeChange(tape: TapeWriter, change: ConfChange): void {
-  tape.number(codes.proposeChange);
+function writeChange(stream: FlightWriter, change: ConfChange): void {
+  stream.number(codes.proposeChange);
   // The resulting configuration is left for the core to work out.
-  tape.prefixed(encodeConfChange(change, emptyConfState));
+  stream.prefixed(encodeConfChange(change, emptyConfState));
 }
 
 function writeCompact(
-  tape: TapeWriter,
+  stream: FlightWriter,
   { snapshot, index }: { readonly snapshot: Snapshot; readonly index: LogIndex },
 ): void {
-  tape.number(codes.compact);
-  tape.prefixed(encodeSnapshot(snapshot));
-  tape.number(index);
+  stream.number(codes.compact);
+  stream.prefixed(encodeSnapshot(snapshot));
+  stream.number(index);
 }
 
-function writeLengths(tape: TapeWriter, entries: readonly Entry[]): void {
-  tape.number(codes.lengths);
-  tape.number(entries[0]?.index ?? 0);
-  writeEntries(tape, entries, Number.MAX_SAFE_INTEGER);
+function writeLengths(stream: FlightWriter, entries: readonly Entry[]): void {
+  stream.number(codes.lengths);
+  stream.number(entries[0]?.index ?? 0);
+  writeEntries(stream, entries, Number.MAX_SAFE_INTEGER);
 }

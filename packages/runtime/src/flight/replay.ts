@@ -16,10 +16,10 @@ import { decodeFlight, failureText, type FlightFile } from "./file.ts";
 import { describeInput, type FlightInput } from "./input.ts";
 import { FlightSteps, type FlightTask } from "./steps.ts";
 import { encodeImage, fromOf, readImage } from "./image-code.ts";
-import { Moments } from "./moments.ts";
+import { ReplayCheckpoints } from "./checkpoints.ts";
 import { termStartsOf } from "./term-starts.ts";
 import { playInput } from "./play-input.ts";
-import { malformed, TapeReader } from "./tape-reader.ts";
+import { malformed, FlightReader } from "./reader.ts";
 
 /** The outcome of one step of a replay. */
 export interface FlightStep {
@@ -97,7 +97,7 @@ const imageBytes = 4096;
 export class FlightReplay {
   readonly #file: FlightFile;
   readonly #steps: FlightSteps;
-  readonly #moments = new Moments<Moment>(momentEntryCountMax);
+  readonly #moments = new ReplayCheckpoints<Moment>(momentEntryCountMax);
   #everyCount: number;
   #node: RaftNode;
   #position = 0;
@@ -116,8 +116,8 @@ export class FlightReplay {
     this.#steps = new FlightSteps(this.#file);
     const [first] = this.#file.parts;
     if (first === undefined) throw malformed("nothing was recorded, so there is nothing to replay");
-    const { blanks, older } = this.#steps;
-    const image = readImage(new TapeReader(first.image, blanks), older);
+    const { placeholders, older } = this.#steps;
+    const image = readImage(new FlightReader(first.image, placeholders), older);
     this.#everyCount = Math.max(64, Math.ceil(this.#steps.count / momentCountMax));
     this.#node = RaftNode.fromImage(image);
     this.#keep();

@@ -7,8 +7,8 @@ import {
   type Role,
   unreachable,
 } from "@quorate/core";
-import type { TapeReader } from "./tape-reader.ts";
-import type { TapeWriter } from "./tape-writer.ts";
+import type { FlightReader } from "./reader.ts";
+import type { FlightWriter } from "./writer.ts";
 
 const roles: readonly Role["kind"][] = ["follower", "pre-candidate", "candidate", "leader"];
 const progresses: readonly Progress["kind"][] = ["probe", "replicate", "snapshot"];
@@ -22,23 +22,23 @@ const knowledge = [
 ] as const;
 
 /** Writes a role with all its data. */
-export function writeRole(tape: TapeWriter, role: Role): void {
-  tape.number(roles.indexOf(role.kind));
+export function writeRole(stream: FlightWriter, role: Role): void {
+  stream.number(roles.indexOf(role.kind));
   switch (role.kind) {
     case "follower":
-      tape.number(role.leader);
-      writeNumbers(tape, role.reads);
+      stream.number(role.leader);
+      writeNumbers(stream, role.reads);
       break;
     case "pre-candidate":
     case "candidate":
-      tape.number(role.votes.size);
+      stream.number(role.votes.size);
       for (const [id, granted] of role.votes) {
-        tape.number(id);
-        tape.flag(granted);
+        stream.number(id);
+        stream.flag(granted);
       }
       break;
     case "leader":
-      writeLeader(tape, role);
+      writeLeader(stream, role);
       break;
     default:
       unreachable(role);
@@ -46,136 +46,138 @@ export function writeRole(tape: TapeWriter, role: Role): void {
 }
 
 /** Reads a role, for a node with these limits. Throws `malformed`. */
-export function readRole(tape: TapeReader, limits: Inflights["limits"]): Role {
-  const kind = tape.choice(roles);
+export function readRole(stream: FlightReader, limits: Inflights["limits"]): Role {
+  const kind = stream.choice(roles);
   switch (kind) {
     case "follower":
-      return { kind, leader: tape.number(), reads: readNumbers(tape) };
+      return { kind, leader: stream.number(), reads: readNumbers(stream) };
     case "pre-candidate":
     case "candidate":
-      return { kind, votes: new Map(tape.list(() => [tape.number(), tape.flag()] as const)) };
+      return { kind, votes: new Map(stream.list(() => [stream.number(), stream.flag()] as const)) };
     case "leader":
-      return readLeader(tape, limits);
+      return readLeader(stream, limits);
     default:
       return unreachable(kind);
   }
 }
 
-function writeLeader(tape: TapeWriter, leader: Leader): void {
-  tape.number(leader.peers.size);
-  for (const [id, peer] of leader.peers) writePeer(tape, id, peer);
-  tape.number(leader.uncommittedBytes);
-  tape.number(leader.readRounds.length);
+function writeLeader(stream: FlightWriter, leader: Leader): void {
+  stream.number(leader.peers.size);
+  for (const [id, peer] of leader.peers) writePeer(stream, id, peer);
+  stream.number(leader.uncommittedBytes);
+  stream.number(leader.readRounds.length);
   for (const { round, index, requests } of leader.readRounds) {
-    tape.number(round);
-    tape.number(index);
-    tape.number(requests.length);
+    stream.number(round);
+    stream.number(index);
+    stream.number(requests.length);
     for (const { from, readId } of requests) {
-      tape.number(from);
-      tape.number(readId);
+      stream.number(from);
+      stream.number(readId);
     }
   }
-  tape.number(leader.readRound);
-  tape.number(leader.offeredRound);
-  tape.number(leader.pendingReadCount);
-  tape.number(leader.pendingConfIndex);
-  tape.flag(leader.transfer !== undefined);
+  stream.number(leader.readRound);
+  stream.number(leader.offeredRound);
+  stream.number(leader.pendingReadCount);
+  stream.number(leader.pendingConfIndex);
+  stream.flag(leader.transfer !== undefined);
   if (leader.transfer !== undefined) {
-    tape.number(leader.transfer.to);
-    tape.number(leader.transfer.elapsedTicks);
+    stream.number(leader.transfer.to);
+    stream.number(leader.transfer.elapsedTicks);
   }
-  tape.flag(leader.transferBegun);
-  tape.flag(leader.retirement !== undefined);
+  stream.flag(leader.transferBegun);
+  stream.flag(leader.retirement !== undefined);
   if (leader.retirement !== undefined) {
-    tape.number(leader.retirement.index);
-    writeNumbers(tape, leader.retirement.toldRounds);
+    stream.number(leader.retirement.index);
+    writeNumbers(stream, leader.retirement.toldRounds);
   }
 }
 
-function readLeader(tape: TapeReader, limits: Inflights["limits"]): Leader {
+function readLeader(stream: FlightReader, limits: Inflights["limits"]): Leader {
   return {
     kind: "leader",
-    peers: new Map(tape.list(() => readPeer(tape, limits))),
-    uncommittedBytes: tape.number(),
-    readRounds: tape.list(() => ({
-      round: tape.number(),
-      index: tape.number(),
-      requests: tape.list(() => ({ from: tape.number(), readId: tape.number() })),
+    peers: new Map(stream.list(() => readPeer(stream, limits))),
+    uncommittedBytes: stream.number(),
+    readRounds: stream.list(() => ({
+      round: stream.number(),
+      index: stream.number(),
+      requests: stream.list(() => ({ from: stream.number(), readId: stream.number() })),
     })),
-    readRound: tape.number(),
-    offeredRound: tape.number(),
-    pendingReadCount: tape.number(),
-    pendingConfIndex: tape.number(),
-    transfer: tape.flag() ? { to: tape.number(), elapsedTicks: tape.number() } : undefined,
-    transferBegun: tape.flag(),
-    retirement: tape.flag() ? { index: tape.number(), toldRounds: readNumbers(tape) } : undefined,
+    readRound: stream.number(),
+    offeredRound: stream.number(),
+    pendingReadCount: stream.number(),
+    pendingConfIndex: stream.number(),
+    transfer: stream.flag() ? { to: stream.number(), elapsedTicks: stream.number() } : undefined,
+    transferBegun: stream.flag(),
+    retirement: stream.flag()
+      ? { index: stream.number(), toldRounds: readNumbers(stream) }
+      : undefined,
   };
 }
 
-function writePeer(tape: TapeWriter, id: NodeId, peer: Peer): void {
+function writePeer(stream: FlightWriter, id: NodeId, peer: Peer): void {
   const { progress } = peer;
-  tape.number(id);
-  tape.number((peer.recentlyActive ? 1 : 0) + (peer.isOlderSnapshotSent ? 2 : 0));
-  tape.number(peer.confirmedRound);
-  tape.number(progresses.indexOf(progress.kind));
-  tape.number(progress.matchIndex);
-  tape.number(progress.nextIndex);
+  stream.number(id);
+  stream.number((peer.recentlyActive ? 1 : 0) + (peer.isOlderSnapshotSent ? 2 : 0));
+  stream.number(peer.confirmedRound);
+  stream.number(progresses.indexOf(progress.kind));
+  stream.number(progress.matchIndex);
+  stream.number(progress.nextIndex);
   switch (progress.kind) {
     case "probe":
-      tape.flag(progress.awaiting);
+      stream.flag(progress.awaiting);
       break;
     case "replicate": {
       const { window } = progress.inflights;
-      tape.flag(progress.nudge);
-      tape.number(window.length);
+      stream.flag(progress.nudge);
+      stream.number(window.length);
       for (const { lastIndex, bytes } of window) {
-        tape.number(lastIndex);
-        tape.number(bytes);
+        stream.number(lastIndex);
+        stream.number(bytes);
       }
       break;
     }
     case "snapshot":
-      tape.number(progress.pendingIndex);
+      stream.number(progress.pendingIndex);
       break;
     default:
       unreachable(progress);
   }
 }
 
-function readPeer(tape: TapeReader, limits: Inflights["limits"]): readonly [NodeId, Peer] {
-  const id = tape.number();
-  const known = tape.choice(knowledge);
-  const confirmedRound = tape.number();
-  const progress = readProgress(tape, limits);
+function readPeer(stream: FlightReader, limits: Inflights["limits"]): readonly [NodeId, Peer] {
+  const id = stream.number();
+  const known = stream.choice(knowledge);
+  const confirmedRound = stream.number();
+  const progress = readProgress(stream, limits);
   return [id, { ...known, progress, confirmedRound }];
 }
 
-function readProgress(tape: TapeReader, limits: Inflights["limits"]): Progress {
-  const kind = tape.choice(progresses);
-  const tracked = { matchIndex: tape.number(), nextIndex: tape.number() };
+function readProgress(stream: FlightReader, limits: Inflights["limits"]): Progress {
+  const kind = stream.choice(progresses);
+  const tracked = { matchIndex: stream.number(), nextIndex: stream.number() };
   switch (kind) {
     case "probe":
-      return { kind, ...tracked, awaiting: tape.flag() };
+      return { kind, ...tracked, awaiting: stream.flag() };
     case "replicate": {
-      const nudge = tape.flag();
-      const window = tape.list(() => ({ lastIndex: tape.number(), bytes: tape.number() }));
+      const nudge = stream.flag();
+      const window = stream.list(() => ({ lastIndex: stream.number(), bytes: stream.number() }));
       return { kind, ...tracked, nudge, inflights: Inflights.holding(limits, window) };
     }
     case "snapshot":
-      return { kind, ...tracked, pendingIndex: tape.number() };
+      return { kind, ...tracked, pendingIndex: stream.number() };
     default:
       return unreachable(kind);
   }
 }
 
-function writeNumbers(tape: TapeWriter, numbers: ReadonlyMap<number, number>): void {
-  tape.number(numbers.size);
+function writeNumbers(stream: FlightWriter, numbers: ReadonlyMap<number, number>): void {
+  stream.number(numbers.size);
   for (const [key, value] of numbers) {
-    tape.number(key);
-    tape.number(value);
+    stream.number(key);
+    stream.number(value);
   }
 }
 
-function readNumbers(tape: TapeReader): Map<number, number> {
-  return new Map(tape.list(() => [tape.number(), tape.number()] as const));
+function readNumbers(stream: FlightReader): Map<number, number> {
+  return new Map(stream.list(() => [stream.number(), stream.number()] as const));
 }

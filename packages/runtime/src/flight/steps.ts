@@ -1,7 +1,7 @@
 import type { FlightFile } from "./file.ts";
 import { type FlightInput, readInput } from "./input.ts";
 import { OlderEntries } from "./older-entries.ts";
-import { Blanks, TapeReader } from "./tape-reader.ts";
+import { FlightReader, Placeholders } from "./reader.ts";
 
 /** What to do in one step of a replay. */
 export type FlightTask =
@@ -23,7 +23,7 @@ interface Run {
  */
 export class FlightSteps {
   readonly older: OlderEntries = new OlderEntries();
-  readonly blanks: Blanks = new Blanks();
+  readonly placeholders: Placeholders = new Placeholders();
   readonly count: number;
   readonly #runs: Run[] = [];
 
@@ -51,19 +51,19 @@ export class FlightSteps {
   }
 
   #read(bytes: Uint8Array): FlightTask {
-    const tape = new TapeReader(bytes, this.blanks);
+    const stream = new FlightReader(bytes, this.placeholders);
     for (;;) {
-      const input = readInput(tape, true, new OlderEntries());
+      const input = readInput(stream, true, new OlderEntries());
       if (input !== undefined) return { kind: "input", input };
     }
   }
 
   #passOver(inputs: Uint8Array): number[] {
-    const tape = new TapeReader(inputs, this.blanks);
+    const stream = new FlightReader(inputs, this.placeholders);
     const offsets: number[] = [];
-    while (tape.more) {
-      const { offset } = tape;
-      if (readInput(tape, false, this.older) !== undefined) offsets.push(offset);
+    while (stream.more) {
+      const { offset } = stream;
+      if (readInput(stream, false, this.older) !== undefined) offsets.push(offset);
     }
     return offsets;
   }

@@ -8,9 +8,9 @@ import {
   type Ticks,
 } from "@quorate/core";
 import type { LeadershipEnd } from "../api/status.ts";
-import { DiskWatch } from "../disk/watch.ts";
+import { DiskMonitor } from "../disk/monitor.ts";
 import { LeadershipPriority, type Preferences } from "./priority.ts";
-import { LoopWatch } from "./loop-watch.ts";
+import { EventLoopMonitor } from "./event-loop-monitor.ts";
 import type { Clock } from "../api/ports.ts";
 
 /** What leadership works with. */
@@ -64,8 +64,8 @@ interface Transfer {
 export class Leadership {
   readonly #host: LeadershipHost;
   readonly #priority: LeadershipPriority;
-  readonly #diskWatch: DiskWatch;
-  readonly #loopWatch: LoopWatch;
+  readonly #diskMonitor: DiskMonitor;
+  readonly #eventLoopMonitor: EventLoopMonitor;
   #transfer: Transfer | undefined;
   /** The latest term in which a transfer was started. */
   #transferTerm: Term = none;
@@ -84,9 +84,13 @@ export class Leadership {
     this.#host = host;
     this.#mayLeadAlone = leadsAlone;
     this.#priority = new LeadershipPriority(electionTimeoutTicks, host);
-    this.#diskWatch = new DiskWatch(stuckTimeouts * electionTimeoutTicks);
+    this.#diskMonitor = new DiskMonitor(stuckTimeouts * electionTimeoutTicks);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
-    this.#loopWatch = new LoopWatch(host.clock, timeoutMs - tickMs, lagTimeouts * timeoutMs);
+    this.#eventLoopMonitor = new EventLoopMonitor(
+      host.clock,
+      timeoutMs - tickMs,
+      lagTimeouts * timeoutMs,
+    );
   }
 
   /**
@@ -94,12 +98,12 @@ export class Leadership {
    * only disturb the others.
    */
   get isFrozen(): boolean {
-    return this.#diskWatch.isStuck && this.#host.node.role !== "leader";
+    return this.#diskMonitor.isStuck && this.#host.node.role !== "leader";
   }
 
   /** The state of the disk. */
-  get disk(): Pick<DiskWatch, "writingTicks" | "isStuck"> {
-    return this.#diskWatch;
+  get disk(): Pick<DiskMonitor, "writingTicks" | "isStuck"> {
+    return this.#diskMonitor;
   }
 
   /**
@@ -123,7 +127,7 @@ export class Leadership {
 
   /** Watches a write to the log, and returns its result. */
   duringWrite<T>(write: Promise<T>): Promise<T> {
-    return this.#diskWatch.during(write);
+    return this.#diskMonitor.during(write);
   }
 
   /**
@@ -172,12 +176,12 @@ export class Leadership {
   onTicks(count: Ticks, lateMs: number): void {
     const { node } = this.#host;
     const isLeader = node.role === "leader";
-    this.#diskWatch.onTicks(count);
-    this.#loopWatch.onTicks(lateMs);
+    this.#diskMonitor.onTicks(count);
+    this.#eventLoopMonitor.onTicks(lateMs);
     this.#priority.onTicks(count, isLeader);
     if (!isLeader) return;
-    if (this.#diskWatch.isStuck) this.#onStuck();
-    else if (this.#loopWatch.takeLag()) this.#giveUp("event-loop-lag", none);
+    if (this.#diskMonitor.isStuck) this.#onStuck();
+    else if (this.#eventLoopMonitor.takeLag()) this.#giveUp("event-loop-lag", none);
     else if (this.#priority.isDue && this.#transfer === undefined) this.#prefer();
   }
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { LeadershipPriority } from "./priority.ts";
 
 const electionTimeoutTicks = 10;
-const patienceTicks = 10 * electionTimeoutTicks;
+const delayTicks = 10 * electionTimeoutTicks;
 
 const peer: PeerStatus = {
   id: 2,
@@ -31,7 +31,7 @@ function newDue(isConnected: (id: number) => boolean = () => true): LeadershipPr
     isChangingMembers: () => false,
   });
   rule.onTicks(1, true);
-  rule.onTicks(patienceTicks, true);
+  rule.onTicks(delayTicks, true);
   expect(rule.isDue).toBe(true);
   return rule;
 }

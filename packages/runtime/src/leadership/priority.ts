@@ -4,7 +4,7 @@ import { isJoint, type LogIndex, type NodeId, none, type Status, type Ticks } fr
  * For how many election timeouts a leader leads, and waits after an attempt, before it transfers its
  * leadership.
  */
-const patienceTimeouts = 10;
+const delayTimeouts = 10;
 
 /** The maximum factor by which that time is extended. */
 const backoffMax = 64;
@@ -28,7 +28,7 @@ export interface Preferences {
  * members that do not stay do little harm.
  */
 export class LeadershipPriority {
-  readonly #patienceTicks: Ticks;
+  readonly #delayTicks: Ticks;
   readonly #preferences: Preferences;
   #isLeader = false;
   #leadsTicks: Ticks = 0;
@@ -40,7 +40,7 @@ export class LeadershipPriority {
   #commitIndex: LogIndex = Number.POSITIVE_INFINITY;
 
   constructor(electionTimeoutTicks: Ticks, preferences: Preferences) {
-    this.#patienceTicks = patienceTimeouts * electionTimeoutTicks;
+    this.#delayTicks = delayTimeouts * electionTimeoutTicks;
     this.#preferences = preferences;
   }
 
@@ -49,14 +49,14 @@ export class LeadershipPriority {
     this.#leadsTicks = isLeader && this.#isLeader ? this.#leadsTicks + count : 0;
     this.#isLeader = isLeader;
     this.#restTicks += count;
-    if (this.#restTicks > 2 * backoffMax * this.#patienceTicks) this.#backoff = 1;
+    if (this.#restTicks > 2 * backoffMax * this.#delayTicks) this.#backoff = 1;
     if (!this.isDue) this.#commitIndex = Number.POSITIVE_INFINITY;
   }
 
   /** Whether it is time to look for another leader. */
   get isDue(): boolean {
-    const waitTicks = this.#backoff * this.#patienceTicks;
-    return this.#leadsTicks >= this.#patienceTicks && this.#restTicks >= waitTicks;
+    const waitTicks = this.#backoff * this.#delayTicks;
+    return this.#leadsTicks >= this.#delayTicks && this.#restTicks >= waitTicks;
   }
 
   /**

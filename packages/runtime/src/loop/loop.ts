@@ -26,12 +26,12 @@ import type {
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 import { isInstall } from "../snapshots/sender.ts";
-import type { LoopDoor } from "./door.ts";
+import type { LoopControl } from "./control.ts";
 import type { Entries, Opened } from "./opened.ts";
 import { ReplicaParts } from "./parts.ts";
 import { isOver, proposalRefusalIn, refusalIn, type ReplicaState } from "./state.ts";
 import { replicaStatusOf } from "./status.ts";
-import { RoleWatch } from "../observe/role-watch.ts";
+import { RoleMonitor } from "../observe/role-monitor.ts";
 import { Ticker } from "../time/ticker.ts";
 import { withinCall } from "../time/within-call.ts";
 
@@ -49,7 +49,7 @@ import { withinCall } from "../time/within-call.ts";
  * waiting. So what arrives together is written, sent and applied together. There is never an `await` between
  * checking a condition and acting on it.
  *
- * While the disk is full (see `DiskRoom`), proposals are refused. The core receives no ticks for a while, so
+ * While the disk is full (see `DiskGuard`), proposals are refused. The core receives no ticks for a while, so
  * that a replica with room can take over (see `isSilent`), and as long as nothing can be written: a leader
  * falls silent, and a follower does not campaign. Messages are still answered, unless the answer would
  * promise something about the disk.
@@ -63,7 +63,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     onConnected: (peer, incarnation) => this.#event(() => this.#onConnected(peer, incarnation)),
     onDisconnected: (peer, reason) => this.#event(() => this.#onDisconnected(peer, reason)),
     onConnectFailed: (peer, reason) => this.#parts.observer.onConnectFailed(peer, reason),
-    onPeerGone: (peer) => this.#event(() => this.#parts.succession.onPeerGone(peer)),
+    onPeerGone: (peer) => this.#event(() => this.#parts.failover.onPeerGone(peer)),
     onRemoved: (by) => this.#event(() => this.#onRemoved(by)),
     onPeerSeen: (node) => this.#event(() => this.#parts.members.onPeerSeen(node)),
     onForeignSeen: (node) => this.#event(() => this.#parts.members.onForeignSeen(node)),
@@ -80,7 +80,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   /** True until `start`, as if a pump were already scheduled: nothing is sent before the network is open. */
   #pumpIsDue = true;
   #closing: Promise<void> | undefined;
-  readonly #roleWatch: RoleWatch;
+  readonly #roleMonitor: RoleMonitor;
   readonly #sources: FigureSources;
   readonly #pumpNow = (): void => this.#pump();
   readonly #pumpEvent = (): void => this.#event(this.#pumpNow);
@@ -94,10 +94,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#node = node;
     this.#log = log;
     this.#store = store;
-    this.#roleWatch = new RoleWatch(node);
-    this.#sources = { node, log, network: opened.network, roleWatch: this.#roleWatch };
-    this.#parts = new ReplicaParts(options, opened, read, this.#door());
-    if (this.#parts.diskRoom.isFull) this.#state = { kind: "full" };
+    this.#roleMonitor = new RoleMonitor(node);
+    this.#sources = { node, log, network: opened.network, roleMonitor: this.#roleMonitor };
+    this.#parts = new ReplicaParts(options, opened, read, this.#control());
+    if (this.#parts.diskGuard.isFull) this.#state = { kind: "full" };
     this.members = this.#parts.membersCalls;
     // The network must know the members before it is opened.
     this.#parts.members.start();
@@ -111,7 +111,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       this.#event(() => this.#onTicks(count, lateMs)),
     );
     this.#pumpIsDue = false;
-    this.#parts.diskRoom.start();
+    this.#parts.diskGuard.start();
     this.#parts.companion.start(this, this.#options.reserveBytes);
     this.#wake();
   }
@@ -129,7 +129,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       } catch (error) {
         this.#onBroken(error);
       }
-      this.#parts.farewell.observe();
+      this.#parts.shutdown.observe();
     });
   }
 
@@ -155,8 +155,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const refusal = this.#refusalOf(options);
     if (refusal !== undefined) throw refusal;
     const { timeoutMs = this.#options.callTimeoutMs } = options;
-    const { keeper, deadlines } = this.#parts;
-    const taken = keeper.take().then(({ snapshot: { index, term }, contentBytes: bytes }) => {
+    const { snapshotter, deadlines } = this.#parts;
+    const taken = snapshotter.take().then(({ snapshot: { index, term }, contentBytes: bytes }) => {
       return { index, term, bytes };
     });
     return withinCall(taken, deadlines, timeoutMs, options.signal);
@@ -179,14 +179,14 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   close(): Promise<void> {
     if (this.#closing === undefined) {
-      const farewell = this.#parts.farewell.begin(this.#options.handOverTimeoutMs);
-      this.#closing = farewell === undefined ? this.#close() : this.#closeAfter(farewell);
+      const shutdown = this.#parts.shutdown.begin(this.#options.handOverTimeoutMs);
+      this.#closing = shutdown === undefined ? this.#close() : this.#closeAfter(shutdown);
     }
     return this.#closing;
   }
 
-  async #closeAfter(farewell: Promise<void>): Promise<void> {
-    await farewell;
+  async #closeAfter(shutdown: Promise<void>): Promise<void> {
+    await shutdown;
     await (isOver(this.#state) ? this.#closing : this.#close());
   }
 
@@ -197,14 +197,14 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   }
 
   /** What the parts may ask of the loop. */
-  #door(): LoopDoor {
+  #control(): LoopControl {
     return {
       wake: () => this.#wake(),
       resume: (work) => this.#event(work),
       fail: (error) => this.#end({ kind: "failed", error }),
       onPersisted: (number, messages) => this.#onPersisted(number, messages),
-      onFull: () => this.#onRoom("full"),
-      onRecovered: () => this.#onRoom("running"),
+      onFull: () => this.#onDiskState("full"),
+      onRecovered: () => this.#onDiskState("running"),
       proposalRefusal: () => this.#proposalRefusal(),
       refusalOf: (options) => this.#refusalOf(options),
       onRemoved: (by) => this.#onRemoved(by),
@@ -222,7 +222,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     } catch (error) {
       this.#onBroken(error);
     }
-    this.#parts.farewell.observe();
+    this.#parts.shutdown.observe();
   }
 
   /** An error that an event throws is a broken invariant: the replica stops. */
@@ -232,12 +232,12 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   #onTicks(count: number, lateMs: number): void {
     const { tickMs, tickCatchUpMax } = this.#options;
-    const { leadership, leaderWatch, reads, diskRoom, observer } = this.#parts;
+    const { leadership, leaderMonitor, reads, diskGuard, observer } = this.#parts;
     observer.onTicks(lateMs, this.#state.kind === "full");
-    leaderWatch.onTicks(count);
+    leaderMonitor.onTicks(count);
     if (lateMs >= tickMs * tickCatchUpMax) reads.onPause();
     this.#parts.onTicks(count);
-    if (!diskRoom.isAtRest) {
+    if (!diskGuard.isAtRest) {
       leadership.onTicks(count, lateMs);
       const passing = leadership.isFrozen ? 0 : count;
       for (let tick = 0; tick < passing; tick++) this.#node.tick();
@@ -255,15 +255,15 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   #onFrame(from: NodeId, frame: Frame): void {
     if (isOver(this.#state)) return;
-    const { inbox, observer, leaderWatch, farewell } = this.#parts;
+    const { inbox, observer, leaderMonitor, shutdown } = this.#parts;
     try {
       inbox.take(from, frame);
       observer.onFrame(from);
-      leaderWatch.onHeard(from);
+      leaderMonitor.onHeard(from);
     } catch (error) {
       this.#onBroken(error);
     }
-    farewell.observe();
+    shutdown.observe();
   }
 
   #onRemoved(by: NodeId): void {
@@ -275,11 +275,11 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   #onPersisted(number: number, messages: readonly Message[]): void {
     this.#node.persisted(number);
-    this.#parts.founding.promise(messages);
+    this.#parts.bootstrap.promise(messages);
     this.#wake();
   }
 
-  #onRoom(kind: "full" | "running"): void {
+  #onDiskState(kind: "full" | "running"): void {
     this.#state = { kind };
     this.#parts.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
   }
@@ -330,12 +330,12 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const { events, leadership, sender, proposals, reads, calls } = this.#parts;
     leadership.observe();
     sender.observe();
-    const role = this.#roleWatch.roleChange(this.#onLeadershipEnded);
+    const role = this.#roleMonitor.roleChange(this.#onLeadershipEnded);
     if (role !== undefined) events.emit(role);
     const by = this.#removedBy;
     if (by !== none && this.#node.role !== "leader") this.#end({ kind: "removed", by });
     if (isOver(this.#state)) return;
-    const leader = this.#roleWatch.leaderChange();
+    const leader = this.#roleMonitor.leaderChange();
     if (leader === undefined) return;
     events.emit(leader);
     proposals.retry();
@@ -347,12 +347,12 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   /** Whether this leader starts no reads, so that its heartbeats stop. */
   #isSilent(): boolean {
-    return this.#node.role === "leader" && this.#parts.diskRoom.givesWay;
+    return this.#node.role === "leader" && this.#parts.diskGuard.givesWay;
   }
 
   /** Why no call can be accepted now, or not this one. */
   #refusalOf(options: CallOptions): RaftError | undefined {
-    const state = this.#parts.farewell.isWaiting ? ({ kind: "closed" } as const) : this.#state;
+    const state = this.#parts.shutdown.isWaiting ? ({ kind: "closed" } as const) : this.#state;
     return refusalIn(state) ?? checkCallOptions(options);
   }
 

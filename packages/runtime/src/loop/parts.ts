@@ -3,33 +3,33 @@ import { isDiskFull } from "@quorate/core/internal";
 import { encodeMembers } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
 import type { ReplicaStatus } from "../api/status.ts";
-import { DiskRoom } from "../disk/room.ts";
-import { Announcer } from "../leadership/announcer.ts";
-import { LeaderWatch } from "../leadership/leader-watch.ts";
-import { Succession } from "../leadership/succession.ts";
-import { Founding, replaceStart } from "../members/founding.ts";
-import { SnapshotKeeper } from "../snapshots/keeper.ts";
+import { DiskGuard } from "../disk/guard.ts";
+import { CommitNotifier } from "../leadership/commit-notifier.ts";
+import { LeaderMonitor } from "../leadership/leader-monitor.ts";
+import { FastFailover } from "../leadership/fast-failover.ts";
+import { Bootstrap, replaceStart } from "../members/bootstrap.ts";
+import { Snapshotter } from "../snapshots/snapshotter.ts";
 import { SnapshotReceiver } from "../snapshots/receiver.ts";
 import { SnapshotSender } from "../snapshots/sender.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
-import { ApplyQueue, type Interlude, type Restorable } from "../state/apply-queue.ts";
+import { ApplyQueue, type ExclusiveTask, type Restorable } from "../state/apply-queue.ts";
 import { Calls, type CallsHost, methods } from "../calls/calls.ts";
 import { CompanionLink } from "../calls/companion-link.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
 import { DiskQueue } from "../disk/queue.ts";
 import { Events } from "../observe/events.ts";
-import { Farewell } from "../leadership/farewell.ts";
+import { GracefulShutdown } from "../leadership/graceful-shutdown.ts";
 import { Forwarding } from "../calls/forwarding.ts";
-import type { LoopDoor } from "./door.ts";
+import type { LoopControl } from "./control.ts";
 import { Inbox } from "./inbox.ts";
 import { Leadership } from "../leadership/leadership.ts";
 import { transferMethod } from "../leadership/calls.ts";
-import { lendMethod } from "../start/lending.ts";
+import { entriesMethod } from "../start/serve-entries.ts";
 import { foldMembership, memberOf, restoredMembership } from "../members/table.ts";
 import { Measuring } from "../observe/measuring.ts";
 import { Members } from "../members/members.ts";
-import { MemoryRoom } from "../calls/memory-room.ts";
+import { MemoryGuard } from "../calls/memory-guard.ts";
 import { MembersCalls } from "../members/calls.ts";
 import { Observer } from "../observe/observer.ts";
 import { Outbox } from "../network/outbox.ts";
@@ -37,7 +37,7 @@ import { Proposals } from "../calls/proposals.ts";
 import { Reads } from "../calls/reads.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 import { digestEveryCountOf } from "../options/digests.ts";
-import { SessionAwareness } from "../sessions/awareness.ts";
+import { SessionSupport } from "../sessions/support.ts";
 import type { Entries, Opened } from "./opened.ts";
 
 /**
@@ -50,33 +50,33 @@ export class ReplicaParts<Query, Answer> {
   readonly observer: Observer;
   readonly outbox: Outbox;
   readonly leadership: Leadership;
-  readonly succession: Succession;
-  readonly leaderWatch: LeaderWatch;
-  readonly farewell: Farewell;
-  readonly diskRoom: DiskRoom;
+  readonly failover: FastFailover;
+  readonly leaderMonitor: LeaderMonitor;
+  readonly shutdown: GracefulShutdown;
+  readonly diskGuard: DiskGuard;
   readonly diskQueue: DiskQueue;
   readonly applyQueue: ApplyQueue<Query, Answer>;
   readonly applyBacklog: ApplyBacklog;
   readonly calls: Calls;
   readonly companion: CompanionLink<Query, Answer>;
   readonly members: Members;
-  readonly founding: Founding;
+  readonly bootstrap: Bootstrap;
   readonly membersCalls: MembersCalls;
   readonly proposals: Proposals;
   readonly reads: Reads<Query, Answer>;
   readonly digests: Digests;
-  readonly keeper: SnapshotKeeper;
-  readonly memory: MemoryRoom;
+  readonly snapshotter: Snapshotter;
+  readonly memory: MemoryGuard;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
   readonly inbox: Inbox;
   readonly #options: CompleteReplicaOptions<Query, Answer>;
   readonly #opened: Opened;
-  readonly #door: LoopDoor;
+  readonly #loop: LoopControl;
   readonly #forwarding: Forwarding;
   readonly #measuring: Measuring | undefined;
-  readonly #announcer: Announcer | undefined;
-  readonly #awareness: SessionAwareness;
+  readonly #commitNotifier: CommitNotifier | undefined;
+  readonly #sessionSupport: SessionSupport;
   /** The snapshot that the state machine was restored from, until the core is told. */
   #restored: Restorable | undefined;
 
@@ -84,17 +84,17 @@ export class ReplicaParts<Query, Answer> {
     options: CompleteReplicaOptions<Query, Answer>,
     opened: Opened,
     read: Entries,
-    door: LoopDoor,
+    loop: LoopControl,
   ) {
     const { clock, network, random } = options;
     this.#options = options;
     this.#opened = opened;
-    this.#door = door;
+    this.#loop = loop;
     this.#measuring = options.observer && new Measuring(options.observer, clock);
-    this.#awareness = new SessionAwareness(options.stateMachine);
+    this.#sessionSupport = new SessionSupport(options.stateMachine);
     const announces = options.companion?.awaitsCommits === true;
-    this.#announcer = announces ? new Announcer(opened.node, clock, door) : undefined;
-    this.deadlines = new Deadlines(clock, (work) => door.resume(work));
+    this.#commitNotifier = announces ? new CommitNotifier(opened.node, clock, loop) : undefined;
+    this.deadlines = new Deadlines(clock, (work) => loop.resume(work));
     this.events = new Events(clock, (id) => isMember(opened.node.confState, id));
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
     this.outbox = new Outbox(
@@ -102,15 +102,15 @@ export class ReplicaParts<Query, Answer> {
       (peer) => opened.node.reportUnreachable(peer),
       (messages) => {
         this.observer.onSent(messages);
-        this.succession.onSent(messages);
+        this.failover.onSent(messages);
       },
       (message) => this.members.isVain(message),
     );
     this.leadership = this.#newLeadership();
-    this.succession = this.#newSuccession();
-    this.leaderWatch = this.#newLeaderWatch();
-    this.farewell = this.#newFarewell();
-    this.diskRoom = this.#newDiskRoom();
+    this.failover = this.#newFastFailover();
+    this.leaderMonitor = this.#newLeaderMonitor();
+    this.shutdown = this.#newGracefulShutdown();
+    this.diskGuard = this.#newDiskGuard();
     this.diskQueue = this.#newDiskQueue();
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
@@ -118,17 +118,17 @@ export class ReplicaParts<Query, Answer> {
     this.calls = new Calls(this.#callsHost());
     this.companion = new CompanionLink(options.companion, this.#callsHost());
     this.members = this.#newMembers(read);
-    this.founding = this.#newFounding();
+    this.bootstrap = this.#newBootstrap();
     this.membersCalls = new MembersCalls(this.members, this.calls, options.memberTimeoutMs);
     this.#defineMethods();
     this.proposals = this.#newProposals();
     this.reads = this.#newReads();
-    const interrupt = (interlude: Interlude): void => this.#interrupt(interlude);
+    const interrupt = (task: ExclusiveTask): void => this.#interrupt(task);
     const { events } = this;
     const forwarding = this.#forwarding;
-    this.digests = new Digests(options, { node: opened.node, events, forwarding, door, interrupt });
-    this.keeper = this.#newKeeper(read);
-    this.memory = new MemoryRoom(options, opened, this);
+    this.digests = new Digests(options, { node: opened.node, events, forwarding, loop, interrupt });
+    this.snapshotter = this.#newSnapshotter(read);
+    this.memory = new MemoryGuard(options, opened, this);
     this.sender = this.#newSender();
     this.receiver = this.#newReceiver();
     this.inbox = this.#newInbox();
@@ -143,7 +143,7 @@ export class ReplicaParts<Query, Answer> {
   /** Tells the outbox, and the parts that watch for a lack of room, that ticks have passed. */
   onTicks(count: number): void {
     this.outbox.onTicks();
-    this.diskRoom.onTicks(count);
+    this.diskGuard.onTicks(count);
     this.memory.onTicks();
   }
 
@@ -152,7 +152,7 @@ export class ReplicaParts<Query, Answer> {
     this.observer.contacts.onConnected(peer);
     this.members.onConnected(peer, incarnation);
     this.events.emit({ kind: "peer-connected", peer });
-    if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#door.wake();
+    if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#loop.wake();
     this.sender.onConnected(peer);
     this.digests.onConnected(peer);
     this.proposals.retry();
@@ -165,7 +165,7 @@ export class ReplicaParts<Query, Answer> {
     this.#opened.node.reportUnreachable(peer);
     this.sender.onDisconnected(peer);
     this.leadership.onDisconnected(peer);
-    this.#door.wake();
+    this.#loop.wake();
     this.proposals.onDisconnected(peer);
     this.calls.onDisconnected(peer);
     this.companion.onDisconnected(peer);
@@ -179,16 +179,16 @@ export class ReplicaParts<Query, Answer> {
     this.calls.stop(untouched, pending);
     this.companion.stop(pending);
     this.leadership.stop(pending);
-    this.succession.close();
+    this.failover.close();
     this.deadlines.clear();
     // First comes whatever waits for its turn at the state machine, so that its queue can finish.
     await Promise.all([
-      this.founding.stop(),
+      this.bootstrap.stop(),
       this.digests.stop(),
-      this.keeper.stop(),
+      this.snapshotter.stop(),
       this.sender.stop(),
       this.receiver.stop(),
-      this.diskRoom.stop(),
+      this.diskGuard.stop(),
       this.diskQueue.stop(),
       this.applyQueue.stop(),
     ]);
@@ -202,29 +202,33 @@ export class ReplicaParts<Query, Answer> {
       priorityOf: (id) => memberOf(this.members.membership.table, id)?.priority ?? 0,
       isConnected: (id) => this.observer.contacts.isConnected(id),
       isChangingMembers: () => this.members.change !== undefined,
-      wake: () => this.#door.wake(),
-      resume: (work) => this.#door.resume(work),
+      wake: () => this.#loop.wake(),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
-  #newFarewell(): Farewell {
+  #newGracefulShutdown(): GracefulShutdown {
     const pendingCount = (): number => {
       const { proposals, reads, calls } = this.pending;
       return proposals + reads + calls;
     };
-    return new Farewell({ clock: this.#options.clock, leadership: this.leadership, pendingCount });
+    return new GracefulShutdown({
+      clock: this.#options.clock,
+      leadership: this.leadership,
+      pendingCount,
+    });
   }
 
   #newDiskQueue(): DiskQueue {
     const { clock, diskFullRetryMs } = this.#options;
     return new DiskQueue(clock, diskFullRetryMs, {
       append: (append) => {
-        const write = this.diskRoom.append(append);
+        const write = this.diskGuard.append(append);
         return this.#measuring?.persist(append, write) ?? write;
       },
-      onPersisted: (number, messages) => this.#door.onPersisted(number, messages),
-      onFailed: (error) => this.#door.fail(failureOf("storage_failed", error)),
-      resume: (work) => this.#door.resume(work),
+      onPersisted: (number, messages) => this.#loop.onPersisted(number, messages),
+      onFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
@@ -233,11 +237,11 @@ export class ReplicaParts<Query, Answer> {
     const { stateMachine } = this.#options;
     const machine = this.#measuring?.machine(stateMachine) ?? stateMachine;
     return new ApplyQueue(
-      this.#awareness.surviving(machine),
+      this.#sessionSupport.surviving(machine),
       {
         onEntryApplied: (entry, result) => {
           this.members.onEntryApplied(entry);
-          this.keeper.onEntryApplied(entry);
+          this.snapshotter.onEntryApplied(entry);
           this.proposals.onEntryApplied(entry, result);
           this.digests.onEntryApplied(entry);
         },
@@ -245,8 +249,8 @@ export class ReplicaParts<Query, Answer> {
           this.#restored = from;
         },
         onApplied: (index) => this.#onApplied(index),
-        onFailed: (error) => this.#door.fail(failureOf("state_machine_failed", error)),
-        resume: (work) => this.#door.resume(work),
+        onFailed: (error) => this.#loop.fail(failureOf("state_machine_failed", error)),
+        resume: (work) => this.#loop.resume(work),
       },
       node.appliedIndex,
       digestEveryCountOf(this.#options),
@@ -264,16 +268,16 @@ export class ReplicaParts<Query, Answer> {
     if (restored === undefined) this.members.onApplied();
     else this.#onRestored(restored);
     this.receiver.onApplied(index);
-    this.keeper.onApplied();
+    this.snapshotter.onApplied();
     this.memory.measure();
-    this.#announcer?.onApplied();
-    this.#door.wake();
+    this.#commitNotifier?.onApplied();
+    this.#loop.wake();
   }
 
   #onRestored({ snapshot, members }: Restorable): void {
     const { confState, index } = snapshot;
     this.members.onRestored(restoredMembership(confState, members));
-    this.keeper.onRestored(snapshot);
+    this.snapshotter.onRestored(snapshot);
     this.digests.onRestored();
     this.proposals.onRestored(index);
     this.receiver.onRestored(index);
@@ -288,9 +292,9 @@ export class ReplicaParts<Query, Answer> {
       deadlines: this.deadlines,
       forwarding: this.#forwarding,
       retryMs,
-      refusal: (options) => this.#door.refusalOf(options),
-      send: (to, chunks) => this.#door.maySend() && network.send(to, chunks),
-      resume: (work) => this.#door.resume(work),
+      refusal: (options) => this.#loop.refusalOf(options),
+      send: (to, chunks) => this.#loop.maySend() && network.send(to, chunks),
+      resume: (work) => this.#loop.resume(work),
     };
   }
 
@@ -306,8 +310,8 @@ export class ReplicaParts<Query, Answer> {
       random,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       isConnected: (peer) => this.observer.contacts.isConnected(peer),
-      refusal: () => this.#door.proposalRefusal(),
-      wake: () => this.#door.wake(),
+      refusal: () => this.#loop.proposalRefusal(),
+      wake: () => this.#loop.wake(),
       onChanged: ({ confState, table }, peers, gone) => {
         network.setPeers(peers);
         network.setRemoved(gone);
@@ -322,7 +326,7 @@ export class ReplicaParts<Query, Answer> {
       onOrigin: (origin) => network.setOrigin?.(origin),
       onRecorded: () => {
         this.proposals.retry();
-        this.#door.wake();
+        this.#loop.wake();
       },
     });
   }
@@ -332,7 +336,7 @@ export class ReplicaParts<Query, Answer> {
       this.members.perform(payload, timeoutMs, reply),
     );
     this.calls.define(methods.transferLeadership, transferMethod(this.leadership));
-    this.calls.define(methods.lend, lendMethod(this.#opened.node), "anyone");
+    this.calls.define(methods.entries, entriesMethod(this.#opened.node), "anyone");
   }
 
   #newProposals(): Proposals {
@@ -340,14 +344,14 @@ export class ReplicaParts<Query, Answer> {
       node: this.#opened.node,
       clock: this.#options.clock,
       deadlines: this.deadlines,
-      refusal: () => this.#door.proposalRefusal(),
-      refusalOf: (command) => this.#awareness.refusalOf(command),
-      isFounding: () => this.members.isFounding,
+      refusal: () => this.#loop.proposalRefusal(),
+      refusalOf: (command) => this.#sessionSupport.refusalOf(command),
+      isBootstrapping: () => this.members.isBootstrapping,
       memoryRefusal: (command) => this.memory.refusalOf(command),
       forward: (leader, command, timeoutMs) => this.#forwarding.send(leader, command, timeoutMs),
-      wake: () => this.#door.wake(),
-      resume: (work) => this.#door.resume(work),
-      watch: this.#measuring?.watch,
+      wake: () => this.#loop.wake(),
+      resume: (work) => this.#loop.resume(work),
+      monitor: this.#measuring?.monitor,
     });
   }
 
@@ -358,40 +362,40 @@ export class ReplicaParts<Query, Answer> {
       deadlines: this.deadlines,
       applyQueue: this.applyQueue,
       hasTransferred: () => this.leadership.hasTransferred,
-      wake: () => this.#door.wake(),
-      resume: (work) => this.#door.resume(work),
+      wake: () => this.#loop.wake(),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
-  #newSuccession(): Succession {
+  #newFastFailover(): FastFailover {
     const { node } = this.#opened;
-    return new Succession(this.#options, {
+    return new FastFailover(this.#options, {
       node,
       clock: this.#options.clock,
       random: this.#options.random,
-      isFrozen: () => this.leadership.isFrozen || this.diskRoom.isAtRest,
-      wake: () => this.#door.wake(),
-      resume: (work) => this.#door.resume(work),
+      isFrozen: () => this.leadership.isFrozen || this.diskGuard.isAtRest,
+      wake: () => this.#loop.wake(),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
-  #newLeaderWatch(): LeaderWatch {
+  #newLeaderMonitor(): LeaderMonitor {
     const { node, network } = this.#opened;
-    return new LeaderWatch(this.#options, {
+    return new LeaderMonitor(this.#options, {
       node,
       network,
-      onGone: (leader) => this.succession.onPeerGone(leader),
-      resume: (work) => this.#door.resume(work),
+      onGone: (leader) => this.failover.onPeerGone(leader),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
-  #newDiskRoom(): DiskRoom {
+  #newDiskGuard(): DiskGuard {
     const { node, log, store, reserve } = this.#opened;
-    const room = new DiskRoom(this.#options, {
+    const guard = new DiskGuard(this.#options, {
       log,
       reserve,
       append: (append, how) => this.leadership.duringWrite(log.append(append, how)),
-      compact: (extent) => this.keeper.makeRoom(extent),
+      compact: (extent) => this.snapshotter.freeSpace(extent),
       isAlone: () => node.status().voters.length < 2,
       isLoyal: () => {
         const { role, leader, electionElapsedTicks } = node.status();
@@ -399,48 +403,48 @@ export class ReplicaParts<Query, Answer> {
         return isFollowing && electionElapsedTicks < this.#options.electionTimeoutTicks;
       },
       unfinishedBytes: () => store.unfinishedBytes,
-      isStoring: () => this.keeper.isBusy || this.receiver.receiving !== undefined,
+      isStoring: () => this.snapshotter.isBusy || this.receiver.receiving !== undefined,
       isFeeding: () => this.sender.sending.some(({ ackedBytes }) => ackedBytes > 0),
       isOutOfFiles: async () => (await this.#options.disk.isOutOfFiles?.()) ?? false,
-      onFull: () => this.#door.onFull(),
-      onRecovered: () => this.#door.onRecovered(),
-      onStorageFailed: (error) => this.#door.fail(failureOf("storage_failed", error)),
-      resume: (work) => this.#door.resume(work),
+      onFull: () => this.#loop.onFull(),
+      onRecovered: () => this.#loop.onRecovered(),
+      onStorageFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
+      resume: (work) => this.#loop.resume(work),
     });
-    this.events.subscribe((event) => room.observe(event));
-    return room;
+    this.events.subscribe((event) => guard.observe(event));
+    return guard;
   }
 
-  #newFounding(): Founding {
+  #newBootstrap(): Bootstrap {
     const { node, store } = this.#opened;
     const start = store.newest;
     /** Whether neither the log nor a later snapshot says more about the members than the first snapshot. */
     const isAtStart = (): boolean =>
       node.confIndex === start?.snapshot.index && store.newest?.snapshot.index === node.confIndex;
-    return new Founding(this.members.isFirst, {
+    return new Bootstrap(this.members.isFirst, {
       write: async () => {
         if (!isAtStart()) return;
         const founders = this.members.founders();
         await replaceStart(store, encodeMembers(founders));
-        this.#door.resume(() => {
+        this.#loop.resume(() => {
           if (isAtStart()) this.members.onFounded(founders);
         });
       },
       send: (messages) => {
         this.outbox.add(messages);
-        this.#door.wake();
+        this.#loop.wake();
       },
       onFailed: (error) => {
-        if (!isDiskFull(error)) this.#door.fail(failureOf("storage_failed", error));
+        if (!isDiskFull(error)) this.#loop.fail(failureOf("storage_failed", error));
       },
-      resume: (work) => this.#door.resume(work),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
-  #newKeeper(read: Entries): SnapshotKeeper {
+  #newSnapshotter(read: Entries): Snapshotter {
     const { clock, random, stateMachine } = this.#options;
     const { node, log, store } = this.#opened;
-    return new SnapshotKeeper(
+    return new Snapshotter(
       this.#options,
       {
         node,
@@ -450,13 +454,13 @@ export class ReplicaParts<Query, Answer> {
         store,
         log,
         members: () => encodeMembers(this.members.membership.table),
-        interrupt: (interlude) => this.#interrupt(interlude),
+        interrupt: (task) => this.#interrupt(task),
         neededIndex: () => this.sender.neededIndex,
         onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) =>
           this.events.emit({ kind: "snapshot-taken", index, bytes, ms }),
         onFailed: (error) => this.events.emit({ kind: "snapshot-failed", error }),
-        onStorageFailed: (error) => this.#door.fail(failureOf("storage_failed", error)),
-        resume: (work) => this.#door.resume(work),
+        onStorageFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
+        resume: (work) => this.#loop.resume(work),
       },
       read,
     );
@@ -473,17 +477,17 @@ export class ReplicaParts<Query, Answer> {
       store,
       stateMachine,
       members: () => encodeMembers(this.members.membership.table),
-      interrupt: (interlude) => this.#interrupt(interlude),
+      interrupt: (task) => this.#interrupt(task),
       onSent: (peer, index, ms) => this.events.emit({ kind: "snapshot-sent", peer, index, ms }),
       onGivenUp: (peer, error) => {
         const failure = error instanceof RaftError ? error : failureOf("snapshot_failed", error);
         // A damaged snapshot is of no use to anybody: a new one replaces it.
-        if (failure.code === "corrupt") this.keeper.need();
+        if (failure.code === "corrupt") this.snapshotter.need();
         this.events.emit({ kind: "snapshot-given-up", peer, error: failure });
       },
-      onReleased: () => this.keeper.compact(),
-      wake: () => this.#door.wake(),
-      resume: (work) => this.#door.resume(work),
+      onReleased: () => this.snapshotter.compact(),
+      wake: () => this.#loop.wake(),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
@@ -500,15 +504,15 @@ export class ReplicaParts<Query, Answer> {
         this.events.emit({ kind: "snapshot-received", peer, index, bytes, ms }),
       onRestored: (index, ms) => this.events.emit({ kind: "snapshot-restored", index, ms }),
       onRefused: (from, error) => this.events.refuse(from, error),
-      onStorageFailed: (error) => this.#door.fail(failureOf("storage_failed", error)),
-      wake: () => this.#door.wake(),
-      resume: (work) => this.#door.resume(work),
+      onStorageFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
+      wake: () => this.#loop.wake(),
+      resume: (work) => this.#loop.resume(work),
     });
   }
 
-  #interrupt(interlude: Interlude): void {
-    this.applyQueue.interrupt(interlude);
-    this.#door.wake();
+  #interrupt(task: ExclusiveTask): void {
+    this.applyQueue.interrupt(task);
+    this.#loop.wake();
   }
 
   #newInbox(): Inbox {
@@ -526,13 +530,13 @@ export class ReplicaParts<Query, Answer> {
       isBehind: () =>
         this.diskQueue.unpersistedBytes > this.#options.unpersistedBytesMax ||
         this.applyBacklog.bytes > this.#options.unappliedBytesMax,
-      isSilent: () => this.#door.isSilent(),
+      isSilent: () => this.#loop.isSilent(),
       isVain: (message) => this.members.isVain(message),
       now: () => this.#options.clock.now(),
       contradictionMsMax: 10 * this.#options.tickMs * this.#options.electionTimeoutTicks,
-      maySend: () => this.#door.maySend(),
-      onLogLost: (error) => this.#door.fail(error),
-      wake: () => this.#door.wake(),
+      maySend: () => this.#loop.maySend(),
+      onLogLost: (error) => this.#loop.fail(error),
+      wake: () => this.#loop.wake(),
     });
   }
 }

@@ -5,11 +5,11 @@ import type { ReplicaParts } from "./parts.ts";
 import type { ReplicaState } from "./state.ts";
 
 /** The parts that contribute to a status. */
-type TellingParts = Pick<
+type StatusParts = Pick<
   ReplicaParts<never, never>,
   | "applyBacklog"
   | "diskQueue"
-  | "diskRoom"
+  | "diskGuard"
   | "digests"
   | "leadership"
   | "memory"
@@ -25,10 +25,10 @@ export function replicaStatusOf(
   clusterId: string,
   node: RaftNode,
   state: ReplicaState,
-  parts: TellingParts,
+  parts: StatusParts,
   figures: ReplicaFigures,
 ): ReplicaStatus {
-  const { applyBacklog, diskQueue, diskRoom, digests, leadership, memory, observer, pending } =
+  const { applyBacklog, diskQueue, diskGuard, digests, leadership, memory, observer, pending } =
     parts;
   const { proposals, receiver, sender } = parts;
   const status = node.status();
@@ -45,7 +45,7 @@ export function replicaStatusOf(
     unpersistedBytes: diskQueue.unpersistedBytes,
     unappliedBytes: applyBacklog.bytes,
     digest: digests.status,
-    diskLacks: diskRoom.lack,
+    diskLacks: diskGuard.lack,
     memory: memory.use,
   });
 }

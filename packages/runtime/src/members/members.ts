@@ -14,7 +14,7 @@ import {
 } from "@quorate/core";
 import type { MemberTable, Origin } from "@quorate/wire";
 import type { MemberPlan } from "../api/member-plan.ts";
-import type { CallReply, Performance } from "../calls/call.ts";
+import type { CallReply, CallBody } from "../calls/call.ts";
 import { isForeign, isOfFounders } from "../network/incarnation.ts";
 import { decodeChangeMembers } from "./codec.ts";
 import { MemberOperation, type MemberOperationHost } from "./operation.ts";
@@ -130,7 +130,7 @@ export class Members {
    * Whether this group has just begun, and this leader has not put into its log yet who its founders are.
    * No command may come before that.
    */
-  get isFounding(): boolean {
+  get isBootstrapping(): boolean {
     return this.#isNew && this.#recordedIn !== this.#host.node.term;
   }
 
@@ -206,7 +206,7 @@ export class Members {
   }
 
   /** The method with which a leader changes members. Throws `malformed`, or `change_pending`. */
-  perform(payload: Uint8Array, _timeoutMs: number, reply: CallReply): Performance {
+  perform(payload: Uint8Array, _timeoutMs: number, reply: CallReply): CallBody {
     const asked = decodeChangeMembers(payload);
     if (this.#operation?.giveWay() === false) {
       throw new RaftError("change_pending", "another change of members is in progress");
@@ -281,7 +281,7 @@ export class Members {
       if (this.#operation.isOver) this.#operation = undefined;
     }
     // A change that waits for a learner must not delay the dismissal of removed nodes, or the first commands.
-    const isUrgent = this.#membership.table.leaving.length > 0 || this.isFounding;
+    const isUrgent = this.#membership.table.leaving.length > 0 || this.isBootstrapping;
     if (this.#operation === undefined || isUrgent) this.#record();
   }
 
@@ -383,7 +383,7 @@ export class Members {
     } catch (error) {
       if (!(error instanceof RaftError) || !declining.has(error.code)) throw error;
       // What a node said about itself can wait, but commands and removed nodes cannot.
-      if (known.leaving.length === 0 && !this.isFounding) this.#recorder.onTried(now);
+      if (known.leaving.length === 0 && !this.isBootstrapping) this.#recorder.onTried(now);
       return;
     }
     this.#recorder.onTried(now);

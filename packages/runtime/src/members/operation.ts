@@ -10,7 +10,7 @@ import {
 } from "@quorate/core";
 import type { PlannedStep } from "../api/member-plan.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
-import type { CallEnd, Performance } from "../calls/call.ts";
+import type { CallEnd, CallBody } from "../calls/call.ts";
 import { CatchUp, type CatchUpLook } from "./catch-up.ts";
 import { type ChangeMembers, encodeChanged } from "./codec.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
@@ -73,7 +73,7 @@ const postponing: ReadonlySet<string> = new Set([
  * node can be switched off at once: nobody will ask for its vote. A leader that the change excludes can no
  * longer append: it continues to lead until a majority knows, and then the operation ends.
  */
-export class MemberOperation implements Performance {
+export class MemberOperation implements CallBody {
   readonly #asked: ChangeMembers;
   readonly #reply: (result: Uint8Array | RaftError) => void;
   readonly #host: MemberOperationHost;

@@ -56,9 +56,9 @@ test("MemberRecorder records all that is new of members in one go", () => {
 
 test("MemberRecorder records where the group began, if its log does not say so", () => {
   const recorder = new MemberRecorder();
-  const founding = { ...start, table: newMemberTable(addresses) };
-  expect(recorder.isDue(founding.table, 0)).toBe(true);
-  expect(recorder.take(founding, 0, origin)).toEqual(start.table);
+  const bootstrap = { ...start, table: newMemberTable(addresses) };
+  expect(recorder.isDue(bootstrap.table, 0)).toBe(true);
+  expect(recorder.take(bootstrap, 0, origin)).toEqual(start.table);
   expect(recorder.take(start, 0, { id: named(9), founders: [] })).toBeUndefined();
 });
 

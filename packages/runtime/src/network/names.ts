@@ -1,7 +1,7 @@
 import type { Clock } from "../api/ports.ts";
 
 /** How long to wait for a new answer if there is an earlier one, in milliseconds. */
-const patienceMs = 1000;
+const waitMsMax = 1000;
 
 /** The maximum number of names whose last answer is remembered. */
 const nameCountMax = 1024;
@@ -30,7 +30,7 @@ export class Names<Answer> {
     const last = this.#answers.get(name);
     if (last === undefined) return asked;
     return new Promise((resolve, reject) => {
-      const timer = this.#clock.setTimer(patienceMs, () => resolve(last));
+      const timer = this.#clock.setTimer(waitMsMax, () => resolve(last));
       asked.then(resolve, reject).finally(() => timer.cancel());
     });
   }

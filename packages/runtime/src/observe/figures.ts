@@ -6,15 +6,15 @@ import type { Events } from "./events.ts";
 import type { Outbox } from "../network/outbox.ts";
 import type { Proposals } from "../calls/proposals.ts";
 import type { Reads } from "../calls/reads.ts";
-import type { RoleWatch } from "./role-watch.ts";
-import type { SnapshotKeeper } from "../snapshots/keeper.ts";
+import type { RoleMonitor } from "./role-monitor.ts";
+import type { Snapshotter } from "../snapshots/snapshotter.ts";
 
 /** Where figures come from, apart from the counting parts. */
 export interface FigureSources {
   readonly node: RaftNode;
   readonly log: Pick<Wal, "bytes">;
   readonly network: CountedNetwork;
-  readonly roleWatch: Pick<RoleWatch, "counts">;
+  readonly roleMonitor: Pick<RoleMonitor, "counts">;
 }
 
 /** The parts of a replica that count something. */
@@ -22,18 +22,18 @@ export interface CountingParts {
   readonly outbox: Pick<Outbox, "messageCount">;
   readonly proposals: Pick<Proposals, "outcomes">;
   readonly reads: Pick<Reads<unknown, unknown>, "outcomes">;
-  readonly keeper: Pick<SnapshotKeeper, "bytesAfter">;
+  readonly snapshotter: Pick<Snapshotter, "bytesAfter">;
   readonly events: Pick<Events, "countOf">;
 }
 
 /** The current figures of a replica, as a copy. */
 export function figuresOf(
-  { node, log, network, roleWatch }: FigureSources,
+  { node, log, network, roleMonitor }: FigureSources,
   parts: CountingParts,
 ): ReplicaFigures {
   return {
-    counters: countersOf(network, parts, roleWatch),
-    links: linksOf(node, network, parts.keeper),
+    counters: countersOf(network, parts, roleMonitor),
+    links: linksOf(node, network, parts.snapshotter),
     logBytes: log.bytes,
     certificates: network.certificates(),
   };
@@ -42,9 +42,9 @@ export function figuresOf(
 function countersOf(
   network: CountedNetwork,
   { outbox, proposals, reads, events }: CountingParts,
-  roleWatch: Pick<RoleWatch, "counts">,
+  roleMonitor: Pick<RoleMonitor, "counts">,
 ): ReplicaCounters {
-  const { started, won, leaderChanges } = roleWatch.counts;
+  const { started, won, leaderChanges } = roleMonitor.counts;
   const { frames, bytes, droppedFrames } = network.sent;
   return {
     elections: { started, won },
@@ -67,7 +67,7 @@ function countersOf(
 function linksOf(
   node: RaftNode,
   network: CountedNetwork,
-  keeper: Pick<SnapshotKeeper, "bytesAfter">,
+  snapshotter: Pick<Snapshotter, "bytesAfter">,
 ): readonly LinkFigures[] {
   const { voters, votersOutgoing, learners } = node.confState;
   const ids = new Set([...voters, ...votersOutgoing, ...learners]);
@@ -77,7 +77,7 @@ function linksOf(
     .sort((a, b) => a - b)
     .map((id) => {
       const matchIndex = matched.get(id);
-      const lagBytes = matchIndex === undefined ? 0 : keeper.bytesAfter(matchIndex);
+      const lagBytes = matchIndex === undefined ? 0 : snapshotter.bytesAfter(matchIndex);
       return { id, queuedBytes: network.queuedBytes(id), lagBytes };
     });
 }

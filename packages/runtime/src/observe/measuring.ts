@@ -1,10 +1,10 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
-import { CommitWatch } from "./commit-watch.ts";
+import { CommitMonitor } from "./commit-monitor.ts";
 import type { Append } from "../disk/queue.ts";
 import type { ReplicaObserver } from "../api/replica-observer.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Proposal } from "../calls/proposal.ts";
-import { ProposalWatch } from "../calls/proposal-watch.ts";
+import { ProposalMonitor } from "../calls/proposal-monitor.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
 /** Takes the measurements for a replica's observer. */
@@ -12,20 +12,20 @@ export class Measuring {
   readonly #observer: ReplicaObserver;
   readonly #clock: Clock;
   /** Follows commands; undefined if nobody observes them. */
-  readonly watch: ProposalWatch<Proposal> | undefined;
-  readonly #commits: CommitWatch | undefined;
+  readonly monitor: ProposalMonitor<Proposal> | undefined;
+  readonly #commits: CommitMonitor | undefined;
 
   constructor(observer: ReplicaObserver, clock: Clock) {
     this.#observer = observer;
     this.#clock = clock;
-    this.watch =
+    this.monitor =
       observer.onProposal === undefined
         ? undefined
-        : new ProposalWatch(clock, (stages) => observer.onProposal?.(stages));
+        : new ProposalMonitor(clock, (stages) => observer.onProposal?.(stages));
     this.#commits =
       observer.onCommitted === undefined
         ? undefined
-        : new CommitWatch(clock, (batch) => observer.onCommitted?.(batch));
+        : new CommitMonitor(clock, (batch) => observer.onCommitted?.(batch));
   }
 
   /** Measures a write that was just started, and settles as it does. */
@@ -33,7 +33,7 @@ export class Measuring {
     const begin = this.#clock.now();
     this.#commits?.written(entries);
     await write;
-    this.watch?.persisted(entries.at(-1)?.index ?? none);
+    this.monitor?.persisted(entries.at(-1)?.index ?? none);
     this.#observer.onPersisted?.({
       entryCount: entries.length,
       bytes: entries.reduce((sum, { data }) => sum + data.length, 0),
@@ -63,7 +63,7 @@ export class Measuring {
   ): ReturnType<StateMachine<never, unknown>["apply"]> {
     const begin = this.#clock.now();
     const index = entries.at(-1)?.index ?? none;
-    this.watch?.committed(index);
+    this.monitor?.committed(index);
     this.#commits?.committed(index);
     const results = stateMachine.apply(entries);
     const tell = (): void => {

@@ -8,7 +8,7 @@ import {
   type Ticks,
 } from "@quorate/core";
 import { Contacts } from "./contacts.ts";
-import { ElectionWatch } from "./election-watch.ts";
+import { ElectionMonitor } from "./election-monitor.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
 import type { Observations, PeerContact, Strain } from "../api/observations.ts";
@@ -53,7 +53,7 @@ export class Observer {
   readonly contacts: Contacts;
   readonly #host: ObserverHost;
   readonly #options: ObserverOptions;
-  readonly #elections: ElectionWatch;
+  readonly #elections: ElectionMonitor;
   readonly #leaderless = new Stall();
   readonly #commit = new Stall();
   readonly #apply = new Stall();
@@ -72,7 +72,7 @@ export class Observer {
     this.#options = options;
     this.#host = host;
     this.contacts = new Contacts(host.clock);
-    this.#elections = new ElectionWatch(host.clock);
+    this.#elections = new ElectionMonitor(host.clock);
   }
 
   /** A frame from `from` was accepted. */

@@ -14,13 +14,13 @@ export function isSignal(signal: unknown): boolean {
 }
 
 /** What to call when a signal is aborted. */
-interface Audience {
+interface AbortListeners {
   readonly calls: Set<{ readonly onAbort: () => void }>;
   readonly tell: () => void;
 }
 
 /** One listener serves all calls with the same signal: Node.js warns of a leak if there are more than ten. */
-const audiences = new WeakMap<AbortSignalLike, Audience>();
+const audiences = new WeakMap<AbortSignalLike, AbortListeners>();
 
 /**
  * Calls `onAbort` when `signal` is aborted, until the returned function is called. Both throw what the signal
@@ -37,8 +37,8 @@ export function whenAborted(signal: AbortSignalLike, onAbort: () => void): () =>
   };
 }
 
-function gather(signal: AbortSignalLike): Audience {
-  const calls: Audience["calls"] = new Set();
+function gather(signal: AbortSignalLike): AbortListeners {
+  const calls: AbortListeners["calls"] = new Set();
   const tell = (): void => {
     for (const { onAbort } of [...calls]) onAbort();
   };

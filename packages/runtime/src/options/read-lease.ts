@@ -40,7 +40,8 @@ export interface LeaseTerms {
  *
  * Counting E ticks therefore takes at least (E − C − 1) · `tickMs` by its clock, and at least 1 / (1 +
  * drift) of that in true time if the clock is fast. A clock that stands still, a pause or a full disk only
- * make it longer. Errors of the leader's own clock are included in the age of its evidence: see `Evidence`.
+ * make it longer. Errors of the leader's own clock are included in the age of its evidence: see
+ * `ReadIndexCache`.
  *
  * Configuration changes do not shorten it. A majority that confirmed a round under one configuration shares
  * a node with every majority of the next one. A node that uses the configuration after that has the entry

@@ -1,6 +1,6 @@
 import { isSafe, type NodeId, RaftNode, type RaftOptions, type Ticks, shown } from "@quorate/core";
 import { addressFlaw, clusterIdFlaw, forwardTimeoutMsMax } from "@quorate/wire";
-import type { Mended, Missing } from "../api/mending.ts";
+import type { Mended, Missing } from "../api/repair.ts";
 import { isSignal } from "./abort-signal.ts";
 import { atLeast, atLeastOne, refuse, within } from "./check.ts";
 import {

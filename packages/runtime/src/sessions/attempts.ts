@@ -11,7 +11,7 @@ export interface Proposer {
 }
 
 /** How long a call may continue. */
-export interface Patience {
+export interface CallBudget {
   /** According to the clock of the session. */
   readonly deadline: number;
   readonly signal: CallOptions["signal"];
@@ -60,14 +60,14 @@ export class Attempts {
    * the error of the last attempt whose outcome is unknown, if there is one, and otherwise with that of the
    * only attempt.
    */
-  make(encode: () => Uint8Array, patience: Patience): Promise<Attempted> {
+  make(encode: () => Uint8Array, budget: CallBudget): Promise<Attempted> {
     return new Promise((resolve, reject) => {
-      new Series(this.#host, encode, patience, { resolve, reject }).attempt();
+      new Series(this.#host, encode, budget, { resolve, reject }).attempt();
     });
   }
 
   /** Resolves when it is time for another attempt, or at the deadline. */
-  async pause({ deadline }: Patience): Promise<void> {
+  async pause({ deadline }: CallBudget): Promise<void> {
     const { clock, retryMs } = this.#host;
     await new Promise<void>((resolve) => {
       clock.setTimer(Math.min(retryMs, Math.max(1, deadline - clock.now())), resolve);
@@ -79,7 +79,7 @@ export class Attempts {
 class Series {
   readonly #host: Host;
   readonly #encode: () => Uint8Array;
-  readonly #patience: Patience;
+  readonly #budget: CallBudget;
   readonly #caller: Caller;
   #pendingCount = 0;
   /** The error of the last attempt whose outcome is unknown. */
@@ -88,16 +88,16 @@ class Series {
   #next: Timer | undefined;
   #isAnswered = false;
 
-  constructor(host: Host, encode: () => Uint8Array, patience: Patience, caller: Caller) {
+  constructor(host: Host, encode: () => Uint8Array, budget: CallBudget, caller: Caller) {
     this.#host = host;
     this.#encode = encode;
-    this.#patience = patience;
+    this.#budget = budget;
     this.#caller = caller;
   }
 
   attempt(): void {
     const { clock } = this.#host;
-    const timeoutMs = Math.max(1, this.#patience.deadline - clock.now());
+    const timeoutMs = Math.max(1, this.#budget.deadline - clock.now());
     this.#repeatIfSilent(timeoutMs);
     this.#pendingCount += 1;
     this.#propose(timeoutMs).then(
@@ -107,7 +107,7 @@ class Series {
   }
 
   async #propose(timeoutMs: number): Promise<Answer> {
-    const { signal } = this.#patience;
+    const { signal } = this.#budget;
     const applied = await this.#host.replica.propose(this.#encode(), { timeoutMs, signal });
     return { applied, result: resultOf(applied) };
   }
@@ -132,7 +132,7 @@ class Series {
   #mayPass(error: unknown): boolean {
     if (!(error instanceof RaftError) || final.has(error.code)) return false;
     const { clock, retryMs } = this.#host;
-    const { deadline, signal } = this.#patience;
+    const { deadline, signal } = this.#budget;
     if (clock.now() + retryMs >= deadline || signal?.aborted === true) return false;
     return error.code === "unavailable" || this.#unknown !== undefined || this.#pendingCount > 0;
   }

@@ -62,7 +62,7 @@ test("exactlyOnce tells the size with that of the sessions, and which commands f
     ]),
   );
   expect(machine.memoryBytes?.()).toBe(10 + 1 + resultOverheadBytes);
-  const judged: readonly [SessionCommand, boolean][] = [
+  const checked: readonly [SessionCommand, boolean][] = [
     [{ kind: "plain", command: free }, true],
     [{ kind: "plain", command: other }, false],
     [{ kind: "command", session: 1, sequence: 2, stamp, floor: 1, command: free }, true],
@@ -70,7 +70,7 @@ test("exactlyOnce tells the size with that of the sessions, and which commands f
     [{ kind: "open", stamp, ttlMs: 1000 }, true],
     [{ kind: "close", session: 1, stamp }, true],
   ];
-  for (const [command, isFree] of judged) {
+  for (const [command, isFree] of checked) {
     expect(machine.frees?.(encodeSessionCommand(command))).toBe(isFree);
   }
 });

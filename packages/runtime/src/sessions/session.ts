@@ -5,7 +5,7 @@ import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
 import { callTimeoutMsMax } from "../options/replica.ts";
 import { SequenceWindow } from "./sequence-window.ts";
-import { type Attempted, Attempts, type Patience, type Proposer } from "./attempts.ts";
+import { type Attempted, Attempts, type CallBudget, type Proposer } from "./attempts.ts";
 import { encodeSessionCommand } from "./command.ts";
 import { uint48Max } from "./uint48.ts";
 
@@ -100,10 +100,10 @@ class ReplicaSession implements Session {
   }
 
   /** Opens the session, or another one in its place. */
-  async open(patience: Patience = this.#patience({})): Promise<void> {
+  async open(budget: CallBudget = this.#budget({})): Promise<void> {
     const encode = (): Uint8Array =>
       encodeSessionCommand({ kind: "open", stamp: this.#stamp(), ttlMs: this.#ttlMs });
-    const { applied } = await this.#attempts.make(encode, patience);
+    const { applied } = await this.#attempts.make(encode, budget);
     this.#identity = { id: applied.index, window: new SequenceWindow() };
   }
 
@@ -112,10 +112,10 @@ class ReplicaSession implements Session {
     if (bytes instanceof RaftError) throw bytes;
     // Not `slice`: a Buffer's `slice` shares its memory.
     const own = new Uint8Array(bytes);
-    const patience = this.#patience(options);
+    const budget = this.#budget(options);
     for (;;) {
       const identity = this.#identity;
-      const attempted = await this.#attempt(own, identity, patience);
+      const attempted = await this.#attempt(own, identity, budget);
       const { result, applied, isRepeated } = attempted;
       switch (result.kind) {
         case "applied":
@@ -135,7 +135,7 @@ class ReplicaSession implements Session {
         throw new RaftError("session_expired", message);
       }
       // This was the only attempt, so the command was not applied.
-      await this.#replace(identity, patience);
+      await this.#replace(identity, budget);
     }
   }
 
@@ -143,13 +143,13 @@ class ReplicaSession implements Session {
     const { id } = this.#identity;
     const encode = (): Uint8Array =>
       encodeSessionCommand({ kind: "close", stamp: this.#stamp(), session: id });
-    await this.#attempts.make(encode, this.#patience(options));
+    await this.#attempts.make(encode, this.#budget(options));
   }
 
   async #attempt(
     command: Uint8Array,
     { id, window }: Identity,
-    patience: Patience,
+    budget: CallBudget,
   ): Promise<Attempted> {
     const sequence = window.begin();
     if (sequence === undefined) {
@@ -168,33 +168,33 @@ class ReplicaSession implements Session {
         command,
       });
     try {
-      return await this.#attempts.make(encode, patience);
+      return await this.#attempts.make(encode, budget);
     } finally {
       window.end(sequence);
     }
   }
 
   /** Replaces the session `expired` with a new one. One call opens it for all that wait. */
-  async #replace(expired: Identity, patience: Patience): Promise<void> {
+  async #replace(expired: Identity, budget: CallBudget): Promise<void> {
     for (;;) {
-      if (this.#clock.now() >= patience.deadline) {
+      if (this.#clock.now() >= budget.deadline) {
         throw new RaftError(
           "unavailable",
           "the session had expired, and there was no time to open another",
         );
       }
       // A caller that has given up finds out at its next attempt.
-      if (this.#identity !== expired || patience.signal?.aborted === true) return;
-      if (this.#isReopening) await this.#attempts.pause(patience);
-      else await this.#reopen(patience);
+      if (this.#identity !== expired || budget.signal?.aborted === true) return;
+      if (this.#isReopening) await this.#attempts.pause(budget);
+      else await this.#reopen(budget);
     }
   }
 
   /** Opens another session for a command that was not applied. */
-  async #reopen(patience: Patience): Promise<void> {
+  async #reopen(budget: CallBudget): Promise<void> {
     this.#isReopening = true;
     try {
-      await this.open(patience);
+      await this.open(budget);
     } catch (cause) {
       const message = "the session has expired, and another could not be opened";
       throw new RaftError("unavailable", message, { cause });
@@ -203,7 +203,7 @@ class ReplicaSession implements Session {
     }
   }
 
-  #patience(options: CallOptions): Patience {
+  #budget(options: CallOptions): CallBudget {
     const problem = checkCallOptions(options);
     if (problem !== undefined) throw problem;
     const deadline = this.#clock.now() + (options.timeoutMs ?? this.#timeoutMs);

@@ -20,7 +20,7 @@ import type { SnapshotReceiving } from "../api/status.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Clock, Network, Timer } from "../api/ports.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
-import { SnapshotReception } from "./reception.ts";
+import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
 
 /** What the receiver of snapshots works with. */
@@ -58,7 +58,7 @@ interface Stream {
 
 /** A snapshot that is being received. */
 interface Incoming {
-  readonly reception: SnapshotReception;
+  readonly download: IncomingSnapshot;
   /** The stream that currently delivers it. */
   stream: Stream;
   /** The length of the content; 0 if unknown. */
@@ -102,9 +102,9 @@ export class SnapshotReceiver {
   /** The snapshot that is being received, if any. */
   get receiving(): SnapshotReceiving | undefined {
     if (this.#incoming === undefined) return undefined;
-    const { reception, stream, bytes } = this.#incoming;
-    const { index } = reception.metadata.snapshot;
-    return { from: stream.from, index, receivedBytes: reception.receivedBytes, bytes };
+    const { download, stream, bytes } = this.#incoming;
+    const { index } = download.metadata.snapshot;
+    return { from: stream.from, index, receivedBytes: download.receivedBytes, bytes };
   }
 
   /** Handles the offer of a snapshot: a new one, or one to continue. */
@@ -133,17 +133,17 @@ export class SnapshotReceiver {
   onChunk(from: NodeId, chunk: SnapshotChunk): void {
     const incoming = this.#incoming;
     if (incoming?.stream.streamId !== chunk.streamId || incoming.stream.from !== from) return;
-    const { reception, stream } = incoming;
+    const { download, stream } = incoming;
     const { node } = this.#host;
     if (stream.term < node.term) {
       // What was received is kept for the next leader, but the rest of this stream is ignored.
       incoming.stream = { ...stream, streamId: none };
       this.#refuse(stream, deposed(stream.term));
-    } else if (reception.metadata.snapshot.index <= node.commitIndex && !reception.isEnding) {
+    } else if (download.metadata.snapshot.index <= node.commitIndex && !download.isEnding) {
       this.#drop();
       this.#answer(stream, 0, "installed");
     } else {
-      reception.take(chunk);
+      download.take(chunk);
     }
   }
 
@@ -161,10 +161,10 @@ export class SnapshotReceiver {
   onApplied(index: LogIndex): void {
     const installed = this.#installing?.snapshot;
     if (installed !== undefined && installed.index <= index) this.#installing = undefined;
-    const reception = this.#incoming?.reception;
-    if (reception === undefined || reception.isEnding) return;
+    const download = this.#incoming?.download;
+    if (download === undefined || download.isEnding) return;
     // The log has already delivered what the snapshot contains.
-    if (reception.metadata.snapshot.index <= index) this.#drop();
+    if (download.metadata.snapshot.index <= index) this.#drop();
   }
 
   /** Accepts nothing more, and drops an incomplete snapshot. Resolves when nothing is left running. */
@@ -188,18 +188,18 @@ export class SnapshotReceiver {
   #receive(stream: Stream, offer: SnapshotOffer): void {
     const incoming = this.#incoming;
     if (incoming !== undefined) {
-      if (sameBytes(incoming.reception.metadata.id, offer.snapshotId)) {
+      if (sameBytes(incoming.download.metadata.id, offer.snapshotId)) {
         incoming.stream = stream;
         // Its sender has not given up, however slow it is.
         incoming.progressAt = this.#host.clock.now();
-        if (incoming.reception.isOpen) this.#answerMore(incoming);
+        if (incoming.download.isOpen) this.#answerMore(incoming);
         return;
       }
       const { from, term, streamId } = incoming.stream;
       const isOvertaken =
         from === stream.from && term === stream.term && streamId > stream.streamId;
       if (isOvertaken) return;
-      if (incoming.reception.isEnding) {
+      if (incoming.download.isEnding) {
         this.#refuse(stream, new RaftError("busy", "another snapshot is being written to disk"));
         return;
       }
@@ -214,7 +214,7 @@ export class SnapshotReceiver {
     // Copied: the bytes of the offer are part of a frame, which would otherwise be kept in memory.
     const id = snapshotId.slice();
     const metadata = { snapshot, members: members.slice(), id, external: false };
-    const reception = new SnapshotReception(store, metadata, bytes, {
+    const download = new IncomingSnapshot(store, metadata, bytes, {
       windowBytes: this.#options.snapshotWindowBytes,
       onOpened: () => this.#answerMore(incoming),
       onWritten: () => {
@@ -231,7 +231,7 @@ export class SnapshotReceiver {
       },
       resume: (work) => this.#host.resume(work),
     });
-    const incoming: Incoming = { reception, stream, bytes, beganAt, progressAt: beganAt };
+    const incoming: Incoming = { download, stream, bytes, beganAt, progressAt: beganAt };
     this.#incoming = incoming;
     this.#armTimer();
   }
@@ -283,7 +283,7 @@ export class SnapshotReceiver {
     const incoming = this.#incoming;
     if (incoming === undefined) return;
     this.#forget();
-    const leaving = incoming.reception.discard().then(
+    const leaving = incoming.download.discard().then(
       () => {
         this.#leaving.delete(leaving);
       },
@@ -307,7 +307,7 @@ export class SnapshotReceiver {
     if (incoming === undefined) return;
     const keptMs = keptStallCount * this.#options.snapshotStallMs;
     const leftMs = incoming.progressAt + keptMs - this.#host.clock.now();
-    if (leftMs <= 0 && !incoming.reception.isEnding) {
+    if (leftMs <= 0 && !incoming.download.isEnding) {
       this.#drop();
       return;
     }
@@ -316,8 +316,8 @@ export class SnapshotReceiver {
     );
   }
 
-  #answerMore({ stream, reception }: Incoming): void {
-    this.#answer(stream, reception.receivedBytes, "more");
+  #answerMore({ stream, download }: Incoming): void {
+    this.#answer(stream, download.receivedBytes, "more");
   }
 
   #answer({ from, streamId }: Stream, received: number, state: "more" | "installed"): void {

@@ -16,7 +16,7 @@ import {
   type SnapshotReceipt,
 } from "@quorate/wire";
 import type { SnapshotSending } from "../api/status.ts";
-import type { Interlude } from "../state/apply-queue.ts";
+import type { ExclusiveTask } from "../state/apply-queue.ts";
 import type { Clock, Network, Random, Timer } from "../api/ports.ts";
 import { orFailed } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
@@ -36,7 +36,7 @@ export interface SnapshotSenderHost {
   /** The member table at the applied index, encoded. */
   members(): Uint8Array;
   /** Queues work to be done between applies. */
-  interrupt(interlude: Interlude): void;
+  interrupt(task: ExclusiveTask): void;
   /** A follower has the snapshot, `ms` after it was started. */
   onSent(peer: NodeId, index: LogIndex, ms: number): void;
   /** A snapshot could not be sent; it will be retried. If `error` is `corrupt`, the stored one is damaged. */

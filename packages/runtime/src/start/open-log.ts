@@ -8,9 +8,9 @@ import {
   type WalOptions,
 } from "@quorate/wal";
 import { decodeMembers } from "@quorate/wire";
-import type { Mended } from "../api/mending.ts";
+import type { Mended } from "../api/repair.ts";
 import { checkWanted, listen } from "../options/abort-signal.ts";
-import { Borrower } from "./borrowing.ts";
+import { EntryFetcher } from "./fetch-entries.ts";
 import { EarlyNetwork } from "./early-network.ts";
 import { emptyMemberTable, goneOf } from "../members/table.ts";
 import type { Network } from "../api/ports.ts";
@@ -24,7 +24,7 @@ export interface OpenedLog {
 }
 
 /** How many damaged places of one log are repaired at most; a disk with more is not to be trusted. */
-const mendedCountMax = 64;
+const repairCountMax = 64;
 
 /**
  * Opens the log of a replica, on `disk`. If it is `corrupt`, the damage is repaired: from the log itself and
@@ -57,10 +57,10 @@ class LogRepair<Query, Answer> {
   readonly #disk: StartDisk;
   readonly #deadline: number;
   /**
-   * The borrower that asks the others, and the network that was opened for it; undefined while nobody is
+   * The fetcher that asks the others, and the network that was opened for it; undefined while nobody is
    * asked.
    */
-  #asking: { readonly borrower: Borrower; readonly network: EarlyNetwork } | undefined;
+  #asking: { readonly fetcher: EntryFetcher; readonly network: EarlyNetwork } | undefined;
   /** Stops listening to the signal of whoever is starting the replica. */
   unlisten: () => void = () => {};
 
@@ -77,14 +77,14 @@ class LogRepair<Query, Answer> {
 
   async open(): Promise<OpenedLog> {
     const { onMended } = this.#options;
-    for (let mendedCount = 0; ; mendedCount++) {
+    for (let repairedCount = 0; ; repairedCount++) {
       try {
         const wal = await openWal(this.#disk, this.#walOptions);
         return { wal, network: this.#asking?.network ?? this.#options.network };
       } catch (error) {
         if (!(error instanceof RaftError) || error.code !== "corrupt") throw error;
-        if (mendedCount >= mendedCountMax) throw error;
-        onMended(await this.#mend(error));
+        if (repairedCount >= repairCountMax) throw error;
+        onMended(await this.#repair(error));
       }
     }
   }
@@ -98,7 +98,7 @@ class LogRepair<Query, Answer> {
    * Repairs the first damage of a log that was refused with `refusal`; rejects with `refusal` if that is
    * impossible.
    */
-  async #mend(refusal: RaftError): Promise<Mended> {
+  async #repair(refusal: RaftError): Promise<Mended> {
     const { signal, onMissing } = this.#options;
     const found = await findDamage(this.#disk, this.#walOptions.identity);
     if (found === undefined) throw refusal;
@@ -108,14 +108,14 @@ class LogRepair<Query, Answer> {
     }
     const lost = ways.find(({ missing }) => missing !== undefined);
     if (lost?.missing !== undefined) onMissing({ ...lost.missing, place: lost.place });
-    const { borrower } = (this.#asking ??= await this.#ask(found));
-    const mended = await borrower.mend(ways, this.#deadline);
-    if (mended !== undefined) return mended;
+    const { fetcher } = (this.#asking ??= await this.#ask(found));
+    const repaired = await fetcher.repair(ways, this.#deadline);
+    if (repaired !== undefined) return repaired;
     checkWanted(signal);
     const message = refusal.reason;
     throw new RaftError(
       "corrupt",
-      `${message}; none of the other members could prove what was there (${borrower.answers})`,
+      `${message}; none of the other members could prove what was there (${fetcher.answers})`,
       { cause: refusal },
     );
   }
@@ -127,19 +127,19 @@ class LogRepair<Query, Answer> {
 
   /** Opens the network. The members are those in the latest snapshot, as far as they are known. */
   async #ask({ incarnation, members }: DamagedLog): Promise<{
-    readonly borrower: Borrower;
+    readonly fetcher: EntryFetcher;
     readonly network: EarlyNetwork;
   }> {
     const { id, clock, random, network: below, signal } = this.#options;
     const send = (to: NodeId, chunks: readonly Uint8Array[]): boolean => below.send(to, chunks);
-    const borrower = new Borrower({ clock, random, send });
+    const fetcher = new EntryFetcher({ clock, random, send });
     if (signal !== undefined) {
-      const unlisten = listen(signal, () => borrower.stop());
+      const unlisten = listen(signal, () => fetcher.stop());
       if (unlisten instanceof RaftError) throw unlisten;
       this.unlisten = unlisten;
       checkWanted(signal);
     }
-    const network = new EarlyNetwork(below, borrower.receiver);
+    const network = new EarlyNetwork(below, fetcher.receiver);
     const table = members.length === 0 ? emptyMemberTable : decodeMembers(members);
     const others = table.members.filter((member) => member.id !== id);
     if (others.length > 0) network.setPeers(others);
@@ -151,6 +151,6 @@ class LogRepair<Query, Answer> {
       await network.close();
       throw error;
     }
-    return { borrower, network };
+    return { fetcher, network };
   }
 }

@@ -1,7 +1,7 @@
 import { confStateOf } from "@quorate/core";
 import { expect, test } from "vitest";
 import { newBench, newEntries, result, turns } from "../../test/apply-bench.ts";
-import { ApplyQueue, type Interlude, type Restorable } from "./apply-queue.ts";
+import { ApplyQueue, type ExclusiveTask, type Restorable } from "./apply-queue.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
 /** A snapshot at `index` whose state is `texts`. */
@@ -175,14 +175,17 @@ test("ApplyQueue.stop cuts a restore short, and waits for it", async () => {
   expect(told).toEqual([]);
 });
 
-/** An interlude that reports when it runs, or is stopped. */
-function newInterlude(told: string[], work: () => void | Promise<void> = () => {}): Interlude {
+/** An exclusive task that reports when it runs, or is stopped. */
+function newExclusiveTask(
+  told: string[],
+  work: () => void | Promise<void> = () => {},
+): ExclusiveTask {
   return {
     run: () => {
-      told.push("interlude");
+      told.push("task");
       return work();
     },
-    onStopped: () => told.push("interlude stopped"),
+    onStopped: () => told.push("task stopped"),
   };
 }
 
@@ -195,30 +198,30 @@ test("ApplyQueue.interrupt runs between applies, ahead of what waits", async () 
   queue.push(newEntries(1, "command"));
   queue.run();
   queue.push(newEntries(2, "command"));
-  queue.interrupt(newInterlude(told));
+  queue.interrupt(newExclusiveTask(told));
   queue.run();
   expect(told).toEqual([]);
   applies.shift()?.();
   await turns();
-  expect(told).toEqual(["entry 1 result", "applied 1", "interlude"]);
+  expect(told).toEqual(["entry 1 result", "applied 1", "task"]);
   expect(applies).toHaveLength(1);
 });
 
-test("ApplyQueue applies nothing before an interlude has ended", async () => {
+test("ApplyQueue applies nothing before an exclusive task has ended", async () => {
   const { queue, told } = newBench({});
   let end = (): void => {};
   const slow = new Promise<void>((resolve) => (end = resolve));
-  queue.interrupt(newInterlude(told, () => slow));
+  queue.interrupt(newExclusiveTask(told, () => slow));
   queue.push(newEntries(1, "command"));
   queue.run();
   await turns();
-  expect(told).toEqual(["interlude"]);
+  expect(told).toEqual(["task"]);
   end();
   await turns();
-  expect(told).toEqual(["interlude", "entry 1 result", "applied 1"]);
+  expect(told).toEqual(["task", "entry 1 result", "applied 1"]);
 });
 
-test("ApplyQueue tells interludes that wait of its end, however it comes", async () => {
+test("ApplyQueue tells exclusive tasks that wait of its end, however it comes", async () => {
   const { queue, told } = newBench({
     apply: () => {
       throw new RangeError("no");
@@ -226,15 +229,15 @@ test("ApplyQueue tells interludes that wait of its end, however it comes", async
   });
   queue.push(newEntries(1, "command"));
   queue.run();
-  queue.interrupt(newInterlude(told));
-  expect(told).toEqual(["failed RangeError: no", "interlude stopped"]);
+  queue.interrupt(newExclusiveTask(told));
+  expect(told).toEqual(["failed RangeError: no", "task stopped"]);
 
   const other = newBench({ apply: () => new Promise(() => {}) });
   other.queue.push(newEntries(1, "command"));
   other.queue.run();
-  other.queue.interrupt(newInterlude(other.told));
+  other.queue.interrupt(newExclusiveTask(other.told));
   void other.queue.stop();
-  expect(other.told).toEqual(["interlude stopped"]);
+  expect(other.told).toEqual(["task stopped"]);
 });
 
 test("ApplyQueue starts where the state machine is", () => {
@@ -258,7 +261,7 @@ test("ApplyQueue starts where the state machine is", () => {
   expect(told).toEqual(["answer at 7"]);
 });
 
-test("ApplyQueue takes an interlude from within onApplied, and overlaps nothing for it", async () => {
+test("ApplyQueue takes an exclusive task from within onApplied, and overlaps nothing for it", async () => {
   const told: string[] = [];
   const applies: (() => void)[] = [];
   const machine: StateMachine<string, string> = {
@@ -276,7 +279,7 @@ test("ApplyQueue takes an interlude from within onApplied, and overlaps nothing 
   const queue: ApplyQueue<string, string> = new ApplyQueue(machine, {
     onEntryApplied: () => {},
     onApplied: () => {
-      queue.interrupt(newInterlude(told));
+      queue.interrupt(newExclusiveTask(told));
       queue.run();
       told.push("told");
     },
@@ -290,10 +293,10 @@ test("ApplyQueue takes an interlude from within onApplied, and overlaps nothing 
   queue.ask({ query: "query", readIndex: 1, onAnswer: () => {}, onError: () => {} });
   applies.shift()?.();
   await turns();
-  expect(told).toEqual(["apply", "told", "query", "interlude", "apply"]);
+  expect(told).toEqual(["apply", "told", "query", "task", "apply"]);
 });
 
-test("ApplyQueue applies nothing while an interlude or a query runs that comes back to it", () => {
+test("ApplyQueue applies nothing while an exclusive task or a query runs that comes back to it", () => {
   const calls: string[] = [];
   const { queue, ask } = newBench({
     apply: (entries) => {
@@ -311,9 +314,9 @@ test("ApplyQueue applies nothing while an interlude or a query runs that comes b
   queue.push(newEntries(1, "command"));
   queue.interrupt({
     run: () => {
-      calls.push("interlude begins");
+      calls.push("task begins");
       queue.run();
-      calls.push("interlude ends");
+      calls.push("task ends");
     },
     onStopped: () => {},
   });
@@ -321,8 +324,8 @@ test("ApplyQueue applies nothing while an interlude or a query runs that comes b
   ask("q", 1);
   queue.run();
   expect(calls).toEqual([
-    "interlude begins",
-    "interlude ends",
+    "task begins",
+    "task ends",
     "apply 1",
     "query begins",
     "query ends",
@@ -330,8 +333,8 @@ test("ApplyQueue applies nothing while an interlude or a query runs that comes b
   ]);
 });
 
-test("ApplyQueue.stop called by an interlude or a query waits until that is over", async () => {
-  for (const door of ["interlude", "query"]) {
+test("ApplyQueue.stop called by an exclusive task or a query waits until that is over", async () => {
+  for (const loop of ["task", "query"]) {
     const told: string[] = [];
     const stop = (): void => {
       void queue.stop().then(() => told.push("stopped"));
@@ -342,7 +345,7 @@ test("ApplyQueue.stop called by an interlude or a query waits until that is over
         return query;
       },
     });
-    if (door === "interlude") queue.interrupt({ run: stop, onStopped: () => {} });
+    if (loop === "task") queue.interrupt({ run: stop, onStopped: () => {} });
     else ask("q", 0);
     queue.run();
     await turns();

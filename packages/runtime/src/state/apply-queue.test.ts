@@ -145,7 +145,7 @@ test.each(["apply", "query"] as const)(
   },
 );
 
-test("ApplyQueue rests at every index that it is to rest at, for interludes to find that state", () => {
+test("ApplyQueue rests at every index that it is to rest at, for exclusive tasks to find that state", () => {
   const calls: number[][] = [];
   const bench = newBench(
     {
@@ -160,10 +160,10 @@ test("ApplyQueue rests at every index that it is to rest at, for interludes to f
   const { queue, told } = bench;
   queue.push(newEntries(3, "command", "command", "command"));
   queue.push(newEntries(6, "command", "command", "command", "command"));
-  queue.interrupt({ run: () => void told.push("interlude"), onStopped: () => {} });
+  queue.interrupt({ run: () => void told.push("task"), onStopped: () => {} });
   queue.run();
   expect(calls).toEqual([[3, 4], [5, 6, 7, 8], [9]]);
   expect(told.filter((text) => !text.startsWith("entry"))).toEqual([
-    ...["interlude", "apply", "applied 4", "apply", "applied 8", "apply", "applied 9"],
+    ...["task", "apply", "applied 4", "apply", "applied 8", "apply", "applied 9"],
   ]);
 });

@@ -12,7 +12,7 @@ import { checked, settle } from "./results.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
 /** A query that waits for the state machine. */
-export interface Asker<Query, Answer> {
+export interface Requester<Query, Answer> {
   readonly query: Query;
   /** The state must have been applied up to this index (thesis §6.4). */
   readonly readIndex: LogIndex;
@@ -33,7 +33,7 @@ export interface Restorable {
 }
 
 /** Work that is done between applies, while the state machine does not change. */
-export interface Interlude {
+export interface ExclusiveTask {
   /**
    * Called when no apply is running; none starts before the returned promise settles. Must not throw or
    * reject.
@@ -69,7 +69,8 @@ type Step =
  * The only access to the state machine. It applies entries in log order, one call at a time, with everything
  * that is queued in one call; a snapshot takes its place in that order. Queries run between applies: none
  * starts while an apply or a restore is running, and these wait for running queries, so that a query sees a
- * single state from start to end. Interludes also run between applies, possibly alongside running queries.
+ * single state from start to end. Exclusive tasks also run between applies, possibly alongside running
+ * queries.
  *
  * The length of the queue is limited by the core, which hands out only `applyBytesMax` before `onApplied`.
  */
@@ -79,13 +80,13 @@ export class ApplyQueue<Query, Answer> {
   #steps: Step[] = [];
   #appliedIndex: LogIndex;
   readonly #restEveryCount: number;
-  /** Whether an apply, a restore or an interlude is running. */
+  /** Whether an apply, a restore or an exclusive task is running. */
   #busy = false;
   /** Whether the host is currently being told what was applied. */
   #isTelling = false;
-  readonly #interludes = new Set<Interlude>();
+  readonly #exclusiveTasks = new Set<ExclusiveTask>();
   #askingCount = 0;
-  readonly #askers = new Set<Asker<Query, Answer>>();
+  readonly #requesters = new Set<Requester<Query, Answer>>();
   /** At most the lowest read index of the waiting queries. */
   #readIndexLeast: LogIndex = Number.POSITIVE_INFINITY;
   #stopped = false;
@@ -93,7 +94,7 @@ export class ApplyQueue<Query, Answer> {
 
   /**
    * `appliedIndex` is how far the state machine has already applied the log. No call to `apply` goes past an
-   * index at which digests are taken every `restEveryCount` entries, so that interludes see the state at
+   * index at which digests are taken every `restEveryCount` entries, so that exclusive tasks see the state at
    * exactly that index; 0 for no such limit.
    */
   constructor(
@@ -129,29 +130,29 @@ export class ApplyQueue<Query, Answer> {
   }
 
   /** Queues work to be done between applies, ahead of everything that has not started. */
-  interrupt(interlude: Interlude): void {
-    if (this.#stopped) interlude.onStopped();
-    else this.#interludes.add(interlude);
+  interrupt(task: ExclusiveTask): void {
+    if (this.#stopped) task.onStopped();
+    else this.#exclusiveTasks.add(task);
   }
 
   /** Queues a query, which runs once the state is recent enough and no apply is running. */
-  ask(asker: Asker<Query, Answer>): void {
-    this.#askers.add(asker);
-    this.#readIndexLeast = Math.min(this.#readIndexLeast, asker.readIndex);
+  ask(requester: Requester<Query, Answer>): void {
+    this.#requesters.add(requester);
+    this.#readIndexLeast = Math.min(this.#readIndexLeast, requester.readIndex);
   }
 
   /** Removes a waiting query. One that is already running is still answered. */
-  forget(asker: Asker<Query, Answer>): void {
-    this.#askers.delete(asker);
+  forget(requester: Requester<Query, Answer>): void {
+    this.#requesters.delete(requester);
   }
 
   /** Does what can be done now. If called by the host during a callback, this happens after the callback. */
   run(): void {
     while (!this.#stopped && !this.#busy && !this.#isTelling) {
-      const interlude =
-        this.#interludes.size > 0 ? this.#interludes.values().next().value : undefined;
-      if (interlude !== undefined) {
-        this.#interrupt(interlude);
+      const task =
+        this.#exclusiveTasks.size > 0 ? this.#exclusiveTasks.values().next().value : undefined;
+      if (task !== undefined) {
+        this.#interrupt(task);
         continue;
       }
       const step = this.#steps[0];
@@ -170,7 +171,7 @@ export class ApplyQueue<Query, Answer> {
   /** Starts no more applies or queries. Resolves when those that are running have finished. */
   async stop(): Promise<void> {
     this.#end();
-    this.#askers.clear();
+    this.#requesters.clear();
     if (!this.#busy && this.#askingCount === 0) return;
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
@@ -180,19 +181,19 @@ export class ApplyQueue<Query, Answer> {
   #end(): void {
     this.#stopped = true;
     this.#steps = [];
-    const interludes = [...this.#interludes];
-    this.#interludes.clear();
-    for (const interlude of interludes) interlude.onStopped();
+    const exclusiveTasks = [...this.#exclusiveTasks];
+    this.#exclusiveTasks.clear();
+    for (const task of exclusiveTasks) task.onStopped();
   }
 
   #isBusy(): boolean {
     return this.#busy;
   }
 
-  #interrupt(interlude: Interlude): void {
-    this.#interludes.delete(interlude);
+  #interrupt(task: ExclusiveTask): void {
+    this.#exclusiveTasks.delete(task);
     this.#busy = true;
-    const running = interlude.run();
+    const running = task.run();
     if (running === undefined) {
       this.#rest();
       return;
@@ -325,39 +326,39 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #askReady(): void {
-    if (this.#askers.size === 0) return;
+    if (this.#requesters.size === 0) return;
     if (this.#stopped || this.#readIndexLeast > this.#appliedIndex) return;
     this.#readIndexLeast = Number.POSITIVE_INFINITY;
-    for (const asker of this.#askers) {
-      if (asker.readIndex > this.#appliedIndex) {
-        this.#readIndexLeast = Math.min(this.#readIndexLeast, asker.readIndex);
+    for (const requester of this.#requesters) {
+      if (requester.readIndex > this.#appliedIndex) {
+        this.#readIndexLeast = Math.min(this.#readIndexLeast, requester.readIndex);
         continue;
       }
-      this.#askers.delete(asker);
-      this.#ask(asker);
+      this.#requesters.delete(requester);
+      this.#ask(requester);
     }
   }
 
-  #ask(asker: Asker<Query, Answer>): void {
+  #ask(requester: Requester<Query, Answer>): void {
     const index = this.#appliedIndex;
     let answer: Answer | PromiseLike<Answer>;
     // Counted before the call, which may lead back here through its replica.
     this.#askingCount++;
     try {
-      answer = this.#stateMachine.query(asker.query);
+      answer = this.#stateMachine.query(requester.query);
     } catch (error) {
-      this.#endAsking(() => asker.onError(error));
+      this.#endAsking(() => requester.onError(error));
       return;
     }
     if (!isPromiseLike(answer)) {
       const given = answer;
-      this.#endAsking(() => asker.onAnswer(index, given));
+      this.#endAsking(() => requester.onAnswer(index, given));
       return;
     }
     void settle(
       answer,
-      (settled) => this.#onAsked(() => asker.onAnswer(index, settled)),
-      (error) => this.#onAsked(() => asker.onError(error)),
+      (settled) => this.#onAsked(() => requester.onAnswer(index, settled)),
+      (error) => this.#onAsked(() => requester.onError(error)),
     );
   }
 

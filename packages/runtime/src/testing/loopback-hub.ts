@@ -14,13 +14,13 @@ export interface LoopbackFrame {
 const lingerMs = 100;
 
 /** An open network. */
-interface Station {
+interface Endpoint {
   readonly id: NodeId;
   readonly receiver: Receiver;
   readonly book: PeerBook;
   readonly incarnation: Uint8Array;
   /** The nodes that it is connected to. */
-  readonly reached: Map<NodeId, Station>;
+  readonly reached: Map<NodeId, Endpoint>;
 }
 
 /**
@@ -30,7 +30,7 @@ interface Station {
  */
 export class LoopbackHub {
   readonly #clock: Clock;
-  readonly #stations = new Map<NodeId, Station>();
+  readonly #endpoints = new Map<NodeId, Endpoint>();
   readonly #cut = new Set<string>();
   #copies: (frame: LoopbackFrame) => number = () => 1;
 
@@ -41,27 +41,27 @@ export class LoopbackHub {
   /** The network of node `id`. There can be only one at a time; once it is closed, another can follow. */
   network(id: NodeId): Network {
     const book = new PeerBook(id);
-    let station: Station | undefined;
-    const isOpen = (): boolean => station !== undefined && this.#stations.get(id) === station;
+    let endpoint: Endpoint | undefined;
+    const isOpen = (): boolean => endpoint !== undefined && this.#endpoints.get(id) === endpoint;
     return {
       open: async (receiver, incarnation = new Uint8Array(incarnationBytes)) => {
         book.setIncarnation(incarnation);
-        station = { id, receiver, book, incarnation, reached: new Map() };
-        this.#stations.set(id, station);
-        for (const peer of this.#stations.keys()) this.#connect(id, peer);
+        endpoint = { id, receiver, book, incarnation, reached: new Map() };
+        this.#endpoints.set(id, endpoint);
+        for (const peer of this.#endpoints.keys()) this.#connect(id, peer);
       },
       send: (to, chunks) => isOpen() && this.#send(id, to, chunks),
       setPeers: (peers) => {
         book.setPeers(peers);
-        if (station !== undefined && isOpen()) this.#review(station);
+        if (endpoint !== undefined && isOpen()) this.#review(endpoint);
       },
       setRemoved: (ids) => {
         book.setRemoved(ids);
-        if (station !== undefined && isOpen()) this.#review(station);
+        if (endpoint !== undefined && isOpen()) this.#review(endpoint);
       },
       setOrigin: (origin) => {
         book.setOrigin(origin);
-        if (station !== undefined && isOpen()) this.#introduce(station);
+        if (endpoint !== undefined && isOpen()) this.#introduce(endpoint);
       },
       close: async () => {
         if (isOpen()) this.#detach(id, "closed");
@@ -88,12 +88,12 @@ export class LoopbackHub {
 
   /** Cuts every link of `id`. */
   isolate(id: NodeId): void {
-    for (const peer of this.#stations.keys()) if (peer !== id) this.cut(id, peer);
+    for (const peer of this.#endpoints.keys()) if (peer !== id) this.cut(id, peer);
   }
 
   /** Restores every link of `id`. */
   rejoin(id: NodeId): void {
-    for (const peer of this.#stations.keys()) if (peer !== id) this.join(id, peer);
+    for (const peer of this.#endpoints.keys()) if (peer !== id) this.join(id, peer);
   }
 
   /** From now on, delivers each frame as often as `copies` says: 0 loses it, 2 repeats it. */
@@ -111,7 +111,7 @@ export class LoopbackHub {
 
   /** Connects node `from` to node `to`, if `from` wants that and `to` lets it in. */
   #reach(from: NodeId, to: NodeId): void {
-    const [caller, called] = [this.#stations.get(from), this.#stations.get(to)];
+    const [caller, called] = [this.#endpoints.get(from), this.#endpoints.get(to)];
     if (caller === undefined || called === undefined) return;
     if (this.#cut.has(linkOf(from, to)) || caller.reached.get(to) === called) return;
     if (!caller.book.knows(to)) return;
@@ -134,22 +134,22 @@ export class LoopbackHub {
     this.#connect(to, from);
   }
 
-  /** Connects `station` again to nodes that may not know yet where its group began. */
-  #introduce(station: Station): void {
-    for (const { id } of this.#stations.values()) {
-      if (id !== station.id && !station.book.isRecorded(id)) {
-        this.#disconnect(station.id, id, "it introduces itself again");
+  /** Connects `endpoint` again to nodes that may not know yet where its group began. */
+  #introduce(endpoint: Endpoint): void {
+    for (const { id } of this.#endpoints.values()) {
+      if (id !== endpoint.id && !endpoint.book.isRecorded(id)) {
+        this.#disconnect(endpoint.id, id, "it introduces itself again");
       }
     }
-    this.#review(station);
+    this.#review(endpoint);
   }
 
-  /** Connects to the nodes that the book of `station` now contains, and disconnects from all others. */
-  #review(station: Station): void {
-    const { id, book } = station;
+  /** Connects to the nodes that the book of `endpoint` now contains, and disconnects from all others. */
+  #review(endpoint: Endpoint): void {
+    const { id, book } = endpoint;
     const leaving: NodeId[] = [];
-    for (const other of this.#stations.values()) {
-      if (other.reached.has(id) || station.reached.has(other.id)) {
+    for (const other of this.#endpoints.values()) {
+      if (other.reached.has(id) || endpoint.reached.has(other.id)) {
         if (!book.knows(other.id)) leaving.push(other.id);
         else if (book.refusal(introductionOf(other)) !== undefined) {
           this.#clock.defer(() => this.#disconnect(other.id, id, "it is not who it was"));
@@ -159,7 +159,7 @@ export class LoopbackHub {
     }
     if (leaving.length === 0) return;
     this.#clock.setTimer(lingerMs, () => {
-      if (this.#stations.get(id) !== station) return;
+      if (this.#endpoints.get(id) !== endpoint) return;
       for (const other of leaving.filter((left) => !book.knows(left))) {
         if (this.#separate(other, id, "it is no longer a peer")) this.#connect(other, id);
       }
@@ -177,23 +177,23 @@ export class LoopbackHub {
    * that guest, too.
    */
   #disconnect(from: NodeId, to: NodeId, reason: string): boolean {
-    const caller = this.#stations.get(from);
+    const caller = this.#endpoints.get(from);
     if (caller === undefined || !caller.reached.delete(to)) return false;
     caller.book.lose(to);
     caller.receiver.onDisconnected(to, reason);
-    if (this.#stations.get(to)?.book.forget(from) === true) this.#disconnect(to, from, reason);
+    if (this.#endpoints.get(to)?.book.forget(from) === true) this.#disconnect(to, from, reason);
     return true;
   }
 
   #send(from: NodeId, to: NodeId, chunks: readonly Uint8Array[]): boolean {
-    const called = this.#stations.get(from)?.reached.get(to);
+    const called = this.#endpoints.get(from)?.reached.get(to);
     if (called === undefined) return false;
     const frame = decodeFrame(chunks);
     const copies = this.#copies({ from, to, frame });
     for (let copy = 0; copy < copies; copy++) {
       const payload = frame.payload.slice();
       this.#clock.defer(() => {
-        if (this.#stations.get(to) !== called || this.#cut.has(linkOf(from, to))) return;
+        if (this.#endpoints.get(to) !== called || this.#cut.has(linkOf(from, to))) return;
         called.receiver.onFrame(from, { type: frame.type, payload });
       });
     }
@@ -201,15 +201,15 @@ export class LoopbackHub {
   }
 
   #detach(id: NodeId, reason: string): void {
-    const station = this.#stations.get(id);
-    this.#stations.delete(id);
-    for (const other of this.#stations.values()) {
+    const endpoint = this.#endpoints.get(id);
+    this.#endpoints.delete(id);
+    for (const other of this.#endpoints.values()) {
       other.book.lose(id);
-      if (other.reached.get(id) === station && other.reached.delete(id)) {
+      if (other.reached.get(id) === endpoint && other.reached.delete(id)) {
         other.receiver.onDisconnected(id, reason);
         this.#clock.defer(() => {
-          const isHere = this.#stations.get(other.id) === other;
-          if (isHere && !this.#stations.has(id)) other.receiver.onPeerGone?.(id);
+          const isHere = this.#endpoints.get(other.id) === other;
+          if (isHere && !this.#endpoints.has(id)) other.receiver.onPeerGone?.(id);
         });
       }
       other.book.forget(id);
@@ -218,12 +218,12 @@ export class LoopbackHub {
 }
 
 /** Tells `one` about `other`, with which it is not connected, if they do not belong to one group. */
-function tellRefused(one: Station, other: Station): void {
+function tellRefused(one: Endpoint, other: Endpoint): void {
   const node = introductionOf(other);
   if (one.book.reject(node)) one.receiver.onForeignSeen?.(node);
 }
 
-function introductionOf({ id, incarnation, book: { origin } }: Station): Introduction {
+function introductionOf({ id, incarnation, book: { origin } }: Endpoint): Introduction {
   return { id, address: "", incarnation, origin };
 }
 

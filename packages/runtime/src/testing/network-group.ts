@@ -18,7 +18,7 @@ export interface NetworkHarness {
 }
 
 /** Records what one node was told. */
-export class Witness implements Receiver {
+export class EventRecorder implements Receiver {
   readonly frames: { readonly from: NodeId; readonly frame: Frame }[] = [];
   readonly connected: Set<NodeId> = new Set();
   readonly removedBy: Set<NodeId> = new Set();
@@ -50,7 +50,7 @@ export class Witness implements Receiver {
 /** One node of a group under test. */
 export interface Member {
   readonly network: Network;
-  readonly witness: Witness;
+  readonly recorder: EventRecorder;
 }
 
 /** How a node starts, where that differs from the default. */
@@ -75,11 +75,11 @@ export class Group {
   }
 
   async open(id: NodeId, { peers, removed, log = 1 }: Beginning = {}): Promise<Member> {
-    const member = { network: this.#harness.network(id), witness: new Witness() };
+    const member = { network: this.#harness.network(id), recorder: new EventRecorder() };
     this.#members.push(member);
     if (peers !== undefined) member.network.setPeers(peers);
     if (removed !== undefined) member.network.setRemoved(removed);
-    await member.network.open(member.witness, incarnationOf(id, log));
+    await member.network.open(member.recorder, incarnationOf(id, log));
     return member;
   }
 
@@ -93,7 +93,7 @@ export class Group {
 
   /** Waits until two nodes are connected in both directions. */
   connected(one: Member, two: Member): Promise<void> {
-    return this.until(() => one.witness.connected.has(2) && two.witness.connected.has(1));
+    return this.until(() => one.recorder.connected.has(2) && two.recorder.connected.has(1));
   }
 
   /** Node `id` as an entry in a table of peers; without `log`, its incarnation is unknown. */

@@ -1,0 +1,308 @@
+import { RaftError, type Ticks } from "@quorate/core";
+import { isDiskFull } from "@quorate/core/internal";
+import type { Append, AppendOptions, Reserve, Wal } from "@quorate/wal";
+import type { Clock, Timer } from "../api/ports.ts";
+import type { ReplicaEvent } from "../api/replica-event.ts";
+import type { DiskLack } from "../api/status.ts";
+import { isSilent } from "./silence.ts";
+
+/** What managing disk space works with. */
+export interface DiskGuardHost {
+  readonly log: Pick<Wal, "isShortOfRoom" | "prepare">;
+  readonly reserve: Reserve;
+  append(append: Append, options: AppendOptions): Promise<void>;
+  /**
+   * Compacts the log, if that is possible. For `some` room, takes a snapshot only if it must; for `all` that
+   * can be had, whenever that frees more. Resolves with whether it was possible. Never rejects.
+   */
+  compact(extent: "some" | "all"): Promise<boolean>;
+  /** How much of unfinished snapshots is written, in bytes: changes as long as one makes progress. */
+  unfinishedBytes(): number;
+  /** Whether there are no other voters. */
+  isAlone(): boolean;
+  /** Whether this is a follower that still refuses to vote for others, for the sake of its leader. */
+  isLoyal(): boolean;
+  /** Whether a snapshot is being written, either this replica's own or one from the leader. */
+  isStoring(): boolean;
+  /** Whether a follower has received a part of a snapshot from this leader, and waits for the rest. */
+  isFeeding(): boolean;
+  /** Whether the file system can hold no further file. */
+  isOutOfFiles(): Promise<boolean>;
+  /** Proposals must be refused from now on. */
+  onFull(): void;
+  /** The disk has room again for the reserve and for the log to continue. */
+  onRecovered(): void;
+  /** The disk can no longer be trusted. */
+  onStorageFailed(error: unknown): void;
+  /** Runs `work`, which the disk delayed, as a separate event. */
+  resume(work: () => void): void;
+}
+
+/** How disk space is managed: see `ReplicaOptions`. */
+export interface DiskGuardOptions {
+  readonly clock: Clock;
+  readonly diskFullRetryMs: number;
+  readonly electionTimeoutTicks: Ticks;
+}
+
+/** How long a write waits for a snapshot without progress, as a multiple of the time between attempts. */
+const waitCount = 10;
+
+/**
+ * Frees space on a disk that is full of log, and notices in time when the disk is full of other things.
+ *
+ *     enough ──a segment is refused, or a snapshot needs the reserve──► full
+ *       ▲                                                                 │ the reserve is released;
+ *       │                                                                 ▼ a snapshot, the log is compacted
+ *       └──── nothing waits, the next segment and the reserve are there ──┘ again and again
+ *
+ * The reserve is for snapshots first, and only then for entries that were already accepted: once a snapshot
+ * covers the log, all but its end can be removed, which frees more space than either needs. Proposals are
+ * accepted again only when the whole reserve is restored, so that a disk at its limit does not switch back
+ * and forth with every write.
+ */
+export class DiskGuard {
+  readonly #host: DiskGuardHost;
+  readonly #clock: Clock;
+  readonly #retryMs: number;
+  readonly #electionTimeoutTicks: Ticks;
+  #isFull: boolean;
+  /** How many ticks it has been full. */
+  #fullTicks = 0;
+  #lack: "segment" | "reserve" = "reserve";
+  /** Whether a write was refused and has not succeeded yet. */
+  #isWaiting = false;
+  #isOutOfFiles = false;
+  /** Whether the last snapshot found no room. */
+  #isSnapshotRefused = false;
+  /** The current attempt to make room or to recover; never rejects. */
+  #working: Promise<void> | undefined;
+  #timer: Timer | undefined;
+  /** Ends the wait for a snapshot. */
+  #endWait: (() => void) | undefined;
+  #isStopped = false;
+  readonly #waitForSpace = (): Promise<void> => this.#untilRoom();
+  readonly #afterAppend = (): void => {
+    if (this.#isFull || this.#isWaiting || this.#host.log.isShortOfRoom) {
+      this.#host.resume(() => this.#onAppended());
+    }
+  };
+
+  /** A disk without its reserve counts as full. */
+  constructor(options: DiskGuardOptions, host: DiskGuardHost) {
+    this.#host = host;
+    this.#clock = options.clock;
+    this.#retryMs = options.diskFullRetryMs;
+    this.#electionTimeoutTicks = options.electionTimeoutTicks;
+    this.#isFull = !host.reserve.isWhole;
+    host.reserve.onGivenUp = () => host.resume(() => this.#enter());
+  }
+
+  /** Whether proposals must be refused. */
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /** Whether this replica should leave leadership to others. */
+  get givesWay(): boolean {
+    if (!this.#isFull || this.#host.isAlone()) return false;
+    return isSilent(this.#fullTicks, this.#electionTimeoutTicks, this.#host.isFeeding());
+  }
+
+  /**
+   * Whether the core receives no ticks: nothing can be written, or others should lead first. They may need
+   * the vote of this replica, so time passes until it is free to give it.
+   */
+  get isAtRest(): boolean {
+    if (!this.#isFull) return false;
+    return this.#isWaiting || (this.givesWay && !this.#host.isLoyal());
+  }
+
+  /** What there is no room for; undefined unless the disk is full. */
+  get lack(): DiskLack | undefined {
+    if (!this.#isFull) return undefined;
+    if (this.#isOutOfFiles) return "files";
+    if (this.#isSnapshotRefused) return "snapshot";
+    return this.#isWaiting ? "entries" : this.#lack;
+  }
+
+  onTicks(count: number): void {
+    if (this.#isFull) this.#fullTicks += count;
+  }
+
+  /** Starts to act, and reports a disk that is already full. */
+  start(): void {
+    if (!this.#isFull || this.#isStopped) return;
+    this.#clock.defer(() => this.#host.resume(() => this.#host.onFull()));
+    this.#armTimer();
+  }
+
+  /**
+   * Appends to the log. If there is no room, makes some and tries once more. Rejects as the log does, or
+   * with `disk_full` if there is still no room.
+   */
+  append(append: Append): Promise<void> {
+    // A snapshot may release the reserve at any moment, and a whole segment would take it away.
+    const makesDo = this.#host.log.isShortOfRoom && this.#host.isStoring();
+    return this.#host
+      .append(append, { makesDo, untilRoom: this.#waitForSpace })
+      .then(this.#afterAppend, (error: unknown) => this.#appendInNeed(append, error));
+  }
+
+  /** Notes the outcome of a snapshot, either this replica's own or one from the leader. */
+  observe(event: ReplicaEvent): void {
+    switch (event.kind) {
+      case "snapshot-taken":
+      case "snapshot-received":
+        this.#isSnapshotRefused = false;
+        this.#tryRecovery();
+        break;
+      case "snapshot-failed":
+      case "message-refused":
+        if (isDiskFull(event.error)) this.#isSnapshotRefused = true;
+        break;
+      default:
+        break;
+    }
+  }
+
+  /** Stops acting. Resolves when nothing is left running. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#endWait?.();
+    await this.#host.reserve.close();
+    await this.#working;
+  }
+
+  async #appendInNeed(append: Append, error: unknown): Promise<void> {
+    if (!isDiskFull(error) || this.#isStopped) throw error;
+    await this.#freeSpace();
+    await this.#host.append(append, { makesDo: true, untilRoom: this.#waitForSpace });
+    this.#afterAppend();
+  }
+
+  /** Makes room for a write that waits. Resolves with whether the reserve was still there. */
+  async #freeSpace(): Promise<boolean> {
+    this.#isWaiting = true;
+    this.#host.resume(() => this.#enter());
+    const hasGiven = await this.#host.reserve.giveUp();
+    await this.#working;
+    // The log now takes from the reserve, and may leave too little of it for a later snapshot.
+    await this.#compactInTime("all");
+    return hasGiven;
+  }
+
+  /** Makes room for a write that was refused although its place is allocated, or waits for some. */
+  async #untilRoom(): Promise<void> {
+    if (!(await this.#freeSpace()) && !this.#isStopped) {
+      await new Promise<void>((resolve) => {
+        const timer = this.#clock.setTimer(this.#retryMs, resolve);
+        this.#endWait = () => {
+          timer.cancel();
+          resolve();
+        };
+      });
+    }
+    if (this.#isStopped) throw new RaftError("closed", "the replica was closed");
+  }
+
+  #onAppended(): void {
+    if (this.#isStopped) return;
+    this.#isWaiting = false;
+    if (this.#isFull) this.#tryRecovery();
+    else if (this.#host.log.isShortOfRoom) this.#work(() => this.#relieve());
+  }
+
+  #enter(): void {
+    if (this.#isStopped || this.#isFull) return;
+    this.#isFull = true;
+    this.#fullTicks = 0;
+    this.#host.onFull();
+    this.#armTimer();
+  }
+
+  #armTimer(): void {
+    this.#host.isOutOfFiles().then(
+      (isOut) => {
+        this.#isOutOfFiles = isOut;
+      },
+      () => {
+        this.#isOutOfFiles = false;
+      },
+    );
+    this.#timer?.cancel();
+    this.#timer = this.#clock.setTimer(this.#retryMs, () =>
+      this.#host.resume(() => this.#tryRecovery()),
+    );
+  }
+
+  #tryRecovery(): void {
+    if (this.#isStopped || !this.#isFull) return;
+    this.#armTimer();
+    // A waiting write retries by itself, and makes room first.
+    if (!this.#isWaiting) this.#work(() => this.#recover());
+  }
+
+  /** Does `work` unless something is already in progress. */
+  #work(work: () => Promise<void>): void {
+    this.#working ??= work()
+      .catch((error: unknown) =>
+        this.#host.resume(() => {
+          if (!this.#isStopped) this.#host.onStorageFailed(error);
+        }),
+      )
+      .finally(() => {
+        this.#working = undefined;
+      });
+  }
+
+  /** Makes room for the next segment before it is needed, so that no proposal is refused. */
+  async #relieve(): Promise<void> {
+    if (await this.#compactInTime("some")) await this.#host.log.prepare();
+  }
+
+  async #recover(): Promise<void> {
+    const { log, reserve } = this.#host;
+    await this.#compactInTime("all");
+    // The space is for the waiting write, and for the snapshot.
+    if (this.#isWaiting || this.#isStopped || this.#host.isStoring()) return;
+    // The reserve comes first: the next segment must not take the room that the next snapshot needs.
+    this.#lack = "reserve";
+    if (!(await reserve.restore())) return;
+    if (this.#isWaiting) return;
+    this.#lack = "segment";
+    if (log.isShortOfRoom && !(await log.prepare())) return;
+    this.#host.resume(() => this.#onRecovered());
+  }
+
+  #onRecovered(): void {
+    if (this.#isStopped || this.#isWaiting || !this.#host.reserve.isWhole) return;
+    this.#isFull = false;
+    this.#timer?.cancel();
+    this.#host.onRecovered();
+  }
+
+  /**
+   * Limits how long a write waits for a snapshot that makes no progress: the state machine may be busy with
+   * its own disk. One that does make progress needs the room more than the write.
+   */
+  async #compactInTime(extent: "some" | "all"): Promise<boolean> {
+    if (this.#isStopped) return false;
+    let timer: Timer | undefined;
+    const timeout = new Promise<boolean>((resolve) => {
+      this.#endWait = () => resolve(false);
+      const wait = (before: number): void => {
+        timer = this.#clock.setTimer(waitCount * this.#retryMs, () => {
+          const bytes = this.#host.unfinishedBytes();
+          if (bytes === before) resolve(false);
+          else wait(bytes);
+        });
+      };
+      wait(this.#host.unfinishedBytes());
+    });
+    const hasFreed = await Promise.race([this.#host.compact(extent), timeout]);
+    timer?.cancel();
+    return hasFreed && !this.#isStopped;
+  }
+}

@@ -1,0 +1,102 @@
+import { type Message, type NodeId, none } from "@quorate/core";
+import { expect, test } from "vitest";
+import { FastFailover } from "./fast-failover.ts";
+import { ManualClock } from "../testing/manual-clock.ts";
+
+const promise: Message = {
+  kind: "pre-vote-response",
+  from: 1,
+  to: 3,
+  term: 2,
+  granted: true,
+};
+
+/**
+ * A fast failover on node 1 that follows node 2, with an election timeout of a second, and shortest waits.
+ */
+class Bench {
+  readonly clock = new ManualClock();
+  readonly campaigns: number[] = [];
+  isFrozen = false;
+  readonly node = {
+    leader: 2,
+    term: 1,
+    forgetLeader: (): NodeId => {
+      const { leader } = this.node;
+      this.node.leader = none;
+      return leader;
+    },
+    campaign: () => this.campaigns.push(this.clock.now()),
+  };
+  readonly failover: FastFailover;
+
+  constructor(leaseReads = false) {
+    const options = { earlyElections: true, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
+    this.failover = new FastFailover(options, {
+      node: this.node,
+      clock: this.clock,
+      random: { uint32: () => 0 },
+      isFrozen: () => this.isFrozen,
+      wake: () => {},
+      resume: (work) => work(),
+    });
+  }
+}
+
+test("campaigns after a leader is gone are ever further apart, and then left to the election timer", () => {
+  const bench = new Bench();
+  bench.failover.onPeerGone(2);
+  bench.clock.advance(10_000);
+  expect(bench.campaigns).toEqual([10, 30, 70, 150, 310, 630]);
+  expect(bench.clock.timerCount).toBe(0);
+});
+
+test("whoever has promised its vote to another node waits once more", () => {
+  const bench = new Bench();
+  bench.failover.onPeerGone(2);
+  bench.clock.advance(9);
+  bench.failover.onSent([{ ...promise, granted: false }, promise]);
+  bench.clock.advance(19);
+  expect(bench.campaigns).toEqual([]);
+  bench.clock.advance(1);
+  expect(bench.campaigns).toEqual([29]);
+  // A refusal promises nothing.
+  bench.failover.onSent([{ ...promise, granted: false }]);
+  bench.clock.advance(40);
+  expect(bench.campaigns).toEqual([29, 69]);
+});
+
+test("a term that has begun gets a quarter of the election timeout before another may", () => {
+  const bench = new Bench();
+  bench.failover.onPeerGone(2);
+  bench.node.term = 2;
+  bench.clock.advance(259);
+  expect(bench.campaigns).toEqual([]);
+  bench.clock.advance(1);
+  expect(bench.campaigns).toEqual([260]);
+});
+
+test("a node whose disk could not store a vote does not campaign until it can", () => {
+  const bench = new Bench();
+  bench.isFrozen = true;
+  bench.failover.onPeerGone(2);
+  bench.clock.advance(100);
+  expect(bench.campaigns).toEqual([]);
+  bench.isFrozen = false;
+  bench.clock.advance(50);
+  expect(bench.campaigns).toEqual([150]);
+});
+
+test("a leader that is heard from again, or another one, ends it", () => {
+  const bench = new Bench();
+  bench.failover.onPeerGone(2);
+  bench.node.leader = 2;
+  bench.clock.advance(10_000);
+  expect(bench.campaigns).toEqual([]);
+  const leasing = new Bench(true);
+  leasing.failover.onPeerGone(2);
+  expect(leasing.node.leader).toBe(2);
+  leasing.node.leader = 3;
+  leasing.clock.advance(10_000);
+  expect(leasing.campaigns).toEqual([]);
+});

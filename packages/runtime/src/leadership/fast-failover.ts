@@ -1,0 +1,136 @@
+import {
+  type Message,
+  type NodeId,
+  none,
+  type RaftNode,
+  type Term,
+  type Ticks,
+} from "@quorate/core";
+import type { Clock, Random, Timer } from "../api/ports.ts";
+
+/** The options that a fast failover needs. */
+export interface FastFailoverOptions {
+  readonly earlyElections: boolean;
+  readonly leaseReads: boolean;
+  readonly tickMs: number;
+  readonly electionTimeoutTicks: Ticks;
+}
+
+/** What a fast failover works with. */
+export interface FastFailoverHost {
+  readonly node: Pick<RaftNode, "leader" | "term" | "forgetLeader" | "campaign">;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Whether this node must not campaign: its disk could not store a vote. */
+  isFrozen(): boolean;
+  /** The core may have new work. */
+  wake(): void;
+  /** Runs what a timer has delayed. */
+  resume(work: () => void): void;
+}
+
+/** The least wait before the first campaign, in milliseconds: by then, the others have noticed, too. */
+const firstWaitMs = 10;
+
+/** The time between the end of a leader and the next one. */
+interface LeaderlessPeriod {
+  /** Whom the core still takes for the leader: nobody, or with leases the one that is gone. */
+  readonly leader: NodeId;
+  /** The term when this node last considered to campaign. */
+  term: Term;
+  /** The next wait is at least this long, and less than twice as long. */
+  waitMs: number;
+  timer: Timer;
+}
+
+/**
+ * Has a leader replaced as soon as its process has ended, rather than after an election timeout.
+ *
+ * What the network says about that may be wrong, and need not be true for others. So this node only does
+ * what it may do at any time: it forgets the leader, and campaigns, beginning with a pre-vote. Only nodes
+ * that have lost the leader themselves grant that, and if the leader is alive, its next heartbeat ends it.
+ *
+ * All followers notice at about the same time. Random waits spread their campaigns, as they do after an
+ * election timeout, and whoever has promised its vote to another waits once more. The waits double every
+ * time, until election timers take over.
+ */
+export class FastFailover {
+  readonly #host: FastFailoverHost;
+  #isEnabled: boolean;
+  readonly #timeoutMs: number;
+  /** For how long after the end of a leader nobody may vote. */
+  readonly #leaseMs: number;
+  #leaderless: LeaderlessPeriod | undefined;
+
+  constructor(options: FastFailoverOptions, host: FastFailoverHost) {
+    this.#host = host;
+    this.#isEnabled = options.earlyElections;
+    this.#timeoutMs = options.tickMs * options.electionTimeoutTicks;
+    this.#leaseMs = options.leaseReads ? this.#timeoutMs : 0;
+  }
+
+  /** The process of `peer` has ended, as far as the network can tell. */
+  onPeerGone(peer: NodeId): void {
+    const { node } = this.#host;
+    if (!this.#isEnabled || node.leader !== peer || this.#leaderless?.leader === peer) return;
+    this.#stop();
+    // A leader may count on its leases until they have run out, and nobody may vote before.
+    if (this.#leaseMs === 0) node.forgetLeader();
+    const { leader, term } = node;
+    const waitMs = Math.min(firstWaitMs, this.#timeoutMs / 4);
+    this.#leaderless = { leader, term, waitMs, timer: this.#wait(this.#leaseMs, waitMs) };
+    this.#host.wake();
+  }
+
+  /** This node is sending `messages`. */
+  onSent(messages: readonly Message[]): void {
+    const leaderless = this.#leaderless;
+    if (leaderless === undefined || !messages.some(isPromise)) return;
+    leaderless.timer.cancel();
+    leaderless.waitMs *= 2;
+    leaderless.timer = this.#wait(0, leaderless.waitMs);
+  }
+
+  /** Does nothing more from now on. */
+  close(): void {
+    this.#isEnabled = false;
+    this.#stop();
+  }
+
+  /** Leaves the rest to the election timer. */
+  #stop(): void {
+    this.#leaderless?.timer.cancel();
+    this.#leaderless = undefined;
+  }
+
+  #wait(leastMs: number, waitMs: number): Timer {
+    const { clock, random } = this.#host;
+    const delayMs = leastMs + waitMs * (1 + random.uint32() / 2 ** 32);
+    return clock.setTimer(delayMs, () => this.#host.resume(() => this.#onTimer()));
+  }
+
+  #onTimer(): void {
+    const leaderless = this.#leaderless;
+    if (leaderless === undefined) return;
+    const { node } = this.#host;
+    const isLed = node.leader !== none && node.leader !== leaderless.leader;
+    leaderless.waitMs *= 2;
+    if (isLed || leaderless.waitMs >= this.#timeoutMs) {
+      this.#stop();
+      return;
+    }
+    if (node.term !== leaderless.term) {
+      // Somebody had a majority for a campaign, which needs several disks. Another would only cut it short.
+      leaderless.term = node.term;
+      leaderless.waitMs = Math.max(leaderless.waitMs, this.#timeoutMs / 4);
+    } else if (!this.#host.isFrozen()) {
+      node.campaign();
+      this.#host.wake();
+    }
+    leaderless.timer = this.#wait(0, leaderless.waitMs);
+  }
+}
+
+function isPromise(message: Message): boolean {
+  return message.kind === "pre-vote-response" && message.granted;
+}

@@ -1,0 +1,53 @@
+import type { Leadership } from "./leadership.ts";
+import type { Clock } from "../api/ports.ts";
+
+/** What a graceful shutdown works with. */
+export interface GracefulShutdownHost {
+  readonly clock: Clock;
+  readonly leadership: Pick<Leadership, "handOver">;
+  /** How many calls are pending. */
+  pendingCount(): number;
+}
+
+/**
+ * Closes a leader in good order: first another node takes over, then the calls that it has accepted are
+ * answered, both for its own users and for those of other replicas. No other call is accepted meanwhile.
+ */
+export class GracefulShutdown {
+  readonly #host: GracefulShutdownHost;
+  #end: (() => void) | undefined;
+
+  constructor(host: GracefulShutdownHost) {
+    this.#host = host;
+  }
+
+  /** Whether all that remains is to wait for answers. */
+  get isWaiting(): boolean {
+    return this.#end !== undefined;
+  }
+
+  /** Resolves when it is over, after at most `timeoutMs` milliseconds; undefined if it is not needed. */
+  begin(timeoutMs: number): Promise<void> | undefined {
+    const { clock, leadership } = this.#host;
+    const deadlineAt = clock.now() + timeoutMs;
+    return leadership.handOver(timeoutMs)?.then(() => this.#wait(deadlineAt - clock.now()));
+  }
+
+  /** Call this when calls may have settled. */
+  observe(): void {
+    if (this.#end !== undefined && this.#host.pendingCount() === 0) this.#end();
+  }
+
+  #wait(timeoutMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        this.#end = undefined;
+        resolve();
+      };
+      const timer = this.#host.clock.setTimer(Math.max(0, timeoutMs), end);
+      this.#end = end;
+      this.observe();
+    });
+  }
+}

@@ -1,0 +1,94 @@
+import type { NodeId } from "@quorate/core";
+import { expect, test } from "vitest";
+import { LeaderMonitor } from "./leader-monitor.ts";
+
+/** A watch on node 1 with an election timeout of ten ticks, and everything that it does. */
+class Bench {
+  readonly node: { readonly id: NodeId; leader: NodeId } = { id: 1, leader: 2 };
+  readonly asked: { leader: NodeId; timeoutMs: number }[] = [];
+  readonly gone: NodeId[] = [];
+  readonly monitor: LeaderMonitor;
+  #answer: (isThere: boolean) => void = () => {};
+
+  constructor({ earlyElections = true, leaseReads = false } = {}) {
+    const options = { earlyElections, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
+    this.monitor = new LeaderMonitor(options, {
+      node: this.node,
+      network: {
+        answers: (leader, timeoutMs) => {
+          this.asked.push({ leader, timeoutMs });
+          return new Promise((resolve) => (this.#answer = resolve));
+        },
+      },
+      onGone: (leader) => this.gone.push(leader),
+      resume: (work) => work(),
+    });
+  }
+
+  tick(count: number): void {
+    for (let tick = 0; tick < count; tick++) this.monitor.onTicks(1);
+  }
+
+  async answer(isThere: boolean): Promise<void> {
+    this.#answer(isThere);
+    await Promise.resolve();
+    await Promise.resolve();
+  }
+}
+
+test("a leader that is heard from is left alone", () => {
+  const bench = new Bench();
+  for (let round = 0; round < 10; round++) {
+    bench.tick(2);
+    bench.monitor.onHeard(2);
+  }
+  expect(bench.asked).toEqual([]);
+});
+
+test("a silent leader whose machine does not answer is gone", async () => {
+  const bench = new Bench();
+  bench.tick(2);
+  bench.monitor.onHeard(3);
+  expect(bench.asked).toEqual([]);
+  bench.tick(5);
+  expect(bench.asked).toEqual([{ leader: 2, timeoutMs: 300 }]);
+  await bench.answer(false);
+  expect(bench.gone).toEqual([2]);
+});
+
+test("a silent leader whose machine answers is busy, and asked about again later", async () => {
+  const bench = new Bench();
+  bench.tick(3);
+  await bench.answer(true);
+  bench.tick(2);
+  expect(bench.asked.length).toBe(1);
+  bench.tick(1);
+  expect(bench.asked.length).toBe(2);
+  expect(bench.gone).toEqual([]);
+});
+
+test("an answer that is out of date counts for nothing", async () => {
+  const heard = new Bench();
+  heard.tick(3);
+  heard.monitor.onHeard(2);
+  await heard.answer(false);
+  expect(heard.gone).toEqual([]);
+  const replaced = new Bench();
+  replaced.tick(3);
+  replaced.node.leader = 3;
+  replaced.tick(3);
+  await replaced.answer(false);
+  expect(replaced.gone).toEqual([]);
+});
+
+test("nobody asks who leads itself, has no leader, or may not have early elections", () => {
+  const without = [new Bench({ earlyElections: false }), new Bench({ leaseReads: true })];
+  const benches = [new Bench(), new Bench(), ...without];
+  const [one, two] = benches;
+  if (one !== undefined) one.node.leader = 1;
+  if (two !== undefined) two.node.leader = 0;
+  for (const bench of benches) {
+    bench.tick(20);
+    expect(bench.asked).toEqual([]);
+  }
+});

@@ -1,0 +1,75 @@
+import { type NodeId, none, type RaftNode, type Ticks } from "@quorate/core";
+import type { Network } from "../api/ports.ts";
+
+/** The options that a leader monitor needs. */
+export interface LeaderMonitorOptions {
+  readonly earlyElections: boolean;
+  readonly leaseReads: boolean;
+  readonly tickMs: number;
+  readonly electionTimeoutTicks: Ticks;
+}
+
+/** What a leader monitor works with. */
+export interface LeaderMonitorHost {
+  readonly node: Pick<RaftNode, "id" | "leader">;
+  readonly network: Required<Pick<Network, "answers">>;
+  /** The machine of `leader` does not answer. */
+  onGone(leader: NodeId): void;
+  /** Runs what was waited for, as a separate event. */
+  resume(work: () => void): void;
+}
+
+/**
+ * Finds out whether a leader that has fallen silent is busy or gone.
+ *
+ * A process that collects garbage or computes for half a second is still there, and so is its machine, whose
+ * kernel accepts connections meanwhile. Only a machine that has vanished answers nothing at all. So after
+ * three tenths of an election timeout without a word, this node asks the network, and gives it as much time
+ * again.
+ */
+export class LeaderMonitor {
+  readonly #host: LeaderMonitorHost;
+  /** For how long a leader may be silent before this node asks. */
+  readonly #timeoutTicks: Ticks;
+  readonly #answerMs: number;
+  #leader: NodeId = none;
+  #silentTicks: Ticks = 0;
+  #isAsking = false;
+
+  constructor(options: LeaderMonitorOptions, host: LeaderMonitorHost) {
+    const { earlyElections, leaseReads, tickMs, electionTimeoutTicks } = options;
+    const ticks = Math.ceil(0.3 * electionTimeoutTicks);
+    this.#host = host;
+    // Until the leases have run out, there is nothing to gain, and then the election timer is due as well.
+    const isUseful = earlyElections && !leaseReads;
+    this.#timeoutTicks = isUseful ? ticks : Number.POSITIVE_INFINITY;
+    this.#answerMs = ticks * tickMs;
+  }
+
+  /** Something has arrived from `peer`. */
+  onHeard(peer: NodeId): void {
+    if (peer === this.#leader) this.#silentTicks = 0;
+  }
+
+  /** `count` ticks have passed. */
+  onTicks(count: Ticks): void {
+    const { id, leader } = this.#host.node;
+    if (leader !== this.#leader) {
+      this.#leader = leader;
+      this.#silentTicks = 0;
+    }
+    if (leader === none || leader === id) return;
+    this.#silentTicks += count;
+    if (this.#silentTicks >= this.#timeoutTicks && !this.#isAsking) void this.#ask(leader);
+  }
+
+  async #ask(leader: NodeId): Promise<void> {
+    this.#isAsking = true;
+    const isThere = await this.#host.network.answers(leader, this.#answerMs);
+    this.#isAsking = false;
+    if (leader !== this.#leader || this.#silentTicks < this.#timeoutTicks) return;
+    // If it is only busy, there is no reason to ask again at once.
+    if (isThere) this.#silentTicks = 0;
+    else this.#host.resume(() => this.#host.onGone(leader));
+  }
+}

@@ -1,0 +1,374 @@
+import {
+  assert,
+  type Entry,
+  entryBytes,
+  type LogIndex,
+  none,
+  origin,
+  RaftError,
+  type Snapshot,
+  type Term,
+} from "@quorate/core";
+import type { StoredSnapshot, Wal } from "@quorate/wal";
+import type { ExclusiveTask } from "../state/apply-queue.ts";
+import { failureOf } from "../api/failure.ts";
+import { LogCompactor, type LogCompactorHost } from "./log-compactor.ts";
+import type { Clock, Timer } from "../api/ports.ts";
+import { type Capture, type CaptureHost, captureState } from "./capture.ts";
+import { orFailed } from "./content.ts";
+import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
+import { writeSnapshot } from "./writing.ts";
+
+/** What taking snapshots works with. */
+export interface SnapshotterHost extends LogCompactorHost, CaptureHost {
+  readonly log: LogCompactorHost["log"] & Pick<Wal, "frees">;
+  readonly clock: Clock;
+  /** Queues work to be done between applies, and makes sure that it runs. */
+  interrupt(task: ExclusiveTask): void;
+  /** A snapshot was taken in `ms` milliseconds: it is durable, and the core relies on it. */
+  onTaken(stored: StoredSnapshot, ms: number): void;
+  /** A snapshot could not be taken. Another attempt follows. */
+  onFailed(error: RaftError): void;
+}
+
+/** A caller that asked for a snapshot. */
+interface Requester {
+  readonly onTaken: (stored: StoredSnapshot) => void;
+  readonly onFailed: (error: RaftError) => void;
+}
+
+/** How early to take a snapshot where memory is needed, as a part of the usual entries. */
+const earlyShare = 1 / 4;
+
+/**
+ * Takes snapshots of the state machine, and then compacts the log (§7).
+ *
+ *     due, asked for ──► between applies: a view of the state, and what it covers
+ *                              │
+ *                              ▼ while applying goes on
+ *                        written, piece by piece ──► durable ──► log compacted, older snapshots removed
+ *
+ * If the state machine is durable by itself, the snapshot only records which entries it covers, and is
+ * written only once the state machine says that all of them are durable.
+ */
+export class Snapshotter {
+  readonly #options: CompleteSnapshotOptions;
+  readonly #host: SnapshotterHost;
+  readonly #compactor: LogCompactor;
+  /** Whether a snapshot is being taken. */
+  #isBusy = false;
+  /** When its view was taken. */
+  #beganAt = 0;
+  /** The last command that was applied, or the snapshot that was restored after it. */
+  readonly #lastCommand: { term: Term; index: LogIndex } = { ...origin };
+  /** Callers that asked for a snapshot of what is applied now, or for the one that is being taken. */
+  #waiting: Requester[] = [];
+  #served: Requester[] = [];
+  /** Whether the state machine was restored, and the data that this replaced still exists. */
+  #isRestored = false;
+  /** Whether a snapshot is needed regardless of the size of the log. */
+  #isNeeded = false;
+  /** Runs after a snapshot has failed: until it fires, none is started unless somebody asks for one. */
+  #retry: Timer | undefined;
+  /** Settles when the last snapshot has been written or given up; never rejects. */
+  #writing: Promise<void> = Promise.resolve();
+  /** Ends a pause in writing. */
+  #endPause: (() => void) | undefined;
+  #isStopped = false;
+
+  /** `log` has the entries with which the core starts. Those that are already applied count. */
+  constructor(options: CompleteSnapshotOptions, host: SnapshotterHost, log: readonly Entry[] = []) {
+    this.#options = options;
+    this.#host = host;
+    const { appliedIndex } = host.node;
+    const applied = log.filter(({ index }) => index <= appliedIndex);
+    this.#compactor = new LogCompactor(options, host, (applied[0]?.index ?? appliedIndex + 1) - 1);
+    for (const entry of applied) this.onEntryApplied(entry);
+    // The log may hold nothing up to the end of its snapshot, or no command there.
+    const { term, index } = host.store.newest?.snapshot ?? origin;
+    if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
+  }
+
+  /** Counts an applied entry. */
+  onEntryApplied(entry: Entry): void {
+    const { term, index, kind } = entry;
+    this.#compactor.add(index, entryBytes(entry));
+    if (kind === "command") this.#setLastCommand(term, index);
+  }
+
+  /** Starts a snapshot if one is due. Call this after entries were applied, or a snapshot restored. */
+  onApplied(): void {
+    if (this.#isRestored) {
+      this.#isRestored = false;
+      this.compact();
+    }
+    if (!this.#isBusy && this.#retry === undefined && this.#isDue()) this.#begin();
+  }
+
+  /** The state machine was restored from the latest snapshot. */
+  onRestored({ term, index }: Snapshot): void {
+    this.#isRestored = true;
+    this.#compactor.reset(index);
+    this.#setLastCommand(term, index);
+  }
+
+  /**
+   * Takes a snapshot of everything applied so far, or returns the latest one if it already covers that.
+   * Rejects with `snapshot_failed`, `disk_full`, `closed`, or the error of the disk.
+   */
+  take(): Promise<StoredSnapshot> {
+    return new Promise((resolve, reject) => {
+      if (this.#isStopped) {
+        reject(closed());
+        return;
+      }
+      this.#waiting.push({ onTaken: resolve, onFailed: reject });
+      if (!this.#isBusy) this.#begin();
+    });
+  }
+
+  /**
+   * Takes a snapshot soon, regardless of the size of the log: for example because the latest one is
+   * unreadable.
+   */
+  need(): void {
+    this.#isNeeded = true;
+    this.onApplied();
+  }
+
+  /**
+   * Makes room on a disk that is almost full: compacts the log behind the latest snapshot. If that frees
+   * nothing, or `all` must go, takes a new one and does so again. Resolves with whether it could.
+   */
+  async freeSpace(extent: "some" | "all"): Promise<boolean> {
+    const { log, store } = this.#host;
+    const newestIndex = store.newest?.snapshot.index ?? none;
+    const index = Math.max(newestIndex, this.#point()?.index ?? none);
+    if (!log.frees(index)) return false;
+    if (log.frees(newestIndex)) {
+      // This comes first: the new snapshot may need the room.
+      await this.#compactor.compactAll();
+      if (extent === "some" || !log.frees(index)) return true;
+    }
+    // The failure is reported elsewhere, and the next attempt follows soon.
+    await this.take().catch(() => undefined);
+    await this.#compactor.compactAll();
+    return true;
+  }
+
+  /**
+   * Frees memory that the log takes: drops what followers no longer need, and takes a snapshot earlier than
+   * usual, unless that would free next to nothing.
+   */
+  shorten(): void {
+    this.compact();
+    if (!this.#isBusy && this.#retry === undefined && this.#isDue(earlyShare)) this.#begin();
+  }
+
+  /** Whether a snapshot is being taken. */
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  /** Removes what nobody needs any more. Call this when a follower is no longer being sent one. */
+  compact(): void {
+    this.#compactor.compact();
+  }
+
+  /** The size of the applied entries after `index`, in bytes, or slightly more. */
+  bytesAfter(index: LogIndex): number {
+    return this.#compactor.bytesAfter(index);
+  }
+
+  /** Takes no more snapshots, and gives up the current one. Resolves when nothing is left running. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#retry?.cancel();
+    this.#endPause?.();
+    // This includes callers that wait for the current one: the disk may never finish it.
+    const asking = [...this.#served, ...this.#waiting];
+    this.#served = [];
+    this.#waiting = [];
+    for (const requester of asking) requester.onFailed(closed());
+    await Promise.all([this.#writing, this.#compactor.stop()]);
+  }
+
+  #setLastCommand(term: Term, index: LogIndex): void {
+    this.#lastCommand.term = term;
+    this.#lastCommand.index = index;
+  }
+
+  /** Whether to take a snapshot, after `share` of the usual entries. */
+  #isDue(share = 1): boolean {
+    const { node, store } = this.#host;
+    const newestIndex = store.newest?.snapshot.index ?? none;
+    const { snapshotEveryCount, snapshotEveryBytes } = this.#options;
+    const isWanted =
+      this.#isNeeded ||
+      node.appliedIndex - newestIndex >= share * snapshotEveryCount ||
+      this.#compactor.bytesAfter(newestIndex) >= share * snapshotEveryBytes;
+    if (!isWanted || this.#isStopped) return false;
+    const index = this.#point()?.index ?? none;
+    return index > newestIndex || (index === newestIndex && this.#isNeeded);
+  }
+
+  /**
+   * What a snapshot taken now would cover; undefined if none can be taken. A state machine that keeps its
+   * own state knows only about commands, so its snapshot ends with the last command. After a restart, it can
+   * then tell whether it still has all of it. That is possible only if the configuration has not changed
+   * since that command.
+   */
+  #point(): Snapshot | undefined {
+    const { node, stateMachine } = this.#host;
+    const { snapshot, appliedIndex, confState, confIndex } = node;
+    const isRestoring = snapshot !== undefined && snapshot.index > appliedIndex;
+    const isJoining = confState.voters.length === 0;
+    if (isRestoring || isJoining || stateMachine.snapshots === undefined) return undefined;
+    if (stateMachine.snapshots.kind === "memory") return node.snapshotPoint();
+    const { term, index } = this.#lastCommand;
+    return confIndex <= index ? { term, index, confState } : undefined;
+  }
+
+  #begin(): void {
+    this.#isBusy = true;
+    this.#host.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });
+  }
+
+  /** Nothing is applied any more: the replica is stopping. */
+  #onNoTurn(): void {
+    this.#served = this.#waiting;
+    this.#waiting = [];
+    this.#onFailed(closed());
+  }
+
+  /** Called between applies: captures the state at the applied index, and what it covers. */
+  #onTurn(): void {
+    if (this.#isStopped) {
+      this.#onNoTurn();
+      return;
+    }
+    this.#served = this.#waiting;
+    this.#waiting = [];
+    const { newest } = this.#host.store;
+    const point = this.#point();
+    if (point === undefined && this.#served.length === 0) {
+      // It was due, and will be again.
+      this.#isBusy = false;
+      return;
+    }
+    const isNeeded = this.#isNeeded;
+    this.#isNeeded = false;
+    if (newest !== undefined && point !== undefined) {
+      const missing = point.index - newest.snapshot.index;
+      if (missing < 0 || (missing === 0 && !isNeeded)) {
+        this.#onTaken(newest, false);
+        return;
+      }
+    }
+    let capture: Capture;
+    this.#beganAt = this.#host.clock.now();
+    try {
+      capture = captureState(point, this.#host);
+    } catch (error) {
+      this.#onFailed(error);
+      return;
+    }
+    // The state machine may have closed its own replica.
+    if (this.#isStopped) return;
+    this.#writing = this.#write(capture).then(
+      (stored) => this.#host.resume(() => this.#onTaken(stored, true)),
+      (error: unknown) => this.#host.resume(() => this.#onFailed(error)),
+    );
+  }
+
+  async #write({ metadata, chunks }: Capture): Promise<StoredSnapshot> {
+    if (metadata.external) await this.#untilDurable(metadata.snapshot.index);
+    const { snapshotChunkBytes } = this.#options;
+    return writeSnapshot(this.#host.store, metadata, chunks, snapshotChunkBytes, () =>
+      this.#pause(0),
+    );
+  }
+
+  /** Waits until a state machine that keeps its own state has made the command at `index` durable. */
+  async #untilDurable(index: LogIndex): Promise<void> {
+    const { snapshots } = this.#host.stateMachine;
+    assert(snapshots?.kind === "durable", "the state machine stores the state itself");
+    while ((await orFailed(() => snapshots.appliedIndex())) < index) {
+      await this.#pause(this.#options.snapshotRetryMs);
+    }
+  }
+
+  /** Lets other work go first, for `ms` or at least one turn. Rejects with `closed` if stopped meanwhile. */
+  async #pause(ms: number): Promise<void> {
+    if (!this.#isStopped) {
+      await new Promise<void>((resolve) => {
+        const { clock } = this.#host;
+        let timer: Timer | undefined;
+        if (ms > 0) timer = clock.setTimer(ms, resolve);
+        else clock.defer(resolve);
+        this.#endPause = () => {
+          timer?.cancel();
+          resolve();
+        };
+      });
+      this.#endPause = undefined;
+    }
+    if (this.#isStopped) throw closed();
+  }
+
+  #onTaken(stored: StoredSnapshot, isNew: boolean): void {
+    this.#isBusy = false;
+    const served = this.#served;
+    this.#served = [];
+    for (const requester of served) requester.onTaken(stored);
+    if (!isNew) {
+      this.#goOn();
+      return;
+    }
+    this.#host.onTaken(stored, this.#host.clock.now() - this.#beganAt);
+    this.compact();
+    if (!this.#goOn()) this.onApplied();
+  }
+
+  #onFailed(error: unknown): void {
+    this.#isBusy = false;
+    const isHarmless = error instanceof RaftError && harmlessCodes.has(error.code);
+    const failure = isHarmless ? error : failureOf("storage_failed", error);
+    const served = this.#served;
+    this.#served = [];
+    for (const requester of served) requester.onFailed(failure);
+    if (this.#isStopped) return;
+    if (!isHarmless) {
+      this.#host.onStorageFailed(failure);
+      return;
+    }
+    this.#retry?.cancel();
+    this.#retry = this.#host.clock.setTimer(this.#options.snapshotRetryMs, () =>
+      this.#host.resume(() => {
+        this.#retry = undefined;
+        this.onApplied();
+      }),
+    );
+    if (failure.code !== "closed") this.#host.onFailed(failure);
+    this.#goOn();
+  }
+
+  /** Starts the next snapshot if somebody asked for it while the last one was in progress. */
+  #goOn(): boolean {
+    if (this.#isBusy || this.#isStopped || this.#waiting.length === 0) return false;
+    this.#begin();
+    return true;
+  }
+}
+
+/** How a snapshot can fail although the disk is sound. */
+const harmlessCodes: ReadonlySet<string> = new Set([
+  "snapshot_failed",
+  "disk_full",
+  "invalid_argument",
+  "closed",
+]);
+
+function closed(): RaftError {
+  return new RaftError("closed", "the replica was closed");
+}

@@ -1,0 +1,205 @@
+import { at, type Entry, type NodeId, RaftError } from "@quorate/core";
+import type { Damage, MissingEntries } from "@quorate/wal";
+import { decodeCallResult, encodeCall, encodeFrame, type Frame } from "@quorate/wire";
+import type { Mended } from "../api/repair.ts";
+import { methods } from "../calls/calls.ts";
+import { decodeLent, encodeLoan } from "./serve-entries.ts";
+import type { Clock, Network, Random, Receiver } from "../api/ports.ts";
+
+/** What a fetcher works with. */
+export interface EntryFetcherHost {
+  readonly clock: Clock;
+  readonly random: Random;
+  send: Network["send"];
+}
+
+/** The number of nodes whose last answers are remembered. */
+const answerCountMax = 32;
+
+/** How long a member has to answer, and how long to wait before asking it again. */
+const answerMs = 2_000;
+const pauseMs = 500;
+/** How many bytes to accept from one member for one damaged place: no batch of a log is larger. */
+const fetchedBytesMax = 2 ** 30;
+
+/**
+ * Asks reachable members for entries that this node has lost, before the replica starts: one after the
+ * other, until one returns entries that fit.
+ */
+export class EntryFetcher {
+  readonly #host: EntryFetcherHost;
+  readonly #connected = new Set<NodeId>();
+  /** Takes the expected answer, if it comes from the member that was asked. */
+  #onAnswer: (from: NodeId, frame: Frame) => void = () => {};
+  #lastRequestId: number;
+  /** Ends a pause: another member may know more. */
+  #onNews: () => void = () => {};
+  /** Ends the wait for an answer. */
+  #onStopped: () => void = () => {};
+  #isStopped = false;
+  /** The last answers of members that could not help, by member id, oldest first. */
+  readonly #answers = new Map<NodeId, string>();
+
+  /** Receives what the network delivers. Everything but answers is dropped, as if it were lost. */
+  readonly receiver: Receiver = {
+    onFrame: (from, frame) => {
+      if (frame.type === "call-result") this.#onAnswer(from, frame);
+    },
+    onConnected: (peer) => {
+      this.#connected.add(peer);
+      this.#onNews();
+    },
+    onDisconnected: (peer) => {
+      this.#connected.delete(peer);
+    },
+    onRemoved: () => {},
+    onPeerSeen: () => {},
+  };
+
+  constructor(host: EntryFetcherHost) {
+    this.#host = host;
+    // As for other requests: an answer to an earlier run matches nothing.
+    this.#lastRequestId = host.random.uint32() * 2 ** 20 + (host.random.uint32() >>> 12);
+  }
+
+  /** What the members answered, as text for people. */
+  get answers(): string {
+    const texts = [...this.#answers].map(([peer, text]) => `node ${peer}: ${text}`);
+    return texts.length === 0 ? "no member could be asked" : texts.join(", ");
+  }
+
+  /** Stops asking. `repair` resolves at once, with undefined if something is still missing. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#onNews();
+    this.#onStopped();
+  }
+
+  /**
+   * Repairs damage in one of `ways`, using the entries of another member; undefined if no member has them by
+   * `deadline`.
+   */
+  async repair(ways: readonly Damage[], deadline: number): Promise<Mended | undefined> {
+    while (!this.#isOver(deadline)) {
+      // Not a copy: a member that connects while another is being asked comes next.
+      for (const by of this.#connected) {
+        if (this.#isOver(deadline)) break;
+        for (const { place, missing, mend } of ways) {
+          if (missing === undefined) continue;
+          const entries = await this.#fetch(by, missing, deadline);
+          if (entries === undefined) continue;
+          if (await mend(entries)) return { place, lent: { ...missing, by } };
+          this.#note(by, "its entries are not the ones that were here");
+        }
+      }
+      await this.#pause(Math.min(pauseMs, deadline - this.#host.clock.now()));
+    }
+    return undefined;
+  }
+
+  #isOver(deadline: number): boolean {
+    return this.#isStopped || this.#host.clock.now() >= deadline;
+  }
+
+  /** Everything in `missing`, as `peer` has it; undefined if it does not have it, or does not answer. */
+  async #fetch(
+    peer: NodeId,
+    missing: MissingEntries,
+    deadline: number,
+  ): Promise<Entry[] | undefined> {
+    const entries: Entry[] = [];
+    let bytes = 0;
+    try {
+      for (let first = missing.first; first <= missing.last;) {
+        const answer = await this.#ask(peer, encodeLoan({ ...missing, first }), deadline);
+        bytes += answer.length;
+        if (bytes > fetchedBytesMax) throw new RaftError("malformed", "it returned too much");
+        const received = decodeLent(answer);
+        if (!areConsecutive(received, first, missing.last)) {
+          throw new RaftError("malformed", "it returned entries that were not requested");
+        }
+        for (const entry of received) entries.push(entry);
+        first += received.length;
+      }
+    } catch (error) {
+      if (!(error instanceof RaftError)) throw error;
+      this.#note(peer, error.message);
+      return undefined;
+    }
+    return entries;
+  }
+
+  async #ask(peer: NodeId, payload: Uint8Array, deadline: number): Promise<Uint8Array> {
+    const { clock, send } = this.#host;
+    // A member that does not answer must leave time to ask others, which may not even be connected yet.
+    const timeoutMs = Math.min(answerMs, Math.ceil((deadline - clock.now()) / 2));
+    if (timeoutMs <= 0) {
+      throw new RaftError("unavailable", "time ran out before it had returned everything");
+    }
+    const requestId = ++this.#lastRequestId;
+    const call = encodeCall({ requestId, method: methods.entries, payload, timeoutMs });
+    return await new Promise((resolve, reject) => {
+      const settle = (result: Uint8Array | RaftError): void => {
+        this.#onAnswer = () => {};
+        this.#onStopped = () => {};
+        timer.cancel();
+        if (result instanceof RaftError) reject(result);
+        else resolve(result);
+      };
+      const timer = clock.setTimer(timeoutMs, () => {
+        settle(new RaftError("unavailable", `it did not answer within ${timeoutMs} ms`));
+      });
+      this.#onAnswer = (from, frame) => {
+        const result = from === peer ? resultOf(frame, requestId) : undefined;
+        if (result !== undefined) settle(result);
+      };
+      this.#onStopped = () =>
+        settle(new RaftError("unavailable", "nobody is waiting for it any longer"));
+      if (this.#isStopped || !send(peer, encodeFrame("call", call))) {
+        settle(new RaftError("unavailable", "it cannot be reached"));
+      }
+    });
+  }
+
+  /**
+   * Remembers what `peer` answered. Only the latest are kept, since strangers may keep coming with new ids.
+   */
+  #note(peer: NodeId, text: string): void {
+    this.#answers.delete(peer);
+    this.#answers.set(peer, text);
+    const [oldest = peer] = this.#answers.keys();
+    if (this.#answers.size > answerCountMax) this.#answers.delete(oldest);
+  }
+
+  async #pause(ms: number): Promise<void> {
+    if (ms <= 0 || this.#isStopped) return;
+    await new Promise<void>((resolve) => {
+      const timer = this.#host.clock.setTimer(ms, () => resolve());
+      this.#onNews = () => {
+        timer.cancel();
+        resolve();
+      };
+    });
+    this.#onNews = () => {};
+  }
+}
+
+/** The result in `frame` if it answers `requestId`; undefined if it answers another request. */
+function resultOf(frame: Frame, requestId: number): Uint8Array | RaftError | undefined {
+  try {
+    const result = decodeCallResult(frame.payload);
+    if (result.requestId !== requestId) return undefined;
+    return result.ok ? result.result : new RaftError(result.code, result.message);
+  } catch (error) {
+    if (error instanceof RaftError) return error;
+    throw error;
+  }
+}
+
+function areConsecutive(entries: readonly Entry[], first: number, last: number): boolean {
+  return (
+    entries.length > 0 &&
+    entries.every(({ index }, place) => index === first + place) &&
+    at(entries, entries.length - 1).index <= last
+  );
+}

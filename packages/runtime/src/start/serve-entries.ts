@@ -1,0 +1,124 @@
+import {
+  at,
+  type Entry,
+  isSafe,
+  type LogIndex,
+  none,
+  RaftError,
+  type RaftNode,
+} from "@quorate/core";
+import type { MissingEntries } from "@quorate/wal";
+import {
+  decodeEntry,
+  encodedEntryBytes,
+  encodeEntry,
+  encodeRecord,
+  ProtoReader,
+} from "@quorate/wire";
+import type { Method } from "../calls/call.ts";
+
+/**
+ * How one member provides entries that another has lost from its log: as answers to calls, which are
+ * protobuf messages:
+ *
+ *     message Loan {              message Lent {
+ *       uint64 first = 1;           repeated raftpb.Entry entries = 1;
+ *       uint64 last = 2;          }
+ *       uint64 lastTerm = 3;
+ *     }
+ *
+ * The answer contains entries from `first` on: as many as fit into `answerBytesMax`, and at least one. With a
+ * `lastTerm`, only a log that has an entry of this term at `last` provides them: all logs with that entry
+ * are the same up to there (§5.3), whether or not any of it is committed.
+ */
+
+/** The maximum size of the entries in one answer, unless a single entry is longer. */
+const answerBytesMax = 1024 * 1024;
+/** The maximum size of the tag and the length before an entry. */
+const entryHeadBytesMax = 6;
+
+/** Encodes a call that asks for `missing`. */
+export function encodeLoan({ first, last, lastTerm }: MissingEntries): Uint8Array {
+  return encodeRecord([first, last, lastTerm])[0] ?? new Uint8Array(0);
+}
+
+/** Decodes what a call asks for. Throws `malformed`. */
+export function decodeLoan(payload: Uint8Array): MissingEntries {
+  const reader = new ProtoReader(payload);
+  const fields = [0, 0, 0];
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 0x08 || tag === 0x10 || tag === 0x18) fields[(tag >> 3) - 1] = reader.number();
+    else reader.skipUnknown(tag, 3);
+  }
+  const [first = 0, last = 0, lastTerm = 0] = fields;
+  if (isSafe(first) && isSafe(last) && first > none && first <= last) {
+    return { first, last, lastTerm };
+  }
+  throw new RaftError("malformed", `there are no entries ${first} to ${last}`);
+}
+
+/**
+ * The method with which any member provides entries that `node` holds in memory. Throws `log_lost` if it
+ * does not have them.
+ */
+export function entriesMethod(node: Pick<RaftNode, "entries">): Method {
+  return (payload, _, reply) => {
+    reply(encodeLent(entriesFor(node, decodeLoan(payload))));
+    return { end: () => undefined };
+  };
+}
+
+function entriesFor(
+  node: Pick<RaftNode, "entries">,
+  { first, last, lastTerm }: MissingEntries,
+): Entry[] {
+  const { term } = entryAt(node, last);
+  if (lastTerm !== none && term !== lastTerm) {
+    const detail = `entry ${last} is of term ${term} here, and not of term ${lastTerm}`;
+    throw new RaftError("log_lost", detail);
+  }
+  const served: Entry[] = [];
+  let bytes = 0;
+  for (let index = first; index <= last; index++) {
+    const entry = entryAt(node, index);
+    bytes += encodedEntryBytes(entry) + entryHeadBytesMax;
+    if (served.length > 0 && bytes > answerBytesMax) break;
+    served.push(entry);
+  }
+  return served;
+}
+
+function entryAt(node: Pick<RaftNode, "entries">, index: LogIndex): Entry {
+  try {
+    return at(node.entries(index, index), 0);
+  } catch (error) {
+    if (!(error instanceof RaftError)) throw error;
+    throw new RaftError("log_lost", `entry ${index} is not in this log`);
+  }
+}
+
+/** Encodes an answer that contains `entries`. */
+export function encodeLent(entries: readonly Entry[]): Uint8Array {
+  const pieces: Uint8Array[] = [];
+  for (const entry of entries) pieces.push(...encodeRecord([encodeEntry(entry)]));
+  const served = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
+  let offset = 0;
+  for (const piece of pieces) {
+    served.set(piece, offset);
+    offset += piece.length;
+  }
+  return served;
+}
+
+/** Decodes the entries of an answer, which are views of its bytes. Throws `malformed`. */
+export function decodeLent(bytes: Uint8Array): Entry[] {
+  const reader = new ProtoReader(bytes);
+  const entries: Entry[] = [];
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 0x0a) entries.push(decodeEntry(reader.bytes()));
+    else reader.skipUnknown(tag, 1);
+  }
+  return entries;
+}

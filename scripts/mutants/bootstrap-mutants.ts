@@ -1,0 +1,112 @@
+import type { Mutant } from "./mutant.ts";
+
+const members = "packages/runtime/src/members/members.ts";
+const peerBook = "packages/runtime/src/network/peer-book.ts";
+const shown = {
+  level: "unit",
+  tests: ["packages/runtime/test/bootstrap.test.ts"],
+} as const;
+
+/** Bugs in how a group begins, and in how it is told from others of the same name. */
+export const bootstrapMutants: readonly Mutant[] = [
+  {
+    ...shown,
+    id: "D10-founders-not-written-down",
+    rows: ["D10"],
+    property: "LC",
+    patches: [
+      {
+        file: "packages/runtime/src/members/bootstrap.ts",
+        find: "this.#held = isFirst ? [] : undefined;",
+        replace: "this.#held = undefined;",
+      },
+    ],
+    why: "A founder that is cut off after the first election elects a leader with one that lost its disk.",
+  },
+  {
+    ...shown,
+    id: "D17-origins-not-compared",
+    rows: ["D17"],
+    property: "DUR",
+    patches: [
+      {
+        file: peerBook,
+        find: "return !isSameOrigin(origin, own);",
+        replace: "return false;",
+      },
+    ],
+    why: "Two groups of one name meet, and the one with the longer log replaces the other's.",
+  },
+  {
+    ...shown,
+    id: "D17-commands-before-the-origin",
+    rows: ["D17"],
+    property: "DUR",
+    patches: [
+      {
+        file: members,
+        find: "return this.#isNew && this.#recordedIn !== this.#host.node.term;",
+        replace: "return false;",
+      },
+    ],
+    why: "Writes are acknowledged while nothing yet tells the group from one that begins anew.",
+  },
+  {
+    ...shown,
+    id: "D17-founders-ignore-an-elder",
+    rows: ["D17", "D10"],
+    property: "DUR",
+    patches: [
+      {
+        file: members,
+        find: "    if (!this.#isNew || this.#host.node.lastIndex !== none) return undefined;\n",
+        replace: "    if (this.#claims.size >= 0) return undefined;\n",
+      },
+    ],
+    why: "Founders with empty disks begin a new group, though one of them has the data of the old one.",
+  },
+  {
+    ...shown,
+    id: "D17-sent-away-by-another-group",
+    rows: ["D17"],
+    property: "AVAIL",
+    patches: [
+      {
+        file: peerBook,
+        find: "      if (this.#beganElsewhere(origin) === true) return this.#apart(node);\n",
+        replace: "",
+      },
+    ],
+    why: "A node stops since a group that it was never in has removed its id, and its data is out of reach.",
+  },
+  {
+    ...shown,
+    id: "D17-no-time-passes-for-who-waits",
+    rows: ["D17"],
+    property: "LIVE",
+    patches: [
+      {
+        file: "packages/runtime/src/loop/loop.ts",
+        find: "const passing = leadership.isFrozen ? 0 : count;",
+        replace:
+          "const passing = leadership.isFrozen || this.#parts.members.founded !== undefined ? 0 : count;",
+      },
+    ],
+    why: "A founder that waits for its group owes a lease for ever, and the rest cannot elect anybody.",
+  },
+  {
+    id: "D17-other-history-merged",
+    rows: ["D17"],
+    property: "LM",
+    level: "unit",
+    tests: ["packages/core/src/validate-message.test.ts"],
+    patches: [
+      {
+        file: "packages/core/src/validate-message.ts",
+        find: '  if (message.kind === "append-entries") validateHistory(state, message);\n',
+        replace: "",
+      },
+    ],
+    why: "A node takes entries of another history for the continuation of its own.",
+  },
+];
