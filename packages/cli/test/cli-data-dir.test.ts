@@ -10,6 +10,8 @@ import { runHere } from "./run-here.ts";
 let directory: string;
 /** What is left of nodes 1 and 2 of three; node 3 never was. */
 let left: readonly [string, string];
+/** Where the last command is. What the leader records of members may follow it. */
+let lastIndex: number;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-data-dir-"));
@@ -31,7 +33,7 @@ beforeAll(async () => {
   await put("greeting", Buffer.from("hello"));
   await put("bytes", Uint8Array.of(0xff, 0xfe));
   for (let at = 0; at < 20; at++) await put("long", Buffer.alloc(300, "x"));
-  await client.delete(Buffer.from("long"), { timeoutMs: 60_000 });
+  lastIndex = (await client.delete(Buffer.from("long"), { timeoutMs: 60_000 }))?.index ?? 0;
   client.close();
   await Promise.all(nodes.map((node) => node.kill()));
 }, 120_000);
@@ -83,8 +85,7 @@ test("log inspect shows segments, batches, entries with their commands, and whos
 
   const all = await runHere(["log", "inspect", left[0]]);
   expect(all.stdout).not.toContain("command,");
-  const { log } = await inspectDataDir(left[0]);
-  const few = await runHere(["log", "inspect", left[0], "--entries", `${log.last.index}`]);
+  const few = await runHere(["log", "inspect", left[0], "--entries", `${lastIndex}`]);
   expect(few.stdout.match(/ command, /g)).toHaveLength(1);
 });
 

@@ -7,6 +7,7 @@ import { type ErrorCode, RaftError } from "@quorate/core";
 import { freePorts, freeRange } from "@quorate/node";
 import { createHttpServer, type HttpServer } from "@quorate/server";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { confStateOf, MemoryReplica } from "../../server/test/memory-replica.ts";
 import { CommandProcess, run } from "./cluster.ts";
@@ -152,7 +153,8 @@ test("forget-leader says whom that one node forgot, or why it did not", async ()
       ...[1, "", `quorate: ${code}: why\n`],
     ]);
   }
-  const missing = await runHere(["forget-leader", "--endpoints", "http://127.0.0.1:1"]);
+  const dead = `http://127.0.0.1:${await freeRange(1)}`;
+  const missing = await runHere(["forget-leader", "--endpoints", dead]);
   expect([missing.exit.status, missing.stdout]).toEqual([3, ""]);
 });
 
@@ -221,7 +223,9 @@ test("a snapshot is saved, inspected, and restored to a group of its own that go
   expect([saved.exit.status, saved.stderr]).toEqual([0, ""]);
   const index = Number(/: index (\d+), 1 keys, verified/.exec(saved.stdout)?.[1]);
   expect(index).toBeGreaterThan(1);
-  expect((await runHere(["snapshot", "save", file, ...client])).exit.status).toBe(2);
+  const twice = await runHere(["snapshot", "save", file, ...client]);
+  expect([twice.exit.status, twice.stdout]).toEqual([2, ""]);
+  expect(twice.stderr).toContain(`${file} already exists`);
   await runHere(["put", "kept", "later", ...client]);
 
   const inspected = await runHere(["snapshot", "inspect", file, "--json"]);
@@ -252,7 +256,7 @@ test("a snapshot is saved, inspected, and restored to a group of its own that go
   expect((await run(["serve", ...cluster, "--http", newHttp])).exit.status).toBe(2);
 });
 
-test("a snapshot that is saved through a balancer has all that was written before", async () => {
+longTest("a snapshot saved through a balancer has all that was written before", async () => {
   const nodes: string[] = [];
   for (const id of [1, 2]) {
     // Two nodes that answer for each other, as far as this command can tell.
@@ -326,7 +330,6 @@ test.each([
   [["forget-leader", "--endpoints", "a:1"], "must be http://host:port"],
   [["forget-leader", "1", "--endpoints", "http://a:1"], "too many arguments"],
   [["snapshot"], "Usage: quorate snapshot"],
-  [["snapshot", "save", "/etc/passwd"], "/etc/passwd already exists"],
   [["snapshot", "inspect"], "missing required argument"],
   [["snapshot", "restore", "s", "--id", "1"], "required option"],
   [

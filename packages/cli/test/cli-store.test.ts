@@ -1,5 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterNode, CommandProcess, run } from "./cluster.ts";
 import { runHere } from "./run-here.ts";
 import { until } from "../../node/test/until.ts";
@@ -54,7 +55,7 @@ test("keys are written under conditions, listed, read from the history and delet
   expect(stdout).toMatch(/grant lease \w{16} for 7200000 ms/);
 });
 
-test("watch prints changes across a restart, and ends cleanly at a signal or a closed pipe", async () => {
+longTest("watch goes on across a restart, and ends at a signal or a closed pipe", async () => {
   const { node, say } = await serving();
   await say("put a/1 one --json");
   const [watch, head] = [["--list", "--previous"], []].map(
@@ -101,7 +102,7 @@ test("txn takes JSON as editors save it, and says what is wrong with anything el
   }
 });
 
-test("a backup keeps revisions, history and leases", async () => {
+longTest("a backup keeps revisions, history and leases", async () => {
   const { node, say } = await serving();
   await say("put a old --json");
   for (const key of ["b", "c", "d"]) await say("put", key, "v".repeat(1024 * 1024));
@@ -119,7 +120,7 @@ test("a backup keeps revisions, history and leases", async () => {
   expect([await say("get a --json"), await say("get a --revision 2")]).toEqual([before, "0 old"]);
 });
 
-test("a group that is held at format 1 serves plain commands, and says why not the others", async () => {
+longTest("a group held at format 1 serves plain commands, and says why no others", async () => {
   const { node, say } = await serving("--format-max", "1");
   expect(await say("put a 1")).toMatch(/^0 stored at index/);
   expect(await say("snapshot save", `${node.dataDir}.snap`)).toContain("1 keys, verified");

@@ -1,15 +1,26 @@
+import { once } from "node:events";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { createServer, type Server } from "node:http";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RaftError } from "@quorate/core";
-import { freeRange } from "@quorate/node";
+import { freePorts, freeRange } from "@quorate/node";
 import { createHttpServer, type HttpServer } from "@quorate/server";
 import { version } from "@quorate/server/internal";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from "vitest";
 import { until } from "../../node/test/until.ts";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
-import { CommandProcess, run } from "./cluster.ts";
+import { CommandProcess, isAboutLoad, run } from "./cluster.ts";
 import { runHere } from "./run-here.ts";
 
 let replica: MemoryReplica;
@@ -41,8 +52,8 @@ afterAll(() => rm(directory, { recursive: true, force: true }));
 async function serveOptions(
   name: string,
 ): Promise<{ readonly http: string; readonly options: string[] }> {
-  const port = await freeRange(2);
-  const http = `127.0.0.1:${port + 1}`;
+  const [port, httpPort] = await freePorts(2);
+  const http = `127.0.0.1:${httpPort}`;
   const options = ["--id", "1", "--cluster", `1=127.0.0.1:${port}`, "--http", http];
   return {
     http,
@@ -154,37 +165,43 @@ test("status 3 says that nothing answered and nothing was done", async () => {
   }
 });
 
+/** Stops the clocks of commands in this process: time is up when a test says so, however slow the machine. */
+function stopClocks(...toFake: ("performance" | "setTimeout" | "clearTimeout")[]): void {
+  vi.useFakeTimers({ toFake });
+  onTestFinished(() => void vi.useRealTimers());
+}
+
 test("status 4 says that nobody knows what became of a write, and never of a read", async () => {
-  replica.failure = new RaftError("leadership_lost", "the leader changed");
+  const failure = new RaftError("leadership_lost", "the leader changed");
+  replica.failure = failure;
+  const read = await runHere(["get", "a", "--timeout-ms", "200", ...endpoints]);
+  expect(read.exit.status).toBe(3);
+
+  stopClocks("performance");
   for (const command of [
     ["put", "a", "1"],
     ["delete", "a"],
   ]) {
-    const result = await runHere([...command, "--timeout-ms", "300", ...endpoints]);
+    // Each attempt takes 20 s.
+    vi.spyOn(replica, "propose").mockImplementation(() => {
+      vi.advanceTimersByTime(20_000);
+      return Promise.reject(failure);
+    });
+    const result = await runHere([...command, "--timeout-ms", "50000", ...endpoints]);
     expect(result.exit.status).toBe(4);
-    expect(result.stderr).toContain("the leader changed; trying again for up to 1 s\n");
+    expect(result.stderr).toContain("the leader changed; trying again for up to 10 s\n");
     const verdict =
       "quorate: leadership_lost: the leader changed\nIt may or may not take effect.\n";
     expect(result.stderr.slice(-verdict.length)).toBe(verdict);
   }
-  const read = await runHere(["get", "a", "--timeout-ms", "200", ...endpoints]);
-  expect(read.exit.status).toBe(3);
 });
 
 test("status 4 follows a write that was sent and not answered", async () => {
-  const silent: Server = createServer(() => {});
-  await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
-  const address = silent.address();
-  const port = typeof address === "object" && address !== null ? address.port : 0;
-  const result = await runHere([
-    "put",
-    "a",
-    "1",
-    "--endpoints",
-    `http://127.0.0.1:${port}`,
-    "--timeout-ms",
-    "200",
-  ]);
+  stopClocks("performance", "setTimeout", "clearTimeout");
+  const silent = createServer(() => vi.advanceTimersByTime(200));
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  const where = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  const result = await runHere(["put", "a", "1", "--endpoints", where, "--timeout-ms", "200"]);
   silent.closeAllConnections();
   await new Promise((resolve) => silent.close(resolve));
   expect(result.exit.status).toBe(4);
@@ -268,13 +285,12 @@ test("serve stops on SIGTERM with status 0, and finds its data again", async () 
   for (let life = 1; life <= 2; life++) {
     const node = start(options);
     await until("the node is ready", isReady(http));
-    if (life === 1) await run(["put", "kept", "yes", ...client]);
-    expect((await run(["get", "kept", ...client])).stdout).toBe("yes");
+    if (life === 1) await runHere(["put", "kept", "yes", ...client]);
+    expect((await runHere(["get", "kept", ...client])).stdout).toBe("yes");
     node.signal("SIGTERM");
     expect([await node.exited, node.stderr]).toEqual([{ status: 0, signal: null }, ""]);
     const messages = messagesOf(node.stdout);
     expect(messages).toContain("node 1 leads");
-    // On a busy machine, a warning of a late event loop may come between the two.
     expect(messages.filter((message) => message.startsWith("stop"))).toEqual([
       "stopping",
       "stopped",
@@ -305,9 +321,12 @@ test("serve logs elections and leaders, and nothing for each entry", async () =>
   expect(messagesOf(node.stdout.slice(before.length))).toEqual(["stopping", "stopped"]);
 });
 
-/** What was logged, but for what a leader records of members about a second after its election. */
+/** What was logged, but for findings about load, and what a leader records of members after its election. */
 function messagesOf(log: string): string[] {
-  const lines = log.trimEnd().split("\n");
+  const lines = log
+    .trimEnd()
+    .split("\n")
+    .filter((line) => !isAboutLoad(line));
   const messages = lines.map((line) => (JSON.parse(line) as { message: string }).message);
   return messages.filter((message) => message !== "members changed");
 }
@@ -319,20 +338,15 @@ test("serve refuses a cluster that does not name the node, with status 2", async
   expect(result.stderr).toContain("does not name this node");
 });
 
-test("serve refuses a data directory that another process has, with status 2", async () => {
+test("serve refuses the data of another process or cluster, with status 2", async () => {
   const { http, options } = await serveOptions("locked");
-  start(options);
+  const node = start(options);
   await until("the node is ready", isReady(http));
   const second = await run(options);
   expect(second.exit.status).toBe(2);
   expect(second.stderr).toContain("is in use by process");
   expect(await isReady(http)()).toBe(true);
-});
 
-test("serve refuses the data of another node or cluster, with status 2", async () => {
-  const { http, options } = await serveOptions("mine");
-  const node = start(options);
-  await until("the node is ready", isReady(http));
   node.signal("SIGINT");
   expect((await node.exited).status).toBe(0);
   const other = await run([...options, "--cluster-id", "other"]);

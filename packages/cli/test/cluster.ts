@@ -40,6 +40,7 @@ export class CommandProcess {
   readonly #stdout: Buffer[] = [];
   #stderr = "";
   #exit: ProcessExit | undefined;
+  #isPaused = false;
 
   /** With `tied`, the process ends when this one does; it must have the option that says so. */
   constructor(
@@ -73,6 +74,11 @@ export class CommandProcess {
     return this.#exit;
   }
 
+  /** Whether it was sent SIGSTOP, and no SIGCONT since. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
   get stdoutBytes(): Buffer {
     return Buffer.concat(this.#stdout);
   }
@@ -91,6 +97,7 @@ export class CommandProcess {
   }
 
   signal(name: NodeJS.Signals): void {
+    if (name === "SIGSTOP" || name === "SIGCONT") this.#isPaused = name === "SIGSTOP";
     this.#child.kill(name);
   }
 
@@ -118,6 +125,16 @@ export async function run(
   const exit = await command.exited;
   const { stdout, stdoutBytes, stderr } = command;
   return { exit, stdout, stdoutBytes, stderr };
+}
+
+/** What a command wrote to standard error, but for the line that it writes if it has to wait for a leader. */
+export function withoutWait(stderr: string): string {
+  return stderr.replace(/^quorate: .*; trying again for up to \d+ s\n/, "");
+}
+
+/** Whether `text` has the code of a finding that any node may have while the machine is busy. */
+export function isAboutLoad(text: string): boolean {
+  return /\b(disk_stuck|disk_slow|loop_late)\b/.test(text);
 }
 
 /** A node of a test ends before optimizing its code has paid off. */
@@ -205,11 +222,12 @@ export class ClusterNode {
     await this.#lives.at(-1)?.kill();
   }
 
-  /** What the node says of itself, or undefined if it does not answer soon. */
+  /** What the node says of itself, or undefined if it is paused or does not listen. */
   async status(): Promise<NodeStatus | undefined> {
+    if (this.#lives.at(-1)?.isPaused === true) return undefined;
     const client = new Client({ endpoints: [this.url] });
     try {
-      return await client.status(this.url, { timeoutMs: 1_000 });
+      return await client.status(this.url, { timeoutMs: 30_000 });
     } catch {
       return undefined;
     } finally {
@@ -240,6 +258,13 @@ export class Cluster {
   ): Promise<Cluster> {
     const cluster = await Cluster.prepare(count, options, data);
     for (const node of cluster.nodes) node.start();
+    return cluster;
+  }
+
+  /** The same, with node 2 as a leader that stays: no busy machine exceeds an election timeout of 20 s. */
+  static async led(count: number): Promise<Cluster> {
+    const cluster = await Cluster.prepare(count, ["--election-timeout-ticks", "400"]);
+    await cluster.elect();
     return cluster;
   }
 
@@ -295,6 +320,7 @@ export class Cluster {
       "--data-dir": dataDir,
       "--tick-ms": "50",
       "--segment-bytes": String(1024 * 1024),
+      "--reserve-bytes": String(64 * 1024),
       "--log-level": "debug",
       "--log-format": "json",
     };
@@ -302,6 +328,26 @@ export class Cluster {
     const node = new ClusterNode({ id, url: `http://${http}`, address, dataDir }, commandLine);
     this.#nodes.push(node);
     return node;
+  }
+
+  /**
+   * Starts nodes that have a long election timeout, and makes node 2 their leader. Only node 1 gets a short
+   * one, to win the first election at once and hand over; alone it deposes nobody. A leader whose process
+   * ends is still replaced at once.
+   */
+  async elect(optionsOf: (node: ClusterNode) => readonly string[] = () => []): Promise<void> {
+    for (const node of this.nodes) {
+      const timeout = node.id === 1 ? ["--election-timeout-ticks", "10"] : [];
+      node.start([...optionsOf(node), ...timeout]);
+    }
+    await until("node 2 leads", async () => {
+      await this.settled();
+      const { id, url } = await this.leader();
+      if (id === 2) return true;
+      const headers = { "content-type": "application/json" };
+      await fetch(`${url}/v1/leader`, { method: "POST", headers, body: '{"to":2}' });
+      return false;
+    });
   }
 
   /** Waits until a node leads that `accept` takes, and returns it. */

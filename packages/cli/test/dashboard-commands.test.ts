@@ -3,6 +3,7 @@ import { freeRange, startReplica } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";
 import { KvStore } from "@quorate/server";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { plainRequest } from "../../server/test/plain-request.ts";
@@ -47,11 +48,14 @@ test("dashboard serves the page without a group to this machine, until Ctrl-C", 
   expect(await command.exited).toEqual({ status: 0, signal: null });
 });
 
-test.for(["/no/such/browser", "false"])("--open serves on if %s opens nothing", async (BROWSER) => {
-  const { command, link } = await serving(["dashboard", "--open"], { BROWSER });
-  await until("it says so", () => command.stdout.includes("No browser was opened: "));
-  expect((await fetch(link)).status).toBe(200);
-});
+test.for(sampled(["/no/such/browser", "false"], 1))(
+  "--open serves on if %s opens nothing",
+  async (BROWSER) => {
+    const { command, link } = await serving(["dashboard", "--open"], { BROWSER });
+    await until("it says so", () => command.stdout.includes("No browser was opened: "));
+    expect((await fetch(link)).status).toBe(200);
+  },
+);
 
 test("dashboard --out writes the files, but not among others", async () => {
   const folder = (await SecretFiles.create()).path("site/raft");
@@ -89,7 +93,7 @@ test("replay --open leads to the record, at a step that it has", async () => {
   expect([exit.status, stderr]).toEqual([2, expect.stringContaining("the last step is")]);
 });
 
-test("sim --open leads to a scenario, or to a seed", async () => {
+longTest("sim --open leads to a scenario, or to a seed", async () => {
   const files = await SecretFiles.create();
   const text = await readFile(
     new URL("../../sim/test/scenarios/flaw-forgets-vote.txt", import.meta.url),
@@ -128,7 +132,7 @@ test("what cannot be shown is refused before anything is served", async () => {
   }
 });
 
-test("serve --no-dashboard serves no page", async () => {
+longTest("serve --no-dashboard serves no page", async () => {
   const { url } = await (await Cluster.start(1, ["--no-dashboard"])).leader();
   const response = await fetch(url);
   expect(response.status).toBe(404);

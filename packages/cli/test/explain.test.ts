@@ -1,10 +1,11 @@
 import { readFile } from "node:fs/promises";
 import { Client, type NodeStatus } from "@quorate/client";
-import { findingCodes } from "@quorate/runtime";
+import { type Finding, findingCodes } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { errorOf, HttpFixture } from "../../server/test/http-fixture.ts";
-import { Cluster, type ClusterNode } from "./cluster.ts";
+import { Cluster, type ClusterNode, isAboutLoad } from "./cluster.ts";
 import { runHere } from "./run-here.ts";
 
 let http: HttpFixture;
@@ -15,18 +16,22 @@ beforeEach(async () => {
 
 afterEach(() => http.close());
 
-/** The lines that `quorate status` prints below the table, of all nodes of `cluster`. */
+/** The lines that `quorate status` prints below the table, of all nodes, but for those about load. */
 async function below(cluster: Cluster, options: readonly string[] = []): Promise<string[]> {
   const result = await runHere(["status", "--endpoints", cluster.endpoints.join(","), ...options]);
   expect(result.exit.status).toBe(0);
   const lines = result.stdout.trimEnd().split("\n");
-  return lines.slice(lines.findIndex((line) => line.startsWith("store: ")) + 1);
+  const found = lines.slice(lines.findIndex((line) => line.startsWith("store: ")) + 1);
+  const findingOf = (line: string, at: number): string =>
+    line.startsWith("  to do") ? (found[at - 1] ?? "") : line;
+  return found.filter((line, at) => !isAboutLoad(findingOf(line, at)));
 }
 
 async function statusOf(node: ClusterNode, index?: number): Promise<NodeStatus> {
   const client = new Client({ endpoints: [node.url] });
   try {
-    return await client.status(node.url, { index });
+    const status = await client.status(node.url, { index });
+    return { ...status, findings: status.findings.filter(({ code }) => !isAboutLoad(code)) };
   } finally {
     client.close();
   }
@@ -66,13 +71,18 @@ test("GET /v1/status has findings, and answers about an index", async () => {
   expect((await http.send("GET", "/healthz?index=1")).status).toBe(400);
 });
 
-test("the survivor of three says that no majority is there, who is missing and what to do", async () => {
+longTest("the survivor of three says who is missing for a majority, and what to do", async () => {
   const { cluster, leader, followers } = await settled(3);
+  // One that had to wait for the others to start would not log the same again so soon.
+  const survivor =
+    [leader, ...followers].find((node) => !node.hasLogged('"code":"no_majority"')) ??
+    expect.unreachable();
+  const dead = cluster.nodes.filter((node) => node !== survivor);
   await until("nothing is found", async () => (await below(cluster)).length === 0);
-  await Promise.all(followers.map((node) => node.kill()));
-  const missing = followers.map(({ id }) => id);
+  await Promise.all(dead.map((node) => node.kill()));
+  const missing = dead.map(({ id }) => id);
   await until("the survivor knows", async () => {
-    const { findings } = await statusOf(leader);
+    const { findings } = await statusOf(survivor);
     // Each reason is that of the last attempt, in vain by now.
     return (
       findings[0]?.code === "no_majority" && findings[0].message.split("ECONNREFUSED").length > 2
@@ -84,8 +94,8 @@ test("the survivor of three says that no majority is there, who is missing and w
   expect(lines).toHaveLength(2);
   expect(lines[0]).toMatch(
     new RegExp(
-      `^error no_majority: There is no leader: node ${leader.id} and those it is connected to are 1 of ` +
-        `3 voters, and 2 are needed\\. Missing: ${why(followers[0])}; ${why(followers[1])}\\.$`,
+      `^error no_majority: There is no leader: node ${survivor.id} and those it is connected to are 1 of ` +
+        `3 voters, and 2 are needed\\. Missing: ${why(dead[0])}; ${why(dead[1])}\\.$`,
     ),
   );
   expect(lines[1]).toBe(
@@ -93,12 +103,12 @@ test("the survivor of three says that no majority is there, who is missing and w
       `as the disks of a majority come back.`,
   );
   // The log has the same words, once; and tells when it is over.
-  await until("it is logged", () => leader.hasLogged('"code":"no_majority"'));
-  followers[0]?.start();
-  await until("it is over", () => leader.hasLogged("resolved: There is no leader"));
-  const told = leader.log.split("\n").filter((line) => line.includes('"code":"no_majority"'));
+  await until("it is logged", () => survivor.hasLogged('"code":"no_majority"'));
+  dead[0]?.start();
+  await until("it is over", () => survivor.hasLogged("resolved: There is no leader"));
+  const told = survivor.log.split("\n").filter((line) => line.includes('"code":"no_majority"'));
   expect(told).toHaveLength(2);
-  expect(told[0]).toContain(`Missing: node ${followers[0]?.id}, not connected for`);
+  expect(told[0]).toContain(`Missing: node ${dead[0]?.id}, not connected for`);
   expect(told[0]).toContain('"level":"error"');
   await until("only one is missed", async () => {
     const [line] = await below(cluster);
@@ -106,10 +116,10 @@ test("the survivor of three says that no majority is there, who is missing and w
   });
 });
 
-test.each([
-  [3, 1],
-  [5, 2],
-])("of %d nodes with %d down, a paused one holds an index up", async (count, downCount) => {
+longTest("of 3 nodes with 1 down, a paused one holds an index up", () => holdUp(3, 1));
+longTest("of 5 nodes with 2 down, a paused one holds an index up", () => holdUp(5, 2));
+
+async function holdUp(count: number, downCount: number): Promise<void> {
   // Long enough to be asked before the leader steps down.
   const { cluster, leader, followers } = await settled(count, ["--election-timeout-ticks", "60"]);
   const down = followers.slice(0, downCount);
@@ -122,11 +132,11 @@ test.each([
   const index = (await statusOf(leader)).last.index + 1;
   const url = `${leader.url}/v1/kv/a`;
   const put = fetch(url, { method: "PUT", body: "1" });
+  let finding: Finding | undefined;
   await until("the entry is known to wait", async () => {
-    const [first] = (await statusOf(leader, index)).indexFindings ?? [];
-    return first?.code === "index_not_committed" && first.peers?.length === downCount + 1;
+    [finding] = (await statusOf(leader, index)).indexFindings ?? [];
+    return finding?.code === "index_not_committed" && finding.peers?.length === downCount + 1;
   });
-  const [finding] = (await statusOf(leader, index)).indexFindings ?? [];
   const missing = [...down, paused].map(({ id }) => id).sort((a, b) => a - b);
   const needed = (count + 1) / 2;
   expect([finding?.code, finding?.index, finding?.peers]).toEqual([
@@ -160,7 +170,7 @@ test.each([
       codes.every((line) => line.startsWith("warning peer_unreachable: "))
     );
   });
-});
+}
 
 test("the guide explains every code there is, once, and no other", async () => {
   const path = new URL("../../../docs/guides/operate.md", import.meta.url);

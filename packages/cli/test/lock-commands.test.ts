@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { program } from "./cluster.ts";
 import { connected, served } from "../../server/test/served-store.ts";
 import { until } from "../../node/test/until.ts";
@@ -52,9 +53,11 @@ test("lock ends the command and its children when the lock is lost", async () =>
   expect(await holder.status).toBe(7);
 });
 
-test("lead ends its command when it is stopped, runs it again, and ends it when it is killed", async () => {
+longTest("lead ends its command when stopped or killed, and runs it again", async () => {
   const { url } = await served();
-  const leader = run(url, "lead x", `trap "echo ended" TERM; (${stubborn}) & wait; wait`);
+  // The command has a tenth of this time between SIGTERM and SIGKILL.
+  const line = "lead x --ttl-ms 6000";
+  const leader = run(url, line, `trap "echo ended" TERM; (${stubborn}) & wait; wait`);
   await leader.printed();
   leader.child.kill("SIGSTOP");
   await leader.printed(2);

@@ -4,6 +4,7 @@ import { RaftError } from "@quorate/core";
 import { NodeMetrics } from "@quorate/server";
 import { version } from "@quorate/server/internal";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { confStateOf, MemoryReplica } from "../../server/test/memory-replica.ts";
 import { Cluster, type ClusterNode } from "./cluster.ts";
@@ -16,10 +17,14 @@ async function metric(node: ClusterNode, name: string): Promise<number> {
   return Number(line?.slice(name.length + 1));
 }
 
-test("metrics tell what nodes do: writes, snapshots, a change of leader", async () => {
-  const cluster = await Cluster.start(3);
+async function reaches(node: ClusterNode, name: string, value: number): Promise<void> {
+  await until(`${name} is ${value}`, async () => (await metric(node, name)) === value);
+}
+
+longTest("metrics tell what nodes do: writes, snapshots, a change of leader", async () => {
+  const cluster = await Cluster.led(3);
   const first = await cluster.leader();
-  const client = new Client({ endpoints: cluster.endpoints });
+  const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
   for (let number = 0; number < 20; number++) {
     await client.put(Buffer.from("key"), Buffer.alloc(100, number));
   }
@@ -30,7 +35,7 @@ test("metrics tell what nodes do: writes, snapshots, a change of leader", async 
   expect(await metric(first, 'quorate_role{role="follower"}')).toBe(0);
   expect(await metric(first, "quorate_leader")).toBe(first.id);
   expect(await metric(first, "quorate_voters")).toBe(3);
-  expect(await metric(first, "quorate_connected_peers")).toBe(2);
+  await reaches(first, "quorate_connected_peers", 2);
   expect(await metric(first, "quorate_applied_commands_total")).toBeGreaterThanOrEqual(20);
   expect(await metric(first, "quorate_log_written_bytes_total")).toBeGreaterThan(2000);
   expect(await metric(first, "quorate_disk_sync_seconds_count")).toBeGreaterThan(10);
@@ -44,27 +49,23 @@ test("metrics tell what nodes do: writes, snapshots, a change of leader", async 
   expect(await metric(first, "quorate_log_bytes")).toBeGreaterThan(2000);
   for (const peer of cluster.nodes) {
     if (peer === first) continue;
-    // What nodes report about themselves may still be on its way.
-    await until("the peer has everything", async () => {
-      return (await metric(first, `quorate_peer_lag_entries{peer="${peer.id}"}`)) === 0;
-    });
+    // What nodes report about themselves may be on its way at any time.
+    await reaches(first, `quorate_peer_lag_entries{peer="${peer.id}"}`, 0);
+    await reaches(first, `quorate_peer_lag_bytes{peer="${peer.id}"}`, 0);
+    await reaches(peer, `quorate_peer_queue_bytes{peer="${first.id}"}`, 0);
+    await reaches(peer, "quorate_apply_lag_entries", 0);
     // Each check of the quorum resets this, until the peer next answers.
-    await until("the peer is active", async () => {
-      return (await metric(first, `quorate_peer_active{peer="${peer.id}"}`)) === 1;
-    });
-    expect(await metric(first, `quorate_peer_lag_bytes{peer="${peer.id}"}`)).toBe(0);
-    expect(await metric(peer, `quorate_peer_connected{peer="${first.id}"}`)).toBe(1);
-    expect(await metric(peer, `quorate_peer_queue_bytes{peer="${first.id}"}`)).toBe(0);
+    await reaches(first, `quorate_peer_active{peer="${peer.id}"}`, 1);
+    await reaches(peer, `quorate_peer_connected{peer="${first.id}"}`, 1);
     expect(await metric(peer, `quorate_peer_lag_bytes{peer="${first.id}"}`)).toBeNaN();
-    expect(await metric(peer, "quorate_apply_lag_entries")).toBe(0);
     expect(await metric(peer, `quorate_peer_active{peer="${first.id}"}`)).toBeNaN();
   }
   await client.takeSnapshot(first.url);
   expect(await metric(first, 'quorate_snapshots_total{what="taken"}')).toBe(1);
   expect(await metric(first, "quorate_snapshot_index")).toBeGreaterThan(20);
 
-  const next = await client.transferLeadership();
-  await until("the first follows", async () => (await metric(first, "quorate_leader")) === next);
+  const next = await client.transferLeadership(3);
+  await reaches(first, "quorate_leader", next);
   const ended = 'quorate_leaderships_ended_total{reason="transferred"}';
   expect(await metric(first, ended)).toBe(1);
   expect(await metric(first, 'quorate_role{role="leader"}')).toBe(0);

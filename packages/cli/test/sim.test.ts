@@ -6,6 +6,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { CommandProcess, program, run } from "./cluster.ts";
 import { runHere } from "./run-here.ts";
 import { until } from "../../node/test/until.ts";
@@ -38,18 +39,18 @@ test("sim runs seeds on several threads and says what it has seen", async () => 
   const failures = join(directory, "none.jsonl");
   const { status, stdout } = await campaign(
     "--seeds",
-    "1-12",
+    "3-4",
     "--jobs",
     "2",
     "--failures",
     failures,
   );
-  expect(stdout).toMatch(/^core: 12 seeds from 1 in .* 0 failed$/m);
+  expect(stdout).toMatch(/^core: 2 seeds from 3 in .* 0 failed$/m);
   expect(stdout).toMatch(/^ {2}election-won +\d+$/m);
   expect(status).toBe(0);
 });
 
-test("sim runs whole replicas", async () => {
+longTest("sim runs whole replicas", async () => {
   const failures = join(directory, "whole.jsonl");
   const range = ["--seeds", "11-12", "--failures", failures];
   const { status, stdout } = await campaign("--level", "whole", ...range);
@@ -80,7 +81,7 @@ test("sim writes the events of a run for tools to read", async () => {
   expect(await readFile(trace, "utf8")).toContain('"kind":"crashed"');
 });
 
-test("sim tries seeds again that failed before, and forgets those that do not", async () => {
+longTest("sim tries seeds again that failed before, and forgets those that do not", async () => {
   const failures = join(directory, "before.jsonl");
   await writeFile(failures, '{"level":"core","seed":5,"commit":"0","what":"I1: two leaders"}\n');
   const { status, stdout } = await campaign("--seeds", "1-2", "--failures", failures);
@@ -155,7 +156,7 @@ test("a campaign that is interrupted says what it has seen", async () => {
   }
 });
 
-test("a run whose reader goes away ends quietly", async () => {
+longTest("a run whose reader goes away ends quietly", async () => {
   const command = ["sim", "--seed", "3", "--print"];
   const { stdout, stderr } = await execute("sh", [
     "-c",

@@ -3,6 +3,7 @@ import { mkdir, readdir, symlink } from "node:fs/promises";
 import { Cluster, KV, Maintenance } from "@quorate/etcd/internal";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { gather } from "../../../etcd/test/backups.ts";
 import { Connection } from "../../../etcd/test/client.ts";
 import { startGroup } from "../../../etcd/test/group.ts";
@@ -33,7 +34,7 @@ function connect(...given: ConstructorParameters<typeof Connection>): Connection
   return connection;
 }
 
-test("members that are started as etcd found a cluster, grow, are killed, return and leave", async () => {
+longTest("members started as etcd found a cluster, grow, die, return and leave", async () => {
   const files = await SecretFiles.create();
   await symlink(program, files.path("etcd"));
   const setting = { program: files.path("etcd"), cwd: files.path("") };
@@ -103,7 +104,7 @@ test("members that are started as etcd found a cluster, grow, are killed, return
   expect(await third.exited).toEqual({ status: 0, signal: null });
 });
 
-test("a member leaves the data of etcd alone, imports a snapshot, and opens the HTTP interface", async () => {
+longTest("a member leaves etcd's data alone, imports a snapshot, and serves HTTP", async () => {
   const files = await SecretFiles.create();
   const [client = "", peer = "", http = ""] = (await freePorts(3)).map(
     (port) => `127.0.0.1:${port}`,
@@ -145,6 +146,7 @@ test("serve --etcd asks for the certificates that its HTTP interface asks for", 
     start([
       ...["serve", "--id", "1", "--cluster", `1=${peer}`, "--data-dir", files.path("data")],
       ...["--http", http, "--etcd", etcd, "--etcd-quota-bytes", "12345"],
+      ...["--segment-bytes", "65536"],
       ...[
         "--tls-cert",
         cert,

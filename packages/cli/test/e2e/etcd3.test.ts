@@ -19,9 +19,10 @@ let ports: readonly number[];
 const hostOf = ({ id }: ClusterNode): string => `127.0.0.1:${ports[id - 1]}`;
 
 beforeAll(async () => {
-  cluster = await Cluster.lasting(3, []);
+  // With a longer timeout, the shortest lease would be longer than 3 s.
+  cluster = await Cluster.lasting(3, ["--election-timeout-ticks", "40"]);
   ports = await freePorts(3);
-  for (const node of cluster.nodes) node.start(["--etcd", hostOf(node)]);
+  await cluster.elect((node) => ["--etcd", hostOf(node)]);
   await until(
     "all are ready",
     () => cluster.nodes.every((node) => node.hasLogged("ready to serve")),

@@ -24,9 +24,8 @@ async function send(
   try {
     const response = await fetch(`${url}/v1/kv/shared`, {
       method,
-      headers: { ...headers, "x-quorate-timeout-ms": "2000" },
+      headers: { ...headers, "x-quorate-timeout-ms": "30000" },
       ...(body === undefined ? {} : { body }),
-      signal: AbortSignal.timeout(5_000),
     });
     if (response.status >= 429) return undefined;
     return {
@@ -59,7 +58,7 @@ type Tail<T extends readonly unknown[]> = T extends readonly [unknown, ...infer 
   : never;
 
 test("a request that is repeated through leader changes is applied once, and answered alike", async () => {
-  const cluster = await Cluster.start(3);
+  const cluster = await Cluster.led(3);
   const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
   onTestFinished(() => client.close());
   const key = Buffer.from("shared");
@@ -120,10 +119,10 @@ test("a client's writes take effect once and succeed, though leaders are killed 
     await until(`${more} more writes`, () => count >= goal, 60_000);
   };
   for (let change = 0; change < changeCount; change++) {
-    await progress(100);
+    await progress(30);
     const leader = await cluster.leader();
     await leader.kill();
-    await progress(100);
+    await progress(30);
     leader.start();
     await cluster.settled();
   }

@@ -6,7 +6,7 @@ import { Cluster, type ClusterNode, run } from "../cluster.ts";
 const tickMs = 300;
 
 test("a leader that lives, hangs or is gone is forgotten, and the group goes on", async () => {
-  const cluster = await Cluster.start(3, ["--tick-ms", String(tickMs)]);
+  const cluster = await Cluster.start(3, ["--tick-ms", String(tickMs), "--no-early-elections"]);
   const first = await cluster.leader();
   const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
   onTestFinished(() => client.close());

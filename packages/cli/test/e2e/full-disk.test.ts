@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { ApiError, Client, type NodeStatus } from "@quorate/client";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { CommandProcess, run } from "../cluster.ts";
 import { SmallDisk } from "../small-disk.ts";
@@ -21,7 +22,7 @@ class Node {
   constructor(disk: SmallDisk, id: number, members: string, http: string) {
     this.#disk = disk;
     this.url = `http://${http}`;
-    this.client = new Client({ endpoints: [this.url], timeoutMs: 10_000 });
+    this.client = new Client({ endpoints: [this.url], timeoutMs: 30_000 });
     const own = {
       "--id": String(id),
       "--cluster": members,
@@ -51,12 +52,12 @@ class Node {
     await this.#lives.at(-1)?.kill();
   }
 
-  get log(): string {
-    return this.#lives.at(-1)?.stdout ?? "";
+  async untilLogged(text: string): Promise<void> {
+    await until(`"${text}" is logged`, () => this.#lives.at(-1)?.stdout.includes(text) === true);
   }
 
   async status(): Promise<NodeStatus | undefined> {
-    return await this.client.status(this.url, { timeoutMs: 1000 }).catch(() => undefined);
+    return await this.client.status(this.url).catch(() => undefined);
   }
 
   async untilState(state: string): Promise<NodeStatus> {
@@ -113,15 +114,15 @@ test("a disk that others fill and free: writes are refused and resume, reads go 
   expect((await node.status())?.state).toBe("full");
   expect(await node.has("kept")).toBe(true);
   expect((await node.client.get(Buffer.from("refused"))).value).toBeUndefined();
-  expect(node.log).toContain("the disk is full");
+  await node.untilLogged("the disk is full");
   await disk.free();
   await node.untilState("running");
   expect(await node.put("after")).toBeUndefined();
   expect(await node.has("after")).toBe(true);
-  expect(node.log).toContain("the disk has room again");
+  await node.untilLogged("the disk has room again");
 });
 
-test("a node that is killed on a full disk starts on it, answers, and resumes", async () => {
+longTest("a node that is killed on a full disk starts on it, answers, and resumes", async () => {
   const { disk, node } = await alone();
   expect(await node.put("kept")).toBeUndefined();
   await disk.fill();
@@ -143,7 +144,7 @@ test("a node that is killed on a full disk starts on it, answers, and resumes", 
   expect(await node.put("after")).toBeUndefined();
 });
 
-test("a disk that the log alone would fill many times is never full for long", async () => {
+longTest("a disk that the log alone would fill many times is never full for long", async () => {
   const { node } = await alone();
   // 60 MB over a state of 1.2 MB.
   for (let number = 0; number < 1000;) {
@@ -155,12 +156,12 @@ test("a disk that the log alone would fill many times is never full for long", a
       await node.untilState("running");
     }
   }
-  expect(node.log).toContain("snapshot taken");
+  await node.untilLogged("snapshot taken");
   expect(await node.has("key0")).toBe(true);
   await node.untilState("running");
 });
 
-test("a state that outgrows its disk is kept, and grows on when the disk does", async () => {
+longTest("a state that outgrows its disk is kept, and grows on when the disk does", async () => {
   const { disk, node } = await alone();
   let count = 0;
   while ((await node.put(`more${count}`)) === undefined) count++;
@@ -179,7 +180,7 @@ test("a state that outgrows its disk is kept, and grows on when the disk does", 
   expect(await node.put("after")).toBeUndefined();
 });
 
-test("a flight record that there is no room for ends in a message, and leaves no file", async () => {
+longTest("a flight record without room ends in a message, and leaves no file", async () => {
   const { disk, node } = await alone();
   await disk.fill();
   const path = join(disk.path, "copy.qfr");
@@ -191,7 +192,7 @@ test("a flight record that there is no room for ends in a message, and leaves no
   expect([again.exit.status, again.stderr]).toEqual([0, ""]);
 });
 
-test("a group goes on without the one whose disk is full, and has it back", async () => {
+longTest("a group goes on without the one whose disk is full, and has it back", async () => {
   const disks = await Promise.all([1, 2, 3].map(() => SmallDisk.mount(diskBytes)));
   const ports = await freePorts(6);
   const members = [1, 2, 3].map((id) => `${id}=127.0.0.1:${ports[id - 1]}`).join(",");
@@ -216,13 +217,13 @@ test("a group goes on without the one whose disk is full, and has it back", asyn
     await all.put(Buffer.from(`key${number % 20}`), value);
   }
   await untilLed((node) => node !== full);
-  expect((await full.status())?.state).toBe("full");
+  await full.untilState("full");
   // It cannot have what is new; the others can, and what it has can be asked for.
   const key = Buffer.from("key19");
   expect(value.equals((await all.get(key)).value ?? new Uint8Array(0))).toBe(true);
   expect((await full.client.get(key, { consistency: "local" })).index).toBeGreaterThan(0);
   await disk.free();
   await full.untilState("running");
-  expect(await full.put("after")).toBeUndefined();
+  await full.client.put("after", value);
   expect(await full.has("after")).toBe(true);
 });

@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 import { Client } from "@quorate/client";
 import { expect, onTestFinished, test } from "vitest";
 import { GroupViewer } from "../../../server/test/group-viewer.ts";
-import { Cluster, type ClusterNode } from "../cluster.ts";
+import { Cluster, type ClusterNode, isAboutLoad } from "../cluster.ts";
 import { unpack } from "../upgrading-group.ts";
 
 type Three = [ClusterNode, ClusterNode, ClusterNode];
@@ -11,7 +11,7 @@ test("one node's stream follows members that are stopped, killed and started aga
   const cluster = await Cluster.start(3);
   const [one, two, three] = cluster.nodes as Three;
   await cluster.settled();
-  const client = new Client({ endpoints: cluster.endpoints });
+  const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
   onTestFinished(() => client.close());
   await client.put("key", "value");
   const viewer = await GroupViewer.open(one);
@@ -33,7 +33,10 @@ test("one node's stream follows members that are stopped, killed and started aga
   expect(stopped.members[1]?.status?.id).toBe(2);
   await three.kill();
   await viewer.seesMembers("1:present 2:down 3:down");
-  await viewer.sees("why nobody leads", ({ findings }) => findings[0]?.code === "no_majority");
+  await viewer.sees(
+    "why nobody leads",
+    ({ findings }) => findings.find(({ code }) => !isAboutLoad(code))?.code === "no_majority",
+  );
 
   two.process.signal("SIGCONT");
   three.start();

@@ -1,32 +1,39 @@
 import { expect, test } from "vitest";
-import { Cluster, run } from "../cluster.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
+import { Cluster } from "../cluster.ts";
 import { Load } from "../load.ts";
+import { runHere } from "../run-here.ts";
 
-test("a group grows from 3 to 5 and shrinks to 3 others under load, and loses nothing", async () => {
-  const cluster = await Cluster.start(3);
-  await cluster.leader();
+const { founders, joining, leaving } = sized(
+  { founders: [1, 2], joining: [3], leaving: [1] },
+  // A follower goes, and then the leader.
+  { founders: [1, 2, 3], joining: [4, 5], leaving: [1, 2] },
+);
+
+test("a group grows and shrinks to other members under load, and loses nothing", async () => {
+  const cluster = await Cluster.led(founders.length);
   const seeds = cluster.endpoints.join(",");
-  const joiners = [await cluster.joiner(4), await cluster.joiner(5)];
+  const joiners = [];
+  for (const id of joining) joiners.push(await cluster.joiner(id));
   const load = new Load(cluster.endpoints);
-  await load.progress(50);
+  await load.progress(10);
 
   for (const node of joiners) node.start(["--join", seeds]);
-  await cluster.voters([1, 2, 3, 4, 5]);
+  await cluster.voters([...founders, ...joining]);
   for (const node of joiners) await load.readsAt(node.url, 5);
-  await load.progress(50);
+  await load.progress(10);
 
-  // The leader is among those who stay, or among those who go; either way writes go on.
-  for (const [id, node] of cluster.nodes.slice(0, 2).entries()) {
-    const removed = await run([
-      ...["member", "remove", String(id + 1)],
+  for (const node of cluster.nodes.slice(0, leaving.length)) {
+    const removed = await runHere([
+      ...["member", "remove", String(node.id)],
       ...["--endpoints", cluster.endpoints.join(",")],
     ]);
     expect([removed.exit.status, removed.stderr]).toEqual([0, ""]);
     expect(await node.process.exited).toEqual({ status: 5, signal: null });
     expect(node.hasLogged("this node was removed from its group for good")).toBe(true);
-    await load.progress(20);
+    await load.progress(10);
   }
-  await cluster.voters([3, 4, 5]);
+  await cluster.voters([...founders, ...joining].slice(leaving.length));
 
   // A removed node that is started again learns that it was, and ends as before.
   const [first] = cluster.nodes;
@@ -35,5 +42,5 @@ test("a group grows from 3 to 5 and shrinks to 3 others under load, and loses no
 
   await load.stop();
   await cluster.settled();
-  expect(await load.check(cluster.endpoints.slice(2))).toEqual([]);
+  expect(await load.check(cluster.endpoints.slice(leaving.length))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { freePorts } from "@quorate/node";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, type Ended, run } from "../cluster.ts";
+import { CommandProcess, type Ended, run, withoutWait } from "../cluster.ts";
 
 const guide = resolve(import.meta.dirname, "../../../../docs/guides/change-members.md");
 const machineCount = 6;
@@ -58,7 +58,9 @@ async function serve(words: readonly string[]): Promise<void> {
   const options = [...words];
   options[options.indexOf("--data-dir") + 1] = join(directory, `node-${id}`);
   const usual = ["--segment-bytes", "65536", "--log-format", "json", "--exit-with-parent"];
-  const node = new CommandProcess([...options, ...usual], { tied: true });
+  // A change of members fails if the leader changes meanwhile.
+  const timeout = ["--election-timeout-ticks", "30"];
+  const node = new CommandProcess([...options, ...usual, ...timeout], { tied: true });
   nodes.set(id, node);
   await until(`node ${id} serves`, () => node.stdout.includes(`node ${id} serves`), 60_000);
 }
@@ -99,10 +101,7 @@ test("the commands of the guide do what it says, one after the other", async () 
       // No leader is gone here: it is as well to learn that the node leads, or that nobody does for a moment.
       const isRefused = command === "forget-leader" && exit.status === 1;
       // The first command may come before there is a leader: then it waits, and says so.
-      const told = stderr.replace(
-        /^quorate: no node can serve: .*; trying again for up to \d+ s\n/,
-        "",
-      );
+      const told = withoutWait(stderr);
       if (!isRefused) expect([line, exit.status, told]).toEqual([line, 0, ""]);
       if (line === "quorate member add 4 10.0.0.4:7001 --dry-run") {
         const shown = /^```text\n(.*?)^```$/ms.exec(text)?.[1] ?? "";

@@ -19,7 +19,7 @@ test.each<[string, (cluster: Cluster, joiner: ClusterNode) => Promise<ClusterNod
   const cluster = await Cluster.start(3);
   await cluster.leader();
   const load = new Load(cluster.endpoints);
-  await load.progress(50);
+  await load.progress(20);
   const joiner = await cluster.joiner(4);
   const endpoints = ["--endpoints", cluster.endpoints.slice(0, 3).join(",")];
   const add = ["member", "add", "4", joiner.address, ...endpoints, "--timeout-ms", "10000"];

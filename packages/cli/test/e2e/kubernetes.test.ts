@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { CommandProcess, run } from "../cluster.ts";
@@ -28,7 +29,7 @@ async function commandLineIn(
   return stdout.trimEnd().split("\n");
 }
 
-test("the manifest of the guide starts three nodes that form a group", async () => {
+longTest("the manifest of the guide starts three nodes that form a group", async () => {
   const files = await SecretFiles.create();
   await chmod(await files.write("quorate", '#!/bin/sh\nprintf "%s\\n" "$@"\n'), 0o755);
   const pods = { script: await startScript(), files };

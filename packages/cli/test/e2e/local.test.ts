@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freeRange } from "@quorate/node";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { CommandProcess, run } from "../cluster.ts";
 import { runHere } from "../run-here.ts";
@@ -71,7 +72,7 @@ function suggestions(local: CommandProcess): string[][] {
   return lines.map(([, line]) => (line ?? "").split(" "));
 }
 
-test("local prints where its nodes are and commands that work, and finds its data again", async () => {
+test("local prints where its nodes are and commands that work", async () => {
   const first = startLocal();
   await printed(first, "Ctrl-C stops all nodes.");
   expect(pidsOf(first)).toHaveLength(nodeCount);
@@ -96,13 +97,9 @@ test("local prints where its nodes are and commands that work, and finds its dat
   expect([await first.exited, first.stderr]).toEqual([{ status: 0, signal: null }, ""]);
   expect(pidsOf(first).some(isAlive)).toBe(false);
   expect(existsSync(join(directory, "data/local/node-1"))).toBe(true);
-
-  const second = startLocal();
-  await printed(second, "Ctrl-C stops all nodes.");
-  expect((await runHere(get.slice(2))).stdout).toBe("hello");
 });
 
-test("local goes on without a port for etcd, and without a leader that was killed, and says so", async () => {
+longTest("local goes on without etcd's port and a killed leader, and says so", async () => {
   const blocker = createServer().unref();
   await new Promise<void>((resolve) => blocker.listen(etcdPort, "127.0.0.1", resolve));
   onTestFinished(() => void blocker.close());
@@ -131,10 +128,11 @@ test("local goes on without a port for etcd, and without a leader that was kille
   expect(restarted.exit).toBe(undefined);
 });
 
-test("local goes on without a node that was removed, now and at the next start", async () => {
+longTest("local keeps its data, spares a removed node, and ends with its last", async () => {
   const first = startLocal();
   await printed(first, "Ctrl-C stops all nodes.");
   const endpoints = ["--endpoints", `http://127.0.0.1:${httpPort}`];
+  expect((await runHere(["put", "kept", "yes", ...endpoints])).exit.status).toBe(0);
   expect((await runHere(["member", "remove", "3", ...endpoints])).exit.status).toBe(0);
   await printed(first, "The group has removed node 3 for good, and carries on without it.");
   expect(first.stdout).not.toContain("Start it again");
@@ -144,7 +142,11 @@ test("local goes on without a node that was removed, now and at the next start",
   const second = startLocal();
   await printed(second, "The group has removed node 3 for good, and carries on without it.");
   await printed(second, "Ctrl-C stops all nodes.");
+  expect((await runHere(["get", "kept", ...endpoints])).stdout).toBe("yes");
   expect((await runHere(["put", "k", "v", ...endpoints])).exit.status).toBe(0);
+
+  for (const pid of pidsOf(second).slice(0, 2)) process.kill(pid, "SIGKILL");
+  expect((await second.exited).status).toBe(1);
 });
 
 test("local starts nothing if a port is busy, and names it", async () => {
@@ -159,7 +161,7 @@ test("local starts nothing if a port is busy, and names it", async () => {
   expect(existsSync(join(directory, "data"))).toBe(false);
 });
 
-test("local refuses the data of a cluster of another size, or one that is running", async () => {
+longTest("local refuses data in use or of another size, and no node outlives it", async () => {
   const local = startLocal();
   await printed(local, "Ctrl-C stops all nodes.");
   const other = String(await freeRange(2 * nodeCount));
@@ -179,20 +181,9 @@ test("local refuses the data of a cluster of another size, or one that is runnin
   expect((await second.exited).status).toBe(2);
   expect(second.stdout).toContain("is in use by process");
   expect((await runHere((suggestions(local)[0] ?? []).slice(2))).exit.status).toBe(0);
-});
 
-test("no node outlives a local that is killed", async () => {
-  const local = startLocal();
-  await printed(local, "Ctrl-C stops all nodes.");
   const pids = pidsOf(local);
   expect(pids.every(isAlive)).toBe(true);
   await local.kill();
   await until("all nodes have stopped", () => !pids.some(isAlive));
-});
-
-test("local ends with status 1 when its last node has died", async () => {
-  const local = startLocal();
-  await printed(local, "Ctrl-C stops all nodes.");
-  for (const pid of pidsOf(local)) process.kill(pid, "SIGKILL");
-  expect((await local.exited).status).toBe(1);
 });

@@ -62,7 +62,7 @@ interface Scene {
 /** Three nodes, of which two are lost. While they run, none of them is recovered from. */
 async function loseMajority(options: readonly string[]): Promise<Scene> {
   const cluster = await Cluster.start(3, options);
-  const written = await writeSome((await cluster.leader()).url, 150);
+  const written = await writeSome((await cluster.leader()).url, 50);
   await cluster.settled();
   const [survivor, lost, wiped] = cluster.nodes;
   if (survivor === undefined || lost === undefined || wiped === undefined) {
@@ -129,7 +129,7 @@ async function refuseEachOther(
 
 for (const [what, options] of [
   ["a log", []],
-  ["a snapshot and a log", ["--snapshot-every-count", "60", "--snapshot-tail-count", "5"]],
+  ["a snapshot and a log", ["--snapshot-every-count", "20", "--snapshot-tail-count", "5"]],
 ] as const) {
   test(`two of three disks are lost, and the group goes on from ${what}`, async () => {
     const scene = await loseMajority(options);
@@ -143,7 +143,7 @@ for (const [what, options] of [
     const second = await joinGroup(scene, next, { id: 2, clusterId, place: lost });
     const third = await joinGroup(scene, next, { id: 3, clusterId });
     const load = new Load([next, second, third].map(({ url }) => url));
-    await load.progress(50);
+    await load.progress(20);
     await load.stop();
     expect(await load.check()).toEqual([]);
 

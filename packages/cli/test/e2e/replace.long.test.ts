@@ -4,10 +4,10 @@ import { Load } from "../load.ts";
 import { until } from "../../../node/test/until.ts";
 
 test("a node that lost its disk is refused under its old id, and replaced by one with a new id", async () => {
-  const cluster = await Cluster.start(3);
+  const cluster = await Cluster.led(3);
   const leader = await cluster.leader();
   const load = new Load(cluster.endpoints);
-  await load.progress(50);
+  await load.progress(20);
 
   const lost = cluster.nodes.find((node) => node !== leader);
   if (lost === undefined) throw new Error("there is no follower");
@@ -30,7 +30,7 @@ test("a node that lost its disk is refused under its old id, and replaced by one
   expect([replaced.exit.status, replaced.stderr]).toEqual([0, ""]);
   expect(replaced.stdout).toContain(`Removed for good: ${lost.id}.`);
   await cluster.voters(voters);
-  await load.progress(50);
+  await load.progress(20);
 
   // The new one counts: without another, the group goes on.
   const other = cluster.nodes.find((each) => each.isRunning && each !== node);

@@ -42,14 +42,20 @@ function isEvent(line: unknown, event: string): boolean {
   return typeof line === "object" && line !== null && "event" in line && line.event === event;
 }
 
-test("a byte that went bad in a log is repaired by other nodes, or else refused", async () => {
-  const cluster = await Cluster.start(3);
-  const leader = await cluster.leader();
-  const client = new Client({ endpoints: cluster.endpoints });
-  for (let number = 0; number < 50; number++) {
+/** Writes `count` keys. Each node has the first half in earlier batches than the rest, however slow it is. */
+async function write(cluster: Cluster, client: Client, count: number): Promise<void> {
+  for (let number = 0; number < count; number++) {
+    if (number === count / 2) await cluster.settled();
     await client.put(Buffer.from(`key-${number}`), Buffer.from(`value-${number}.`));
   }
   await cluster.settled();
+}
+
+test("a byte that went bad in a log is repaired by other nodes, or else refused", async () => {
+  const cluster = await Cluster.start(3);
+  const leader = await cluster.leader();
+  const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
+  await write(cluster, client, 50);
   const rotten = cluster.nodes.find((node) => node !== leader);
   if (rotten === undefined) throw new Error("nobody follows");
 
@@ -85,12 +91,9 @@ test("a byte that went bad in a log is repaired by other nodes, or else refused"
 
 test("a node that waits for others to repair its log says so, and a signal ends it at once", async () => {
   const cluster = await Cluster.start(3);
-  const client = new Client({ endpoints: cluster.endpoints });
-  for (let number = 0; number < 20; number++) {
-    await client.put(Buffer.from(`key-${number}`), Buffer.from(`value-${number}.`));
-  }
+  const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
+  await write(cluster, client, 20);
   client.close();
-  await cluster.settled();
   const [rotten, ...others] = cluster.nodes;
   if (rotten === undefined) throw new Error("there is no node");
   await Promise.all(cluster.nodes.map((node) => node.kill()));

@@ -2,11 +2,12 @@ import { copyFile, readFile } from "node:fs/promises";
 import { connect } from "node:tls";
 import { ApiError, Client } from "@quorate/client";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Authority, type Certified } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, run } from "../cluster.ts";
+import { CommandProcess, run, withoutWait } from "../cluster.ts";
 import { runHere } from "../run-here.ts";
 
 const [token, nextToken, readToken] = [
@@ -83,8 +84,7 @@ async function start(): Promise<SecureGroup> {
 }
 
 test("a group that asks for certificates and tokens serves who has both, and nobody else", async () => {
-  const { files, processes, endpoints, show } = await start();
-  // The nodes are still starting.
+  const { files, processes, endpoints, show } = await startServing();
   const where = ["--endpoints", endpoints.join(","), "--timeout-ms", "60000"];
   const withToken = ["--token-file", files.path("tokens")];
   const put = await run(["put", "a", "1", ...where, ...show, ...withToken]);
@@ -93,29 +93,36 @@ test("a group that asks for certificates and tokens serves who has both, and nob
   const env = { QUORATE_TOKEN: readToken };
   const get = await run(["get", "a", ...where, ...show], { env });
   expect([get.exit.status, get.stdout]).toEqual([0, "1"]);
-  const forbidden = await run(["put", "a", "2", ...where, ...show], { env });
-  expect([forbidden.exit.status, forbidden.stderr]).toEqual([
+  const runWith = (text: string | undefined, commandLine: readonly string[]) => {
+    vi.stubEnv("QUORATE_TOKEN", text);
+    return runHere(commandLine).finally(() => vi.unstubAllEnvs());
+  };
+  const forbidden = await runWith(readToken, ["put", "a", "2", ...where, ...show]);
+  expect([forbidden.exit.status, withoutWait(forbidden.stderr)]).toEqual([
     2,
     "quorate: forbidden: the token allows reading only\n",
   ]);
-  const unknown = { QUORATE_TOKEN: "not-a-token-of-ours" };
-  for (const [options, environment, message] of [
-    [show, {}, "unauthenticated: a bearer token is needed"],
-    [show, unknown, "unauthenticated: unknown token"],
-    [show.slice(0, 2), { QUORATE_TOKEN: token }, "unauthenticated: a client certificate is needed"],
+  for (const [options, text, message] of [
+    [show, undefined, "unauthenticated: a bearer token is needed"],
+    [show, "not-a-token-of-ours", "unauthenticated: unknown token"],
+    [show.slice(0, 2), token, "unauthenticated: a client certificate is needed"],
   ] as const) {
-    const refused = await run(["put", "a", "2", ...where, ...options], { env: environment });
+    const refused = await runWith(text, ["put", "a", "2", ...where, ...options]);
     expect([refused.exit.status, refused.stderr]).toEqual([
       2,
       expect.stringContaining(message) as string,
     ]);
   }
-  const distrust = await run(["get", "a", ...where, "--timeout-ms", "500"], { env });
-  expect(distrust.exit.status).toBe(3);
-  expect(distrust.stderr).toContain('add that authority to "ca"');
+  expect((await runHere(["get", "a", ...where, "--timeout-ms", "200"])).exit.status).toBe(3);
+  const distrust = new CommandProcess(["get", "a", ...where], { env });
+  onTestFinished(() => distrust.kill());
+  await until("it says why", () => distrust.stderr.includes('add that authority to "ca"'));
+  await distrust.kill();
 
-  const status = await run(["status", ...where, ...show, ...withToken]);
-  expect(status.stdout).toContain("leader");
+  const status = ["status", ...where, ...show, ...withToken];
+  await until("status shows a leader", async () =>
+    (await runHere(status)).stdout.includes("leader"),
+  );
   expect(processes.every(({ exit }) => exit === undefined)).toBe(true);
 });
 
@@ -160,7 +167,7 @@ async function startServing(): Promise<SecureGroup> {
 
 const key = Buffer.from("a");
 
-test("tokens are changed while the nodes run", async () => {
+longTest("tokens are changed while the nodes run", async () => {
   const group = await startServing();
   const { files, processes } = group;
   const tls = await clientTls(group);
@@ -180,7 +187,7 @@ test("tokens are changed while the nodes run", async () => {
   await next.put(key, Buffer.from("4"));
 });
 
-test("certificates are changed while the nodes run, and broken ones are not used", async () => {
+longTest("certificates are changed while the nodes run, and broken ones are not used", async () => {
   const group = await startServing();
   const { authority, files, ports, processes } = group;
   const tls = await clientTls(group);
@@ -203,11 +210,11 @@ test("certificates are changed while the nodes run, and broken ones are not used
   expect(await serial()).toBe(before);
   await files.writeCertified("node-1", await certify(authority, 1));
   await until("the new one is shown", async () => (await serial()) !== before);
-  expect(one?.stdout).toContain("certificates reloaded");
+  await until("that is logged", () => one?.stdout.includes("certificates reloaded") ?? false);
   await client.put(key, Buffer.from("2"));
 });
 
-test("another authority takes the place of the first while the nodes run", async () => {
+longTest("another authority takes the place of the first while the nodes run", async () => {
   const group = await startServing();
   const { authority, files } = group;
   const old = await clientTls(group);
@@ -231,7 +238,7 @@ test("another authority takes the place of the first while the nodes run", async
   expect(String((await newer.get(key)).value)).toBe("2");
 });
 
-test("a node with the certificate of another, or with none, does not come into the group", async () => {
+longTest("a node with another's certificate, or none, stays out of the group", async () => {
   const { files, processes, ports, endpoints, show } = await startServing();
   const where = ["--endpoints", endpoints.join(","), ...show, "--token-file", files.path("tokens")];
   const polling = ["--timeout-ms", "60000"];
@@ -265,7 +272,7 @@ test("a node with the certificate of another, or with none, does not come into t
   expect(status.exit.status).toBe(3);
 });
 
-test("a node that nobody guards listens for this machine only, unless told otherwise", async () => {
+longTest("an unguarded node listens for this machine only, unless told otherwise", async () => {
   const files = await SecretFiles.create();
   const [peers = 0, http = 0] = await freePorts(2);
   const line = (peerHost: string, httpHost: string): string[] => [
@@ -306,7 +313,7 @@ test("a node that nobody guards listens for this machine only, unless told other
   await until("it warns", () => guarded.stdout.includes("tokens and values travel in the clear"));
 });
 
-test("a node joins a group by what it shows to its own clients", async () => {
+longTest("a node joins a group by what it shows to its own clients", async () => {
   const group = await start();
   const { files, endpoints, show } = group;
   const [peer, http] = await freePorts(2);

@@ -71,10 +71,9 @@ test("a signal that arrives while a node is being loaded ends it with status 0, 
   const send = "setImmediate(() => process.kill(process.pid))";
   const early = `process.on("newListener", (name) => name === "SIGTERM" && ${send})`;
   const env = { NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(early)}` };
-  const cluster = ["--cluster", "1=127.0.0.1:1", "--http", "127.0.0.1:0", "--data-dir", "none"];
-  const { exit, stdout, stderr } = await run(["serve", "--id", "1", ...cluster], {
-    env,
-    cwd: tmpdir(),
-  });
+  const [peers] = await freePorts(1);
+  const places = `--cluster 1=127.0.0.1:${peers} --http 127.0.0.1:0 --data-dir data`.split(" ");
+  const cwd = await directoryWithTokens();
+  const { exit, stdout, stderr } = await run(["serve", "--id", "1", ...places], { env, cwd });
   expect([exit, stdout, stderr]).toEqual([{ status: 0, signal: null }, "", ""]);
 });

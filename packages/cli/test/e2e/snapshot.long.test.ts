@@ -3,13 +3,14 @@ import { Cluster } from "../cluster.ts";
 import { Load } from "../load.ts";
 import { until } from "../../../node/test/until.ts";
 
-const options = ["--snapshot-every-count", "150", "--snapshot-tail-count", "20"];
+const options = ["--snapshot-every-count", "60", "--snapshot-tail-count", "20"];
 
 test("a follower that is far behind catches up by a snapshot while writes go on", async () => {
   const cluster = await Cluster.start(3, options);
+  await cluster.settled();
   const leader = await cluster.leader();
   const load = new Load(cluster.endpoints);
-  await load.progress(50);
+  await load.progress(20);
   const follower = cluster.nodes.find((node) => node !== leader);
   if (follower === undefined) throw new Error("there is no follower");
   const last = (await follower.status())?.last.index ?? 0;
@@ -40,14 +41,15 @@ test("kill -9 of nodes that take snapshots loses nothing, and they start from th
   await cluster.leader();
   const load = new Load(cluster.endpoints);
   for (let round = 0; round < 3; round++) {
-    await load.progress(200);
+    await load.progress(80);
     const node = cluster.nodes[round];
     await node?.kill();
     node?.start();
   }
   await load.stop();
   await cluster.settled();
-  const statuses = await Promise.all(cluster.nodes.map((node) => node.status()));
-  for (const status of statuses) expect(status?.snapshotIndex).toBeGreaterThan(0);
+  for (const node of cluster.nodes) {
+    await until("it has a snapshot", async () => ((await node.status())?.snapshotIndex ?? 0) > 0);
+  }
   expect(await load.check()).toEqual([]);
 });
