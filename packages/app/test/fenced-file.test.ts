@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 
 /** The writes to a file in which one counts only if no greater fence precedes it. */
 function writesTo(file: string) {
@@ -19,7 +20,9 @@ function writesTo(file: string) {
     });
 }
 
-test.each(["withLock", "lead"])("%s moves on from a stopped and a killed holder", async (call) => {
+const calls = sampled(["withLock", "lead"], 1);
+
+test.each(calls)("%s moves on from a stopped and a killed holder", async (call) => {
   const directory = mkdtempSync(join(tmpdir(), "quorate-fenced-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, "file");
@@ -28,7 +31,7 @@ test.each(["withLock", "lead"])("%s moves on from a stopped and a killed holder"
   const cluster = Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
   const children = [1, 2, 3].map((id) => {
     const dataDir = join(directory, String(id));
-    const options = { call, file, id, cluster, dataDir, tickMs: 30, segmentBytes: 2 ** 20 };
+    const options = { call, file, id, cluster, dataDir, tickMs: 30, segmentBytes: 2 ** 16 };
     const child = fork(new URL("fenced-child.mjs", import.meta.url), [JSON.stringify(options)], {
       execArgv: [],
     });

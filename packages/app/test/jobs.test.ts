@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { until } from "../../node/test/until.ts";
 import { defaultStore } from "../src/default-store.ts";
@@ -92,7 +93,10 @@ test("schedule throws at once if it is called wrongly, or no group is named", as
   expect(() => call("* * * * *", "a", () => {})).toThrow(/QUORATE_CLUSTER=/);
 });
 
-test.for(["fastify", "nest"])("the %s example reports once, and ends in order", async (name) => {
+longTest("the fastify example reports once, and ends in order", () => reportOnce("fastify"));
+longTest("the nest example reports once, and ends in order", () => reportOnce("nest"));
+
+async function reportOnce(name: string): Promise<void> {
   const { start, numbers } = await machine();
   const all = [1, 2, 3].map(() => start(`${examples}/${name}.js`, { PORT: "0" }));
   await until("a report", () => numbers().length > 0);
@@ -102,9 +106,9 @@ test.for(["fastify", "nest"])("the %s example reports once, and ends in order", 
   const count = numbers().length;
   await until("the others go on", () => numbers().length > count);
   expect(numbers()).toEqual([...new Set(numbers())]);
-});
+}
 
-test("the workers of the API example share a limit, also with one that replaces a killed one", async () => {
+longTest("the API example's workers share a limit, also with a replacement", async () => {
   const { port, url, start, numbers } = await machine();
   start(`${examples}/api.js`, { PORT: `${port}`, WINDOW: "0 0 0 1 1 * 2999" });
   const workers = (): number[] => numbers(/(\d+) listens/g);

@@ -2,20 +2,21 @@ import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { Cluster, CommandProcess } from "../../cli/test/cluster.ts";
+import { Cluster, CommandProcess, withoutWait } from "../../cli/test/cluster.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { unpack } from "../../cli/test/upgrading-group.ts";
 import { flightRun } from "../src/records/flight.ts";
 import { expectAccessible, openPage, servePage } from "./browser.ts";
+import { drop } from "./player.ts";
 
 const released = new URL("../../cli/test/released/2c6eb60.mjs.br", import.meta.url);
 
 /** The lines that a command prints, which must succeed. */
 async function quorate(...commandLine: string[]): Promise<string[]> {
   const { exit, stdout, stderr } = await runHere(commandLine);
-  expect([exit.status, stderr]).toEqual([0, ""]);
+  expect([exit.status, withoutWait(stderr)]).toEqual([0, ""]);
   return stdout.trimEnd().split("\n");
 }
 
@@ -43,18 +44,6 @@ async function expectStep(page: Page, path: string, position: number): Promise<v
   expect(step.replace(/ => .*/, "")).toBe(`${position} ${input}${outcome}`);
 }
 
-async function drop(page: Page, bytes: Uint8Array): Promise<void> {
-  const dataTransfer = await page.evaluateHandle(
-    (numbers) => {
-      const transfer = new DataTransfer();
-      transfer.items.add(new File([Uint8Array.from(numbers)], "flight.qfr"));
-      return transfer;
-    },
-    [...bytes],
-  );
-  await page.locator("main").dispatchEvent("drop", { dataTransfer });
-}
-
 test("a node's flight record is dropped, stepped back through, and opened by replay --open", async () => {
   const path = await recordOfLeader();
   const bytes = await readFile(path);
@@ -62,7 +51,7 @@ test("a node's flight record is dropped, stepped back through, and opened by rep
   const { length, marks } = run.outline();
   const page = await openPage(`${await servePage()}#open`);
   await page.getByLabel("File", { exact: true }).waitFor();
-  await drop(page, bytes);
+  await drop(page, "flight.qfr", bytes);
   await page.getByText(`After ${length} steps the state is the same as in the recording`).waitFor();
   await page.getByRole("slider", { name: "Step" }).press("End");
   await expectStep(page, path, length);

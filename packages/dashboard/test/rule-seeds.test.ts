@@ -1,13 +1,16 @@
 import { at, type Message, type NodeId, type Status } from "@quorate/core";
 import { drawPlan, type Stage, World } from "@quorate/sim";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import type { NodeStep } from "../src/runs/node-step.ts";
 import { ruleOf } from "../src/runs/rule.ts";
 import { isMajority, termAt } from "../src/runs/rule-facts.ts";
 import type { Rule } from "../src/runs/run.ts";
 import { StepCollector } from "./step-collector.ts";
 
-const seedCount = process.env["THOROUGH"] === "1" ? 200 : 12;
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
+/** The first three are the shortest runs that together meet every rule that is checked. */
+const seeds = sized([2, 3, 9], upTo(12), upTo(200));
 
 /** The answers that a rule says will be sent, and those that it leaves open. */
 const promised: Readonly<Record<string, string>> = {
@@ -124,7 +127,7 @@ class Auditor {
 
 test("ruleOf says of the steps of simulated runs only what really happens", () => {
   const names = new Set<string>();
-  for (let seed = 1; seed <= seedCount; seed++) {
+  for (const seed of seeds) {
     const auditor = new Auditor();
     const collector = new StepCollector((nodeStep, stage) => auditor.audit(nodeStep, stage));
     const plan = drawPlan(seed);

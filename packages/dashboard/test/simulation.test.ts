@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { CommandProcess, run } from "../../cli/test/cluster.ts";
 import { until } from "../../node/test/until.ts";
 import { stories } from "../src/stories/catalogue.ts";
@@ -23,7 +24,7 @@ async function stepTo(page: Page, selector: string): Promise<void> {
   }
 }
 
-test("a group plays by itself, elects a leader, and another when that one is crashed", async () => {
+longTest("a group plays by itself, elects a leader, and another after a crash", async () => {
   const page = await open("");
   await page.getByLabel("Speed").selectOption("16");
   await page.getByRole("button", { name: /leader, term 1/ }).click();
@@ -42,7 +43,7 @@ test("a group plays by itself, elects a leader, and another when that one is cra
   await expectAccessible(page);
 });
 
-test("dropped votes lead to another election, which a link shares and undoing takes back", async () => {
+longTest("dropped votes bring an election, which a link shares and undo reverts", async () => {
   const page = await open("nodes=3&at=3");
   await slider(page).waitFor();
   for (let count = 0; count < 2; count++) {
@@ -67,7 +68,7 @@ test("dropped votes lead to another election, which a link shares and undoing ta
   expect(await statesOf(page)).toMatch(/leader term=1/);
 });
 
-test("time can be dragged back and forth, and all can be done by keyboard", async () => {
+longTest("time can be dragged back and forth, and all can be done by keyboard", async () => {
   const page = await open("nodes=3&at=3");
   const start = await statesOf(page);
   const { x, y, width, height } = (await slider(page).boundingBox()) ?? expect.fail();
@@ -122,7 +123,7 @@ test("the election story is told chapter by chapter, also on a narrow screen", a
   await until("the group runs on", async () => (await positionOf(page)) > end + 50);
 });
 
-test("every story opens", async () => {
+longTest("every story opens", async () => {
   const page = await open("stories");
   for (const { name, title } of stories) {
     await page.goto(page.url().replace(/#.*/, `#story=${name}`));
@@ -131,7 +132,7 @@ test("every story opens", async () => {
   }
 });
 
-test("a dropped scenario opens at its failure, and its address holds it", async () => {
+longTest("a dropped scenario opens at its failure, and its address holds it", async () => {
   const page = await open("open");
   await drop(page, "wrong.txt", Buffer.from("hello"));
   await page.getByRole("link", { name: "Open something else" }).click();
@@ -151,7 +152,7 @@ test("a dropped scenario opens at its failure, and its address holds it", async 
   expect(await statesOf(page)).toContain("n5 down");
 });
 
-test("what cannot be opened says why, as text", async () => {
+longTest("what cannot be opened says why, as text", async () => {
   const page = await open("story=<img src=x>");
   await page.getByText('there is no story "<img src=x>", only election,').waitFor();
   await drop(page, "a.txt", Buffer.from("node n1 simple memory\nexpect holds\nfly n1\n"));
@@ -178,7 +179,7 @@ function mutatedPackage(): string {
   return folder;
 }
 
-test("a run that a mutant broke opens from its seed, at the step that broke", async () => {
+longTest("a run that a mutant broke opens from its seed, at the step that broke", async () => {
   const cwd = mutatedPackage();
   const setting = {
     cwd,
