@@ -1,19 +1,23 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { reportPath } from "./api/check.ts";
+import { keepRelease } from "./api/releases.ts";
 import { outputOf } from "./child.ts";
 import { aliasFolders, pack } from "./install/project.ts";
-import { releaseEdits } from "./release/edits.ts";
+import { planRelease } from "./release/edits.ts";
 import { readTree, root } from "./tree.ts";
 
 /**
- * `npm run release -- VERSION`: sets the version everywhere, dates the changelog, runs all tests, packs the
- * tarballs, commits and tags. Nothing leaves this machine: it prints the commands that publish.
+ * `npm run release [-- --next VERSION]`: releases the version that the tree has. It dates the changelog, runs
+ * all tests, packs the tarballs, keeps the report of the interface, commits and tags. A second commit sets
+ * the next version. Nothing leaves this machine: it prints the commands that publish.
  */
-async function release([version, ...rest]: readonly string[]): Promise<void> {
-  if (version === undefined || rest.length > 0) {
-    throw new RangeError("usage: npm run release -- VERSION");
+async function release(args: readonly string[]): Promise<void> {
+  if (args.length > 0 && (args.length !== 2 || args[0] !== "--next")) {
+    throw new RangeError("usage: npm run release [-- --next VERSION]");
   }
-  const edits = releaseEdits(readTree(), version, new Date().toISOString().slice(0, 10));
+  const day = new Date().toISOString().slice(0, 10);
+  const { version, changelog, next, afterwards } = planRelease(readTree(), day, args[1]);
   const changed = await git("status", "--short");
   if (changed !== "") throw new RangeError(`commit or remove these changes first:\n${changed}`);
   const tag = `v${version}`;
@@ -21,25 +25,30 @@ async function release([version, ...rest]: readonly string[]): Promise<void> {
     throw new RangeError(`the tag ${tag} exists already`);
   }
 
-  const paths = [...edits.map(({ path }) => path), "package-lock.json"];
   let tarballs: readonly string[];
   try {
-    for (const { path, text } of edits) writeFileSync(join(root, path), text);
+    writeFileSync(join(root, changelog.path), changelog.text);
     tarballs = await testAndPack();
-    await git("commit", "--message", `house: release ${version}`, "--", ...paths);
   } catch (error) {
-    await git("restore", "--", ...paths);
+    await git("restore", "--", changelog.path);
     throw error;
   }
+  await git("add", "--", keepRelease(version, readFileSync(join(root, reportPath), "utf8")));
+  await git("commit", "--all", "--message", `house: release ${version}`);
   await git("tag", "--annotate", "--message", `Quorate ${version}`, tag);
-  console.log(`\n${tag} is committed and tagged. To publish it:\n\n  git push --follow-tags`);
+
+  for (const { path, text } of afterwards) writeFileSync(join(root, path), text);
+  await outputOf("npm", ["install", "--package-lock-only", "--ignore-scripts", "--no-audit"]);
+  await git("commit", "--all", "--message", `house: begin ${next}`);
+
+  console.log(`\n${tag} is tagged, and ${next} has begun. To publish:\n\n  git push --follow-tags`);
   for (const path of tarballs) {
     console.log(`  npm publish --access public ./${relative(root, path)}`);
   }
 }
 
 async function testAndPack(): Promise<readonly string[]> {
-  for (const command of ["install", "test"]) await outputOf("npm", [command], { show: true });
+  for (const script of ["test", "test:all"]) await outputOf("npm", ["run", script], { show: true });
   const folder = join(root, "tarballs");
   rmSync(folder, { recursive: true, force: true });
   return pack([".", ...aliasFolders], folder);

@@ -18,9 +18,11 @@ export function readReleases(): ReadonlyMap<string, string> {
   );
 }
 
-/** Keeps `report` as that of a release. It is compressed, since nobody is to edit it. */
-export function keepRelease(version: string, report: string): void {
-  writeFileSync(join(folder, version + ending), brotliCompressSync(report));
+/** Keeps `report` as that of a release, and returns its path. It is compressed: nobody is to edit it. */
+export function keepRelease(version: string, report: string): string {
+  const path = join(folder, version + ending);
+  writeFileSync(path, brotliCompressSync(report));
+  return path;
 }
 
 /** A name that an entry exports. */

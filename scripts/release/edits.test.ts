@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { releaseEdits } from "./edits.ts";
+import { planRelease } from "./edits.ts";
 
 function treeOf(version: string, changelog: string): { path: string; text: string }[] {
   const json = (value: unknown): string => JSON.stringify(value, null, 2);
@@ -20,26 +20,30 @@ function treeOf(version: string, changelog: string): { path: string; text: strin
   }).map(([path, text]) => ({ path, text }));
 }
 
-const tree = treeOf("0.9.0", "## Unreleased\n\n### Added\n\n## 0.9.0\n");
+const tree = treeOf("0.9.0", "## Unreleased\n\n### Added\n\n## 0.8.0\n");
 
-test("releaseEdits gives all packages the version, and leaves what they depend on alone", () => {
-  expect(
-    releaseEdits([...tree, { path: "README.md", text: "0.9.0" }], "0.10.0", "2027-01-02"),
-  ).toEqual(treeOf("0.10.0", "## Unreleased\n\n## 0.10.0 (2027-01-02)\n\n### Added\n\n## 0.9.0\n"));
+test("planRelease releases the present version, and then gives all packages the next one", () => {
+  const [changelog, ...afterwards] = treeOf(
+    "0.10.0",
+    "## Unreleased\n\n## 0.9.0 (2027-01-02)\n\n### Added\n\n## 0.8.0\n",
+  );
+  const plan = planRelease([...tree, { path: "README.md", text: "0.9.0" }], "2027-01-02");
+  expect(plan).toEqual({ version: "0.9.0", changelog, next: "0.10.0", afterwards });
+  expect(planRelease(tree, "", "1.0.0").afterwards).toEqual(treeOf("1.0.0", "").slice(1));
 });
 
 test.for(["", "v1.0.0", "1.0", "1.00.0", "minor"])(
-  "releaseEdits refuses %j as a version",
-  (version) => {
-    expect(() => releaseEdits(tree, version, "")).toThrow("is not a version");
+  "planRelease refuses %j as a version",
+  (next) => {
+    expect(() => planRelease(tree, "", next)).toThrow("is not a version");
   },
 );
 
-test.for(["0.9.0", "0.8.10"])("releaseEdits refuses to go from 0.9.0 to %s", (version) => {
-  expect(() => releaseEdits(tree, version, "")).toThrow("is not later");
+test.for(["0.9.0", "0.8.10"])("planRelease refuses to go from 0.9.0 to %s", (next) => {
+  expect(() => planRelease(tree, "", next)).toThrow("is not later");
 });
 
-test("releaseEdits refuses a release about which the changelog says nothing", () => {
-  const silent = treeOf("0.9.0", "## Unreleased\n\n## 0.9.0\n\nAll.\n");
-  expect(() => releaseEdits(silent, "1.0.0", "")).toThrow("has nothing under");
+test("planRelease refuses a release about which the changelog says nothing", () => {
+  const silent = treeOf("0.9.0", "## Unreleased\n\n## 0.8.0\n\nAll.\n");
+  expect(() => planRelease(silent, "")).toThrow("has nothing under");
 });

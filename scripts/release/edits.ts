@@ -1,37 +1,42 @@
 import { readManifest } from "../tidy/manifest.ts";
 import type { SourceText } from "../tidy/source.ts";
 
+/** What a release changes. */
+export interface ReleasePlan {
+  /** The version that is released: the one that the tree has. */
+  readonly version: string;
+  /** The changelog, which now has a heading for it. */
+  readonly changelog: SourceText;
+  /** The version of the tree afterwards. */
+  readonly next: string;
+  /** The files that name the version, with the next one in its place. */
+  readonly afterwards: readonly SourceText[];
+}
+
 /**
- * The files of `tree` that a release of `version` on `day` changes, with their new text. Throws `RangeError`
- * if the version is no later one, or if the changelog has nothing to say about it.
+ * The release of `tree` on `day`. By default, `next` is the next minor version. Throws `RangeError` if it is
+ * no later version, or if the changelog has nothing to say about the release.
  */
-export function releaseEdits(
-  tree: readonly SourceText[],
-  version: string,
-  day: string,
-): readonly SourceText[] {
-  const manifest = tree.find(({ path }) => path === "package.json");
-  const present = (manifest && readManifest(manifest).version) ?? "0.0.0";
-  if (!/^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}$/.test(version)) {
-    throw new RangeError(`"${version}" is not a version: write three numbers, as in ${present}`);
+export function planRelease(tree: readonly SourceText[], day: string, next?: string): ReleasePlan {
+  const textOf = (name: string): string => tree.find(({ path }) => path === name)?.text ?? "";
+  const { version = "" } = readManifest({ path: "package.json", text: textOf("package.json") });
+  next ??= version.replace(/(\d+)\.\d+$/, (_, minor) => `${Number(minor) + 1}.0`);
+  if (!/^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}$/.test(next)) {
+    throw new RangeError(`"${next}" is not a version: write three numbers, as in ${version}`);
   }
-  if (version.localeCompare(present, "en", { numeric: true }) <= 0) {
-    throw new RangeError(`${version} is not later than the present version, ${present}`);
+  if (next.localeCompare(version, "en", { numeric: true }) <= 0) {
+    throw new RangeError(`${next} is not later than the present version, ${version}`);
   }
-  return tree.flatMap(({ path, text }) => {
-    if (path === "CHANGELOG.md") return { path, text: withHeading(text, `## ${version} (${day})`) };
-    if (path === "packages/server/src/version.ts") {
-      return { path, text: text.replace(present, version) };
-    }
-    if (!/(^|\/)package\.json$/.test(path)) return [];
-    if (path.startsWith("bench/peers/")) {
-      return [];
-    }
-    return {
-      path,
-      text: text.replace(/(?<="(?:version|quorate|@quorate\/\w+)": ")[\d.]+(?=")/g, version),
-    };
-  });
+  const text = withHeading(textOf("CHANGELOG.md"), `## ${version} (${day})`);
+  const afterwards = tree.flatMap((file) => withVersion(file, next));
+  return { version, changelog: { path: "CHANGELOG.md", text }, next, afterwards };
+}
+
+function withVersion({ path, text }: SourceText, version: string): readonly SourceText[] {
+  const isManifest = /(^|\/)package\.json$/.test(path) && !path.startsWith("bench/peers/");
+  if (!isManifest && path !== "packages/server/src/version.ts") return [];
+  const place = /(?<=(?:"(?:version|quorate|@quorate\/\w+)":|version =) ")[\d.]+(?=")/g;
+  return [{ path, text: text.replace(place, version) }];
 }
 
 function withHeading(changelog: string, heading: string): string {
