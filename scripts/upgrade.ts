@@ -10,7 +10,7 @@ const tests = join(root, "packages/cli/test");
 /**
  * `npm run upgrade -- REVISION [--keep]`: packs the command of an earlier revision into one file, and runs
  * the test of upgrades from it. With `--keep`, the file is put among those of releases, from which
- * `npm test` upgrades.
+ * `npm run test:all` upgrades.
  */
 async function main([revision = "-", ...rest]: readonly string[]): Promise<number> {
   const isKept = rest.join() === "--keep";

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
@@ -7,11 +8,15 @@ import { noticesOf } from "../bundle/notices.ts";
 import { outputOf } from "../child.ts";
 
 /** Starts the command as its launcher does, which called `runCommandLine` before there was `main`. */
-const launcher = `import * as exported from "./packages/server/src/cli/main.ts";
+function launcherIn(folder: string): string {
+  const ownPackage = "./packages/cli/src/main.ts";
+  const hasPackage = existsSync(join(folder, ownPackage));
+  return `import * as exported from "${hasPackage ? ownPackage : "./packages/server/src/cli/main.ts"}";
 const { main, runCommandLine } = { ...exported };
 if (main === undefined) process.exitCode = await runCommandLine(process.argv.slice(2));
 else await main();
 `;
+}
 
 /**
  * The command of `commit` as one compressed module, with the libraries that its lock file names and without
@@ -21,7 +26,7 @@ export async function packedProgram(commit: string, folder: string): Promise<Uin
   await outputOf("git", ["archive", "--output", join(folder, "source.tar"), commit]);
   await outputOf("tar", ["-xf", "source.tar"], { folder });
   await outputOf("npm", ["ci", "--ignore-scripts", "--no-audit"], { folder });
-  await writeFile(join(folder, "launcher.js"), launcher);
+  await writeFile(join(folder, "launcher.js"), launcherIn(folder));
   let notices = "";
   const { output } = await build({
     cwd: folder,
