@@ -1,5 +1,6 @@
 import { noCircles } from "./tidy/circles.ts";
 import { noDeadFiles } from "./tidy/dead-files.ts";
+import { noDeprecatedImports } from "./tidy/deprecated.ts";
 import { documented, plainForms } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
@@ -44,6 +45,7 @@ const treeRules: readonly TreeRule[] = [
   (files) => roomsShown(files),
   folderSize,
   noCircles,
+  noDeprecatedImports,
 ];
 
 /** All violations of house rules that no linter knows, in the order of the files. */

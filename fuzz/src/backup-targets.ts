@@ -1,11 +1,11 @@
 import { assert } from "@quorate/core";
-import { StoreMachine } from "@quorate/app/testing";
+import { StoreMachine } from "@quorate/store";
 import {
   planBackup,
   readDatabase,
   readMissedIndex,
   snapshotOfDatabase,
-} from "@quorate/server/testing";
+} from "@quorate/etcd/internal";
 import { crc32c } from "@quorate/wire";
 import { type Target, target } from "./target.ts";
 

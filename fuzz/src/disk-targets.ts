@@ -1,6 +1,19 @@
 import { confStateOf, newEntry } from "@quorate/core";
-import { divergenceMarkName, findDamage, inspectLog, openSnapshot, openWal } from "@quorate/wal";
-import * as files from "@quorate/wal/testing";
+import {
+  decodeBatch,
+  decodeBatchHeader,
+  decodeSegmentHeader,
+  divergenceMarkName,
+  encodeSegmentHeader,
+  findDamage,
+  inspectLog,
+  newSegmentHeader,
+  openSnapshot,
+  openWal,
+  parseFileName,
+} from "@quorate/wal";
+import type * as files from "@quorate/wal";
+import { MemoryDisk } from "@quorate/wal/testing";
 import { encodeEntry, encodeMembers } from "@quorate/wire";
 import { type DecoderOf, type Target, target, textTarget } from "./target.ts";
 
@@ -10,7 +23,7 @@ const options = { identity, incarnation, segmentBytes: 2048 };
 
 /** The files of a log with a few entries and a snapshot, by their type. */
 async function filesOfLog(): Promise<Record<"wal" | "snap", { name: string; bytes: Uint8Array }>> {
-  const disk = new files.MemoryDisk();
+  const disk = new MemoryDisk();
   const { wal, snapshots } = await openWal(disk, options);
   const entries = [1, 2, 3].map((index) =>
     newEntry({ term: 1, index }, "command", Buffer.from(`command ${index}`)),
@@ -26,8 +39,8 @@ async function filesOfLog(): Promise<Record<"wal" | "snap", { name: string; byte
   await writer.commit();
   await wal.close();
   await snapshots.close();
-  const [segment] = (await disk.list()).filter((name) => files.parseFileName(name)?.kind === "wal");
-  const [snap] = (await disk.list()).filter((name) => files.parseFileName(name)?.kind === "snap");
+  const [segment] = (await disk.list()).filter((name) => parseFileName(name)?.kind === "wal");
+  const [snap] = (await disk.list()).filter((name) => parseFileName(name)?.kind === "snap");
   if (segment === undefined || snap === undefined) throw new Error("a file of the log is missing");
   return {
     wal: { name: segment, bytes: disk.readFile(segment) },
@@ -41,8 +54,8 @@ const damage = ["corrupt", "wrong_identity", "unsupported_version", "malformed"]
 /** The files on a disk, by name. */
 type Found = Readonly<Record<string, Uint8Array>>;
 
-function diskOf(found: Found): files.MemoryDisk {
-  const disk = new files.MemoryDisk();
+function diskOf(found: Found): MemoryDisk {
+  const disk = new MemoryDisk();
   for (const [name, bytes] of Object.entries(found)) disk.writeFile(name, bytes.slice());
   return disk;
 }
@@ -65,7 +78,7 @@ async function repair(found: Found): Promise<void> {
 
 /** Reads the whole snapshot in `bytes`. */
 async function readSnapshot(name: string, bytes: Uint8Array): Promise<void> {
-  const disk = new files.MemoryDisk();
+  const disk = new MemoryDisk();
   disk.writeFile(name, bytes);
   const { reader } = await openSnapshot(disk, name);
   try {
@@ -101,22 +114,22 @@ function batchPayload(): Uint8Array {
 /** All functions that read files of the log. */
 export async function newDiskTargets(): Promise<readonly Target[]> {
   const { wal, snap } = await filesOfLog();
-  const headerBytes = files.encodeSegmentHeader(files.newSegmentHeader(identity, incarnation, 1));
+  const headerBytes = encodeSegmentHeader(newSegmentHeader(identity, incarnation, 1));
   const decoders: Readonly<Record<DecoderOf<typeof files>, Target>> = {
-    decodeSegmentHeader: target(
-      (bytes) => files.decodeSegmentHeader(bytes, "a file"),
-      [headerBytes],
-      { name: "decodeSegmentHeader", codes: damage, encode: files.encodeSegmentHeader },
-    ),
+    decodeSegmentHeader: target((bytes) => decodeSegmentHeader(bytes, "a file"), [headerBytes], {
+      name: "decodeSegmentHeader",
+      codes: damage,
+      encode: encodeSegmentHeader,
+    }),
     decodeBatchHeader: target(
-      (bytes) => files.decodeBatchHeader(bytes, 0, 1),
+      (bytes) => decodeBatchHeader(bytes, 0, 1),
       [wal.bytes.subarray(headerBytes.length, headerBytes.length + 128)],
       { name: "decodeBatchHeader", codes: [] },
     ),
-    decodeBatch: target((bytes) => files.decodeBatch(header, bytes), [batchPayload()], {
+    decodeBatch: target((bytes) => decodeBatch(header, bytes), [batchPayload()], {
       name: "decodeBatch of a log",
     }),
-    parseFileName: textTarget(files.parseFileName, [wal.name, snap.name], { codes: [] }),
+    parseFileName: textTarget(parseFileName, [wal.name, snap.name], { codes: [] }),
   };
   const slowly = { codes: damage, share: 0.02 };
   return [

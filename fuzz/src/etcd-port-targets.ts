@@ -1,6 +1,6 @@
 import { deepStrictEqual } from "node:assert";
 import { gzipSync } from "node:zlib";
-import { tryGrpcBody, tryHttp2, tryJsonBody, tryListenUrl } from "@quorate/server/testing";
+import { tryGrpcBody, tryHttp2, tryJsonBody, tryListenUrl } from "@quorate/etcd/internal";
 import { join, type Target, target, textTarget } from "./target.ts";
 
 function hex(text: string): Uint8Array {

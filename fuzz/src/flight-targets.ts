@@ -1,5 +1,4 @@
-import { FlightReplay, RecordedNode } from "@quorate/runtime";
-import { decodeFlight, encodeFlight } from "@quorate/runtime/testing";
+import { decodeFlight, encodeFlight, FlightReplay, RecordedNode } from "@quorate/runtime";
 import { type Target, target } from "./target.ts";
 
 /** A flight record in two parts that contains everything that such a record can contain. */

@@ -1,4 +1,5 @@
-import * as server from "@quorate/server/testing";
+import * as client from "@quorate/client/internal";
+import * as server from "@quorate/server/internal";
 import { type Target, target, textTarget } from "./target.ts";
 
 const ofRequests = { codes: ["invalid_argument", "too_large"], share: 0.5 };
@@ -18,7 +19,7 @@ export const storeAnswers: readonly object[] = [
 
 /** The bodies of transactions. */
 export const operationTarget: Target = target(
-  server.decodeOperation,
+  client.decodeOperation,
   [
     '{"if":[{"key":"a","is":">","version":0}],"then":[{"put":{"key":"a","value":"ü"}}]}',
     '{"if":[{"prefix":"a","value":{"base64":"/w=="}}],"else":[{"then":[{"get":{"to":"b","limit":1}}]}]}',
@@ -26,34 +27,34 @@ export const operationTarget: Target = target(
   ].map((text) => Buffer.from(text)),
   {
     ...ofRequests,
-    encode: (operation) => Buffer.from(JSON.stringify(server.operationJson(operation))),
+    encode: (operation) => Buffer.from(JSON.stringify(client.operationJson(operation))),
   },
 );
 
 /** The queries of lists and watches, and streams of events. */
 export const httpStoreTargets: readonly Target[] = [
   target(
-    (bytes) => server.rangeRequestIn(new server.QueryFields(Buffer.from(bytes).toString("latin1"))),
+    (bytes) => client.rangeRequestIn(new client.QueryFields(Buffer.from(bytes).toString("latin1"))),
     ["prefix=a%ff+&limit=3&keysOnly", "from=a&to=b&sortBy=value&count=also"].map((text) =>
       Buffer.from(text),
     ),
     {
       ...ofRequests,
       name: "query of a list",
-      encode: (request) => Buffer.from(server.splitTarget(server.pageTarget(request, {})).query),
+      encode: (request) => Buffer.from(client.splitTarget(client.pageTarget(request, {})).query),
     },
   ),
   textTarget(
-    (query) => server.askedWatchOf(new server.QueryFields(query), ""),
+    (query) => server.askedWatchOf(new client.QueryFields(query), ""),
     ["key=a&fromRevision=7&only=put&previous=true&heartbeatMs=500"],
     { ...ofRequests, name: "query of a watch" },
   ),
   textTarget(
     (text) => {
-      const reader = new server.EventReader();
+      const reader = new client.EventReader();
       const cut = text.length >> 1;
       const events = [...reader.push(text.slice(0, cut)), ...reader.push(text.slice(cut))];
-      if (JSON.stringify(events) !== JSON.stringify(new server.EventReader().push(text))) {
+      if (JSON.stringify(events) !== JSON.stringify(new client.EventReader().push(text))) {
         throw new Error("the events depend on where the stream is cut");
       }
     },
@@ -63,7 +64,7 @@ export const httpStoreTargets: readonly Target[] = [
     ],
     { ...ofRequests, name: "EventReader" },
   ),
-  textTarget((hex) => server.idempotencyOf({ "x-quorate-idempotency-hex": hex }), ["00ff"], {
+  textTarget((hex) => client.idempotencyOf({ "x-quorate-idempotency-hex": hex }), ["00ff"], {
     ...ofRequests,
     name: "idempotencyOf, bytes",
   }),

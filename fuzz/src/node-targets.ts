@@ -1,15 +1,17 @@
 import { generateKeyPairSync } from "node:crypto";
 import { encodeRefusal, encodeWelcome } from "@quorate/wire";
-import { parseAddress, peerName } from "@quorate/app";
-import { certificatesOf, privateKeyOf } from "@quorate/app/clients";
 import {
+  certificatesOf,
   checkWelcome,
+  parseAddress,
   parseLineage,
   parseLoginToken,
   parsePeerAddress,
+  peerName,
+  privateKeyOf,
   readRefusal,
   urisOf,
-} from "@quorate/app/testing";
+} from "@quorate/node";
 import { join, type Target, target, textTarget } from "./target.ts";
 
 const step = {

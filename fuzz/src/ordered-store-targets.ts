@@ -9,7 +9,7 @@ import {
   encodeStoreCommand,
   StoreMachine,
   summarizeSnapshot,
-} from "@quorate/app/testing";
+} from "@quorate/store";
 import { join, type Target, target } from "./target.ts";
 
 const id = "00000000000000aa";

@@ -1,6 +1,6 @@
 import { confStateOf } from "@quorate/core";
 import { explainGroup, type ReplicaStatus } from "@quorate/runtime";
-import * as server from "@quorate/server/testing";
+import * as server from "@quorate/server/internal";
 import { type Target, target } from "./target.ts";
 
 const indexes = { firstIndex: 1, persistedIndex: 9, commitIndex: 8, appliedIndex: 8, confIndex: 1 };

@@ -4,8 +4,22 @@ import {
   decodeSessionResult,
   encodeSessionCommand,
   encodeSessionResult,
+  decodeChangeMembers,
+  decodeChanged,
+  decodeFlight,
+  decodeLent,
+  decodeLoan,
+  decodeNode,
+  encodeChangeMembers,
+  encodeChanged,
+  encodeFlight,
+  encodeLent,
+  encodeLoan,
+  encodeNode,
+  encodeSessions,
+  readSessions,
 } from "@quorate/runtime";
-import * as replica from "@quorate/runtime/testing";
+import type * as replica from "@quorate/runtime";
 import { flight } from "./flight-targets.ts";
 import { type DecoderOf, type Target, target } from "./target.ts";
 import { entries, table } from "./wire-samples.ts";
@@ -46,34 +60,45 @@ const results = [
 /** All decoders that the package uses internally. If one is missing here, this does not compile. */
 const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
   decodeChangeMembers: target(
-    replica.decodeChangeMembers,
-    changes.map((wish) => replica.encodeChangeMembers({ wish, ifIndex: 7 })),
-    { codes: ["malformed", "invalid_change"], encode: replica.encodeChangeMembers },
+    decodeChangeMembers,
+    changes.map((wish) => encodeChangeMembers({ wish, ifIndex: 7 })),
+    { codes: ["malformed", "invalid_change"], encode: encodeChangeMembers },
   ),
-  decodeChanged: target(replica.decodeChanged, [replica.encodeChanged(changed)], {
-    encode: replica.encodeChanged,
+  decodeChanged: target(decodeChanged, [encodeChanged(changed)], {
+    encode: encodeChanged,
   }),
-  decodeFlight: target(replica.decodeFlight, [replica.encodeFlight(flight)], {
+  decodeFlight: target(decodeFlight, [encodeFlight(flight)], {
     codes: ["malformed", "corrupt", "unsupported_version"],
     share: 0.5,
-    encode: replica.encodeFlight,
+    encode: encodeFlight,
   }),
-  decodeLent: target(replica.decodeLent, [replica.encodeLent(entries)], {
-    encode: replica.encodeLent,
+  decodeLent: target(decodeLent, [encodeLent(entries)], {
+    encode: encodeLent,
   }),
   decodeLoan: target(
-    replica.decodeLoan,
-    [0, 2].map((lastTerm) => replica.encodeLoan({ first: 2, last: 300, lastTerm })),
-    { encode: replica.encodeLoan },
+    decodeLoan,
+    [0, 2].map((lastTerm) => encodeLoan({ first: 2, last: 300, lastTerm })),
+    { encode: encodeLoan },
   ),
-  decodeNode: target(replica.decodeNode, [0, 300].map(replica.encodeNode), {
-    encode: replica.encodeNode,
+  decodeNode: target(decodeNode, [0, 300].map(encodeNode), {
+    encode: encodeNode,
+  }),
+  decodeSessionCommand: target(decodeSessionCommand, commands.map(encodeSessionCommand), {
+    codes: [],
+    encode: (decoded) =>
+      decoded.kind === "malformed" || decoded.kind === "unsupported"
+        ? []
+        : encodeSessionCommand(decoded),
+  }),
+  decodeSessionResult: target(decodeSessionResult, results.map(encodeSessionResult), {
+    codes: [],
+    encode: (decoded) => (decoded === undefined ? [] : encodeSessionResult(decoded)),
   }),
 };
 
 async function readInHalves(bytes: Uint8Array): Promise<unknown> {
   const cut = bytes.length >> 1;
-  return replica.readSessions(chunksOf([bytes.subarray(0, cut), bytes.subarray(cut)]));
+  return readSessions(chunksOf([bytes.subarray(0, cut), bytes.subarray(cut)]));
 }
 
 async function* chunksOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
@@ -83,18 +108,7 @@ async function* chunksOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
 /** All functions that read the requests of other replicas, or stored sessions. */
 export const replicaTargets: readonly Target[] = [
   ...Object.values(decoders),
-  target(decodeSessionCommand, commands.map(encodeSessionCommand), {
-    codes: [],
-    encode: (decoded) =>
-      decoded.kind === "malformed" || decoded.kind === "unsupported"
-        ? []
-        : encodeSessionCommand(decoded),
-  }),
-  target(decodeSessionResult, results.map(encodeSessionResult), {
-    codes: [],
-    encode: (decoded) => (decoded === undefined ? [] : encodeSessionResult(decoded)),
-  }),
-  target(readInHalves, [Buffer.concat([...replica.encodeSessions(view)])], {
+  target(readInHalves, [Buffer.concat([...encodeSessions(view)])], {
     name: "readSessions",
     codes: ["malformed", "unsupported_version"],
     share: 0.5,

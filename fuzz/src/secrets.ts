@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClientCredentials } from "@quorate/server";
-import { peerName } from "@quorate/app";
+import type { ClientCredentials } from "@quorate/client";
+import { peerName } from "@quorate/node";
 import { generate } from "selfsigned";
 
 /** The options of a secured node, and the credentials of others. */

@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { Client, type ClientCredentials } from "@quorate/server";
-import { freePorts } from "@quorate/app/testing";
+import { Client, type ClientCredentials } from "@quorate/client";
+import { freePorts } from "@quorate/node";
 import type { Secrets } from "./secrets.ts";
 
 /** The ports of a node under attack. */

@@ -1,5 +1,7 @@
 import { decodeCommand, decodeResult, encodeCommand, encodeResult } from "@quorate/server";
-import * as server from "@quorate/server/testing";
+import * as client from "@quorate/client/internal";
+import * as etcd from "@quorate/etcd/internal";
+import * as server from "@quorate/server/internal";
 import { httpStoreTargets, operationTarget, storeAnswers } from "./http-store-targets.ts";
 import { reportQuestionTarget, reportTarget } from "./overview-targets.ts";
 import { type DecoderOf, type Target, target, textTarget } from "./target.ts";
@@ -21,7 +23,7 @@ export const bodies: readonly Uint8Array[] = [
 
 /** Request targets. */
 export const paths: readonly string[] = [
-  `/v1/kv/${server.encodeKey(key)}`,
+  `/v1/kv/${client.encodeKey(key)}`,
   "/v1/kv/a?consistency=local&stalenessMsMax=100&atLeast=3",
   "/v1/kv/a?consistency=lease",
   "http://localhost:8001/v1/kv/%00%ff+/b",
@@ -63,7 +65,7 @@ const answers = [
 
 /** Tests a function that reads an answer with hostile bodies. */
 function replyTarget<Value>(
-  read: (reply: Parameters<typeof server.decodeIndex>[0]) => Value,
+  read: (reply: Parameters<typeof client.decodeIndex>[0]) => Value,
 ): Target {
   const head = { method: "GET", status: 200 } as const;
   const headers = { "x-quorate-index": "7" };
@@ -77,16 +79,16 @@ function replyTarget<Value>(
 const seat = { id: "8e9e05c52164694d", name: "a", peerUrls: ["http://a:2380"], isVoteDue: true };
 const ofRequests = { codes: ["invalid_argument"] };
 
-/** All decoders that the package uses internally. If one is missing here, this does not compile. */
-const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
+/** All decoders that these packages use internally. If one is missing here, this does not compile. */
+const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof server>, Target>> = {
   decodeChange: target(server.decodeChange, bodies, ofRequests),
   decodeTransfer: target(server.decodeTransfer, bodies, ofRequests),
   decodeSnapshotRequest: target(server.decodeSnapshotRequest, bodies, ofRequests),
-  decodeKey: textTarget(server.decodeKey, ["a%2fb", server.encodeKey(key)], ofRequests),
-  decodeForgotten: replyTarget(server.decodeForgotten),
+  decodeKey: textTarget(client.decodeKey, ["a%2fb", client.encodeKey(key)], ofRequests),
+  decodeForgotten: replyTarget(client.decodeForgotten),
   decodeIndex: textTarget(
     (index) =>
-      server.decodeIndex({
+      client.decodeIndex({
         method: "GET",
         status: 200,
         headers: { "x-quorate-index": index },
@@ -95,43 +97,41 @@ const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
     ["7", "9007199254740991"],
     { name: "decodeIndex", codes: ["bad_answer"] },
   ),
-  decodeLeader: replyTarget(server.decodeLeader),
-  decodeMembers: replyTarget(server.decodeMembers),
-  decodePlan: replyTarget(server.decodePlan),
-  decodeRefusal: replyTarget(server.decodeRefusal),
-  decodeSession: replyTarget(server.decodeSession),
-  decodeSnapshotTaken: replyTarget(server.decodeSnapshotTaken),
-  decodeStatus: replyTarget(server.decodeStatus),
-  decodeWritten: replyTarget(server.decodeWritten),
-  decodeLease: replyTarget(server.decodeLease),
-  decodeLeases: replyTarget(server.decodeLeases),
-  decodePage: replyTarget(server.decodePage),
-  decodeStoreWritten: replyTarget(server.decodeStoreWritten),
-  decodeTransacted: replyTarget(server.decodeTransacted),
+  decodeLeader: replyTarget(client.decodeLeader),
+  decodeMembers: replyTarget(client.decodeMembers),
+  decodePlan: replyTarget(client.decodePlan),
+  decodeRefusal: replyTarget(client.decodeRefusal),
+  decodeSession: replyTarget(client.decodeSession),
+  decodeSnapshotTaken: replyTarget(client.decodeSnapshotTaken),
+  decodeStatus: replyTarget(client.decodeStatus),
+  decodeWritten: replyTarget(client.decodeWritten),
+  decodeLease: replyTarget(client.decodeLease),
+  decodeLeases: replyTarget(client.decodeLeases),
+  decodePage: replyTarget(client.decodePage),
+  decodeStoreWritten: replyTarget(client.decodeStoreWritten),
+  decodeTransacted: replyTarget(client.decodeTransacted),
   decodeOperation: operationTarget,
   decodeReport: reportTarget,
   decodeReportQuestion: reportQuestionTarget,
-  parseEventId: textTarget(server.parseEventId, ["7", "8.2"], ofRequests),
-  decodeText: target(server.decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
+  parseEventId: textTarget(client.parseEventId, ["7", "8.2"], ofRequests),
+  decodeText: target(client.decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
   parseLogin: textTarget(server.parseLogin, ["Basic YW5uOnNlY3JldA==", "Bearer a.1"], {
     codes: [],
   }),
-  parseSeat: textTarget(server.parseSeat, [JSON.stringify(seat), "null"], { codes: [] }),
-  parseSign: textTarget(server.parseSign, ['{"name":"a","clientUrls":["http://a:2379"]}'], {
+  parseSeat: textTarget(etcd.parseSeat, [JSON.stringify(seat), "null"], { codes: [] }),
+  parseSign: textTarget(etcd.parseSign, ['{"name":"a","clientUrls":["http://a:2379"]}'], {
     codes: [],
   }),
-  parseTokenKind: textTarget(
-    server.parseTokenKind,
-    ["jwt,sign-method=RS256,priv-key=a,ttl=1h0.5s"],
-    { codes: ["invalid_options"] },
-  ),
+  parseTokenKind: textTarget(etcd.parseTokenKind, ["jwt,sign-method=RS256,priv-key=a,ttl=1h0.5s"], {
+    codes: ["invalid_options"],
+  }),
   parseTokens: textTarget(
     server.parseTokens,
     ["# ours\nthe-first-token-of-all read-only\nthe-second-token-of-all\n"],
     { codes: ["invalid_options"] },
   ),
   parseEndpoint: textTarget(
-    server.parseEndpoint,
+    client.parseEndpoint,
     ["http://10.0.0.1:8001", "https://[::1]:8001", "https://a.example"],
     ofRequests,
   ),
@@ -139,15 +139,15 @@ const decoders: Readonly<Record<DecoderOf<typeof server>, Target>> = {
 
 /** Parses the first line of a request. */
 function readTarget(text: string): unknown {
-  const { path, query } = server.splitTarget(text);
-  const resource = server.resourceOf(path);
+  const { path, query } = client.splitTarget(text);
+  const resource = client.resourceOf(path);
   switch (resource?.kind) {
     case "key":
-      return [server.decodeKey(resource.key), server.readOptionsOf(query)];
+      return [client.decodeKey(resource.key), client.readOptionsOf(query)];
     case "status":
-      return server.statusIndexOf(query);
+      return client.statusIndexOf(query);
     default:
-      return server.refuseQuery(query);
+      return client.refuseQuery(query);
   }
 }
 
@@ -188,11 +188,11 @@ export const serverTargets: readonly Target[] = [
     { name: "SnapshotDecoder", codes: ["malformed", "unsupported_version"] },
   ),
   textTarget(readTarget, paths, { ...ofRequests, name: "target of a request" }),
-  textTarget((place) => server.idempotencyOf({ "x-quorate-session": place }), ["7.3", "7.3.2"], {
+  textTarget((place) => client.idempotencyOf({ "x-quorate-session": place }), ["7.3", "7.3.2"], {
     ...ofRequests,
     name: "idempotencyOf, session",
   }),
-  textTarget((text) => server.idempotencyOf({ "idempotency-key": text }), ["a-key-of-a-write"], {
+  textTarget((text) => client.idempotencyOf({ "idempotency-key": text }), ["a-key-of-a-write"], {
     ...ofRequests,
     name: "idempotencyOf, key",
   }),

@@ -1,11 +1,11 @@
 import { assert, newEntry } from "@quorate/core";
-import { replicated } from "@quorate/app";
+import { replicated } from "@quorate/node";
 import {
   decodeTypedCommand,
   decodeTypedResult,
   encodeTypedCommand,
   readImage,
-} from "@quorate/app/testing";
+} from "@quorate/typed";
 import { join, type Target, target } from "./target.ts";
 
 const codes = ["malformed", "unsupported_version"];

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { ApiError } from "@quorate/server";
+import { ApiError } from "@quorate/client";
 import { type Draw, mutate } from "./mutation.ts";
 
 /** A function that reads bytes from untrusted sources. */

@@ -7,7 +7,7 @@ import {
   type NodeId,
   type Snapshot,
 } from "@quorate/core";
-import { encodeLoan } from "@quorate/runtime/testing";
+import { encodeLoan } from "@quorate/runtime";
 import * as wire from "@quorate/wire";
 import { join } from "./target.ts";
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { changesBetween } from "./check.ts";
 import { breaksOf } from "./compatibility.ts";
+import { wronglyDeprecated } from "./deprecated.ts";
 import { exportsIn } from "./releases.ts";
 import { reportOf } from "./report.ts";
 
@@ -91,4 +92,26 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
   });
   const named = found.flatMap((line) => /^1\.0\.0: ([^:]+)/.exec(line)?.[1] ?? []);
   expect([...new Set(named)]).toEqual(cases.flatMap(([, , complaint]) => complaint ?? []));
+});
+
+test("wronglyDeprecated names what is new, and what a current declaration needs", () => {
+  const released = `// quorate
+declare function open(options: Hidden): Moved;
+
+type Hidden = Needed;
+
+// quorate (deprecated)
+type Needed = 1;
+
+// quorate (deprecated), quorate/core
+type Moved = 1;
+
+// quorate (deprecated)
+type Unused = 1;
+`;
+  const present = `${released}\n// quorate (deprecated)\ntype New = 1;\n`;
+  expect(wronglyDeprecated(present, [released])).toEqual([
+    "Needed of quorate is deprecated, but open needs it",
+    expect.stringContaining("New of quorate was never released"),
+  ]);
 });

@@ -1,8 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
+import { runTool } from "../child.ts";
 import { root } from "../tree.ts";
 import { breaksOf } from "./compatibility.ts";
+import { wronglyDeprecated } from "./deprecated.ts";
 import { exceptions } from "./exceptions.ts";
 import { readReleases } from "./releases.ts";
 import { reportOf } from "./report.ts";
@@ -18,11 +20,20 @@ export function presentReport(): string {
 
 /** Checks that the bundle keeps what each release declared, and has the interface that was last accepted. */
 export async function checkApi(): Promise<readonly string[]> {
-  const present = presentReport();
+  const [present, releases] = [presentReport(), readReleases()];
   return [
-    ...(await breaksOf(readReleases(), present, exceptions)),
+    ...(await breaksOf(releases, present, exceptions)),
+    ...(await errorsInPrograms()),
+    ...wronglyDeprecated(present, [...releases.values()]),
     ...changesBetween(readFileSync(join(root, reportPath), "utf8"), present),
   ];
+}
+
+/** Compiles programs/ against the bundle. They were written for a release, and are never changed. */
+async function errorsInPrograms(): Promise<readonly string[]> {
+  const args = ["--project", "scripts/api/programs", "--pretty", "false", "--singleThreaded"];
+  const { ok, how, output } = await runTool("tsc", args);
+  return ok ? [] : [output.trimEnd(), `A program of a release does not compile: tsc ${how}.`];
 }
 
 /** The lines that differ, each declaration under its first line, and how to accept them. */

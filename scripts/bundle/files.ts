@@ -7,6 +7,8 @@ import { root } from "../tree.ts";
 import { codeChunks, typeChunks } from "./chunks.ts";
 import { minified, withoutBlanks } from "./compact.ts";
 import { packDashboard } from "./dashboard.ts";
+import { deprecatedIn, withDeprecations } from "./deprecations.ts";
+import { asInFirstRelease } from "./first-release.ts";
 import { noticesOf, withNotices } from "./notices.ts";
 import { type BuiltPage, builtPage } from "./page.ts";
 import { aliasOf, programs, stemOf, subpaths } from "./subpaths.ts";
@@ -146,7 +148,11 @@ function notices(page: BuiltPage): Plugin {
 function declarations(): Promise<readonly BuiltFile[]> {
   return bundle({
     input: sources,
-    plugins: [toSources(), dts({ cwd: root, tsconfig: false, oxc: true, emitDtsOnly: true })],
+    plugins: [
+      toSources(),
+      dts({ cwd: root, tsconfig: false, oxc: true, emitDtsOnly: true }),
+      deprecations(),
+    ],
     output: {
       minifyInternalExports: false,
       entryFileNames: "[name].cjs",
@@ -154,6 +160,21 @@ function declarations(): Promise<readonly BuiltFile[]> {
       codeSplitting: typeChunks,
     },
   });
+}
+
+/** Marks the exports that the source of an entry marks as deprecated. The bundler drops those comments. */
+function deprecations(): Plugin {
+  return {
+    name: "deprecations",
+    generateBundle(_, files) {
+      const read = (path: string): string => readFileSync(join(root, path), "utf8");
+      for (const [stem, source] of Object.entries(sources)) {
+        const file = files[`${stem}.d.cts`];
+        if (file?.type !== "chunk") continue;
+        file.code = withDeprecations(file.code, deprecatedIn(source, read));
+      }
+    },
+  };
 }
 
 /** Leads declarations from `@quorate/…` to the source. Their plugin would find the previous build. */
@@ -190,15 +211,17 @@ async function bundle(options: BuildOptions): Promise<readonly BuiltFile[]> {
   ]);
 }
 
-/** The files of one line, which lead the compiler and the names `@quorate/…` to the bundle. */
+/** The files that lead the compiler and the names `@quorate/…` to the bundle. */
 function forwardingFiles(): readonly BuiltFile[] {
   return subpaths.flatMap((subpath): readonly BuiltFile[] => {
     const stem = stemOf(subpath);
     const { path, specifier } = aliasOf(subpath);
+    const all = `export * from "${specifier}";\n`;
+    const replaced = asInFirstRelease[specifier];
     return [
       [`dist/${stem}.d.ts`, `export * from "./${stem}.cjs";\n`],
-      [`${path}.js`, `export * from "${specifier}";\n`],
-      [`${path}.d.ts`, `export * from "${specifier}";\n`],
+      [`${path}.js`, all + (replaced?.code ?? "")],
+      [`${path}.d.ts`, all + (replaced?.types ?? "")],
     ];
   });
 }

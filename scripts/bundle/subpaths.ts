@@ -8,7 +8,7 @@ export interface Subpath {
   readonly standsFor?: string;
 }
 
-/** A file of `@quorate/…`, which only exports again what a subpath of `quorate` does. */
+/** A file of `@quorate/…`, which exports again what a subpath of `quorate` does. */
 export interface Alias {
   /** Its path from the root of the repository, without an extension. */
   readonly path: string;

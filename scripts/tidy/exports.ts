@@ -69,13 +69,14 @@ export function plainForms(file: SourceText): readonly Finding[] {
 }
 
 function refusedForm(node: ts.Node, path: string): string | undefined {
-  // `quorate` itself adds to the exports of a package, which would otherwise be listed twice.
   if (ts.isExportDeclaration(node)) {
+    // One entry includes another, whose names would otherwise be listed twice.
+    if (/^export \* from "\.\/(index|deprecated)\.ts"/.test(node.getText())) return undefined;
     if (node.exportClause === undefined || ts.isNamespaceExport(node.exportClause)) {
       return "export names, not *: the list of exports is the reader's table of contents";
     }
     if (node.moduleSpecifier !== undefined && !node.isTypeOnly && isBarrel(path)) {
-      return "only index.ts, internal.ts, clients.ts and testing.ts re-export";
+      return "only index.ts, internal.ts, deprecated.ts, clients.ts and testing.ts re-export";
     }
   }
   if (ts.isExportAssignment(node) && !path.endsWith(".config.ts")) {
@@ -99,6 +100,7 @@ function refusedForm(node: ts.Node, path: string): string | undefined {
 /** Whether `path` is a shipped file that should not re-export anything. */
 function isBarrel(path: string): boolean {
   return (
-    /^packages\/[^/]+\/src\//.test(path) && !/\/(index|internal|clients|testing)\.ts$/.test(path)
+    /^packages\/[^/]+\/src\//.test(path) &&
+    !/\/(index|internal|deprecated|clients|testing)\.ts$/.test(path)
   );
 }

@@ -141,6 +141,7 @@ export const floorPlan: FloorPlan = {
 export const entryFiles: readonly string[] = [
   "index.ts",
   "clients.ts",
+  "deprecated.ts",
   "internal.ts",
   "testing.ts",
   "main.ts",

@@ -1,4 +1,24 @@
-/** What programs need that talk to a group without being part of it. They start faster without the rest. */
+// `quorate/clients` is only there for the programs that use it. Nothing new joins it.
+
+/** @deprecated Import it from `quorate`. */
+export { RaftError, type ErrorCode, type LogIndex, type NodeId, type Outcome } from "@quorate/core";
+/** @deprecated Import it from `quorate`. */
+export {
+  encodeSessionCommand,
+  explainGroup,
+  type Finding,
+  type MemberOrNew,
+  type Severity,
+} from "@quorate/runtime";
+/** @deprecated Import it from `quorate`. */
+export type { Store } from "@quorate/coordinate";
+/** @deprecated Import it from `quorate/core`. */
+export { isErrorCode } from "@quorate/core";
+/** @deprecated Import it from `quorate/runtime`. */
+export { onceKeyBytesMax } from "@quorate/runtime";
+/** @deprecated Use `openStore` or `connectStore` of `quorate`. */
+export { storeOver, jobPlatform } from "@quorate/node";
+/** @deprecated Internal to Quorate: do not use it. */
 export {
   certificatesOf,
   type Pem,
@@ -12,27 +32,6 @@ export {
   isAtLoopback,
   siteNameIn,
   newLookup,
-  storeOver,
-  jobPlatform,
 } from "@quorate/node";
-export {
-  isErrorCode,
-  RaftError,
-  type ErrorCode,
-  type LogIndex,
-  type NodeId,
-  type Outcome,
-} from "@quorate/core";
-export {
-  checkCallOptions,
-  encodeSessionCommand,
-  explainGroup,
-  isSignal,
-  onceKeyBytesMax,
-  SequenceWindow,
-  whenAborted,
-  type Finding,
-  type MemberOrNew,
-  type Severity,
-} from "@quorate/runtime/clients";
-export type { Store } from "@quorate/coordinate";
+/** @deprecated Internal to Quorate: do not use it. */
+export { checkCallOptions, isSignal, SequenceWindow, whenAborted } from "@quorate/runtime";

@@ -1,213 +1,129 @@
+// `quorate`: what an application imports. First what to call, then the types that these calls use.
+//
+// The other entries (scripts/bundle/subpaths.ts names their files):
+//   quorate/client    `Client`: keys, members and status of a group, over HTTP
+//   quorate/server    `createHttpServer`, `NodeMetrics`: a member that serves HTTP
+//   quorate/etcd      `createEtcdServer`, `importEtcd`: etcd's API over the store
+//   quorate/testing   free ports; disk, network and clock in memory; test suites for your own
+//   quorate/sim       `simulateApp`, `checkHistory`: your state machine under simulated faults
+//   quorate/core      `RaftNode`: Raft as a pure state machine
+//   quorate/runtime   `openReplica`: a replica on another platform than Node.js
+//   quorate/wal       `openWal`: the durable log
+//   quorate/wire      messages and entries as bytes
+
+// Run a job once in a cluster, with the store that the environment names.
+export { schedule } from "./schedule.ts";
+export { defaultStore } from "./default-store.ts";
+
+// Keys, watches, leases, locks and leaders: as a member of the group, or as its client.
+export { openStore } from "./open-store.ts";
+export { connectStore } from "@quorate/client";
+
+// Replicate your own state: as plain functions, or as a state machine over bytes.
+export { replicated, startReplica } from "@quorate/node";
+
+// What calls reject with.
+export { RaftError } from "@quorate/core";
+export { CompactedError } from "@quorate/store";
+
+// Apply each command once, however often it is retried.
 export {
-  startReplica,
-  type AnyStartOptions,
-  type StartOptions,
-  openSession,
-  type SessionOptions,
-  recoverReplica,
-  type Recovered,
-  planRecovery,
-  type RecoverOptions,
-  type RecoveryPlan,
-  type Survivor,
-  type SurvivorElsewhere,
-  type LogTrail,
-  inspectDataDir,
-  type InspectedDataDir,
-  type LoggedMembers,
-  verifyDataDir,
-  type LineageStep,
-  seedDataDir,
-  type SeedOptions,
-  restoreSnapshot,
-  type Restored,
-  type RestoreOptions,
-  openSnapshotArchive,
-  type ArchivedMember,
-  type SnapshotArchive,
-  type SnapshotInfo,
-  writeFlightRecord,
-  type FlightRecordResult,
-  formatAddress,
-  isPeerAddress,
-  parseAddress,
-  type Address,
-  findHolder,
-  lockDirectory,
-  type DirectoryHolder,
-  type DirectoryLock,
-  type RefusedConnection,
-  NodeClock,
-  NodeDisk,
-  openNodeDisk,
-  NodeRandom,
-  heapBytesMax,
-  peerName,
-  type PeerTlsOptions,
-  withTracing,
-  type Span,
-  type Tracer,
-  registeredTracer,
-  type RegisteredTracer,
-  type TraceHeaders,
-  awaitInvitation,
-  type Invitation,
-  type InvitationOptions,
-  TcpNetwork,
-  type TcpLimits,
-  type TcpNetworkOptions,
-  TlsCredentials,
-  type PemSource,
-  type TlsChange,
-  type TlsCredentialsOptions,
-  type TlsSource,
-  reloadFiles,
-  WatchedFiles,
-  type WatchedFilesOptions,
-  replicated,
-  Logins,
-  storeOver,
-} from "@quorate/node";
-export {
-  describeEntry,
-  membersOf,
-  none,
-  RaftError,
-  type ConfChange,
-  type ConfState,
-  type Entry,
-  type ErrorCode,
-  type LogIndex,
-  type NodeId,
-  type Outcome,
-  type PeerStatus,
-  type RaftErrorOptions,
-  type RaftOptions,
-  type RoleKind,
-  type Status,
-  type Term,
-} from "@quorate/core";
-export {
-  FlightReplay,
-  decodeSessionCommand,
-  decodeSessionResult,
-  encodeSessionCommand,
-  encodeSessionResult,
   exactlyOnce,
-  onceKeyBytesMax,
-  openReplica,
-  readSessions,
-  SequenceWindow,
   SessionTable,
-  explain,
-  explainGroup,
-  explainIndex,
-  findingCodes,
-  findingKey,
-  type Finding,
-  type FindingCode,
-  type GroupFinding,
-  type GroupReport,
-  type GroupStatus,
-  type GroupUpdate,
-  type LoadSample,
-  type MemberSilence,
-  type MemberUpdate,
-  type ReportedEvent,
-  type Severity,
-  type ElectionReport,
-  type GroupOrigin,
-  type MemberChangeReport,
-  type PeerApart,
-  type MemberChangeWait,
-  type Observations,
-  type PeerContact,
-  type ProposalLoad,
-  type Strain,
-  type VoteRefusal,
-  type AbortSignalLike,
-  type AppliedBatch,
-  type Answered,
-  type Applied,
-  type AppliedOnce,
-  type CallOptions,
-  type ChangeOptions,
-  type Clock,
-  type Companion,
-  type CompanionHost,
-  type CommittedBatch,
-  type DigestOptions,
-  type DigestStatus,
-  type CommandOfSession,
-  type CommandOnce,
-  type DecodedSessionCommand,
-  type Disk,
-  type DiskFile,
-  type DurableSnapshots,
-  type FlightGlance,
-  type FlightStep,
-  type FlightVerdict,
-  type Introduction,
-  type KeptResult,
-  type LeadershipEnd,
-  type LinkFigures,
-  type MemberOrNew,
-  type MemberPlan,
-  type Mended,
-  type Missing,
-  type MembersView,
-  type MemberView,
-  type MemberWish,
-  type MemoryOptions,
-  type MemorySnapshots,
-  type MemoryUse,
-  type Network,
-  type NewMember,
-  type Peer,
-  type PersistedBatch,
-  type PinnedState,
-  type PlannedStep,
-  type PlanWarning,
-  type ProposalStages,
-  type Proposer,
-  type Random,
-  type ReadOptions,
-  type ReadSessions,
-  type Receiver,
-  type Replica,
-  type ReplicaCounters,
-  type ReplicaEvent,
-  type ReplicaFigures,
-  type ReplicaLeadership,
-  type ReplicaMembers,
-  type ReplicaObserver,
-  type ReplicaOptions,
-  type ReplicaStatus,
-  type Session,
-  type SessionAdmission,
-  type SessionCommand,
-  type SessionName,
-  type SessionResult,
-  type SessionsView,
-  type SessionView,
-  type SnapshotOptions,
-  type SnapshotTaken,
-  type StateMachine,
-  type Timer,
-  type UsedCertificate,
+  readSessions,
+  encodeSessionCommand,
+  decodeSessionCommand,
+  encodeSessionResult,
+  decodeSessionResult,
 } from "@quorate/runtime";
+export { openSession } from "@quorate/node";
+
+// Ask what is wrong with a node, a group or an entry. `none` is the id of no node.
+export { explain, explainGroup, explainIndex, findingCodes, findingKey } from "@quorate/runtime";
+export { none } from "@quorate/core";
+
+// Trace calls with OpenTelemetry.
+export { withTracing, registeredTracer } from "@quorate/node";
+
+// Check, back up, restore and recover a data directory.
+export {
+  inspectDataDir,
+  verifyDataDir,
+  openSnapshotArchive,
+  restoreSnapshot,
+  seedDataDir,
+  planRecovery,
+  recoverReplica,
+} from "@quorate/node";
+
+// Reload certificates and tokens; use faster checksums.
+export { reloadFiles } from "@quorate/node";
+export { useCrc32c } from "@quorate/wire";
+
+// Assemble a replica yourself, to replace its disk, network, clock or randomness.
+export { openReplica } from "@quorate/runtime";
+export { openNodeDisk, NodeDisk, TcpNetwork, NodeClock, NodeRandom } from "@quorate/node";
+
+// Types from here on.
+
+// Jobs.
 export type {
-  Batch,
-  FoundBatch,
-  InspectedLog,
-  InspectOptions,
-  LogWatcher,
-  SegmentFound,
-  SegmentHeader,
-  SnapshotFound,
-  TornPlace,
-} from "@quorate/wal";
-export { type Crc32c, useCrc32c } from "@quorate/wire";
+  Job,
+  JobAttempt,
+  JobOptions,
+  JobRun,
+  JobStatus,
+  JobTrouble,
+  JobWork,
+} from "@quorate/coordinate";
+
+// The store, and how to open it.
+export type { Store } from "@quorate/coordinate";
+export type { MemberStore, OpenStoreOptions } from "./open-store.ts";
+export type { ConnectStoreOptions } from "@quorate/client";
+export type { HistoryLimits, RawStore, StoreStatus, ValueCodec } from "@quorate/store";
+
+// Keys, transactions, watches and leases.
+export type {
+  KeySelection,
+  Lease,
+  LeaseId,
+  LeaseOptions,
+  Listing,
+  Revision,
+  StepResult,
+  StoreChange,
+  StoreCondition,
+  StoreDeleteOptions,
+  StoreDeleted,
+  StoreEntry,
+  StoreGetOptions,
+  StoreKey,
+  StoreListOptions,
+  StorePut,
+  StorePutOptions,
+  StoreStep,
+  StoreTransaction,
+  StoreWatchOptions,
+  StoreWriteOptions,
+  TransactionResult,
+  UpToDate,
+  Watch,
+} from "@quorate/store";
+
+// Locks, leaders and presence.
+export type {
+  JoinOptions,
+  LeadOptions,
+  Lock,
+  LockOptions,
+  Participant,
+  Participants,
+  Presence,
+  Tenure,
+} from "@quorate/coordinate";
+
+// Typed state.
 export type {
   Replicated,
   ReplicatedCalls,
@@ -219,57 +135,186 @@ export type {
   StateMachineMaker,
   StatePath,
 } from "@quorate/typed";
-export { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
+export type { ArgumentSchema } from "@quorate/runtime";
+
+// State machines.
 export type {
-  JoinOptions,
-  LeadOptions,
-  Lock,
-  LockOptions,
-  Participant,
-  Participants,
-  Presence,
-  Tenure,
-  Job,
-  JobAttempt,
-  JobOptions,
-  JobRun,
-  JobStatus,
-  JobTrouble,
-  JobWork,
-  Store,
-} from "@quorate/coordinate";
-export {
-  CompactedError,
-  type HistoryLimits,
-  type KeySelection,
-  type Lease,
-  type LeaseId,
-  type LeaseOptions,
-  type Listing,
-  type RawStore,
-  type Revision,
-  type StepResult,
-  type StoreChange,
-  type StoreCondition,
-  type StoreDeleteOptions,
-  type StoreDeleted,
-  type StoreEntry,
-  type StoreGetOptions,
-  type StoreKey,
-  type StoreListOptions,
-  type StorePut,
-  type StorePutOptions,
-  type StoreStatus,
-  type StoreStep,
-  type StoreTransaction,
-  type StoreWatchOptions,
-  type StoreWriteOptions,
-  type TransactionResult,
-  type UpToDate,
-  type ValueCodec,
-  type Watch,
-} from "@quorate/store";
-export type { ArgumentSchema } from "@quorate/runtime/internal";
-export { connectStore, type ConnectStoreOptions } from "@quorate/client";
-export { schedule } from "./schedule.ts";
-export { defaultStore } from "./default-store.ts";
+  StateMachine,
+  DurableSnapshots,
+  MemorySnapshots,
+  PinnedState,
+} from "@quorate/runtime";
+export type { Entry, LogIndex, NodeId, Term } from "@quorate/core";
+
+// Starting a replica.
+export type { StartOptions, AnyStartOptions } from "@quorate/node";
+export type {
+  ReplicaOptions,
+  DigestOptions,
+  MemoryOptions,
+  SnapshotOptions,
+  Companion,
+  CompanionHost,
+} from "@quorate/runtime";
+export type { RaftOptions } from "@quorate/core";
+
+// Calling a replica.
+export type {
+  Replica,
+  ReplicaLeadership,
+  AbortSignalLike,
+  Answered,
+  Applied,
+  CallOptions,
+  ReadOptions,
+  SnapshotTaken,
+} from "@quorate/runtime";
+export type { ErrorCode, Outcome, RaftErrorOptions } from "@quorate/core";
+
+// Changing the members.
+export type {
+  ReplicaMembers,
+  ChangeOptions,
+  MemberOrNew,
+  MemberPlan,
+  MembersView,
+  MemberView,
+  MemberWish,
+  NewMember,
+  PlannedStep,
+  PlanWarning,
+} from "@quorate/runtime";
+export type { ConfChange, ConfState } from "@quorate/core";
+
+// Sessions.
+export type {
+  Session,
+  AppliedOnce,
+  CommandOfSession,
+  CommandOnce,
+  DecodedSessionCommand,
+  KeptResult,
+  Proposer,
+  ReadSessions,
+  SessionAdmission,
+  SessionCommand,
+  SessionName,
+  SessionResult,
+  SessionsView,
+  SessionView,
+} from "@quorate/runtime";
+export type { SessionOptions } from "@quorate/node";
+
+// The status of a replica.
+export type {
+  ReplicaStatus,
+  DigestStatus,
+  ElectionReport,
+  GroupOrigin,
+  LinkFigures,
+  MemberChangeReport,
+  MemberChangeWait,
+  MemoryUse,
+  Observations,
+  PeerApart,
+  PeerContact,
+  ProposalLoad,
+  ReplicaCounters,
+  ReplicaFigures,
+  Strain,
+  UsedCertificate,
+  VoteRefusal,
+} from "@quorate/runtime";
+export type { Status, PeerStatus, RoleKind } from "@quorate/core";
+
+// Findings, and the status of a group.
+export type {
+  Finding,
+  FindingCode,
+  Severity,
+  GroupFinding,
+  GroupReport,
+  GroupStatus,
+  GroupUpdate,
+  LoadSample,
+  MemberSilence,
+  MemberUpdate,
+  ReportedEvent,
+} from "@quorate/runtime";
+
+// Events, observers and traces.
+export type {
+  ReplicaEvent,
+  LeadershipEnd,
+  Mended,
+  Missing,
+  ReplicaObserver,
+  AppliedBatch,
+  CommittedBatch,
+  PersistedBatch,
+  ProposalStages,
+} from "@quorate/runtime";
+export type {
+  FlightRecordResult,
+  RefusedConnection,
+  RegisteredTracer,
+  Span,
+  TraceHeaders,
+  Tracer,
+} from "@quorate/node";
+
+// Backups and recovery.
+export type {
+  ArchivedMember,
+  DirectoryHolder,
+  InspectedDataDir,
+  LineageStep,
+  LoggedMembers,
+  LogTrail,
+  Recovered,
+  RecoverOptions,
+  RecoveryPlan,
+  Restored,
+  RestoreOptions,
+  SeedOptions,
+  SnapshotArchive,
+  SnapshotInfo,
+  Survivor,
+  SurvivorElsewhere,
+} from "@quorate/node";
+export type {
+  Batch,
+  FoundBatch,
+  InspectedLog,
+  InspectOptions,
+  LogWatcher,
+  SegmentFound,
+  SegmentHeader,
+  SnapshotFound,
+  TornPlace,
+} from "@quorate/wal";
+
+// Disk, network, TLS, clock and randomness.
+export type {
+  Clock,
+  Disk,
+  DiskFile,
+  Introduction,
+  Network,
+  Peer,
+  Random,
+  Receiver,
+  Timer,
+} from "@quorate/runtime";
+export type {
+  PeerTlsOptions,
+  PemSource,
+  TcpLimits,
+  TcpNetworkOptions,
+  TlsChange,
+  TlsSource,
+} from "@quorate/node";
+export type { Crc32c } from "@quorate/wire";
+
+// Names of earlier releases that a new program does not need. Editors strike them through.
+export * from "./deprecated.ts";

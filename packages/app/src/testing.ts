@@ -1,7 +1,4 @@
-/**
- * For tests: free TCP ports; disk, network, clock and randomness in memory; the suites that your own must
- * pass; and the functions that parse what peers say about themselves, to be tested with hostile bytes.
- */
+/** For tests: free ports; disk, network, clock and randomness in memory; suites that your own must pass. */
 export {
   clockConformance,
   LoopbackHub,
@@ -24,9 +21,12 @@ export {
   type MemoryDiskOptions,
   type UnsyncedPart,
 } from "@quorate/wal/testing";
+export { freePorts, freeRange } from "@quorate/node";
+export { StoreMachine } from "@quorate/store";
+
+// Released names, for the programs that use them. Nothing new joins them.
+/** @deprecated Internal to Quorate, which tests it itself. */
 export {
-  freePorts,
-  freeRange,
   checkWelcome,
   readRefusal,
   parseLineage,
@@ -34,12 +34,14 @@ export {
   urisOf,
   parsePeerAddress,
 } from "@quorate/node";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export {
   decodeTypedCommand,
   decodeTypedResult,
   encodeTypedCommand,
   readImage,
 } from "@quorate/typed";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export {
   decodeNumbers,
   decodeQuestion,
@@ -48,6 +50,5 @@ export {
   encodeNumbers,
   encodeQuestion,
   encodeStoreCommand,
-  StoreMachine,
   summarizeSnapshot,
 } from "@quorate/store";

@@ -1,5 +1,4 @@
 export {
-  isSafe,
   none,
   termMax,
   type LogIndex,
@@ -8,20 +7,17 @@ export {
   type Term,
   type Ticks,
 } from "./ids.ts";
-export { assert, AssertionError, at, unreachable } from "./assert.ts";
+export { AssertionError } from "./assert.ts";
 export {
   isErrorCode,
   RaftError,
   type ErrorCode,
   type Outcome,
   type RaftErrorOptions,
-  shown,
 } from "./errors.ts";
 export {
   entryBytes,
-  entryMemoryBytes,
   entryOverheadBytes,
-  isUpToDate,
   newEntry,
   origin,
   type Entry,
@@ -29,7 +25,6 @@ export {
   type EntryKind,
 } from "./entry.ts";
 export {
-  ascending,
   confStateFlaw,
   confStateOf,
   emptyConfState,
@@ -79,19 +74,12 @@ export type { NodeImage } from "./image.ts";
 export type { LogImage } from "./log.ts";
 export type { OutboxImage } from "./outbox.ts";
 export type { HandoverImage } from "./handover.ts";
-export { type CompleteOptions, completeOptions } from "./complete-options.ts";
+export type { CompleteOptions } from "./complete-options.ts";
 export { Inflights } from "./inflights.ts";
 export type { Progress } from "./progress.ts";
 export type { Leader, Peer, Role, StepDownReason } from "./state.ts";
 export { SeededRandom } from "./random.ts";
-export {
-  committedIndex,
-  quorum,
-  voteResult,
-  type Majority,
-  type Voters,
-  type VoteResult,
-} from "./quorum.ts";
+export type { Majority, Voters } from "./quorum.ts";
 export type {
   AppendEntries,
   AppendEntriesRejection,
@@ -113,3 +101,5 @@ export type {
 } from "./message.ts";
 export type { ReadState, Ready } from "./ready.ts";
 export type { PeerStatus, RoleKind, Status } from "./status.ts";
+
+export * from "./deprecated.ts";

@@ -1,4 +1,11 @@
-// What other packages of this repository need besides index.ts. It is no part of `quorate/core`.
+// `@quorate/core` within this repository: what users get, and what only our own packages may use.
+export * from "./index.ts";
+
+export { assert, at, unreachable } from "./assert.ts";
 export { hexOf, joinChunks, sameBytes, viewOf } from "./bytes.ts";
-export { idOf } from "./entry.ts";
-export { hasCode, isDiskFull, messageOf } from "./errors.ts";
+export { completeOptions } from "./complete-options.ts";
+export { ascending } from "./conf-state.ts";
+export { entryMemoryBytes, idOf, isUpToDate } from "./entry.ts";
+export { hasCode, isDiskFull, messageOf, shown } from "./errors.ts";
+export { isSafe } from "./ids.ts";
+export { committedIndex, voteResult, type VoteResult, quorum } from "./quorum.ts";

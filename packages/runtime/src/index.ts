@@ -23,8 +23,6 @@ export type {
   SnapshotReceiving,
   SnapshotSending,
 } from "./api/status.ts";
-export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book.ts";
-export { confirmMs, type Fare, Passage, pieceBytesMax, probeBytesMin } from "./network/passage.ts";
 export type {
   DurableSnapshots,
   MemorySnapshots,
@@ -50,9 +48,6 @@ export type {
   ProposalStages,
   ReplicaObserver,
 } from "./api/replica-observer.ts";
-export { checkWanted } from "./options/abort-signal.ts";
-export { newIncarnation } from "./network/incarnation.ts";
-export { readableOrigin, tellApart } from "./network/origin.ts";
 export type {
   ElectionReport,
   GroupOrigin,
@@ -88,16 +83,12 @@ export type {
   ReportedEvent,
 } from "./api/group-update.ts";
 export type { ReplicaEvent } from "./api/replica-event.ts";
-export type { CompleteMemoryOptions, MemoryOptions } from "./options/memory.ts";
+export type { MemoryOptions } from "./options/memory.ts";
 export type { MemberOrNew, MemberWish, NewMember } from "./api/member-wish.ts";
 export type { MembersView, MemberView } from "./api/members-view.ts";
-export {
-  validateReplicaOptions,
-  type CompleteReplicaOptions,
-  type ReplicaOptions,
-} from "./options/replica.ts";
+export type { ReplicaOptions } from "./options/replica.ts";
 export type { DigestOptions } from "./options/digests.ts";
-export type { CompleteSnapshotOptions, SnapshotOptions } from "./options/snapshots.ts";
+export type { SnapshotOptions } from "./options/snapshots.ts";
 export { openReplica } from "./loop/open-replica.ts";
 export {
   type FlightGlance,
@@ -105,7 +96,6 @@ export {
   type FlightStep,
   type FlightVerdict,
 } from "./flight/replay.ts";
-export { RecordedNode } from "./flight/recorded-node.ts";
 export { exactlyOnce } from "./sessions/exactly-once.ts";
 export {
   openSession,
@@ -133,6 +123,5 @@ export {
   type SessionsView,
   type SessionView,
 } from "./sessions/table.ts";
-export { SequenceWindow } from "./sessions/sequence-window.ts";
-export { foldMembership, restoredMembership, type Membership } from "./members/table.ts";
-export { checkCallOptions } from "./options/call.ts";
+
+export * from "./deprecated.ts";

@@ -1,4 +1,30 @@
-// What other packages of this repository need besides index.ts. It is no part of `quorate/runtime`.
+// `@quorate/runtime` within this repository: what users get, and what only our own packages may use.
+export * from "./index.ts";
+
 export { isPromiseLike } from "./api/state-machine.ts";
+export { decodeFlight, encodeFlight } from "./flight/file.ts";
+export { RecordedNode } from "./flight/recorded-node.ts";
+export { decodeNode, encodeNode } from "./leadership/calls.ts";
+export {
+  decodeChanged,
+  decodeChangeMembers,
+  encodeChanged,
+  encodeChangeMembers,
+} from "./members/codec.ts";
+export { foldMembership, restoredMembership, type Membership } from "./members/table.ts";
+export { newIncarnation } from "./network/incarnation.ts";
+export { Names } from "./network/names.ts";
+export { readableOrigin, tellApart } from "./network/origin.ts";
+export { confirmMs, Passage, type Fare, pieceBytesMax, probeBytesMin } from "./network/passage.ts";
+export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book.ts";
+export { checkWanted, isSignal, whenAborted } from "./options/abort-signal.ts";
+export { checkCallOptions } from "./options/call.ts";
+export type { CompleteMemoryOptions } from "./options/memory.ts";
+export { validateReplicaOptions, type CompleteReplicaOptions } from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
+export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
+export { Attempts } from "./sessions/attempts.ts";
+export { SequenceWindow } from "./sessions/sequence-window.ts";
+export { encodeSessions } from "./sessions/snapshot.ts";
+export { decodeLent, decodeLoan, encodeLent, encodeLoan } from "./start/serve-entries.ts";
 export { CallDeadline } from "./time/call-deadline.ts";

@@ -14,21 +14,7 @@ export type { ConnectionLimits, RefusedClient } from "./http/admission/connectio
 export type { HttpTlsOptions } from "./http/admission/listener.ts";
 export type { ServedStore } from "./http/served-store.ts";
 export type { KvReplica } from "./http/kv-calls.ts";
-export {
-  Client,
-  type ClientCallOptions,
-  type ClientOptions,
-  type ClientWriteOptions,
-  type Found,
-  type Written,
-  type ClientCredentials,
-  ApiError,
-  type ApiErrorCode,
-  type ApiErrorOptions,
-  type NodeStatus,
-  connectStore,
-  type ConnectStoreOptions,
-  type ClientUser,
-} from "@quorate/client";
 export { NodeMetrics, type MeasuredReplica } from "./metrics/node.ts";
 export { GroupOverview } from "./overview/overview.ts";
+
+export * from "./deprecated.ts";

@@ -6,3 +6,18 @@ export { loadPageFiles } from "./http/page-files.ts";
 export { HttpPage } from "./http/page.ts";
 export { methodNotAllowed } from "./http/refusal.ts";
 export { version } from "./version.ts";
+
+// For fuzz/.
+export { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./http/admin-request.ts";
+export { clientAddressOf } from "./http/admission/client-address.ts";
+export { conditionsOf } from "./http/conditions.ts";
+export { partOf } from "./http/range.ts";
+export { SnapshotDecoder } from "./store/snapshot.ts";
+export { parseLogin } from "./http/admission/login.ts";
+export { askedWatchOf } from "./http/watches.ts";
+export {
+  decodeReport,
+  decodeReportQuestion,
+  encodeReport,
+  encodeReportQuestion,
+} from "./overview/report.ts";

@@ -1,5 +1,8 @@
-/** Functions that parse data from clients, servers and disks, for testing them with hostile bytes. */
+// `quorate/server/testing` is only there for the programs that use it. Nothing new joins it.
+
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./http/admin-request.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export {
   decodeForgotten,
   decodeIndex,
@@ -34,19 +37,28 @@ export {
   decodeTransacted,
   EventReader,
 } from "@quorate/client/internal";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { clientAddressOf } from "./http/admission/client-address.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { conditionsOf } from "./http/conditions.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { partOf } from "./http/range.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { SnapshotDecoder } from "./store/snapshot.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { parseLogin } from "./http/admission/login.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { parseTokens } from "./http/admission/tokens.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export { askedWatchOf } from "./http/watches.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export {
   decodeReport,
   decodeReportQuestion,
   encodeReport,
   encodeReportQuestion,
 } from "./overview/report.ts";
+/** @deprecated Internal to Quorate, which tests it itself. */
 export {
   parseTokenKind,
   planBackup,

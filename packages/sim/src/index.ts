@@ -1,11 +1,5 @@
-export {
-  liveThrough,
-  simulate,
-  SimFailure,
-  type SimOptions,
-  type SimReport,
-} from "./world/simulate.ts";
-export { demandLiveness, drawHealing, LivenessFailure, type Stall } from "./world/liveness.ts";
+export { simulate, SimFailure, type SimOptions, type SimReport } from "./world/simulate.ts";
+export { LivenessFailure, type Stall } from "./world/liveness.ts";
 export { Coverage, coverageKinds, type CoverageKind } from "./plan/coverage.ts";
 export { cluster, Cluster, type ClusterOptions, type Selector } from "./world/cluster.ts";
 export { World, type WorldOptions } from "./world/world.ts";
@@ -15,7 +9,6 @@ export type { Answer } from "./stage/answer.ts";
 export {
   calmPlan,
   drawPlan,
-  unitsPerTick,
   type ClientPlan,
   type Door,
   type FaultPlan,
@@ -25,14 +18,13 @@ export {
   type Plan,
 } from "./plan/plan.ts";
 export { type Delivery, type Line, printScenario, type Scenario } from "./scenarios/scenario.ts";
-export { isWholeScenario, parseScenario } from "./scenarios/parse.ts";
+export { parseScenario } from "./scenarios/parse.ts";
 export { ScenarioError } from "./engine/words.ts";
 export { play, type Played, type ScriptAudience } from "./scenarios/script.ts";
-export { nameFailure, shrink, type ShrinkOptions, type Shrunk } from "./scenarios/shrink.ts";
-export { minimize, type MinimizeOptions } from "./engine/minimize.ts";
+export { shrink, type ShrinkOptions, type Shrunk } from "./scenarios/shrink.ts";
 export type { Cast } from "./stage/cast.ts";
 export { type Audience, Stage } from "./stage/stage.ts";
-export { describeStep, type Step } from "./stage/step.ts";
+export type { Step } from "./stage/step.ts";
 export { JsonTrace } from "./traces/json.ts";
 export { TlaTrace, type TlaTraceOptions } from "./tla/trace.ts";
 export type { FaultKind } from "./plan/fault-kind.ts";
@@ -68,18 +60,12 @@ export {
   shrinkWhole,
   simulateWhole,
   type WholeService,
-  wholeServiceOf,
   type SimulateWholeOptions,
   type WholeReport,
 } from "./whole/simulate-whole.ts";
-export { nameWholeFailure } from "./whole/failure.ts";
 export type { WholeObserver, WholeSight } from "./whole/world/observer-feed.ts";
 export { parseWholeScenario } from "./whole/decisions/scenario.ts";
-export {
-  storeCoverageKinds,
-  wholeCoverageKinds,
-  type WholeCoverageKind,
-} from "./whole/plan/coverage.ts";
+export { wholeCoverageKinds, type WholeCoverageKind } from "./whole/plan/coverage.ts";
 export {
   checkHistoryText,
   type CheckTextOptions,
@@ -89,7 +75,6 @@ export {
 export { describeReport, type HistoryReport } from "./history/report.ts";
 export { HistoryError, type HistoryProblem } from "./history/error.ts";
 export { type HistoryFormat, historyFormats } from "./history/text-format.ts";
-export { historyTextMax } from "./history/event.ts";
 export { formatJsonLines } from "./history/json-lines.ts";
 export type { Vocabulary } from "./history/vocabulary.ts";
 export { KvOracle, type OracleCall, type OracleOutcome } from "./history/kv-oracle.ts";
@@ -107,16 +92,8 @@ export type { AppCall, CallEnding, CallRecord } from "./whole/apps/call.ts";
 export type { Draw } from "./engine/draw.ts";
 export { describeBound, type Bound } from "./explore/bound.ts";
 export { Counterexample } from "./explore/counterexample.ts";
-export {
-  explore,
-  modelOptions,
-  type ExploreOptions,
-  type ExploreReport,
-} from "./explore/explore.ts";
+export { explore, type ExploreOptions, type ExploreReport } from "./explore/explore.ts";
 export type { CreateNode, ModelNode } from "./explore/model-node.ts";
 export type { HostFlaw } from "./explore/host-step.ts";
-export {
-  exploreStandard,
-  standardExplorations,
-  type StandardExploration,
-} from "./explore/standard.ts";
+
+export * from "./deprecated.ts";

@@ -2,7 +2,6 @@ export type { Damage, MissingEntries } from "./repair/damage-kinds.ts";
 export { findDamage, type DamagedLog } from "./repair/damage-finder.ts";
 export type { Batch } from "./segments/batch.ts";
 export type { Disk, DiskFile, ReadableDisk } from "./files/disk.ts";
-export { divergenceMarkName, markDiverged } from "./files/divergence-mark.ts";
 export {
   inspectLog,
   type InspectedLog,
@@ -12,7 +11,7 @@ export {
 } from "./log/inspect.ts";
 export type { FoundBatch, LogWatcher, TornPlace } from "./log/recovery.ts";
 export type { SegmentHeader } from "./segments/segment.ts";
-export { newestSnapshotName, openSnapshot, type OpenedSnapshot } from "./snapshots/open.ts";
+export { openSnapshot, type OpenedSnapshot } from "./snapshots/open.ts";
 export { openWal, type OpenedWal, type WalOptions, type WalStart } from "./log/open.ts";
 export type { Append, AppendOptions, Wal } from "./log/wal.ts";
 export type { Reserve } from "./files/reserve.ts";
@@ -24,3 +23,5 @@ export type {
   SnapshotWriter,
   StoredSnapshot,
 } from "./snapshots/store.ts";
+
+export * from "./deprecated.ts";

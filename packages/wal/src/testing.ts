@@ -1,8 +1,4 @@
-/**
- * Disks for tests: a simulated one, and the suite that every implementation of `Disk` must pass.
- * Also the functions that decode what is on a disk, for tests with hostile bytes.
- */
-export { decodeBatch, decodeBatchHeader } from "./segments/batch.ts";
+/** Disks for tests: a simulated one, and the suite that every implementation of `Disk` must pass. */
 export { diskConformance, type ConformanceTools } from "./testing/disk-conformance.ts";
 export {
   MemoryDisk,
@@ -11,5 +7,13 @@ export {
   type MemoryDiskOptions,
   type UnsyncedPart,
 } from "./testing/memory-disk.ts";
+
+// Released names, for the programs that use them. Nothing new joins them.
+/** @deprecated Use `inspectLog` of `quorate/wal`. */
+export { decodeBatch, decodeBatchHeader } from "./segments/batch.ts";
+/** @deprecated Use `inspectLog` of `quorate/wal`. */
 export { parseFileName } from "./files/name.ts";
-export { decodeSegmentHeader, encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";
+/** @deprecated Use `inspectLog` of `quorate/wal`. */
+export { decodeSegmentHeader } from "./segments/segment.ts";
+/** @deprecated Internal to Quorate: do not use it. */
+export { encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";

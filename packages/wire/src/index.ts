@@ -1,10 +1,8 @@
-export { decodeEntry, encodedEntryBytes, encodeEntry, writeEntry } from "./entry.ts";
+export { decodeEntry, encodeEntry } from "./entry.ts";
 export { decodeHardState, encodeHardState } from "./hard-state.ts";
 export { decodeMessage, encodeMessage } from "./message.ts";
 export { decodeSnapshot, encodeSnapshot } from "./snapshot.ts";
 export { decodeBatch, encodeBatch } from "./batch.ts";
-export { BatchFramer } from "./batch-framer.ts";
-export { referenceBytesMin } from "./chunk-writer.ts";
 export { type Crc32c, crc32c, useCrc32c } from "./crc32c.ts";
 export {
   decodeFrame,
@@ -21,7 +19,6 @@ export {
 export { FrameReader, type FrameReaderOptions } from "./frame-reader.ts";
 export {
   clusterIdBytesMax,
-  clusterIdFlaw,
   decodeHello,
   decodeProbe,
   decodeRefusal,
@@ -95,7 +92,6 @@ export {
   encodeDigests,
   type StateDigest,
 } from "./state-digest.ts";
-export { addressBytesMax, addressFlaw } from "./address.ts";
-export { ProtoReader } from "./protobuf.ts";
-export { encodeRecord, type FieldValue } from "./record.ts";
-export { decodeUtf8, encodeUtf8 } from "./utf8.ts";
+export { addressBytesMax } from "./address.ts";
+
+export * from "./deprecated.ts";

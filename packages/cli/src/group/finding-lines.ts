@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { explainGroup, type Finding, type Severity } from "@quorate/runtime/clients";
+import { explainGroup, type Finding, type Severity } from "@quorate/runtime";
 import colors from "picocolors";
 import type { NodeReport } from "./node-report.ts";
 

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { type Address, formatAddress, parseAddress } from "@quorate/node";
-import type { MemberOrNew } from "@quorate/runtime/clients";
+import type { MemberOrNew } from "@quorate/runtime";
 import { splitList } from "./options.ts";
 
 /** Parses nodes in the form `1=host:port,2=host:port`. Throws a `RangeError` or an `invalid_options`. */

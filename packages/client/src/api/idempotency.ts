@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { LogIndex } from "@quorate/core";
-import { onceKeyBytesMax } from "@quorate/runtime/clients";
+import { onceKeyBytesMax } from "@quorate/runtime";
 import type { Idempotency } from "@quorate/store";
 import { ApiError } from "./error.ts";
 

@@ -1,8 +1,7 @@
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 import { connectionFailure } from "@quorate/node";
-import type { CallOptions } from "@quorate/runtime";
-import { whenAborted } from "@quorate/runtime/clients";
+import { type CallOptions, whenAborted } from "@quorate/runtime";
 import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
 
 /** One request to one endpoint. */

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { isSignal } from "@quorate/runtime/clients";
+import { isSignal } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
 import { ClientConnections } from "./connections.ts";

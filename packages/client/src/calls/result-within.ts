@@ -1,5 +1,4 @@
-import type { CallOptions } from "@quorate/runtime";
-import { whenAborted } from "@quorate/runtime/clients";
+import { type CallOptions, whenAborted } from "@quorate/runtime";
 
 /**
  * Resolves with the result of `work`, or with undefined if it fails, takes longer than `timeoutMs`

@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import type { LogIndex } from "@quorate/core";
-import { SequenceWindow } from "@quorate/runtime/clients";
+import { SequenceWindow } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { sealHeader, sessionHeader } from "../api/idempotency.ts";
 import type { Countdown } from "./countdown.ts";

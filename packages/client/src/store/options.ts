@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { checkCallOptions } from "@quorate/runtime/clients";
+import { checkCallOptions } from "@quorate/runtime";
 import type { ClientOptions } from "../calls/client.ts";
 
 /** Options of `connectStore`. */

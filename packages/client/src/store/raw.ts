@@ -1,8 +1,7 @@
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { storeOver } from "@quorate/node";
-import type { CallOptions } from "@quorate/runtime";
-import { checkCallOptions } from "@quorate/runtime/clients";
+import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
   type HistoryLimits,
   isLeaseId,

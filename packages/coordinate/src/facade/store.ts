@@ -1,5 +1,4 @@
-import type { CallOptions } from "@quorate/runtime";
-import type { ArgumentSchema } from "@quorate/runtime/internal";
+import type { ArgumentSchema, CallOptions } from "@quorate/runtime";
 import type {
   Disposes,
   HistoryLimits,

@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import { whenAborted } from "@quorate/runtime/clients";
+import { whenAborted } from "@quorate/runtime";
 import type { Aborter, Lease, StorePlatform } from "@quorate/store";
 import type { Claim } from "./records.ts";
 import type { JobSettings } from "./settings.ts";

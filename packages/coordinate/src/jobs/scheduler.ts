@@ -1,6 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import type { Clock } from "@quorate/runtime";
-import { CallDeadline } from "@quorate/runtime/internal";
+import { CallDeadline, type Clock } from "@quorate/runtime";
 import {
   type ByteString,
   Connection,

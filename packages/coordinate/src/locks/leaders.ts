@@ -1,5 +1,5 @@
 import { assert, RaftError, shown } from "@quorate/core";
-import { isSignal } from "@quorate/runtime/clients";
+import { isSignal } from "@quorate/runtime";
 import {
   byteStringOf,
   checkFields,

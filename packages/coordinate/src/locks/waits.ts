@@ -1,6 +1,5 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
-import type { AbortSignalLike, Clock } from "@quorate/runtime";
-import { whenAborted } from "@quorate/runtime/clients";
+import { type AbortSignalLike, type Clock, whenAborted } from "@quorate/runtime";
 import type { Connection, RawChange, WatchRequest } from "@quorate/store";
 
 /** How long a caller waits for a key or a lease to be removed, in milliseconds. */

@@ -1,6 +1,11 @@
 import { assert, at, type Message, RaftNode, SeededRandom } from "@quorate/core";
-import { FlightReplay, type FlightStep, RecordedNode } from "@quorate/runtime";
-import { decodeFlight, encodeFlight } from "@quorate/runtime/testing";
+import {
+  decodeFlight,
+  encodeFlight,
+  FlightReplay,
+  type FlightStep,
+  RecordedNode,
+} from "@quorate/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import type { Moment, Run } from "../runs/run.ts";

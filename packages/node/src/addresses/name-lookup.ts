@@ -1,6 +1,6 @@
 import { ADDRCONFIG, promises as dns } from "node:dns";
 import type { LookupFunction } from "node:net";
-import { Names } from "@quorate/runtime/clients";
+import { Names } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import { type ArgumentSchema, issuesText } from "@quorate/runtime/internal";
+import { type ArgumentSchema, issuesText } from "@quorate/runtime";
 import { byteArrayOf, type Bytes } from "../model/bytes.ts";
 import { invalid } from "./checks.ts";
 import type { StorePlatform } from "./platform.ts";

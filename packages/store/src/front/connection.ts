@@ -1,7 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
-import { onceKeyBytesMax } from "@quorate/runtime/clients";
-import { CallDeadline } from "@quorate/runtime/internal";
+import { CallDeadline, type CallOptions, onceKeyBytesMax } from "@quorate/runtime";
 import type { ByteString } from "../model/bytes.ts";
 import type { Operation } from "../model/operations.ts";
 import type { RawStore, RawWriteOptions } from "../model/raw-store.ts";

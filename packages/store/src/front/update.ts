@@ -1,6 +1,5 @@
 import { assert, RaftError } from "@quorate/core";
-import type { CallOptions, Timer } from "@quorate/runtime";
-import { isPromiseLike } from "@quorate/runtime/internal";
+import { type CallOptions, isPromiseLike, type Timer } from "@quorate/runtime";
 import type { ByteString } from "../model/bytes.ts";
 import { noLease } from "../model/keys.ts";
 import { callFields, checkFields, invalid } from "./checks.ts";

@@ -1,6 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
-import { isSignal, whenAborted } from "@quorate/runtime/clients";
+import { type CallOptions, isSignal, whenAborted } from "@quorate/runtime";
 import type { Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { CallDeadline } from "@quorate/runtime/internal";
+import type { CallDeadline } from "@quorate/runtime";
 
 /** How many calls may wait for one thing. */
 const waiterCountMax = 65_536;

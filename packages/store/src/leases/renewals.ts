@@ -1,5 +1,5 @@
 import { none, RaftError } from "@quorate/core";
-import type { CallDeadline } from "@quorate/runtime/internal";
+import type { CallDeadline } from "@quorate/runtime";
 import { type Question, questionLeaseCountMax } from "../format/question.ts";
 import { expected, type Group } from "../group/group.ts";
 import type { LeaseId } from "../model/keys.ts";

@@ -1,13 +1,13 @@
 import { RaftError } from "@quorate/core";
 import {
   type AppliedOnce,
+  Attempts,
+  type CallDeadline,
   decodeSessionResult,
   encodeSessionCommand,
   openSession,
   type Session,
 } from "@quorate/runtime";
-import { Attempts } from "@quorate/runtime/clients";
-import type { CallDeadline } from "@quorate/runtime/internal";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import { byteArrayOf } from "../model/bytes.ts";

@@ -1,6 +1,5 @@
 import type { LogIndex, RaftError } from "@quorate/core";
-import { checkCallOptions } from "@quorate/runtime";
-import { CallDeadline } from "@quorate/runtime/internal";
+import { CallDeadline, checkCallOptions } from "@quorate/runtime";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import type { StoreMachine } from "../machine/machine.ts";

@@ -1,6 +1,5 @@
 import { at } from "@quorate/core";
-import { checkCallOptions } from "@quorate/runtime";
-import type { CallDeadline } from "@quorate/runtime/internal";
+import { type CallDeadline, checkCallOptions } from "@quorate/runtime";
 import { checkStep, mayGrow, type Step, writeStep } from "../format/command.ts";
 import { decodeStoreResult, errorOf } from "../format/result.ts";
 import { Writer } from "../format/writer.ts";

@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { messageOf } from "@quorate/core/internal";
-import { type ArgumentSchema, issuesText } from "@quorate/runtime/internal";
+import { type ArgumentSchema, issuesText } from "@quorate/runtime";
 import { copyOf } from "../values/plain.ts";
 
 /** A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`. */

@@ -1,5 +1,6 @@
 import { RaftError } from "@quorate/core";
 import {
+  CallDeadline,
   type CallOptions,
   type Clock,
   openSession,
@@ -7,7 +8,6 @@ import {
   type Replica,
   type Session,
 } from "@quorate/runtime";
-import { CallDeadline } from "@quorate/runtime/internal";
 import { ownArguments, validArguments } from "./arguments.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";

@@ -1,7 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { messageOf } from "@quorate/core/internal";
-import type { Clock } from "@quorate/runtime";
-import type { ArgumentSchema } from "@quorate/runtime/internal";
+import type { ArgumentSchema, Clock } from "@quorate/runtime";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
 
 /** Functions of the state and of arguments of their own, by name. */

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { Names } from "@quorate/runtime/clients";
+import { Names } from "@quorate/runtime";
 import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline.ts";
 
 /**

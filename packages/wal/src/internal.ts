@@ -1,0 +1,8 @@
+// `@quorate/wal` within this repository: what users get, and what only our own packages may use.
+export * from "./index.ts";
+
+export { divergenceMarkName, markDiverged } from "./files/divergence-mark.ts";
+export { parseFileName } from "./files/name.ts";
+export { decodeBatch, decodeBatchHeader } from "./segments/batch.ts";
+export { decodeSegmentHeader, encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";
+export { newestSnapshotName } from "./snapshots/open.ts";

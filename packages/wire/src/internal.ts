@@ -1,0 +1,11 @@
+// `@quorate/wire` within this repository: what users get, and what only our own packages may use.
+export * from "./index.ts";
+
+export { addressFlaw } from "./address.ts";
+export { BatchFramer } from "./batch-framer.ts";
+export { referenceBytesMin } from "./chunk-writer.ts";
+export { writeEntry, encodedEntryBytes } from "./entry.ts";
+export { clusterIdFlaw } from "./handshake.ts";
+export { ProtoReader } from "./protobuf.ts";
+export { encodeRecord, type FieldValue } from "./record.ts";
+export { decodeUtf8, encodeUtf8 } from "./utf8.ts";
