@@ -227,6 +227,13 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   readonly members: ReplicaMembers;
 
   /**
+   * Not for calls. It lets an implementation that was written for bytes alone compile: there, a `command`
+   * without a type is `any`. In a new one, write `command: Uint8Array | string`.
+   */
+  // oxlint-disable-next-line typescript/no-explicit-any -- no other type fits programs of both kinds
+  propose(command: any, options: never): Promise<Applied>;
+
+  /**
    * Replicates `command` and resolves with the state machine's result, once it is committed and the leader
    * has applied it. Works on every replica: a follower forwards it to the leader, and calls that fail
    * because there is no leader are retried until the deadline. The bytes are copied; a string stands for its

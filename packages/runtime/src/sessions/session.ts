@@ -44,6 +44,13 @@ export interface AppliedOnce extends Applied {
 /** Proposes commands, each of which is applied at most once, however often it has to be repeated. */
 export interface Session {
   /**
+   * Not for calls. It lets an implementation that was written for bytes alone compile: there, a `command`
+   * without a type is `any`. In a new one, write `command: Uint8Array | string`.
+   */
+  // oxlint-disable-next-line typescript/no-explicit-any -- no other type fits programs of both kinds
+  propose(command: any, options: never): Promise<AppliedOnce>;
+
+  /**
    * Like `propose` of a replica, but it tries again, until the deadline, when the outcome of an attempt is
    * unknown, or no answer has come in half of the remaining time. Many calls may be in progress at once.
    *

@@ -1,0 +1,20 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { transformSync } from "rolldown/utils";
+import { expect, onTestFinished, test } from "vitest";
+import { runScript } from "../child.ts";
+import { root } from "../tree.ts";
+
+const programs = join(root, "scripts/api/programs");
+const names = readdirSync(programs, { recursive: true, encoding: "utf8" });
+
+// The stage `api` checks their types. They check their own results.
+test.for(names.filter((name) => name.endsWith(".mts")))("the program %s runs", async (name) => {
+  // Inside the repository, where the names of the packages lead to the bundle.
+  mkdirSync(join(root, "scripts/dist"), { recursive: true });
+  const folder = mkdtempSync(join(root, "scripts/dist/program-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const { code } = transformSync(name, readFileSync(join(programs, name), "utf8"));
+  writeFileSync(join(folder, "main.mjs"), code);
+  expect(await runScript("main.mjs", [], { folder })).toMatchObject({ ok: true, output: "" });
+});

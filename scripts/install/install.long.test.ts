@@ -1,0 +1,287 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { runInNewContext } from "node:vm";
+import { publint } from "publint";
+import { build } from "rolldown";
+import ts from "typescript";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { exportsIn, readReleases } from "../api/releases.ts";
+import { aliasOf, specifierOf, subpaths } from "../bundle/subpaths.ts";
+import { outputOf, runTool } from "../child.ts";
+import { root } from "../tree.ts";
+import { browserScript } from "./browser.ts";
+import { aliasFolders, newProject, pack } from "./project.ts";
+import { anywhere, trials } from "./trials.ts";
+
+const scratch = mkdtempSync(join(tmpdir(), "quorate install "));
+let tarballs: readonly string[] = [];
+beforeAll(async () => {
+  tarballs = await pack([".", ...aliasFolders], join(scratch, "tarballs"));
+}, 300_000);
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+
+function node(folder: string, ...args: string[]): Promise<string> {
+  return outputOf(process.execPath, args, { folder, timeoutMs: 240_000 });
+}
+
+/** Compiles `text` as each of `files`, with declarations, and returns what the compiler says. */
+async function compile(
+  folder: string,
+  mode: string,
+  files: string[],
+  text: string,
+): Promise<string> {
+  for (const file of files) writeFileSync(join(folder, file), text);
+  const args = [
+    ...["--module", mode === "bundler" ? "preserve" : mode, "--moduleResolution", mode],
+    ...["--strict", "--declaration", "--target", "es2023", "--lib", "es2023"],
+    ...["--types", "node", "--typeRoots", join(root, "node_modules/@types")],
+  ];
+  const { ok, how, output } = await runTool("tsc", [...args, ...files], { folder });
+  return ok ? output : `${how}: ${output}`;
+}
+
+describe("a project that installs the tarball of quorate", () => {
+  const folder = join(scratch, "new");
+  const installed = join(folder, "node_modules/quorate");
+  const command = join(folder, "node_modules/.bin/quorate");
+  beforeAll(
+    () =>
+      newProject(
+        folder,
+        tarballs.filter((path) => /quorate-\d[^/]*$/.test(path)),
+      ),
+    300_000,
+  );
+
+  test("gets a manifest that tools find no fault with", async () => {
+    const { messages } = await publint({ pkgDir: installed, pack: false, level: "warning" });
+    expect(messages).toEqual([]);
+  });
+
+  test.for(trials)("runs $file", async ({ file, line }) => {
+    expect(await node(folder, file, command)).toBe(`${line}\n`);
+  });
+
+  test("compiles and runs typed state and a store without annotations", async () => {
+    const text = `
+      import { openStore, replicated, startReplica, type StoreChange } from "quorate";
+      import { freePorts } from "quorate/testing";
+      const id = 1;
+      const cluster = { 1: "127.0.0.1:" + (await freePorts(1))[0] };
+      let dataDir = "data-stock";
+
+      const stock = replicated({
+        initial: () => ({ items: {} as Record<string, number> }),
+        commands: { take(state, item: string, n: number) { state.items[item] = -n; } },
+        queries: { left: (state, item: string) => state.items[item] ?? 0 },
+      });
+      const replica = await startReplica({ id, cluster, dataDir, stateMachine: stock });
+      await stock.on(replica).take("apple", 2);
+      const left: number = await stock.on(replica).left("apple");
+      await replica.close();
+      dataDir = "data-store";
+
+      export const store = await openStore({ id, cluster, dataDir });
+      await store.put("config/rate", { perSecond: 100 });
+      export const rate = await store.get("config/rate");
+      await store.update("stock/42", (n = 0) => n - 1);
+      const { value } = (await store.get("stock/42"))!;
+      const written = Promise.resolve().then(() => store.put("config/new", true));
+      for await (const change of store.watch("config/")) apply(change);
+
+      function apply(change: StoreChange) {
+        console.log(left, rate?.value.perSecond, value, change.key);
+        void written.then(() => store.close());
+      }
+      await using other = await openStore({ inMemory: true });
+      await using lease = await other.lease();
+      export const signal: AbortSignal = lease.signal;`;
+    expect(await compile(folder, "nodenext", ["both.mts"], text)).toBe("");
+    expect(await node(folder, "both.mjs")).toBe("-2 100 -1 config/new\n");
+  });
+
+  test("serves the clients of etcd as its guide shows", async () => {
+    const example = /```ts\n([^`]*createEtcdServer[^`]*)```/.exec(
+      readFileSync(join(root, "docs/guides/etcd.md"), "utf8"),
+    );
+    const text = `${example?.[1]?.replace(":2379", ":0").replace('"data"', '"data-etcd"')}
+      const body = JSON.stringify({ key: btoa("greeting") });
+      const answer = await fetch(etcd.urls[0] + "/v3/kv/range", { method: "POST", body });
+      console.log(atob(JSON.parse(await answer.text()).kvs[0].value));
+      await etcd.close();
+      await store.close();`;
+    expect(await compile(folder, "nodenext", ["etcd.mts"], text)).toBe("");
+    expect(await node(folder, "etcd.mjs")).toBe('"hello"\n');
+  });
+
+  test("runs simulations in threads", async () => {
+    expect(await node(folder, command, "sim", "--seeds", "1-2", "--jobs", "2")).toContain(
+      "0 failed",
+    );
+  });
+
+  test("bundles the core and the simulator for a place without Node.js", async () => {
+    const script = await browserScript(folder);
+    const line = await new Promise((log) => runInNewContext(script, { console: { log } }));
+    expect(line).toBe(anywhere.line);
+  });
+
+  test("can be bundled into CommonJS, where esbuild leaves import.meta empty", async () => {
+    await build({
+      input: join(installed, "dist/server.js"),
+      platform: "node",
+      external: ["@opentelemetry/api"],
+      transform: { define: { "import.meta.url": "undefined" } },
+      output: { format: "cjs", file: join(folder, "app.cjs"), codeSplitting: false },
+    });
+    const program = 'typeof new (require("./app.cjs").NodeMetrics)().registry';
+    expect(await node(folder, "--print", program)).toBe("object\n");
+  });
+
+  test("serves the dashboard, or says why not if it is bundled and taken elsewhere", async () => {
+    const program = `
+      import { startReplica } from "quorate";
+      import { createHttpServer, KvStore } from "quorate/server";
+      import { freePorts } from "quorate/testing";
+      const cluster = { 1: "127.0.0.1:" + (await freePorts(1))[0] };
+      const options = { id: 1, cluster, dataDir: process.argv[2], segmentBytes: 65536 };
+      const replica = await startReplica({ ...options, stateMachine: new KvStore() });
+      const http = createHttpServer(replica);
+      const origin = "http://127.0.0.1:" + (await http.listen("127.0.0.1", 0));
+      for (const path of ["/healthz", "/assets/dashboard-worker.js", "/"]) {
+        const response = await fetch(origin + path);
+        console.log(response.status, (await response.text()).replaceAll("\\n", ""));
+      }
+      await Promise.all([http.close(), replica.close()]);`;
+    writeFileSync(join(folder, "page.mjs"), program);
+    expect(await node(folder, "page.mjs", "data-page")).toMatch(
+      /^200 .*\n200 import.*\n200 <!doctype html>/,
+    );
+    await build({
+      input: join(folder, "page.mjs"),
+      platform: "node",
+      external: ["@opentelemetry/api", "@node-rs/crc32"],
+      output: { file: join(scratch, "alone.mjs"), codeSplitting: false },
+    });
+    expect(await node(scratch, "alone.mjs", "data-alone")).toMatch(
+      /^200 .*\n404 .*\n404 .*the dashboard's files cannot be read/,
+    );
+  });
+
+  test.for(["node16", "nodenext", "bundler"])(
+    "has types under %s, for both kinds of module",
+    async (mode) => {
+      const text = [
+        ...subpaths.map((subpath, at) => `export * as part${at} from "${specifierOf(subpath)}";`),
+        'import { RaftError, startReplica, type StartOptions } from "quorate";',
+        'import { RaftError as OfCore, RaftNode } from "quorate/core";',
+        "export const same: typeof RaftError = OfCore;",
+        "// The declarations of this file have to name the types that are inferred here.",
+        "export const ready = new RaftNode(1, [1]).ready();",
+        "export const start = (options: StartOptions<string, number>) => startReplica(options);",
+        "export const isTyped: unknown extends typeof ready ? false : true = true;",
+      ].join("\n");
+      expect(await compile(folder, mode, [`${mode}.mts`, `${mode}.cts`], text)).toBe("");
+      if (mode === "node16") expect(await node(folder, "node16.cjs")).toBe("");
+    },
+  );
+});
+
+describe("a project that was written for the seven packages of 0.1.0", () => {
+  const folder = join(scratch, "released");
+  // What the releases export, by the names of the packages that stand for parts of `quorate`.
+  const aliases = new Map(
+    subpaths
+      .map(aliasOf)
+      .filter(({ path }) => aliasFolders.some((each) => path.startsWith(`${each}/`)))
+      .map(({ path, specifier }) => [
+        specifier,
+        path.replace("packages", "@quorate").replace(/\/dist(\/index)?/, ""),
+      ]),
+  );
+  beforeAll(() => newProject(folder, tarballs), 300_000);
+
+  test("finds every value and every type where it was", async () => {
+    expect(aliases.size).toBe(11);
+    const lines = [...readReleases().values()]
+      .flatMap(exportsIn)
+      .map(({ specifier, name, isValue }, at) => {
+        const from = aliases.get(specifier) ?? specifier;
+        return `export ${isValue ? "" : "type "}{ ${name} as name${at} } from "${from}";`;
+      });
+    expect(await compile(folder, "nodenext", ["all.mts"], lines.join("\n"))).toBe("");
+    expect(await node(folder, "all.mjs")).toBe("");
+  });
+
+  test("gets the very same values as from quorate, and classes keep their names", async () => {
+    const program = `
+      import assert from "node:assert/strict";
+      const aliases = new Map(${JSON.stringify([...aliases])});
+      for (const specifier of ${JSON.stringify(subpaths.map(specifierOf))}) {
+        const present = await import(specifier);
+        for (const [name, value] of Object.entries(await import(aliases.get(specifier) ?? specifier))) {
+          if (value !== present[name]) console.log(name);
+          if (typeof value === "function" && /^[A-Z]/.test(name)) assert.equal(value.name, name);
+        }
+      }`;
+    // These two are as 0.1.0 had them: see first-release.ts.
+    expect(await node(folder, "--input-type=module", "--eval", program)).toBe(
+      "NodeMetrics\ndecodeSession\n",
+    );
+  });
+
+  test("has editors strike deprecated names through, and no others", () => {
+    const path = join(folder, "edited.mts");
+    const text = `
+      import { heapBytesMax, schedule, SequenceWindow, type Address, type Job } from "quorate";
+      import { Client } from "quorate/client";
+      import { Client as OfServer } from "quorate/server";
+      import { RaftNode, unreachable } from "@quorate/core";`;
+    writeFileSync(path, text);
+    const editor = ts.createLanguageService({
+      ...ts.sys,
+      useCaseSensitiveFileNames: () => true,
+      getCompilationSettings: () => ({ module: ts.ModuleKind.NodeNext, noLib: true, types: [] }),
+      getDefaultLibFileName: ts.getDefaultLibFilePath,
+      getScriptFileNames: () => [path],
+      getScriptVersion: () => "1",
+      getScriptSnapshot: (name) => ts.ScriptSnapshot.fromString(ts.sys.readFile(name) ?? ""),
+    });
+    const struck = editor
+      .getSuggestionDiagnostics(path)
+      .filter(({ reportsDeprecated }) => reportsDeprecated !== undefined)
+      .map(({ start, length }) => text.slice(start, start + length));
+    expect(struck).toEqual([
+      "heapBytesMax",
+      "SequenceWindow",
+      "type Address",
+      "Client as OfServer",
+      "unreachable",
+    ]);
+    const offered = editor.getCompletionsAtPosition(path, text.indexOf("heapBytesMax"), {});
+    const marks = new Map(offered?.entries.map(({ name, kindModifiers }) => [name, kindModifiers]));
+    expect(marks.get("Logins")).toContain("deprecated");
+    expect(marks.get("openStore")).not.toContain("deprecated");
+  });
+
+  test("uses the registry of NodeMetrics with its own prom-client", async () => {
+    const text = `
+      import { NodeMetrics } from "@quorate/server";
+      import { Counter, Registry } from "prom-client";
+      const registry: Registry = new NodeMetrics().registry;
+      new Counter({ name: "mine_total", help: "mine", registers: [registry] }).inc();
+      if (!(registry instanceof Registry)) throw new Error("another prom-client");
+      console.log(await Registry.merge([registry, new Registry()]).metrics());`;
+    expect(await compile(folder, "nodenext", ["metrics.mts"], text)).toBe("");
+    expect(await node(folder, "metrics.mjs")).toMatch(/quorate_[^]*mine_total 1/);
+  });
+
+  test.for([".bin/quorate", "@quorate/server/bin/quorate.js"])(
+    "starts the command as %s",
+    async (path) => {
+      expect(await node(folder, `node_modules/${path}`, "--help")).toContain("Usage: quorate");
+    },
+  );
+});
