@@ -14,13 +14,11 @@ export interface TextStyle {
   readonly color?: string;
   readonly anchor?: "start" | "middle" | "end";
   readonly bold?: boolean;
-  /** In degrees, clockwise around its position. */
-  readonly turn?: number;
 }
 
 /** A line of text whose baseline is at `at`. */
 export function text({ x, y }: Point, content: string, style: TextStyle = {}): string {
-  const { size = 12, color = ink, anchor = "start", bold = false, turn } = style;
+  const { size = 12, color = ink, anchor = "start", bold = false } = style;
   const attributes = {
     x,
     y,
@@ -28,7 +26,6 @@ export function text({ x, y }: Point, content: string, style: TextStyle = {}): s
     fill: color,
     "text-anchor": anchor === "start" ? undefined : anchor,
     "font-weight": bold ? 600 : undefined,
-    transform: turn === undefined ? undefined : `rotate(${turn} ${Math.round(x)} ${Math.round(y)})`,
   };
   return element("text", attributes, [escapeText(content)]);
 }

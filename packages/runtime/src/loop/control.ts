@@ -1,4 +1,4 @@
-import type { Message, NodeId, RaftError } from "@quorate/core";
+import type { Message, RaftError } from "@quorate/core";
 import type { CallOptions } from "../api/replica.ts";
 
 /** What the parts of a replica may ask of its loop. */
@@ -12,8 +12,6 @@ export interface LoopControl {
   onPersisted(number: number, messages: readonly Message[]): void;
   onFull(): void;
   onRecovered(): void;
-  /** The group has removed this node, according to `by`. */
-  onRemoved(by: NodeId): void;
   /** Why no command or change is accepted now; undefined if it is. */
   proposalRefusal(): RaftError | undefined;
   /** Why no call is accepted now, or not one with these options; undefined if it is. */

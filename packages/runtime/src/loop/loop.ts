@@ -207,7 +207,6 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       onRecovered: () => this.#onDiskState("running"),
       proposalRefusal: () => this.#proposalRefusal(),
       refusalOf: (options) => this.#refusalOf(options),
-      onRemoved: (by) => this.#onRemoved(by),
       isSilent: () => this.#isSilent(),
       maySend: () => this.#state.kind !== "failed",
     };

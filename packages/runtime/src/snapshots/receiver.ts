@@ -63,8 +63,6 @@ interface Incoming {
   stream: Stream;
   /** The length of the content; 0 if unknown. */
   readonly bytes: number;
-  /** When it was first offered. */
-  readonly beganAt: number;
   progressAt: number;
 }
 
@@ -231,7 +229,7 @@ export class SnapshotReceiver {
       },
       resume: (work) => this.#host.resume(work),
     });
-    const incoming: Incoming = { download, stream, bytes, beganAt, progressAt: beganAt };
+    const incoming: Incoming = { download, stream, bytes, progressAt: beganAt };
     this.#incoming = incoming;
     this.#armTimer();
   }

@@ -8,7 +8,7 @@ import {
   type RaftOptions,
   type Status,
 } from "@quorate/core";
-import { Violation } from "../checking/checker.ts";
+import { demand } from "../checking/checker.ts";
 
 /**
  * Checks how a node must treat the sender of a message. Safety does not depend on this, and perhaps not even
@@ -28,7 +28,7 @@ export function checkResponses(
         before.vote === after.vote &&
         before.electionElapsedTicks === after.electionElapsedTicks &&
         (before.role === after.role || givesWay(before, after, message));
-      require(isSame, `node ${id} changed when it was merely asked if it would vote (thesis §9.6)`);
+      demand(isSame, `node ${id} changed when it was merely asked if it would vote (thesis §9.6)`);
       break;
     }
     case "request-vote":
@@ -39,17 +39,17 @@ export function checkResponses(
     case "heartbeat":
       if (message.term === after.term) {
         const follows = after.role === "follower" && after.leader === message.from;
-        require(follows, `node ${id} does not follow the leader it hears from (§5.2)`);
+        demand(follows, `node ${id} does not follow the leader it hears from (§5.2)`);
       } else {
         const waits = hasWaitedAnew(before, after);
-        require(!waits, `node ${id} waits for a deposed leader (§5.2)`);
+        demand(!waits, `node ${id} waits for a deposed leader (§5.2)`);
       }
       break;
     case "heartbeat-response": {
       const was = probeOf(before, message.from);
       const is = probeOf(after, message.from);
       const again = was !== undefined && is !== undefined && is.nextIndex > was.nextIndex;
-      require(!again, `node ${id} looks for the end of node ${message.from} from the start again`);
+      demand(!again, `node ${id} looks for the end of node ${message.from} from the start again`);
       break;
     }
     default:
@@ -77,11 +77,11 @@ function checkVoter(before: Status, after: Status, message: Message, options: Ra
     !isTransfer && before.leader !== none && before.electionElapsedTicks < electionTimeoutTicks;
   if (checkQuorum && hearsLeader) {
     const isSame = before.term === after.term && before.vote === after.vote;
-    require(isSame, `node ${after.id} hears from a leader, and minds a candidate (thesis §4.2.3)`);
+    demand(isSame, `node ${after.id} hears from a leader, and minds a candidate (thesis §4.2.3)`);
   }
   if (after.vote !== message.from || after.term !== message.term) {
     const waits = hasWaitedAnew(before, after);
-    require(!waits, `node ${after.id} waits for one it did not vote for`);
+    demand(!waits, `node ${after.id} waits for one it did not vote for`);
   }
 }
 
@@ -89,8 +89,4 @@ function checkVoter(before: Status, after: Status, message: Message, options: Ra
 function hasWaitedAnew(before: Status, after: Status): boolean {
   if (before.role === "leader") return false;
   return after.electionElapsedTicks < before.electionElapsedTicks;
-}
-
-function require(condition: boolean, what: string): void {
-  if (!condition) throw new Violation("contract", what);
 }

@@ -8,7 +8,7 @@ import {
   type RaftOptions,
   type Status,
 } from "@quorate/core";
-import { type Observer, Violation } from "../checking/checker.ts";
+import { type Observer, demand } from "../checking/checker.ts";
 
 /**
  * Checks leadership transfers (thesis §3.10). The target must be a voter. Meanwhile the leader accepts no
@@ -39,16 +39,16 @@ export class Transfers implements Observer {
       this.#ticks.delete(id);
       return;
     }
-    require(voters.includes(transferTarget), `node ${id} hands over to one that cannot lead`);
+    demand(voters.includes(transferTarget), `node ${id} hands over to one that cannot lead`);
     const ticks = this.#ticks.get(id);
     if (ticks === undefined) this.#ticks.set(id, 0);
-    else require(ticks < this.#ticksMax, `node ${id} hands over for ever`);
+    else demand(ticks < this.#ticksMax, `node ${id} hands over for ever`);
   }
 
   appended({ id, transferTarget }: Status, log: readonly Entry[], after: LogIndex): void {
     if (transferTarget === none) return;
     const command = log.slice(after).find(({ kind }) => kind === "command");
-    require(command === undefined, `node ${id} takes a command while it hands over`);
+    demand(command === undefined, `node ${id} takes a command while it hands over`);
   }
 
   received(before: Status, after: Status, message: Message): void {
@@ -58,13 +58,9 @@ export class Transfers implements Observer {
       // It may not campaign before it has applied everything that could be a configuration change.
       const may = isMember(confState, id) && !confState.learners.includes(id);
       if (!may || appliedIndex < commitIndex) return;
-      require(after.term === message.term + 1, `node ${id} is to take over, and does not campaign`);
+      demand(after.term === message.term + 1, `node ${id} is to take over, and does not campaign`);
     }
     if (message.kind !== "request-vote" || message.transfer !== true) return;
-    require(after.term >= message.term, `node ${id} ignores whom its leader wants`);
+    demand(after.term >= message.term, `node ${id} ignores whom its leader wants`);
   }
-}
-
-function require(condition: boolean, what: string): void {
-  if (!condition) throw new Violation("contract", what);
 }

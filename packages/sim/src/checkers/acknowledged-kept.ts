@@ -1,4 +1,4 @@
-import type { Entry, NodeId, Status } from "@quorate/core";
+import type { Entry, EntryId, NodeId, Status } from "@quorate/core";
 import { type Checker, Violation } from "../checking/checker.ts";
 import { sameContent } from "./log-matching.ts";
 
@@ -49,6 +49,7 @@ function isKept(entry: Entry, log: readonly Entry[]): boolean {
   return found !== undefined && sameContent(found, entry);
 }
 
-function lost({ term, index }: Entry, how: string): Violation {
+/** The violation of I12, Acknowledged Kept, by the loss of an entry. */
+export function lost({ term, index }: EntryId, how: string): Violation {
   return new Violation("I12", `entry ${term}/${index} was acknowledged, and ${how}`);
 }

@@ -110,3 +110,8 @@ export interface Observer {
 export interface Checker extends Observer {
   readonly invariant: InvariantNumber;
 }
+
+/** Throws a violation of the contract, which says `what`, unless `condition` holds. */
+export function demand(condition: boolean, what: string): void {
+  if (!condition) throw new Violation("contract", what);
+}

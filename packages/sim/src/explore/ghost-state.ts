@@ -1,4 +1,5 @@
 import { at, type Entry, type EntryId, type NodeId, none, quorum, type Term } from "@quorate/core";
+import { lost } from "../checkers/acknowledged-kept.ts";
 import { Violation } from "../checking/checker.ts";
 import { sameContent } from "../checkers/log-matching.ts";
 import type { Fact } from "./fact.ts";
@@ -216,9 +217,4 @@ function acknowledge(ghostState: GhostState, id: EntryId): GhostState {
   if (committed?.term === id.term) return ghostState;
   if (committed !== undefined) throw lost(id, `${committed.term}/${id.index} is committed`);
   return { ...ghostState, acknowledged: [...ghostState.acknowledged, id] };
-}
-
-/** I12, Acknowledged Kept. */
-function lost({ term, index }: EntryId, how: string): Violation {
-  return new Violation("I12", `entry ${term}/${index} was acknowledged, and ${how}`);
 }

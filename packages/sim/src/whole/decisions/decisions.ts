@@ -1,4 +1,4 @@
-import type { FrameFate, Link } from "../ports/network-host.ts";
+import { type FrameFate, frameNameOf, type Link } from "../ports/network-host.ts";
 import type { Decision, WorldEvent } from "./decision.ts";
 import type { Microseconds } from "../ports/timeline.ts";
 
@@ -23,13 +23,8 @@ export class Decisions {
     this.list = script;
     for (const decision of script) {
       if (decision.kind !== "frame") continue;
-      this.#fates.set(nameOf(decision.link, decision.number), decision.fate);
+      this.#fates.set(frameNameOf(decision.link, decision.number), decision.fate);
     }
-  }
-
-  /** Whether new decisions are made and recorded. */
-  get isRecording(): boolean {
-    return this.#made !== undefined;
   }
 
   /** Records something that was decided to happen now. Only while recording. */
@@ -41,7 +36,7 @@ export class Decisions {
   fate(link: Link, number: number, draw: () => FrameFate | undefined): FrameFate | undefined {
     if (this.#isCalm) return undefined;
     if (this.#made === undefined) {
-      return this.#fates.size === 0 ? undefined : this.#fates.get(nameOf(link, number));
+      return this.#fates.size === 0 ? undefined : this.#fates.get(frameNameOf(link, number));
     }
     const fate = draw();
     if (fate !== undefined) {
@@ -55,8 +50,4 @@ export class Decisions {
   end(): void {
     this.#isCalm = true;
   }
-}
-
-function nameOf({ from, to }: Link, number: number): string {
-  return `${from}>${to} ${number}`;
 }

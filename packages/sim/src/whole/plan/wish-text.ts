@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { MemberOrNew, MemberWish, MembersView } from "@quorate/runtime";
+import { idOf, type MemberOrNew, type MembersView, type MemberWish } from "@quorate/runtime";
 
 /** The address of a simulated node. It is never used, since nodes are found by their ids. */
 export function addressOf(id: NodeId): string {
@@ -107,10 +107,6 @@ export function missingIn(view: MembersView, wish: MemberWish): string | undefin
         `node ${wish.id} has another priority`,
       );
   }
-}
-
-function idOf(member: MemberOrNew): NodeId {
-  return typeof member === "number" ? member : member.id;
 }
 
 function sameIds(ids: ReadonlySet<NodeId>, others: readonly NodeId[]): boolean {

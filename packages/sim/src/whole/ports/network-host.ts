@@ -54,3 +54,8 @@ export type NetworkEvent =
   | "peer-gone"
   | "connection-refused"
   | "groups-kept-apart";
+
+/** Names the frame with `number` on a link. */
+export function frameNameOf({ from, to }: Link, number: number): string {
+  return `${from}>${to} ${number}`;
+}

@@ -4,7 +4,7 @@ import { decodeBatch, type Frame } from "@quorate/wire";
 import { formatDecision, type WorldEvent } from "../decisions/decision.ts";
 import type { WholePlan } from "../plan/plan.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
-import type { Link } from "../ports/network-host.ts";
+import { frameNameOf, type Link } from "../ports/network-host.ts";
 import { type Microseconds, type Timeline, usPerMs } from "../ports/timeline.ts";
 
 /** Something that can be seen of a whole-level run. */
@@ -99,14 +99,14 @@ export class ObserverFeed {
   sent(link: Link, { type, payload }: Frame, number: number): void {
     if (type !== "raft") return;
     const frame = this.#frames.size + 1;
-    this.#frames.set(nameOf(link, number), frame);
+    this.#frames.set(frameNameOf(link, number), frame);
     const travelMs = this.#world.delay(link, number) / usPerMs;
     this.#sights.push({ kind: "send", frame, messages: decodeBatch(payload), travelMs });
     this.#senders.add(link.from);
   }
 
   arrived(link: Link, number: number): void {
-    const frame = this.#frames.get(nameOf(link, number));
+    const frame = this.#frames.get(frameNameOf(link, number));
     const status = this.#replicas.get(link.to)?.status();
     if (frame === undefined || status === undefined) return;
     this.#sights.push({ kind: "deliver", frame, status });
@@ -130,8 +130,4 @@ export class ObserverFeed {
     const status = this.#replicas.get(node)?.status();
     if (status !== undefined) this.#sights.push({ kind: "work", status });
   }
-}
-
-function nameOf({ from, to }: Link, number: number): string {
-  return `${from}>${to} ${number}`;
 }
