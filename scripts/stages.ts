@@ -1,10 +1,11 @@
+import { join } from "node:path";
 import { checkApi } from "./api/check.ts";
 import { updateBundle } from "./bundle/update.ts";
-import { runTool } from "./child.ts";
+import { runScript, runTool } from "./child.ts";
 import { checkExamples } from "./examples.ts";
 import { type Stage, verdictOf, verdictOn } from "./stage.ts";
 import { format, tidy } from "./tidy.ts";
-import { readTree } from "./tree.ts";
+import { readTree, root } from "./tree.ts";
 
 /** Everything that `npm run check` checks, in order. None of this changes a file that is tracked by git. */
 export const checks: readonly Stage[] = [
@@ -62,4 +63,11 @@ export const checks: readonly Stage[] = [
 ];
 
 /** What `npm run test:all` checks besides. */
-export const longChecks: readonly Stage[] = [];
+export const longChecks: readonly Stage[] = [
+  {
+    name: "docs",
+    async run() {
+      return verdictOf([await runScript(join(root, "scripts/dist/docs.js"), [])]);
+    },
+  },
+];
