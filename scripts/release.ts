@@ -48,7 +48,7 @@ async function release(args: readonly string[]): Promise<void> {
 }
 
 async function testAndPack(): Promise<readonly string[]> {
-  for (const script of ["test", "test:all"]) await outputOf("npm", ["run", script], { show: true });
+  await outputOf("npm", ["run", "test:all"], { show: true });
   const folder = join(root, "tarballs");
   rmSync(folder, { recursive: true, force: true });
   return pack([".", ...aliasFolders], folder);
