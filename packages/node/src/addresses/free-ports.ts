@@ -1,4 +1,4 @@
-import { connect, createServer, type Server, type Socket } from "node:net";
+import { connect, createServer, type Server } from "node:net";
 
 /**
  * Ports of the loopback that nothing listens on. For the next minute the system gives them to nobody who asks
@@ -10,7 +10,8 @@ export async function freePorts(count: number): Promise<number[]> {
 }
 
 async function listen(port: number): Promise<Server> {
-  const server = createServer();
+  // Somebody may still be calling whoever had the port before, so every connection is ended.
+  const server = createServer((socket) => socket.on("error", () => {}).end(() => socket.destroy()));
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
     server.listen(port, "127.0.0.1", resolve);
@@ -22,11 +23,8 @@ async function listen(port: number): Promise<Server> {
 async function release(server: Server): Promise<number> {
   const address = server.address();
   if (address === null || typeof address === "string") throw new Error("the server has no port");
-  const accepted = new Promise<Socket>((resolve) => server.once("connection", resolve));
   const client = connect(address.port, "127.0.0.1").resume();
-  const closed = new Promise((resolve) => client.once("close", resolve));
-  (await accepted).resume().end();
-  await closed;
+  await new Promise((resolve) => client.once("close", resolve));
   await new Promise((resolve) => server.close(resolve));
   return address.port;
 }
@@ -34,8 +32,9 @@ async function release(server: Server): Promise<number> {
 /** The first of `count` consecutive ports that nothing listened on just now. */
 export async function freeRange(count: number): Promise<number> {
   for (;;) {
-    const [first] = await freePorts(1);
-    if (first === undefined || first + count > 65_535) continue;
+    // Below those that systems pick: there, a port that seems free may have been promised by `freePorts`.
+    const [picked = 0] = await freePorts(1);
+    const first = count === 1 ? picked : 10_000 + (picked % 20_000);
     if (await areFree(first, count)) return first;
   }
 }
