@@ -3,7 +3,8 @@ import { join, resolve } from "node:path";
 import { freePorts } from "@quorate/node";
 import { transformSync } from "rolldown/utils";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { type Child, startProgram, temporaryDirectory, until } from "../../node/test/processes.ts";
+import { type Child, startProgram, temporaryDirectory } from "../../node/test/processes.ts";
+import { until } from "../../node/test/until.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const readme = await readFile(join(root, "README.md"), "utf8");

@@ -11,8 +11,8 @@ import { NodeRandom } from "../src/system/random.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
 import type { PeerTlsOptions } from "../src/tls/peers.ts";
 import { Authority } from "./certificates.ts";
-import { until } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 const waitUntil = (condition: () => boolean): Promise<void> => until("it holds", condition);
 

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { RaftError } from "@quorate/core";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
-import { startChild, temporaryDirectory, until } from "./processes.ts";
+import { startChild, temporaryDirectory } from "./processes.ts";
+import { until } from "./until.ts";
 
 async function codeOf(attempt: Promise<unknown>): Promise<string> {
   try {

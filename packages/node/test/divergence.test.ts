@@ -1,8 +1,9 @@
 import { join } from "node:path";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { type Child, startChild, temporaryDirectory, until } from "./processes.ts";
+import { type Child, startChild, temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** One node of a group that sums up numbers, in a process of its own. */
 interface SummingNode {

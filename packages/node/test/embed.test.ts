@@ -10,8 +10,9 @@ import { depositOnce, openLedgerSession, repeatable } from "./embed/once.ts";
 import { startFirst, startJoining } from "./embed/start.ts";
 import { closeOnSignal } from "./embed/stop.ts";
 import { deposit, look } from "./embed/use.ts";
-import { temporaryDirectory, until } from "./processes.ts";
+import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 // The guide leaves the log files at their default size, 64 MiB, and each node here would write two of them.
 vi.mock("quorate", async (load) => {

@@ -9,7 +9,8 @@ import { flightFileCountMax, writeFlightRecord } from "../src/disk/flight-files.
 import { startReplica } from "../src/replica/start.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
 import { freePorts } from "../src/addresses/free-ports.ts";
-import { startProgram, temporaryDirectory, until } from "./processes.ts";
+import { startProgram, temporaryDirectory } from "./processes.ts";
+import { until } from "./until.ts";
 
 /** The command as it is installed. */
 const program = fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url));

@@ -7,8 +7,9 @@ import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { ReadOnlyDisk } from "../src/disk/read-only.ts";
 import { inspectDataDir, verifyDataDir } from "../src/recovery/inspect-data-dir.ts";
 import { startReplica } from "../src/replica/start.ts";
-import { startChild, temporaryDirectory, until } from "./processes.ts";
+import { startChild, temporaryDirectory } from "./processes.ts";
 import { command, content, filesOf, learnerAdded, leaveDirectory } from "./survivors.ts";
+import { until } from "./until.ts";
 
 const entries = [
   newEntry({ term: 1, index: 1 }, "no-op"),

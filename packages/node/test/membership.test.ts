@@ -5,8 +5,9 @@ import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import type { RefusedConnection } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
-import { temporaryDirectory, until } from "./processes.ts";
+import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** Keeps all commands, as text, and saves and restores them. */
 class Journal implements StateMachine<"all", readonly string[]> {

@@ -6,8 +6,8 @@ import type { Replica } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { welcomeFrame } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
-import { until } from "./processes.ts";
 import { connectStranger, freeAddresses, helloBytes } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 type Options = Pick<StartOptions<void, void>, "id" | "cluster" | "clusterId">;
 

@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
 
@@ -12,22 +11,6 @@ export async function temporaryDirectory(): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), "quorate-test-"));
   onTestFinished(() => rm(path, { recursive: true, force: true }));
   return path;
-}
-
-/** Waits until `condition` holds; fails, saying `what` was awaited, if it takes more than 20 seconds. */
-export async function until(
-  what: string,
-  condition: () => boolean | Promise<boolean>,
-): Promise<void> {
-  const deadline = performance.now() + 20_000;
-  for (;;) {
-    const start = performance.now();
-    if (await condition()) return;
-    const end = performance.now();
-    if (end > deadline) throw new Error(`gave up waiting until ${what}`);
-    // The longer a look takes, the longer the pause: the processor is for those that are waited for.
-    await sleep(Math.min(100, 5 + 3 * (end - start)));
-  }
 }
 
 /** A child process that runs a script beside the tests and says things line by line. */
@@ -40,7 +23,7 @@ export interface Child {
   output(): string;
   /** Ends it at once and resolves when it is gone. */
   kill(): Promise<void>;
-  /** Resolves to its exit status. */
+  /** Resolves to its exit status, once all that it said has been read. */
   readonly exit: Promise<number | null>;
 }
 
@@ -58,7 +41,7 @@ export function startProgram(
   const command = [...nodeOptions, path, ...args];
   const child = spawn(process.execPath, command, { stdio: ["ignore", "pipe", "pipe"] });
   let said = "";
-  const exit = once(child, "exit").then(([status]: unknown[]) =>
+  const exit = once(child, "close").then(([status]: unknown[]) =>
     typeof status === "number" ? status : null,
   );
   const firstLine = new Promise<string>((done) => {

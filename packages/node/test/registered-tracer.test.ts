@@ -15,8 +15,9 @@ import { startReplica } from "../src/replica/start.ts";
 import { registeredTracer } from "../src/tracing/registered-tracer.ts";
 import { type Tracer, withTracing } from "../src/tracing/tracing.ts";
 import { MemoryLedger } from "./embed/memory-ledger.ts";
-import { temporaryDirectory, until } from "./processes.ts";
+import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 const guide = resolve(import.meta.dirname, "..", "..", "..", "docs", "guides", "monitor.md");
 const exporter = new InMemorySpanExporter();

@@ -1,8 +1,8 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { Certified } from "../../node/test/certificates.ts";
+import type { Certified } from "./certificates.ts";
 
 /** A directory for the secrets of one test, removed at its end. */
 export class SecretFiles {
@@ -22,9 +22,10 @@ export class SecretFiles {
     return join(this.#directory, name);
   }
 
-  /** Writes `content`, and says where. */
+  /** Writes `content`, and says where. Whoever watches the file never finds it half written. */
   async write(name: string, content: string | Uint8Array): Promise<string> {
-    await writeFile(this.path(name), content);
+    await writeFile(this.path(`${name}.new`), content);
+    await rename(this.path(`${name}.new`), this.path(name));
     return this.path(name);
   }
 

@@ -5,8 +5,9 @@ import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import type { RefusedConnection } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
-import { startChild, temporaryDirectory, until } from "./processes.ts";
+import { startChild, temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** Keeps all commands, as text. */
 class Journal implements StateMachine<"all", readonly string[]> {

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { at, type NodeId, RaftError, SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";
-import { until } from "./processes.ts";
 import { freeAddresses, openNode, peer, textFrame, type TcpNode, texts } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** How many timers, sockets and servers this process has, by their names in Node.js. */
 function count(...names: readonly string[]): number {

@@ -1,8 +1,8 @@
 import net from "node:net";
 import { assert } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
-import { until } from "./processes.ts";
 import { freeAddresses, introduce, openNode, peer, type TcpNode } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** Passes on what it gets on a port of its own, to wherever it is told. */
 interface Relay {

@@ -2,7 +2,6 @@ import { RaftError } from "@quorate/core";
 import { FrameReader } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { readRefusal, refusalFrame } from "../src/network/handshake.ts";
-import { until } from "./processes.ts";
 import {
   connectStranger,
   helloBytes,
@@ -14,6 +13,7 @@ import {
   textFrame,
   texts,
 } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** The code of the refusal that `stranger` was sent, or the type of what it was sent instead. */
 function refusalCode(stranger: RawSocket): string {

@@ -2,8 +2,8 @@ import { promises as dns } from "node:dns";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TcpNetwork } from "../src/network/tcp.ts";
-import { until } from "./processes.ts";
 import { deafReceiver, freeAddresses, openNode, pointTo } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** Makes the system take `ms` to find out that a name stands for `addresses`. */
 function resolveLate(ms: number, ...addresses: readonly string[]): void {

@@ -1,8 +1,8 @@
 import net from "node:net";
 import { encodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { until } from "./processes.ts";
 import { listen, openNode, pointTo, type TcpNode, textFrame, texts } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 /** A way to a node on which large packets can get lost. */
 interface LossyPath {

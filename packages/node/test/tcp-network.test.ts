@@ -3,7 +3,6 @@ import { encodeFrame } from "@quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { welcomeFrame } from "../src/network/handshake.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
-import { until } from "./processes.ts";
 import {
   connectStranger,
   deafReceiver,
@@ -16,6 +15,7 @@ import {
   textFrame,
   texts,
 } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 test("frames arrive whole, in order, and under the name of their sender", async () => {
   const [one, two, three] = await Promise.all([openNode(1), openNode(2), openNode(3)]);

@@ -3,6 +3,7 @@ import { assert, type NodeId } from "@quorate/core";
 import type { Introduction, Peer, Receiver } from "@quorate/runtime";
 import { encodeFrame, encodeHello, type Frame, type Hello, protocolVersion } from "@quorate/wire";
 import { onTestFinished } from "vitest";
+import { freePorts } from "../src/addresses/free-ports.ts";
 import type { RefusedConnection } from "../src/network/handshake.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
 import type { TcpNetworkOptions } from "../src/network/options.ts";
@@ -180,24 +181,7 @@ export async function listen(serve: (socket: net.Socket) => void): Promise<strin
   return `127.0.0.1:${address.port}`;
 }
 
-/**
- * Addresses on loopback that nothing listens on, with consecutive ports, for nodes that must know one
- * another's before they listen. Below the ports that systems pick by themselves, so that no other
- * socket takes one meanwhile.
- */
+/** Addresses on loopback that nothing listens on, for nodes that must know one another's before they listen. */
 export async function freeAddresses(count: number): Promise<string[]> {
-  for (;;) {
-    const first = 10_000 + Math.floor(Math.random() * 20_000);
-    const ports = Array.from({ length: count }, (_, offset) => first + offset);
-    const free = await Promise.all(ports.map(isFree));
-    if (!free.includes(false)) return ports.map((port) => `127.0.0.1:${port}`);
-  }
-}
-
-function isFree(port: number): Promise<boolean> {
-  const server = net.createServer();
-  return new Promise((done) => {
-    server.once("error", () => done(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => done(true)));
-  });
+  return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
 }

@@ -2,7 +2,6 @@ import { type NodeId, RaftError } from "@quorate/core";
 import { encodeFrame, FrameReader } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { readRefusal, refusalFrame, welcomeFrame } from "../src/network/handshake.ts";
-import { until } from "./processes.ts";
 import {
   connectStranger,
   freeAddresses,
@@ -17,6 +16,7 @@ import {
   type TcpNode,
   texts,
 } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 const log = (byte: number): Uint8Array => new Uint8Array(16).fill(byte);
 

@@ -13,7 +13,7 @@ import type { PeerTlsOptions } from "../src/tls/peers.ts";
 import { startReplica } from "../src/replica/start.ts";
 import type { TlsChange } from "../src/tls/credentials.ts";
 import { Authority, type Certified } from "./certificates.ts";
-import { temporaryDirectory, until } from "./processes.ts";
+import { temporaryDirectory } from "./processes.ts";
 import {
   connectStranger,
   freeAddresses,
@@ -24,6 +24,7 @@ import {
   textFrame,
   texts,
 } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
 
 const authority = await Authority.create();
 const stranger = await Authority.create("stranger");

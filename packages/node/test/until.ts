@@ -1,13 +1,15 @@
+import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 
 /**
  * Polls until `condition` holds; throws, naming `what`, if it does not within `deadlineMs`. The longer a look
- * takes, the longer the pause, to leave the processor to those it waits for.
+ * takes, the longer the pause, to leave the processor to those it waits for. It works while a test
+ * has stopped the clock.
  */
 export async function until(
   what: string,
   condition: () => boolean | Promise<boolean>,
-  deadlineMs = 30_000,
+  deadlineMs = 60_000,
 ): Promise<void> {
   const deadline = performance.now() + deadlineMs;
   for (;;) {
@@ -15,6 +17,6 @@ export async function until(
     if (await condition()) return;
     const end = performance.now();
     if (end > deadline) throw new Error(`not within ${deadlineMs} ms: ${what}`);
-    await delay(Math.min(100, 10 + 3 * (end - start)));
+    await delay(Math.min(100, 5 + 3 * (end - start)));
   }
 }

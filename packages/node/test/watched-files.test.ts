@@ -2,7 +2,8 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { reloadFiles, WatchedFiles } from "../src/system/watched-files.ts";
-import { temporaryDirectory, until } from "./processes.ts";
+import { temporaryDirectory } from "./processes.ts";
+import { until } from "./until.ts";
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
 afterEach(() => void vi.useRealTimers());

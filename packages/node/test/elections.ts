@@ -1,0 +1,52 @@
+import { RaftNode } from "@quorate/core";
+import type { ReplicaStatus } from "@quorate/runtime";
+import { vi } from "vitest";
+import { until } from "./until.ts";
+
+/**
+ * Options for replicas in this process whose leader stays, however busy the machine is: an election timeout
+ * takes 20 seconds. A test that needs one to pass calls `elect` or `fastForward`.
+ */
+export const steady = {
+  tickMs: 20,
+  raft: { electionTimeoutTicks: 1000 },
+  handOverTimeoutMs: 1000,
+  callTimeoutMs: 60_000,
+  segmentBytes: 65_536,
+} as const;
+
+/** Lets each tick count a hundred times, in all cores of this process, until `condition` holds. */
+export async function fastForward(what: string, condition: () => boolean): Promise<void> {
+  const { tick } = RaftNode.prototype;
+  const hasty = vi.spyOn(RaftNode.prototype, "tick").mockImplementation(function (this: RaftNode) {
+    for (let count = 0; count < 100; count++) tick.call(this);
+  });
+  try {
+    await until(what, condition);
+  } finally {
+    hasty.mockRestore();
+  }
+}
+
+/** The one of `replicas` that leads, once all that are connected to it follow it. */
+export async function elect<Replica extends { status(): ReplicaStatus }>(
+  replicas: readonly Replica[],
+): Promise<Replica> {
+  for (;;) {
+    const leader = leaderOf(replicas);
+    if (leader !== undefined) return leader;
+    await fastForward("there is a leader", () => leaderOf(replicas) !== undefined);
+  }
+}
+
+function leaderOf<Replica extends { status(): ReplicaStatus }>(
+  replicas: readonly Replica[],
+): Replica | undefined {
+  const running = replicas.filter((replica) => replica.status().state === "running");
+  const statuses = running.map((replica) => replica.status());
+  return running.find((replica) => {
+    const { id, role, term, connected } = replica.status();
+    const others = statuses.filter((other) => connected.includes(other.id));
+    return role === "leader" && others.every((other) => other.leader === id && other.term === term);
+  });
+}
