@@ -1,5 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { afterEach, expect, test } from "vitest";
+import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { ClientConnections } from "../src/calls/connections.ts";
 import { EndpointChoice } from "../src/calls/endpoint-choice.ts";
 import { exchange } from "../src/calls/exchange.ts";
@@ -82,15 +83,19 @@ test("exchange has its time from when it has a connection", async () => {
   const call = { endpoint, method: "GET", path: "/", timeoutMs: 20_000 } as const;
   const others = Array.from({ length: 64 }, () => exchange(connections, call));
   await until("all connections are taken", () => held.length === 64);
-  const waiting = exchange(connections, { ...call, timeoutMs: 20, wholeMs: 20_000 }).catch(
-    () => {},
-  );
-  await expect(exchange(connections, { ...call, timeoutMs: 50 })).rejects.toThrow("within 50 ms");
-  for (const response of held) response.end();
-  await Promise.all(others);
-  await until("the one that waited is sent", () => held.length === 65);
-  held[64]?.end();
-  await waiting;
+  await withStoppedClock(async (advance) => {
+    const waiting = exchange(connections, { ...call, timeoutMs: 20, wholeMs: 20_000 }).catch(
+      () => {},
+    );
+    const hasty = exchange(connections, { ...call, timeoutMs: 50 });
+    advance(50);
+    await expect(hasty).rejects.toThrow("within 50 ms");
+    for (const response of held) response.end();
+    await Promise.all(others);
+    await until("the one that waited is sent", () => held.length === 65);
+    held[64]?.end();
+    await waiting;
+  });
 });
 
 test("a call is not kept from a node because another call avoids it", async () => {
@@ -99,11 +104,14 @@ test("a call is not kept from a node because another call avoids it", async () =
   const connections = new ClientConnections({}, 1000);
   atEnd(async () => connections.close());
   const choice = new EndpointChoice([ready, silent], connections);
-  const avoiding = choice.find("ready", { timeoutMs: 5000, avoid: ready, isLeaving: true });
-  expect(await choice.find("ready", { timeoutMs: 5000, avoid: undefined })).toEqual({
-    endpoint: ready,
+  await withStoppedClock(async (advance) => {
+    const avoiding = choice.find("ready", { timeoutMs: 5000, avoid: ready, isLeaving: true });
+    expect(await choice.find("ready", { timeoutMs: 5000, avoid: undefined })).toEqual({
+      endpoint: ready,
+    });
+    advance(1000);
+    expect((await avoiding).endpoint).toBeUndefined();
   });
-  expect((await avoiding).endpoint).toBeUndefined();
   // It found nobody, and that changes nothing for the others.
   expect(await choice.find("ready", { timeoutMs: 0, avoid: undefined })).toEqual({
     endpoint: ready,

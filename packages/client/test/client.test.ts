@@ -1,9 +1,9 @@
 import { request as startRequest } from "node:http";
 import { createServer as createTcpServer } from "node:net";
-import { setTimeout as pause } from "node:timers/promises";
 import { RaftError } from "@quorate/core";
 import { encodeSessionCommand } from "@quorate/runtime";
 import { afterEach, expect, test } from "vitest";
+import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { until } from "../../node/test/until.ts";
 import { ApiError } from "../src/api/error.ts";
 import { Client, type Written } from "../src/calls/client.ts";
@@ -187,14 +187,16 @@ test("Client tells what the last attempt left open when time runs out", async ()
     count += 1;
     request.socket.destroy();
   });
-  const c = client([url], { timeoutMs: 300 });
+  const c = client([url], { timeoutMs: 50 });
   const options = { idempotencyKey: "a" };
   const unknown = { code: "no_answer", outcome: "unknown" };
-  expect(await failure(c.put(key, value, options))).toMatchObject(unknown);
-  expect(count).toBeGreaterThan(1);
-  expect(await failure(c.delete(key, options))).toMatchObject(unknown);
-  // Where no session could be opened, nothing was written.
-  expect(await failure(c.put(key, value))).toMatchObject({ outcome: "not-applied" });
+  await withStoppedClock(async () => {
+    expect(await failure(c.put(key, value, options))).toMatchObject(unknown);
+    expect(count).toBeGreaterThan(1);
+    expect(await failure(c.delete(key, options))).toMatchObject(unknown);
+    // Where no session could be opened, nothing was written.
+    expect(await failure(c.put(key, value))).toMatchObject({ outcome: "not-applied" });
+  });
   const abort = new AbortController();
   const { signal } = abort;
   const before = count;
@@ -206,8 +208,12 @@ test("Client tells what the last attempt left open when time runs out", async ()
 
 test("Client leaves a node that does not answer alone", async () => {
   let probeCount = 0;
+  let isAsked = false;
   const hanging = await stranger((request, response) => {
-    if (request.url !== "/readyz") return;
+    if (request.url !== "/readyz") {
+      isAsked = true;
+      return;
+    }
     probeCount += 1;
     if (probeCount === 1) response.end();
   });
@@ -215,17 +221,27 @@ test("Client leaves a node that does not answer alone", async () => {
   good.replica.state = { leader: 0 };
   const c = client([hanging, good.url]);
   const options = { idempotencyKey: "a", timeoutMs: 200 };
-  expect(await failure(c.put(key, value, options))).toMatchObject({ code: "no_answer" });
+  await withStoppedClock(async (advance) => {
+    const putting = failure(c.put(key, value, options));
+    await until("it has the write", () => isAsked);
+    advance(200);
+    expect(await putting).toMatchObject({ code: "no_answer" });
+  });
   good.replica.state = {};
   await c.put(key, value);
   expect(good.replica.callCount).toBe(2);
 });
 
 test("Client finds a node that takes long to say that it is ready", async () => {
-  const slow = (): Promise<string> =>
-    stranger((_request, response) => setTimeout(() => response.end(), 1_300));
-  const endpoints = [await slow(), await slow()];
-  expect(endpoints).toContain(await client(endpoints).readyEndpoint({ timeoutMs: 10_000 }));
+  await withStoppedClock(async (advance) => {
+    const slow = (): Promise<string> =>
+      stranger((_request, response) => {
+        advance(1_300);
+        response.end();
+      });
+    const endpoints = [await slow(), await slow()];
+    expect(endpoints).toContain(await client(endpoints).readyEndpoint({ timeoutMs: 10_000 }));
+  });
 });
 
 test("ClientRequests gets an answer that takes longer than the first attempt may", async () => {
@@ -288,9 +304,11 @@ test("Client waits for a node to become ready, and says so if none does", async 
   const late = await node();
   late.replica.state = { leader: 0 };
   const c = client([late.url, await deadEnd()]);
-  const error = await failure(c.put(key, value, { timeoutMs: 300 }));
-  expect(error).toMatchObject({ code: "unavailable", outcome: "not-applied" });
-  expect(error.message).toContain("ECONNREFUSED");
+  await withStoppedClock(async () => {
+    const error = await failure(c.put(key, value, { timeoutMs: 50 }));
+    expect(error).toMatchObject({ code: "unavailable", outcome: "not-applied" });
+    expect(error.message).toContain("ECONNREFUSED");
+  });
 
   const writing = c.put(key, value);
   late.replica.state = {};
@@ -320,19 +338,21 @@ test("Client tells once that it goes on trying, and nothing where another node s
     told.push(reason);
   };
   const dead = await deadEnd();
-  for (const endpoints of [[dead], [dead, await deadEnd()]]) {
-    const settings = { timeoutMs: 2_000, onRetry };
-    expect(await failure(client(endpoints, settings).members())).toMatchObject({
-      code: "unavailable",
-    });
-    expect(told.splice(0)).toEqual([expect.stringMatching(`${dead}: .*ECONNREFUSED`)]);
-  }
-  const one = await node();
-  const two = await node();
-  one.replica.failure = new RaftError("leader_not_ready", "not yet");
-  await client([one.url, two.url], { onRetry }).put(key, value);
-  await client([dead, two.url], { onRetry }).put(key, value);
-  expect(told).toEqual([]);
+  await withStoppedClock(async () => {
+    for (const endpoints of [[dead], [dead, await deadEnd()]]) {
+      const settings = { timeoutMs: 200, onRetry };
+      expect(await failure(client(endpoints, settings).members())).toMatchObject({
+        code: "unavailable",
+      });
+      expect(told.splice(0)).toEqual([expect.stringMatching(`${dead}: .*ECONNREFUSED`)]);
+    }
+    const one = await node();
+    const two = await node();
+    one.replica.failure = new RaftError("leader_not_ready", "not yet");
+    await client([one.url, two.url], { onRetry }).put(key, value);
+    await client([dead, two.url], { onRetry }).put(key, value);
+    expect(told).toEqual([]);
+  });
 });
 
 test("Client takes the answer of a stranger for none", async () => {
@@ -356,12 +376,10 @@ test("Client takes the answer of a stranger for none", async () => {
 test("Client copies a snapshot for a caller that takes its time", async () => {
   const bytes = 1024 * 1024;
   const url = await stranger((_request, response) => response.end(Buffer.alloc(bytes)));
-  let pauseMs = 800;
-  const take = async (): Promise<void> => {
-    await pause(pauseMs);
-    pauseMs = 0;
-  };
-  expect(await client([url]).copySnapshot(url, take, { timeoutMs: 500 })).toBe(bytes);
+  await withStoppedClock(async (advance) => {
+    const take = async (): Promise<void> => advance(800);
+    expect(await client([url]).copySnapshot(url, take, { timeoutMs: 500 })).toBe(bytes);
+  });
 });
 
 test("Client says why it gave up a copy", async () => {

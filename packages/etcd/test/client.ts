@@ -85,6 +85,7 @@ export class Connection {
     for (const event of ["readable", "end", "close", "error"]) stream.on(event, () => wake());
     async function* read(): AsyncGenerator {
       let bytes = Buffer.alloc(0);
+      const pieces: Buffer[] = [];
       for (;;) {
         const end = bytes.length < 5 ? Infinity : 5 + bytes.readUInt32BE(1);
         if (end <= bytes.length) {
@@ -93,8 +94,13 @@ export class Connection {
           continue;
         }
         const chunk = stream.read() as Buffer | null;
-        if (chunk !== null) bytes = Buffer.concat([bytes, chunk]);
-        else if (stream.readableEnded || stream.destroyed) break;
+        if (chunk !== null) {
+          pieces.push(chunk);
+          // A long answer is joined once, not at each piece.
+          const length = pieces.reduce((sum, piece) => sum + piece.length, bytes.length);
+          if (end === Infinity || end <= length)
+            bytes = Buffer.concat([bytes, ...pieces.splice(0)]);
+        } else if (stream.readableEnded || stream.destroyed) break;
         else await new Promise<void>((resolve) => (wake = resolve));
       }
       const { "grpc-status": code = 14, "grpc-message": text = "the stream broke" } = status;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { awaitInvitation, freePorts } from "@quorate/node";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { openStore } from "../../app/src/open-store.ts";
+import { fastForward, steady } from "../../node/test/elections.ts";
 import { nodeIdOf } from "../src/cluster/ids.ts";
 import { Cluster, KV, Maintenance } from "../src/proto/rpc_pb.ts";
 import { createEtcdServer } from "../src/server.ts";
@@ -14,10 +15,8 @@ import { outcomeOf, pair, polling } from "./shorthand.ts";
 let group: Group;
 
 beforeAll(async () => {
-  // A busy machine must not cause elections: these tests are about who leads and who is connected.
-  const store = { raft: { electionTimeoutTicks: 60 } };
-  // Nor must it end a promotion, which may take two election timeouts.
-  group = await startGroup(3, { store, server: { limits: { electionMs: 15_000 } } });
+  // A promotion may take two election timeouts, which a busy machine must not use up.
+  group = await startGroup(3, { server: { limits: { electionMs: 15_000 } } });
   await Promise.all(group.members.map(({ server }) => server.ready));
 });
 
@@ -32,7 +31,7 @@ async function startAdded(url: string) {
   const dataDir = await mkdtemp(join(tmpdir(), "quorate-etcd-"));
   const listen = url.slice("http://".length);
   const { id, clusterId } = await awaitInvitation({ listen, timeoutMs: 30_000 });
-  const settings = { dataDir, join: true, segmentBytes: 1024 * 1024, tickMs: 50 };
+  const settings = { dataDir, join: true, ...steady };
   const store = await openStore({ id, clusterId, cluster: { [id]: listen }, ...settings });
   const server = await createEtcdServer({ store, listen: "127.0.0.1:0", member: { name: "new" } });
   const connection = new Connection(server.urls[0] ?? "");
@@ -166,6 +165,7 @@ test("a cluster of one that adds a voter goes on alone until that has started an
 test("with a member down, risky changes are refused, but not its removal", async () => {
   const cluster = group.client(Cluster);
   await group.members[2]?.stop();
+  await group.leader();
   await vi.waitUntil(() => !group.store.replica.status().connected.includes(3), polling);
   const peerURLs = [await freeUrl()];
   expect(await outcomeOf(cluster.memberAdd({ peerURLs }))).toBe("14 unhealthy cluster");
@@ -175,7 +175,7 @@ test("with a member down, risky changes are refused, but not its removal", async
 
 test("without a majority, a member still lists the members and says that it has no leader", async () => {
   await group.members[1]?.stop();
-  await vi.waitUntil(() => group.store.replica.status().leader === 0, polling);
+  await fastForward("it has no leader", () => group.store.replica.status().leader === 0);
   expect((await group.client(Cluster).memberList()).members).toHaveLength(2);
   const { leader, errors } = await group.client(Maintenance).status();
   expect([leader, errors]).toEqual([0n, ["etcdserver: no leader"]]);

@@ -9,6 +9,7 @@ import {
   test,
   vi,
 } from "vitest";
+import { fastForward } from "../../node/test/elections.ts";
 import { Election } from "../src/proto/election_pb.ts";
 import { Lock } from "../src/proto/lock_pb.ts";
 import { KV, Lease } from "../src/proto/rpc_pb.ts";
@@ -210,7 +211,7 @@ describe("a call that was cancelled before its key was put", () => {
     );
     await survivor.client(KV).put(pair("ready"));
     await Promise.all([leader.stop(), other.stop()]);
-    await vi.waitUntil(() => survivor.store.replica.status().leader === 0, polling);
+    await fastForward("it has no leader", () => survivor.store.replica.status().leader === 0);
     const connection = new Connection(survivor.url);
     const cancelled = outcomeOf(connection.client(Lock).lock({ name: bytes("gone"), lease }));
     await connection.client(KV).range({ key: bytes("ready"), serializable: true });

@@ -70,6 +70,7 @@ test("a lease outlasts its leader, and a watch resumes at a member that has miss
   const renewals = follower.client(Lease).leaseKeepAlive();
   await leader.stop();
   renewals.send({ ID });
+  await group.leader();
   expect(await renewals.next()).toMatchObject({ ID, TTL: 600n });
   expect(await other.client(Lease).leaseTimeToLive({ ID })).toMatchObject({ grantedTTL: 600n });
   for (const value of ["2", "3"]) await follower.client(KV).put(pair("resume", value));

@@ -3,14 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DescService } from "@bufbuild/protobuf";
 import { freePorts } from "@quorate/node";
-import { type MemberStore, openStore, type OpenStoreOptions } from "../../app/src/open-store.ts";
+import { type MemberStore, openStore } from "../../app/src/open-store.ts";
+import { elect, steady } from "../../node/test/elections.ts";
 import type { EtcdServerOptions } from "../src/api/options.ts";
 import { createEtcdServer, type EtcdServer } from "../src/server.ts";
 import { type Client, Connection, type Metadata } from "./client.ts";
 
 /** How a group differs from the usual one. */
 export interface GroupOptions {
-  readonly store?: Omit<OpenStoreOptions, "id" | "cluster" | "dataDir" | "inMemory">;
   readonly server?: Partial<EtcdServerOptions>;
 }
 
@@ -27,10 +27,10 @@ export interface Member {
   stop(): Promise<void>;
 }
 
-/** Members that have a leader. */
+/** Members that have a leader, which stays unless a test stops or moves it. */
 export interface Group extends Pick<Member, "client" | "url" | "store"> {
   readonly members: readonly Member[];
-  /** The member that leads, once one does. */
+  /** The member that leads; one is elected if none does. */
   leader(): Promise<Member>;
   /** Stops a member unless it is stopped, and starts it again on its data and its ports. */
   restart(id: number): Promise<Member>;
@@ -49,10 +49,7 @@ export async function startGroup(count = 1, options: GroupOptions = {}): Promise
       id,
       cluster,
       dataDir: join(folder, String(id)),
-      segmentBytes: 1024 * 1024,
-      tickMs: 50,
-      callTimeoutMs: 30_000,
-      ...options.store,
+      ...steady,
     });
     const limits = { callTimeoutMs: 30_000, ...options.server?.limits };
     const listen = addresses[id - 1];
@@ -64,6 +61,11 @@ export async function startGroup(count = 1, options: GroupOptions = {}): Promise
   };
   const members = await Promise.all([...cluster.keys()].map(start));
   const first = (): Member => firstOf(members);
+  const leader = async (): Promise<Member> => {
+    const { id } = await elect(members.map(({ store }) => store.replica));
+    return firstOf(members.filter((member) => member.id === id));
+  };
+  await leader();
   await Promise.all(members.map(({ store }) => store.raw.range({ key: "\0" })));
   return {
     members,
@@ -74,18 +76,12 @@ export async function startGroup(count = 1, options: GroupOptions = {}): Promise
       return first().store;
     },
     client: (service, metadata) => first().client(service, metadata),
-    async leader() {
-      for (;;) {
-        const running = members.filter(({ store }) => store.replica.status().state === "running");
-        await firstOf(running).store.raw.range({ key: "\0" });
-        const found = running.find(({ store }) => store.replica.status().role === "leader");
-        if (found !== undefined) return found;
-      }
-    },
+    leader,
     async restart(id) {
       await members[id - 1]?.stop();
       const member = await start(id);
       members[id - 1] = member;
+      await leader();
       return member;
     },
     async close() {

@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
@@ -6,7 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectSecurely, type TLSSocket } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
+import { reloadFiles } from "../../node/src/system/watched-files.ts";
 import { Authority } from "../../node/test/certificates.ts";
+import { startProgram } from "../../node/test/processes.ts";
 import { KV } from "../src/proto/rpc_pb.ts";
 import { bytes, text } from "./client.ts";
 import { gate, openStage, type Stage } from "./stub-server.ts";
@@ -33,8 +34,10 @@ const whoAmI: Stage["range"] = async (_, { commonName = "nobody" }) => ({
 
 test("a server listens at several places, and replaces the socket of a killed process", async () => {
   const path = join(await newFolder(), "s");
-  const dying = `net.createServer().listen(process.argv[1], () => process.kill(process.pid, 9))`;
-  expect(() => execFileSync(process.execPath, ["-e", dying, path])).toThrow();
+  const listening = `net.createServer().listen(process.argv[1], () => console.log("listens"))`;
+  const killed = startProgram(listening, [path], ["-e"]);
+  expect(await killed.firstLine).toBe("listens");
+  await killed.kill();
   const stage = await openStage({
     listen: ["http://localhost:0/", `unix://${path}`],
     listenMetrics: ["127.0.0.1:0"],
@@ -116,7 +119,7 @@ test("with TLS, clients need a certificate, which names their user; new files ar
   expect(await talk(connect(stage.port, "127.0.0.1"), getVersion)).not.toContain("etcdserver");
 
   await renew("second");
-  await reloaded.opened;
+  await Promise.all([reloadFiles(), reloaded.opened]);
   const socket: TLSSocket = connectSecurely({ ...alice, host: "127.0.0.1", port: stage.port });
   await once(socket, "secureConnect");
   expect(socket.getPeerCertificate().subject.CN).toBe("second");

@@ -1,14 +1,12 @@
 import { fromJsonString, toJson } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { entryToWire } from "../src/api/bytes.ts";
 import { KV, TxnRequestSchema, TxnResponseSchema } from "../src/proto/rpc_pb.ts";
 import { bytes, text } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
 
-vi.mock("../src/api/bytes.ts", { spy: true });
-
 const small = Array.from({ length: 2500 }, (_, at) => `s${10_000 + at}`);
 const large = ["l1", "l2", "l3"];
+const stored = new Set<unknown>([...small, ...large]);
 
 let group: Group;
 beforeAll(async () => {
@@ -24,14 +22,19 @@ afterAll(() => group.close());
 
 /** What `read` gives, and the most keys that one turn of the event loop has converted meanwhile. */
 async function observed<Result>(read: () => Promise<Result>): Promise<[Result, number]> {
-  const convert = vi.mocked(entryToWire).mockClear();
+  const convert = vi.spyOn(Buffer, "from");
   let most = 0;
   let ticker = setImmediate(function tick() {
-    most = Math.max(most, convert.mock.calls.length);
+    most = Math.max(most, convert.mock.calls.filter(([key]) => stored.has(key)).length);
     convert.mockClear();
     ticker = setImmediate(tick);
   });
-  return [await read().finally(() => clearImmediate(ticker)), most];
+  try {
+    return [await read(), most];
+  } finally {
+    clearImmediate(ticker);
+    convert.mockRestore();
+  }
 }
 
 test("many keys are answered over several turns, also for several calls at once", async () => {

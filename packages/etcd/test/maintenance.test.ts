@@ -18,9 +18,7 @@ const full = "8 mvcc: database space exceeded";
 let group: Group;
 
 beforeAll(async () => {
-  // A busy machine must not cause elections: these tests are about who leads.
-  const store = { raft: { electionTimeoutTicks: 60 } };
-  group = await startGroup(3, { store, server: { quotaBytes, auth: { bcryptCost: 4 } } });
+  group = await startGroup(3, { server: { quotaBytes, auth: { bcryptCost: 4 } } });
 });
 
 afterAll(() => group.close());

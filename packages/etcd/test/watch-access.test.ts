@@ -2,10 +2,11 @@ import { expect, onTestFinished, test } from "vitest";
 import { Auth, KV } from "../src/proto/rpc_pb.ts";
 import { startGroup } from "./group.ts";
 import { keys, pair, within } from "./shorthand.ts";
+import { quickAuth } from "./users.ts";
 import { eventsOf, Watching } from "./watching.ts";
 
 test("a watch that is not permitted is cancelled with a reason, and its stream carries on", async () => {
-  const group = await startGroup();
+  const group = await startGroup(1, { server: { auth: quickAuth } });
   onTestFinished(() => group.close());
   const auth = group.client(Auth);
   await auth.userAdd({ name: "root", options: { noPassword: true } });

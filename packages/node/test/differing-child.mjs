@@ -59,7 +59,9 @@ try {
     stateMachine: new Sum(),
     tickMs: 20,
     segmentBytes: 65_536,
-    callTimeoutMs: 2000,
+    // The test counts on each command being applied, and on who leads.
+    raft: { electionTimeoutTicks: 150 },
+    callTimeoutMs: 30_000,
     digestEveryCount: 16,
   });
   replica.subscribe((event) => {

@@ -18,7 +18,7 @@ import { until } from "./until.ts";
 vi.mock("quorate", async (load) => {
   const original = await load<{ startReplica: typeof startReplica }>();
   const startSmall: typeof startReplica = (options) =>
-    original.startReplica({ segmentBytes: 65_536, ...options });
+    original.startReplica({ segmentBytes: 65_536, callTimeoutMs: 60_000, ...options });
   return { ...original, startReplica: startSmall };
 });
 

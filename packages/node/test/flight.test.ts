@@ -74,9 +74,9 @@ const term = 1000;
 
 test("a node whose core has a bug leaves a record, by which it fails again", async () => {
   const dataDir = join(await temporaryDirectory(), "1");
-  const [own = 0, peer = 0, http = 0] = await freePorts(3);
+  const [own = 0, peer = 0, absent = 0, http = 0] = await freePorts(4);
   const address = (port: number): string => `127.0.0.1:${port}`;
-  const cluster = `1=${address(own)},2=${address(peer)},3=${address(1)}`;
+  const cluster = `1=${address(own)},2=${address(peer)},3=${address(absent)}`;
   const leader = new ScriptedLeader(address(peer), address(own));
   const bug = ["--import", new URL("forgetful-log.mjs", import.meta.url).href];
   const node = startProgram(

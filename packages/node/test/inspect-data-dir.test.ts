@@ -2,11 +2,12 @@ import { open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { confStateOf, newEntry } from "@quorate/core";
 import type { StateMachine } from "@quorate/runtime";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { ReadOnlyDisk } from "../src/disk/read-only.ts";
 import { inspectDataDir, verifyDataDir } from "../src/recovery/inspect-data-dir.ts";
 import { startReplica } from "../src/replica/start.ts";
+import { steady } from "./elections.ts";
 import { startChild, temporaryDirectory } from "./processes.ts";
 import { command, content, filesOf, learnerAdded, leaveDirectory } from "./survivors.ts";
 import { until } from "./until.ts";
@@ -96,11 +97,12 @@ test("a directory in use can be verified while it is written, and damage in it i
     listen: "127.0.0.1:0",
     dataDir: path,
     stateMachine: nothing(),
-    tickMs: 10,
-    segmentBytes: 64 * 1024,
+    ...steady,
+    leadsAlone: true,
     snapshotEveryCount: 200,
     snapshotTailCount: 10,
   });
+  onTestFinished(() => replica.close());
   let isOver = false;
   const write = async (): Promise<void> => {
     while (!isOver) await replica.propose(new Uint8Array(700).fill(7));
@@ -116,17 +118,19 @@ test("a directory in use can be verified while it is written, and damage in it i
   isOver = true;
   await Promise.all(writers);
 
-  // A last snapshot may still replace files, which only `verifyDataDir` puts up with.
+  // No snapshot is due after this one, and damage that whole writes follow is not taken for a torn write.
+  await replica.snapshot();
+  await replica.propose(new Uint8Array(2000));
   const { log } = await verifyDataDir(path);
   // Not one that may be removed now: what is in the last one is needed.
   const last = log.segments.findLast(({ end }) => end > 1024);
+  for (const bytes of [8000, 1]) await replica.propose(new Uint8Array(bytes));
   const file = await open(join(path, last?.name ?? ""), "r+");
   await file.write(Buffer.from("rot"), 0, 3, 1024 + 20);
   await file.close();
   const damaged = await verifyDataDir(path);
   expect(damaged.holder).toEqual({ pid: process.pid });
   expect(damaged.log.damages.map(({ code }) => code)).toEqual(["corrupt"]);
-  await replica.close();
 });
 
 test("findHolder tells the process that has a directory, and leaves no trace in it", async () => {

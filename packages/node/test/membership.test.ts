@@ -5,6 +5,7 @@ import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import type { RefusedConnection } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
+import { elect, steady } from "./elections.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
@@ -67,8 +68,7 @@ class Group {
       cluster: new Map([1, 2, 3].map((each) => [each, this.address(each)])),
       dataDir: this.dataDir(id),
       stateMachine: new Journal(),
-      tickMs: 20,
-      segmentBytes: 65_536,
+      ...steady,
       connections: { lingerMs: 200 },
       onRefused: (refusal: RefusedConnection) => this.refusals.push(refusal.error.message),
       ...changes,
@@ -90,6 +90,7 @@ class Group {
 
   /** Writes `text` at node `at`. */
   async write(text: string, at: NodeId = 1): Promise<void> {
+    await elect([...this.replicas.values()]);
     await this.replicas.get(at)?.propose(Buffer.from(text), patient);
   }
 
@@ -134,11 +135,13 @@ test("a node that joined finds the group again by what it knows itself", async (
 });
 
 test("a node that joins late gets the state, while others write", async () => {
-  // All of this happens in one process: with a shorter tick, a busy machine deposes leaders.
-  const early = { snapshotEveryCount: 10, snapshotTailCount: 1, snapshotTailBytes: 1, tickMs: 100 };
+  const early = { snapshotEveryCount: 10, snapshotTailCount: 1, snapshotTailBytes: 1 };
   const group = await newGroup(early);
   const line = "x".repeat(100_000);
   for (let count = 0; count < 40; count++) await group.write(line, 1 + (count % 3));
+  await until("the logs have forgotten their beginning", () =>
+    [...group.replicas.values()].every((replica) => replica.status().firstIndex > 1),
+  );
   const four = await group.join(4);
   const told: string[] = [];
   four.subscribe((event) => told.push(event.kind));
@@ -165,10 +168,8 @@ test("a node that is removed hears of it, and the others go on", async () => {
 
 test("leaders that are removed, asked at another node or at themselves, answer and go", async () => {
   const group = await newGroup();
-  const leaderOf = (): NodeId => group.replicas.values().next().value?.status().leader ?? 0;
   for (const isAskedItself of [false, true]) {
-    await until("somebody leads", () => group.replicas.has(leaderOf()));
-    const leader = leaderOf();
+    const { id: leader } = await elect([...group.replicas.values()]);
     const other = [...group.replicas.keys()].find((id) => id !== leader) ?? 0;
     const asked = group.replicas.get(isAskedItself ? leader : other);
     const view = await asked?.members.remove(leader, patient);

@@ -6,6 +6,7 @@ import type { Replica } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { welcomeFrame } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
+import { elect, fastForward, steady } from "./elections.ts";
 import { connectStranger, freeAddresses, helloBytes } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
@@ -17,7 +18,8 @@ async function start(options: Options): Promise<Replica<void, void>> {
   const replica = await startReplica<void, void>({
     clusterId: "test",
     dataDir,
-    segmentBytes: 64 * 1024,
+    ...steady,
+    leadsAlone: true,
     stateMachine: { apply: (entries) => entries.map(() => new Uint8Array(0)), query: () => {} },
     ...options,
   });
@@ -37,6 +39,7 @@ test("the log of a node that called under another's id is not recorded once that
   const cluster = await newCluster();
   const both = await Promise.all([start({ id: 1, cluster }), start({ id: 2, cluster })]);
   const [one] = both;
+  await elect(both);
   await one.propose("a");
   for (const to of [1, 2] as const) {
     const wrong = connectStranger(cluster[to], helloBytes({ from: 3, to }));
@@ -71,7 +74,7 @@ test.each([
     const other = await start({ id, clusterId, cluster: { [id]: cluster[3] } });
     await other.propose("a");
     const [one] = await Promise.all([start({ id: 1, cluster }), start({ id: 2, cluster })]);
-    await until("there is a leader", () => one.status().leader !== 0);
+    await fastForward("there is a leader", () => one.status().leader !== 0);
     expect(one.status().apart).toEqual([]);
   },
 );

@@ -14,6 +14,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { startReplica } from "../src/replica/start.ts";
 import { registeredTracer } from "../src/tracing/registered-tracer.ts";
 import { type Tracer, withTracing } from "../src/tracing/tracing.ts";
+import { elect, steady } from "./elections.ts";
 import { MemoryLedger } from "./embed/memory-ledger.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -50,14 +51,14 @@ async function start(
     dataDir: join(directory, String(id)),
     stateMachine: new MemoryLedger(),
     join: joins,
-    tickMs: 20,
-    segmentBytes: 65_536,
+    ...steady,
     snapshotTailCount: 0,
     snapshotTailBytes: 0,
     snapshotKeepBytesMax: 0,
   });
   const replica = withTracing(started, tracer);
   onTestFinished(() => replica.close());
+  if (!joins) await elect([replica]);
   return replica;
 }
 

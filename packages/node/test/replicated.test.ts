@@ -56,7 +56,14 @@ async function group(count: number): Promise<(id: number) => Promise<ReplicatedR
   const small = { tickMs: 20, segmentBytes: 65_536, reserveBytes: 0, digestEveryCount: 8 };
   return async (id) => {
     const dataDir = join(directory, String(id));
-    const replica = await startReplica({ ...small, id, cluster, dataDir, stateMachine: stock });
+    const replica = await startReplica({
+      ...small,
+      id,
+      cluster,
+      dataDir,
+      stateMachine: stock,
+      leadsAlone: true,
+    });
     onTestFinished(() => replica.close());
     return replica;
   };
@@ -185,7 +192,8 @@ test("at the limit on memory, one command that frees enough lets the others in a
     cluster: { 1: `127.0.0.1:${(await freePorts(1))[0]}` },
     dataDir: await temporaryDirectory(),
     stateMachine: list,
-    reserveBytes: 0,
+    leadsAlone: true,
+    segmentBytes: 65_536,
     memoryBytesMax: 2 ** 21,
   });
   onTestFinished(() => replica.close());

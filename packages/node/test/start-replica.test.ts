@@ -5,6 +5,7 @@ import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import type { RefusedConnection } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
+import { elect, steady } from "./elections.ts";
 import { startChild, temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
@@ -50,12 +51,22 @@ class Group {
       cluster: this.cluster,
       dataDir: this.dataDir(id),
       stateMachine: new Journal(),
-      tickMs: 20,
-      segmentBytes: 65_536,
+      ...steady,
+      leadsAlone: true,
       ...changes,
     });
     onTestFinished(() => replica.close());
     return replica;
+  }
+
+  /** Starts the nodes `ids`, and waits until one of them leads. */
+  async startAll(
+    ids: readonly number[],
+    changes: Partial<StartOptions<"all", readonly string[]>> = {},
+  ): Promise<JournalReplica[]> {
+    const replicas = await Promise.all(ids.map((id) => this.start(id, changes)));
+    await elect(replicas);
+    return replicas;
   }
 }
 
@@ -63,22 +74,11 @@ async function newGroup(): Promise<Group> {
   return new Group(await temporaryDirectory(), await freeAddresses(3));
 }
 
-/** The replica that leads, by its own account, once there is one. */
-async function leaderOf(replicas: readonly JournalReplica[]): Promise<JournalReplica> {
-  let leader: JournalReplica | undefined;
-  await until("one leads", () => {
-    leader = replicas.find((replica) => replica.status().role === "leader");
-    return leader !== undefined;
-  });
-  if (leader === undefined) throw new Error("there is no leader");
-  return leader;
-}
-
 const patient = { timeoutMs: 20_000 };
 
 test("three replicas replicate, lose their leader, go on, and take it back", async () => {
   const group = await newGroup();
-  const replicas = await Promise.all([1, 2, 3].map((id) => group.start(id)));
+  const replicas = await group.startAll([1, 2, 3]);
   for (const [position, replica] of replicas.entries()) {
     const { result } = await replica.propose(Buffer.from(`a${position}`), patient);
     expect(Buffer.from(result).toString()).toBe(String(position + 1));
@@ -87,9 +87,10 @@ test("three replicas replicate, lose their leader, go on, and take it back", asy
     expect((await replica.read("all", patient)).answer).toEqual(["a0", "a1", "a2"]);
   }
 
-  const leader = await leaderOf(replicas);
+  const leader = await elect(replicas);
   await leader.close();
   const others = replicas.filter((replica) => replica !== leader);
+  await elect(others);
   for (const [position, replica] of others.entries()) {
     await replica.propose(Buffer.from(`b${position}`), patient);
   }
@@ -105,10 +106,10 @@ test("three replicas replicate, lose their leader, go on, and take it back", asy
 
 test("a group that was closed finds its data again", async () => {
   const group = await newGroup();
-  const first = await Promise.all([1, 2, 3].map((id) => group.start(id)));
+  const first = await group.startAll([1, 2, 3]);
   await first[0]?.propose(Buffer.from("kept"), patient);
   await Promise.all(first.map((replica) => replica.close()));
-  const second = await Promise.all([1, 2, 3].map((id) => group.start(id)));
+  const second = await group.startAll([1, 2, 3]);
   for (const replica of second) {
     expect((await replica.read("all", patient)).answer).toEqual(["kept"]);
   }
@@ -116,8 +117,8 @@ test("a group that was closed finds its data again", async () => {
 
 test("commands as large as the limit pass through the frames", async () => {
   const group = await newGroup();
-  const raft = { commandBytesMax: 20 * 1024 * 1024 };
-  const replicas = await Promise.all([1, 2, 3].map((id) => group.start(id, { raft })));
+  const raft = { ...steady.raft, commandBytesMax: 20 * 1024 * 1024 };
+  const replicas = await group.startAll([1, 2, 3], { raft });
   const command = Buffer.alloc(raft.commandBytesMax, "x");
   for (const replica of replicas) {
     const { result } = await replica.propose(command, { timeoutMs: 60_000 });
@@ -264,7 +265,7 @@ test("a node of another cluster is refused, and the rest go on", async () => {
   const onRefused = (refusal: RefusedConnection): void => {
     refusals.push(refusal.error.message);
   };
-  const replicas = await Promise.all([1, 2].map((id) => group.start(id, { onRefused })));
+  const replicas = await group.startAll([1, 2], { onRefused });
   await group.start(3, { clusterId: "other" });
   await replicas[0]?.propose(Buffer.from("x"), patient);
   await until("the stranger is reported on both sides", () => refusals.length >= 4);
@@ -283,12 +284,13 @@ test("a node that lost its disk does not come back under its old id", async () =
   const onRefused = (refusal: RefusedConnection): void => {
     refusals.push(`${refusal.direction} ${refusal.peer}: ${refusal.error.message}`);
   };
-  const replicas = await Promise.all([1, 2, 3].map((id) => group.start(id, { onRefused })));
+  const replicas = await group.startAll([1, 2, 3], { onRefused });
   await until("all are connected", () =>
     replicas.every((replica) => replica.status().connected.length === 2),
   );
   await replicas[0]?.propose(Buffer.from("a"), patient);
   await replicas[2]?.close();
+  await elect(replicas);
   await rm(group.dataDir(3), { recursive: true });
   const wiped = await group.start(3);
   const incoming = (): string[] => refusals.filter((text) => text.startsWith("incoming"));

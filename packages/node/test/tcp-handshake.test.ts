@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import { FrameReader } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { readRefusal, refusalFrame } from "../src/network/handshake.ts";
+import { withStoppedClock } from "./stopped-clock.ts";
 import {
   connectStranger,
   helloBytes,
@@ -112,17 +113,20 @@ test("an address that leads to another node is reported", async () => {
 test("a handshake that dawdles is ended, and too many end the oldest", async () => {
   const one = await openNode(1, { handshakeTimeoutMs: 1500, handshakeCountMax: 3 });
   const two = await openNode(2);
-  const dawdlers: RawSocket[] = [];
-  for (let i = 0; i < 5; i++) {
-    const dawdler = connectStranger(one.address, helloBytes().subarray(0, 10));
-    await new Promise((done) => dawdler.socket.once("connect", done));
-    dawdlers.push(dawdler);
-  }
-  await until("the two oldest are ended", () => dawdlers.slice(0, 2).every((it) => it.closed()));
-  expect(dawdlers.slice(2).map((it) => it.closed())).toEqual([false, false, false]);
-  introduce(one, two);
-  await until("a peer gets in", () => two.connected.has(1));
-  await until("all are ended", () => dawdlers.every((it) => it.closed()));
+  await withStoppedClock(async (advance) => {
+    const dawdlers: RawSocket[] = [];
+    for (let i = 0; i < 5; i++) {
+      const dawdler = connectStranger(one.address, helloBytes().subarray(0, 10));
+      await new Promise((done) => dawdler.socket.once("connect", done));
+      dawdlers.push(dawdler);
+    }
+    await until("the two oldest are ended", () => dawdlers.slice(0, 2).every((it) => it.closed()));
+    expect(dawdlers.slice(2).map((it) => it.closed())).toEqual([false, false, false]);
+    introduce(one, two);
+    await until("a peer gets in", () => two.connected.has(1));
+    advance(1500);
+    await until("all are ended", () => dawdlers.every((it) => it.closed()));
+  });
   expect(one.refusals).toEqual([]);
 });
 

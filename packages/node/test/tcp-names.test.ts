@@ -1,8 +1,9 @@
 import { promises as dns } from "node:dns";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { freePorts } from "../src/addresses/free-ports.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
-import { deafReceiver, freeAddresses, openNode, pointTo } from "./tcp-nodes.ts";
+import { deafReceiver, openNode, pointTo } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
 /** Makes the system take `ms` to find out that a name stands for `addresses`. */
@@ -43,14 +44,14 @@ test("a connection is made although its name takes longer than a handshake may",
 
 test("an attempt that fails says what it was waiting for", async () => {
   resolveLate(700, "127.0.0.1");
-  expect((await failuresAt("n2.example:1", 100))[0]).toBe(
+  const [port] = await freePorts(1);
+  expect((await failuresAt(`n2.example:${port}`, 100))[0]).toBe(
     "no address for n2.example within 100 ms; check the name servers of this machine",
   );
 });
 
 test("a failure names every address that a name stands for", async () => {
-  const [free = ""] = await freeAddresses(1);
-  const port = free.split(":")[1] ?? "";
+  const [port] = await freePorts(1);
   resolveLate(0, "127.0.0.1", "127.0.0.2");
   expect((await failuresAt(`n2.example:${port}`, 5000))[0]).toBe(
     `connect ECONNREFUSED 127.0.0.1:${port}; connect ECONNREFUSED 127.0.0.2:${port}`,

@@ -1,8 +1,11 @@
 import net from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { confirmMs } from "@quorate/runtime";
 import { encodeFrame } from "@quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { welcomeFrame } from "../src/network/handshake.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
+import { withStoppedClock } from "./stopped-clock.ts";
 import {
   connectStranger,
   deafReceiver,
@@ -94,7 +97,8 @@ test("a peer that comes in is connected to at once", async () => {
   const slow = { reconnectMsMin: 60_000, reconnectMsMax: 60_000 };
   const [address = ""] = await freeAddresses(1);
   const one = await openNode(1, { ...slow, peers: new Map([[2, address]]) });
-  // The first attempt fails, since nobody listens, and the next would come after up to a minute.
+  // The next attempt would come after up to a minute.
+  await until("the first attempt has failed", () => one.failures.length > 0);
   const two = await openNode(2, { listen: address });
   pointTo(two, new Map([[1, one.address]]));
   await until("they are connected", () => one.connected.has(2) && two.connected.has(1));
@@ -115,9 +119,12 @@ test("commands forwarded in one turn of the event loop leave in one write", asyn
   const two = await openNode(2, { advertise: relay });
   pointTo(one, new Map([[2, relay]]));
   await until("they are connected", () => one.connected.has(2));
+  // What begins a connection has passed before this has.
+  one.network.send(2, textFrame("first"));
+  await until("it has arrived", () => two.frames.length === 1);
   pieces = 0;
   for (let i = 0; i < 50; i++) one.network.send(2, encodeFrame("forward", [Buffer.of(i)]));
-  await until("all has arrived", () => two.frames.length === 50);
+  await until("all has arrived", () => two.frames.length === 51);
   expect(pieces).toBe(1);
 });
 
@@ -129,7 +136,7 @@ test("a peer that stops reading costs no more than the limit of its queue", asyn
     deadConnectionMs: 3000,
   });
   const two = await openNode(2);
-  introduce(one, two);
+  pointTo(two, new Map([[1, one.address]]));
   // A peer that welcomes, again and again, and reads nothing after the hello.
   const deaf = await listen((socket) => {
     socket.once("data", () => {
@@ -139,29 +146,36 @@ test("a peer that stops reading costs no more than the limit of its queue", asyn
       socket.on("close", () => clearInterval(timer));
     });
   });
-  pointTo(
-    one,
-    new Map([
-      [2, two.address],
-      [3, deaf],
-    ]),
-  );
-  await until("both are connected", () => one.connected.has(2) && one.connected.has(3));
+  await withStoppedClock(async (advance) => {
+    pointTo(
+      one,
+      new Map([
+        [2, two.address],
+        [3, deaf],
+      ]),
+    );
+    await until("both are connected", () => one.connected.has(2) && one.connected.has(3));
 
-  const frame = encodeFrame("raft", [Buffer.alloc(512 * 1024)]);
-  let dropped = 0;
-  await until("frames are dropped", () => {
-    dropped = one.network.send(3, frame) ? 0 : dropped + 1;
-    expect(one.network.queuedBytes(3)).toBeLessThanOrEqual(limit);
-    return dropped === 20;
+    const frame = encodeFrame("raft", [Buffer.alloc(512 * 1024)]);
+    let dropped = 0;
+    await until("frames are dropped", () => {
+      dropped = one.network.send(3, frame) ? 0 : dropped + 1;
+      expect(one.network.queuedBytes(3)).toBeLessThanOrEqual(limit);
+      return dropped === 20;
+    });
+    expect(one.network.queuedBytes(3)).toBeGreaterThan(limit - 1024 * 1024);
+    expect(one.network.send(2, textFrame("others are served"))).toBe(true);
+    await until("the other peer hears", () => texts(two).includes("others are served"));
+    await until("the deaf peer is given up", () => {
+      if (!one.connected.has(3)) return true;
+      advance(confirmMs);
+      return false;
+    });
+    expect(one.disconnections).toContain(
+      "3: the peer received nothing of what was sent for 3000 ms",
+    );
+    expect(one.network.queuedBytes(3)).toBe(0);
   });
-  expect(one.network.queuedBytes(3)).toBeGreaterThan(limit - 1024 * 1024);
-  expect(one.network.send(2, textFrame("others are served"))).toBe(true);
-  await until("the other peer hears", () => texts(two).includes("others are served"));
-  await until("the deaf peer is given up", () =>
-    one.disconnections.includes("3: the peer received nothing of what was sent for 3000 ms"),
-  );
-  expect(one.network.queuedBytes(3)).toBe(0);
 });
 
 test("a peer that falls silent is given up and connected anew", async () => {
@@ -220,14 +234,16 @@ test("after close nothing is delivered, told or connected, and close may be repe
   await until("they are connected", () => one.connected.has(2) && two.connected.has(1));
   await Promise.all([one.network.close(), one.network.close()]);
   expect(one.network.send(2, textFrame("x"))).toBe(false);
-  pointTo(one, new Map([[3, "127.0.0.1:9"]]));
+  pointTo(one, new Map([[3, two.address]]));
   await until("the other side notices", () => two.disconnections.length > 0);
   expect(two.network.send(1, textFrame("x"))).toBe(false);
   expect([...one.disconnections, ...texts(one)]).toEqual([]);
 });
 
 test("what was sent before a network is closed is delivered", async () => {
-  const [one, two, three] = await Promise.all([openNode(1), openNode(2), openNode(3)]);
+  // A busy machine may move nothing for longer than the nodes of these tests usually linger.
+  const one = await openNode(1, { lingerMs: 60_000 });
+  const [two, three] = await Promise.all([openNode(2), openNode(3)]);
   introduce(one, two, three);
   await until("they are connected", () => one.connected.size === 2 && two.connected.has(1));
   const sent = Array.from({ length: 300 }, (_, index) => `${index}`.padEnd(60_000));
@@ -246,15 +262,7 @@ test("a network that is closed waits as long as somebody reads, however slowly",
   let ended = false;
   const slow = await listen((socket) => {
     socket.once("data", () => {
-      let due = 0;
-      socket.on("data", (bytes: Buffer) => {
-        received += bytes.length;
-        // What the kernel has is read at once in the end: nobody sees how far that is.
-        if (received < due || one.network.queuedBytes(3) === 0) return;
-        due = received + 300_000;
-        socket.pause();
-        setTimeout(() => socket.resume(), 10);
-      });
+      socket.on("data", (bytes: Buffer) => (received += bytes.length));
       socket.on("end", () => {
         ended = true;
       });
@@ -265,7 +273,18 @@ test("a network that is closed waits as long as somebody reads, however slowly",
   await until("they are connected", () => one.connected.has(3));
   const frame = textFrame("x".repeat(500_000));
   for (let count = 0; count < 32; count++) expect(one.network.send(3, frame)).toBe(true);
-  await one.network.close();
+  await withStoppedClock(async (advance) => {
+    const closing = one.network.close();
+    // Whenever the kernel has taken more, most of the time to linger passes. What it has in the end, nobody sees.
+    let waitedMs = 0;
+    for (let left = one.network.queuedBytes(3); left > 0; left = one.network.queuedBytes(3)) {
+      advance(60);
+      waitedMs += 60;
+      while (one.network.queuedBytes(3) === left) await nextTurn();
+    }
+    expect(waitedMs).toBeGreaterThan(100);
+    await closing;
+  });
   await until("the end arrives", () => ended);
   expect(received).toBe(32 * Buffer.concat(frame).length);
 });

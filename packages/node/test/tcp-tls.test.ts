@@ -1,19 +1,22 @@
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
 import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
 import type { NodeId } from "@quorate/core";
 import { FrameReader } from "@quorate/wire";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { readRefusal } from "../src/network/handshake.ts";
 import { peerName, urisOf } from "../src/tls/peer-certificate.ts";
 import type { PeerTlsOptions } from "../src/tls/peers.ts";
 import { startReplica } from "../src/replica/start.ts";
 import type { TlsChange } from "../src/tls/credentials.ts";
 import { Authority, type Certified } from "./certificates.ts";
-import { temporaryDirectory } from "./processes.ts";
+import { elect, steady } from "./elections.ts";
+import { SecretFiles } from "./secret-files.ts";
+import { withStoppedClock } from "./stopped-clock.ts";
 import {
   connectStranger,
   freeAddresses,
@@ -222,21 +225,19 @@ test("authorities count although no line break separates them", async () => {
 });
 
 test("files that change count for new connections, broken ones do not, and both are told", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-tls-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
-  const path = (name: string): string => join(directory, name);
+  const files = await SecretFiles.create();
   const write = async ({ cert, key }: Certified): Promise<void> => {
-    await writeFile(path("key.pem"), key);
-    await writeFile(path("cert.pem"), cert);
+    await files.write("key.pem", key);
+    await files.write("cert.pem", cert);
   };
-  await writeFile(path("ca.pem"), authority.ca);
+  await files.write("ca.pem", authority.ca);
   await write(await authority.node(1));
   const changes: TlsChange[] = [];
   const one = await openNode(1, {
     tls: {
-      ca: { file: path("ca.pem") },
-      cert: { file: path("cert.pem") },
-      key: { file: path("key.pem") },
+      ca: { file: files.path("ca.pem") },
+      cert: { file: files.path("cert.pem") },
+      key: { file: files.path("key.pem") },
       checkMs: 20,
       onChange: (change) => changes.push(change),
     },
@@ -249,15 +250,16 @@ test("files that change count for new connections, broken ones do not, and both 
   const before = await greet(one.address, mine, hello);
   expect(before.answer).toBe("welcome");
 
-  await writeFile(path("cert.pem"), "no certificate");
+  await files.write("cert.pem", "no certificate");
   await until("it is told", () => changes.length > 0);
   expect(changes).toMatchObject([{ kind: "kept", error: { code: "invalid_options" } }]);
   expect(await greet(one.address, mine, hello)).toEqual(before);
 
   await write(await authority.node(2));
-  await until("it is told", () => changes.at(-1)?.kind === "kept" && changes.length > 1);
-  expect(changes.at(-1)).toMatchObject({
-    error: { message: expect.stringContaining("must name quorate://test/1") as string },
+  // The new key may be found before its certificate, which is told as well.
+  await until("it is told that the certificate is another node's", () => {
+    const last = changes.at(-1);
+    return last?.kind === "kept" && last.error.message.includes("must name quorate://test/1");
   });
 
   await write(await authority.node(1));
@@ -266,11 +268,11 @@ test("files that change count for new connections, broken ones do not, and both 
   expect(after.certificate).not.toBe(before.certificate);
 
   // Another authority: the old certificates count no more, and connections that exist stay.
-  await writeFile(path("ca.pem"), `${stranger.ca}\n${authority.ca}`);
+  await files.write("ca.pem", `${stranger.ca}\n${authority.ca}`);
   await until("both authorities count", async () => {
     return (await greet(one.address, await stranger.node(3), hello)).answer === "welcome";
   });
-  await writeFile(path("ca.pem"), stranger.ca);
+  await files.write("ca.pem", stranger.ca);
   await until("the old one does not", async () => {
     return (await greet(one.address, mine, hello)).answer.includes("not trusted");
   });
@@ -306,9 +308,9 @@ test("a network tells when the certificates expire on which it depends, each onc
 });
 
 test("a new certificate is used once it is valid", async () => {
-  const file = join(await temporaryDirectory(), "node.pem");
-  const write = ({ cert, key }: Certified): Promise<void> => writeFile(file, `${cert}\n${key}`);
-  await write(await authority.node(1));
+  const files = await SecretFiles.create();
+  const write = ({ cert, key }: Certified) => files.write("node.pem", `${cert}\n${key}`);
+  const file = await write(await authority.node(1));
   const changes: TlsChange[] = [];
   const one = await openNode(1, {
     tls: {
@@ -321,12 +323,15 @@ test("a new certificate is used once it is valid", async () => {
   });
   const others = await authority.node(2);
   const before = await greet(one.address, others);
-  await write(await authority.node(1, { notBefore: new Date(Date.now() + 2000) }));
+  const tomorrow = Date.now() + 86_400_000;
+  await write(await authority.node(1, { notBefore: new Date(tomorrow) }));
   await until("it is told", () => changes.length > 0);
   expect(changes).toMatchObject([
     { kind: "kept", error: { reason: expect.stringContaining("valid only from") as string } },
   ]);
   expect(await greet(one.address, others)).toEqual(before);
+  const now = vi.spyOn(Date, "now").mockReturnValue(tomorrow);
+  onTestFinished(() => now.mockRestore());
   await until("it is used", () => changes.length > 1);
   expect(changes).toMatchObject([{ kind: "kept" }, { kind: "reloaded" }]);
   expect((await greet(one.address, others)).certificate).not.toBe(before.certificate);
@@ -334,13 +339,21 @@ test("a new certificate is used once it is valid", async () => {
 
 test("a TLS handshake that dawdles is ended, and bytes that are none are refused", async () => {
   const one = await openNode(1, { tls: await tlsOf(1), handshakeTimeoutMs: 300 });
-  const silent = connectStranger(one.address);
-  const begun = connectStranger(one.address, Uint8Array.of(0x16, 3, 1, 2, 0));
-  const noise = connectStranger(one.address, Buffer.alloc(600, 0x16));
-  const secure = await greet(one.address, await authority.node(2), Uint8Array.of(0x51));
-  expect(secure.answer).toBe("closed");
-  await until("all are ended", () => [silent, begun, noise].every((it) => it.closed()));
-  await until("the noise is reported", () => one.refusals.length > 0);
+  await withStoppedClock(async (advance) => {
+    const silent = connectStranger(one.address);
+    const begun = connectStranger(one.address, Uint8Array.of(0x16, 3, 1, 2, 0));
+    const noise = connectStranger(one.address, Buffer.alloc(600, 0x16));
+    await until("the noise is reported", () => one.refusals.length > 0);
+    const port = Number(one.address.split(":")[1]);
+    const shown = { ca: authority.ca, ...(await authority.node(2)) };
+    const secure = tls.connect({ host: "127.0.0.1", port, ...shown }).on("error", () => {});
+    await once(secure.resume(), "secureConnect");
+    secure.write(Uint8Array.of(0x51));
+    advance(300);
+    await until("all are ended", () => [silent, begun, noise].every((it) => it.closed()));
+    await until("so is the one that was secured", () => secure.closed);
+    expect(secure.bytesRead).toBe(0);
+  });
   expect(reasons(one).join()).toContain("the other side does not seem to");
 });
 
@@ -376,8 +389,7 @@ test("replicas commit over TLS", async () => {
         cluster,
         dataDir,
         clusterId: "test",
-        tickMs: 20,
-        segmentBytes: 65_536,
+        ...steady,
         tls: await tlsOf(id),
         stateMachine: { apply: (entries) => entries.map(() => Uint8Array.of(1)), query: () => 0 },
       });
@@ -388,6 +400,7 @@ test("replicas commit over TLS", async () => {
       return replica;
     }),
   );
+  await elect(replicas);
   const results = await Promise.all(replicas.map((it) => it.propose(Uint8Array.of(1))));
   expect(results.map(({ result }) => [...result])).toEqual([[1], [1], [1]]);
 });

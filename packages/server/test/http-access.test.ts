@@ -2,6 +2,7 @@ import { ApiError, Client } from "@quorate/client";
 import { expect, onTestFinished, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
+import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { until } from "../../node/test/until.ts";
 import type { HttpServerOptions } from "../src/http/server.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
@@ -106,7 +107,7 @@ test("over TLS a client is let in with a certificate of the authority, and told 
   const http = await start({ tls: { ca: authority.ca, ...(await authority.issue("server")) } });
   const { ca } = authority;
   const newClient = (tls: object, endpoint = `https://127.0.0.1:${http.port}`): Client => {
-    const client = new Client({ endpoints: [endpoint], tls: { ca, ...tls }, timeoutMs: 1_000 });
+    const client = new Client({ endpoints: [endpoint], tls: { ca, ...tls } });
     onTestFinished(() => client.close());
     return client;
   };
@@ -120,11 +121,14 @@ test("over TLS a client is let in with a certificate of the authority, and told 
     await expect(stranger.get(key)).rejects.toMatchObject({ code: "unauthenticated", status: 403 });
     expect(await stranger.readyEndpoint()).toBe(`https://127.0.0.1:${http.port}`);
   }
-  const distrustful = newClient({ ca: other.ca });
-  await expect(distrustful.get(key)).rejects.toMatchObject({ code: "unavailable" });
-  const plain = newClient({}, `http://127.0.0.1:${http.port}`);
-  await expect(plain.get(key)).rejects.toMatchObject({ code: "unavailable" });
-  await expect(plain.get(key)).rejects.toThrow("its URL begins with https");
+  await withStoppedClock(async () => {
+    const hasty = { timeoutMs: 50 };
+    const distrustful = newClient({ ca: other.ca });
+    await expect(distrustful.get(key, hasty)).rejects.toMatchObject({ code: "unavailable" });
+    const plain = newClient({}, `http://127.0.0.1:${http.port}`);
+    await expect(plain.get(key, hasty)).rejects.toMatchObject({ code: "unavailable" });
+    await expect(plain.get(key, hasty)).rejects.toThrow("its URL begins with https");
+  });
 });
 
 test("the status warns of certificates for clients that expire soon", async () => {
@@ -159,11 +163,13 @@ test("the status warns of certificates for clients that expire soon", async () =
 test("a client of https at a server without TLS is told so, and nothing was done", async () => {
   const http = await start({});
   const endpoints = [`https://127.0.0.1:${http.port}`];
-  const client = new Client({ endpoints, timeoutMs: 300 });
+  const client = new Client({ endpoints, timeoutMs: 50 });
   onTestFinished(() => client.close());
-  const put = client.put(key, Buffer.from("x"));
-  await expect(put).rejects.toMatchObject({ code: "unavailable", outcome: "not-applied" });
-  await expect(put).rejects.toThrow("it does not seem to use TLS");
+  await withStoppedClock(async () => {
+    const put = client.put(key, Buffer.from("x"));
+    await expect(put).rejects.toMatchObject({ code: "unavailable", outcome: "not-applied" });
+    await expect(put).rejects.toThrow("it does not seem to use TLS");
+  });
 });
 
 test("with certificates and tokens both must be shown", async () => {

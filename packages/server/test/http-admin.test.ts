@@ -6,6 +6,7 @@ import { type ErrorCode, RaftError } from "@quorate/core";
 import { freePorts, openSnapshotArchive, startReplica } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { steady } from "../../node/test/elections.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { KvStore } from "../src/store/kv-store.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
@@ -268,15 +269,15 @@ test("a read says what it rests on, how old it may be, and what it must see", as
 test("a client changes members, hands over, and copies a snapshot of a real node", async () => {
   const directory = await mkdtemp(join(tmpdir(), "quorate-admin-"));
   onTestFinished(() => rm(directory, { recursive: true, force: true }));
-  const [port] = await freePorts(1);
+  const [port, absent] = await freePorts(2);
   const dataDir = join(directory, "1");
   const replica = await startReplica({
     id: 1,
     cluster: { 1: `127.0.0.1:${port}` },
     dataDir,
     stateMachine: exactlyOnce(new KvStore()),
-    tickMs: 20,
-    segmentBytes: 65_536,
+    ...steady,
+    leadsAlone: true,
   });
   onTestFinished(() => replica.close());
   const server = createHttpServer(replica, { openSnapshot: () => openSnapshotArchive(dataDir) });
@@ -288,7 +289,7 @@ test("a client changes members, hands over, and copies a snapshot of a real node
   await client.put(Buffer.from("a"), Buffer.from("1"));
   const { index, members } = await client.members();
   expect(members).toMatchObject([{ id: 1, role: "voter", address: `127.0.0.1:${port}` }]);
-  const add = { kind: "add", id: 2, address: "127.0.0.1:1", as: "learner" } as const;
+  const add = { kind: "add", id: 2, address: `127.0.0.1:${absent}`, as: "learner" } as const;
   // A write changes no members.
   await client.put(Buffer.from("a"), Buffer.from("2"));
   const plan = await client.planMembers(add, { ifIndex: index });

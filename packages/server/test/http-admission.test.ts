@@ -1,5 +1,5 @@
 import { connect as connectSecurely } from "node:tls";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { HttpServerOptions } from "../src/http/server.ts";
 import { Authority } from "../../node/test/certificates.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
@@ -12,6 +12,8 @@ async function start(options: HttpServerOptions): Promise<HttpFixture> {
 }
 
 test("an address that asks too often is refused until it has waited", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
   const http = await start({ requestsPerSecondMax: 1, requestBurstMax: 3 });
   for (let count = 0; count < 3; count++) {
     expect((await http.send("GET", "/healthz")).status).toBe(200);
@@ -24,7 +26,8 @@ test("an address that asks too often is refused until it has waited", async () =
     outcome: "not-applied",
   });
   expect(http.replica.callCount).toBe(0);
-  await until("it is served again", async () => (await http.send("GET", "/readyz")).status === 200);
+  now.mockReturnValue(1000);
+  expect((await http.send("GET", "/readyz")).status).toBe(200);
 });
 
 test("one address may have so many connections, and gets the place of one that ended", async () => {
@@ -163,7 +166,7 @@ test.each([
   ["PUT /v1/kv/%", "invalid_argument"],
 ])("a refused request whose body goes on and on is cut off: %s, %s", async (line, code) => {
   const isLimited = code === "rate_limited";
-  const http = await start(isLimited ? { requestsPerSecondMax: 1, requestBurstMax: 1 } : {});
+  const http = await start(isLimited ? { requestsPerSecondMax: 0.0001, requestBurstMax: 1 } : {});
   await http.send("GET", "/healthz");
   const connection = http.connect();
   connection.write(`${line} HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1000000000\r\n\r\n`);

@@ -6,6 +6,7 @@ import { RaftError } from "@quorate/core";
 import { freePorts, startReplica } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { steady } from "../../node/test/elections.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { KvStore } from "../src/store/kv-store.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
@@ -88,8 +89,8 @@ test("a real node that leads has nobody to forget, and leads on", async () => {
     cluster: { 1: `127.0.0.1:${port}` },
     dataDir: join(directory, "1"),
     stateMachine: exactlyOnce(new KvStore()),
-    tickMs: 20,
-    segmentBytes: 65_536,
+    ...steady,
+    leadsAlone: true,
   });
   onTestFinished(() => replica.close());
   const server = createHttpServer(replica);

@@ -5,6 +5,7 @@ import type { RawChange } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { eventIdOf } from "../../client/src/api/store/watch-events.ts";
 import type { WatchEvent } from "../../client/src/store/event-reader.ts";
+import { fastForward } from "../../node/test/elections.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { group, type Served, served } from "./served-store.ts";
@@ -128,6 +129,7 @@ test("a node without a leader ends its watches, and begins no others", async () 
   const node = await served({ watchLeaderlessMs: 150 }, one);
   const reading = text(await open(node));
   await two?.member.close();
+  await fastForward("it has no leader", () => one.replica.status().leader === 0);
   expect(await reading).toContain("has not followed a leader");
   expect((await open(node, "fromRevision=9", { "x-quorate-timeout-ms": 50 })).statusCode).toBe(503);
 });

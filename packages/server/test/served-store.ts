@@ -6,9 +6,11 @@ import type { Store } from "@quorate/coordinate";
 import { freePorts, NodeClock, startReplica } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
+import { elect, steady } from "../../node/test/elections.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/http/server.ts";
 import { GroupOverview } from "../src/overview/overview.ts";
+import { plainRequest } from "./plain-request.ts";
 
 /** A member of a group, in this process. */
 export interface Member {
@@ -53,14 +55,15 @@ export async function group(
       ...place,
       stateMachine,
       companion: at === 0 && overview !== undefined ? overview.companion(companion) : companion,
-      tickMs: 20,
+      ...steady,
       leadsAlone: true,
-      segmentBytes: 1024 * 1024,
     });
     onTestFinished(() => member.close());
     return { member, replica };
   });
-  return (await Promise.all(members)) as [Member, ...Member[]];
+  const started = (await Promise.all(members)) as [Member, ...Member[]];
+  await elect(started.map(({ replica }) => replica));
+  return started;
 }
 
 /** A server for the running test; by default of a new group of one. A defect fails the test. */
@@ -80,16 +83,13 @@ export async function served(options: HttpServerOptions = {}, of?: Member): Prom
   const url = `http://127.0.0.1:${port}`;
   const ask: Served["ask"] = async (line, body, more) => {
     const [method = "", target = ""] = line.split(" ");
-    const sent = { "content-type": "application/json", connection: "close", ...more };
-    const response = await fetch(url + target, { method, body: body ?? null, headers: sent });
-    const [text, headers] = [await response.text(), Object.fromEntries(response.headers)];
+    const length = body === undefined ? {} : { "content-length": Buffer.byteLength(body) };
+    const sent = { "content-type": "application/json", ...length, ...more };
+    const answer = await plainRequest(url + target, { method, headers: sent }, body);
+    const [text, headers] = [answer.body.toString(), answer.headers as Answer["headers"]];
     const isJson = headers["content-type"] === "application/json" && text !== "";
-    return {
-      status: response.status,
-      headers,
-      text,
-      json: (isJson ? JSON.parse(text) : {}) as Answer["json"],
-    };
+    const json = (isJson ? JSON.parse(text) : {}) as Answer["json"];
+    return { status: answer.status ?? 0, headers, text, json };
   };
   return { member, replica, server, url, port, ask };
 }

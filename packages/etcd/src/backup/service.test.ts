@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
+import { fastForward } from "../../../node/test/elections.ts";
 import { gather, sourceOf } from "../../test/backups.ts";
 import { bytes } from "../../test/client.ts";
 import { startGroup } from "../../test/group.ts";
@@ -99,7 +100,7 @@ test("snapshot, hash and hashKV are for root only", async () => {
 test("snapshot works without a majority", async () => {
   const { token } = await group.client(Auth).authenticate({ name: "root", password: "root" });
   for (const member of group.members.slice(1)) await member.stop();
-  await expect.poll(() => group.store.replica.status().leader, { timeout: 60_000 }).toBe(0);
+  await fastForward("it has no leader", () => group.store.replica.status().leader === 0);
   const first = await group.client(Maintenance, { token }).snapshot({}).next();
   expect(first.remainingBytes).toBeGreaterThan(0n);
 });
