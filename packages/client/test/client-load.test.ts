@@ -1,5 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { afterEach, expect, test } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { ClientConnections } from "../src/calls/connections.ts";
 import { EndpointChoice } from "../src/calls/endpoint-choice.ts";
@@ -54,12 +55,15 @@ test("Client that is closed ends its calls, and tries none of them again", async
   expect(askedCount).toBe(64);
 });
 
-test("Client opens another session for more writes at once than one can tell apart", async () => {
-  const { url } = await node();
-  const c = client([url], { timeoutMs: 240_000 });
-  const written = await Promise.all(Array.from({ length: 1030 }, () => c.put(key, value)));
-  expect(new Set(written.map(({ index }) => index)).size).toBe(1030);
-});
+longTest(
+  "Client opens another session for more writes at once than one can tell apart",
+  async () => {
+    const { url } = await node();
+    const c = client([url], { timeoutMs: 240_000 });
+    const written = await Promise.all(Array.from({ length: 1030 }, () => c.put(key, value)));
+    expect(new Set(written.map(({ index }) => index)).size).toBe(1030);
+  },
+);
 
 test("Client asks once who is ready, for all calls that come together", async () => {
   const asked: string[] = [];
@@ -70,8 +74,9 @@ test("Client asks once who is ready, for all calls that come together", async ()
     }),
   );
   const c = client(await Promise.all(servers));
-  const found = await Promise.all(Array.from({ length: 300 }, () => c.get(key)));
-  expect(found).toHaveLength(300);
+  const count = sized(20, 300);
+  const found = await Promise.all(Array.from({ length: count }, () => c.get(key)));
+  expect(found).toHaveLength(count);
   expect(asked.filter((url) => url === "/readyz").length).toBeLessThanOrEqual(3);
 });
 

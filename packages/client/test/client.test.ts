@@ -1,12 +1,13 @@
-import { request as startRequest } from "node:http";
+import { request as startRequest, type ServerResponse } from "node:http";
 import { createServer as createTcpServer } from "node:net";
 import { RaftError } from "@quorate/core";
 import { encodeSessionCommand } from "@quorate/runtime";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { until } from "../../node/test/until.ts";
 import { ApiError } from "../src/api/error.ts";
 import { Client, type Written } from "../src/calls/client.ts";
+import { EndpointChoice } from "../src/calls/endpoint-choice.ts";
 import { ClientRequests } from "../src/calls/requests.ts";
 import { atEnd, cleanUp, client, deadEnd, failure, node, stranger } from "./client-fixture.ts";
 
@@ -233,14 +234,18 @@ test("Client leaves a node that does not answer alone", async () => {
 });
 
 test("Client finds a node that takes long to say that it is ready", async () => {
+  const held: ServerResponse[] = [];
+  const slow = (): Promise<string> => stranger((_request, response) => held.push(response));
+  const endpoints = [await slow(), await slow()];
+  const find = vi.spyOn(EndpointChoice.prototype, "find");
+  atEnd(() => find.mockRestore());
   await withStoppedClock(async (advance) => {
-    const slow = (): Promise<string> =>
-      stranger((_request, response) => {
-        advance(1_300);
-        response.end();
-      });
-    const endpoints = [await slow(), await slow()];
-    expect(endpoints).toContain(await client(endpoints).readyEndpoint({ timeoutMs: 10_000 }));
+    const finding = client(endpoints).readyEndpoint();
+    await until("both were asked", () => held.length === 2);
+    advance(1_300);
+    await until("a second search has begun", () => find.mock.calls.length === 2);
+    for (const response of held) response.end();
+    expect(endpoints).toContain(await finding);
   });
 });
 

@@ -1,6 +1,7 @@
 import { type IncomingMessage, request as forward, type ServerResponse } from "node:http";
 import { CompactedError, prefixRange, type RawWatch } from "@quorate/store";
 import { afterEach, expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { openStore } from "../../app/src/open-store.ts";
 import { storeSuite } from "../../app/test/store-suite.ts";
 import { createHttpServer } from "../../server/src/http/server.ts";
@@ -105,7 +106,7 @@ test.each(["aborted", "stopped"])(
   },
 );
 
-test("a read of more than a page finds what a member finds", async () => {
+longTest("a read of more than a page finds what a member finds", async () => {
   const node = await served();
   const { raw } = await connected([node.url]);
   for (let part = 0; part < 9; part++) {
@@ -128,7 +129,7 @@ test("a read of more than a page finds what a member finds", async () => {
   });
 });
 
-test("the largest value arrives though JSON makes it six times as long", async () => {
+longTest("the largest value arrives though JSON makes it six times as long", async () => {
   const store = (await connected([(await served()).url])).as("text");
   const value = "\0".repeat(2 ** 20);
   await store.put("a", value);
@@ -158,7 +159,7 @@ test("a watch hands out a whole revision though no connection lasts for all of i
   expect(count).toBeGreaterThan(2);
 });
 
-test("a watch and a renewal leave a node that has frozen", async () => {
+longTest("a watch and a renewal leave a node that has frozen", async () => {
   const node = await served();
   let frozen: number | undefined;
   const urls = await Promise.all(

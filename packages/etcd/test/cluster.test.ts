@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { awaitInvitation, freePorts } from "@quorate/node";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { openStore } from "../../app/src/open-store.ts";
 import { fastForward, steady } from "../../node/test/elections.ts";
 import { nodeIdOf } from "../src/cluster/ids.ts";
@@ -120,29 +121,32 @@ test("of two learners that are added at once, one is too many", async () => {
     .memberRemove({ ID: members.find(({ isLearner }) => isLearner)?.ID ?? 0n });
 });
 
-test("a learner is moved, promoted once it is in step, and forgotten when it removes itself", async () => {
-  const cluster = group.client(Cluster);
-  const added = await cluster.memberAdd({ peerURLs: [await freeUrl()], isLearner: true });
-  const { ID = 0n } = added.member ?? {};
-  expect(added.members.at(-1)).toMatchObject({ ID, name: "", clientURLs: [], isLearner: true });
-  expect(await outcomeOf(cluster.memberPromote({ ID }))).toMatch(/^9 .* in sync with leader$/);
-  const moveLeader = (await group.leader()).client(Maintenance).moveLeader({ targetID: ID });
-  expect(await outcomeOf(moveLeader)).toBe("9 bad leader transferee");
+longTest(
+  "a learner is moved, promoted once it is in step, and forgotten when it removes itself",
+  async () => {
+    const cluster = group.client(Cluster);
+    const added = await cluster.memberAdd({ peerURLs: [await freeUrl()], isLearner: true });
+    const { ID = 0n } = added.member ?? {};
+    expect(added.members.at(-1)).toMatchObject({ ID, name: "", clientURLs: [], isLearner: true });
+    expect(await outcomeOf(cluster.memberPromote({ ID }))).toMatch(/^9 .* in sync with leader$/);
+    const moveLeader = (await group.leader()).client(Maintenance).moveLeader({ targetID: ID });
+    expect(await outcomeOf(moveLeader)).toBe("9 bad leader transferee");
 
-  const url = await freeUrl();
-  const updated = await cluster.memberUpdate({ ID, peerURLs: [url] });
-  expect(updated.members.at(-1)?.peerURLs).toEqual([url]);
-  const { connection } = await startAdded(url);
-  const status = await connection.client(Maintenance).status();
-  expect(status).toMatchObject({ isLearner: true, header: { memberId: ID } });
-  const promoted = await cluster.memberPromote({ ID });
-  expect(promoted.members.at(-1)).toMatchObject({ ID, name: "new", isLearner: false });
+    const url = await freeUrl();
+    const updated = await cluster.memberUpdate({ ID, peerURLs: [url] });
+    expect(updated.members.at(-1)?.peerURLs).toEqual([url]);
+    const { connection } = await startAdded(url);
+    const status = await connection.client(Maintenance).status();
+    expect(status).toMatchObject({ isLearner: true, header: { memberId: ID } });
+    const promoted = await cluster.memberPromote({ ID });
+    expect(promoted.members.at(-1)).toMatchObject({ ID, name: "new", isLearner: false });
 
-  expect((await connection.client(Cluster).memberRemove({ ID })).members).toHaveLength(3);
-  const names = (): string[] => [...group.store.raw.admin.notes.keys()];
-  expect(names()).toContain("etcd/sign/1");
-  await vi.waitUntil(() => !names().some((name) => name.endsWith(`/${nodeIdOf(ID)}`)), polling);
-});
+    expect((await connection.client(Cluster).memberRemove({ ID })).members).toHaveLength(3);
+    const names = (): string[] => [...group.store.raw.admin.notes.keys()];
+    expect(names()).toContain("etcd/sign/1");
+    await vi.waitUntil(() => !names().some((name) => name.endsWith(`/${nodeIdOf(ID)}`)), polling);
+  },
+);
 
 test("a cluster of one that adds a voter goes on alone until that has started and votes", async () => {
   const alone = await startGroup();

@@ -9,6 +9,7 @@ import {
   test,
   vi,
 } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { fastForward } from "../../node/test/elections.ts";
 import { Election } from "../src/proto/election_pb.ts";
 import { Lock } from "../src/proto/lock_pb.ts";
@@ -201,7 +202,7 @@ describe("a call that was cancelled before its key was put", () => {
     expect((await elections.leader(request)).kv?.value).toEqual(bytes("new"));
   });
 
-  test("does not take the lock when a majority is back", async () => {
+  longTest("does not take the lock when a majority is back", async () => {
     const three = await startGroup(3);
     onTestFinished(() => three.close());
     const { ID: lease } = await three.client(Lease).leaseGrant({ TTL: 600n });

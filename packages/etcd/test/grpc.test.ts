@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { gzipSync } from "node:zlib";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { RaftError } from "@quorate/core";
-import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import type { Call } from "../src/api/call.ts";
 import { EtcdError } from "../src/api/errors.ts";
 import { KV, RangeRequestSchema, Watch } from "../src/proto/rpc_pb.ts";
@@ -36,7 +36,15 @@ function rangeOf(length: number): Uint8Array {
 test("messages of any size cross windows and frames unchanged, many at a time", async () => {
   const { connect, calls } = await openStage();
   const kv = connect().client(KV);
-  const sizes = [0, 1, 16_370, 16_384, 65_535, 300_000, 2 * mebibyte - 4];
+  const sizes = [
+    0,
+    1,
+    16_370,
+    16_384,
+    65_535,
+    sized(100_000, 300_000),
+    ...sized([], [2 * mebibyte - 4]),
+  ];
   const keys = sizes.map((length) => Uint8Array.from({ length }, (_, at) => at % 251));
   const answers = await Promise.all(keys.map((each) => kv.range({ key: each })));
   expect(answers.map(({ kvs }) => kvs[0]?.key)).toEqual(keys);
@@ -125,25 +133,32 @@ test("a request of a stream does not keep what was read with it", async () => {
   expect(await stream.next()).toMatchObject({ watchId: 5n });
 });
 
-test("the npm client repeats a write that was not applied, and none that may have been", async () => {
-  const thrown: Error[] = [];
-  const { url } = await openStage({
-    put: () => Promise.reject(thrown.shift() ?? new Error("again")),
-  });
-  const client = new Etcd3({ hosts: url });
-  onTestFinished(() => client.close());
-  thrown.push(new RaftError("unavailable", ""), new RaftError("deadline_exceeded", ""));
-  await expect(client.put("k").value("v").exec()).rejects.toThrow("etcdserver: request timed out");
-  for (const error of [
-    new RaftError("stopped", ""),
-    new RaftError("aborted", ""),
-    new Error("bug"),
-  ]) {
-    thrown.push(error, new Error("repeated"));
-    await expect(client.put("k").value("v").exec()).rejects.toThrow("FAILED_PRECONDITION");
-    expect(thrown.splice(0)).toHaveLength(1);
-  }
-});
+longTest(
+  "the npm client repeats a write that was not applied, and none that may have been",
+  async () => {
+    const thrown: Error[] = [];
+    const { url } = await openStage({
+      put: () => Promise.reject(thrown.shift() ?? new Error("again")),
+    });
+    // It takes longer to load than the other tests here take to run.
+    const { Etcd3 } = await import("etcd3");
+    const client = new Etcd3({ hosts: url });
+    onTestFinished(() => client.close());
+    thrown.push(new RaftError("unavailable", ""), new RaftError("deadline_exceeded", ""));
+    await expect(client.put("k").value("v").exec()).rejects.toThrow(
+      "etcdserver: request timed out",
+    );
+    for (const error of [
+      new RaftError("stopped", ""),
+      new RaftError("aborted", ""),
+      new Error("bug"),
+    ]) {
+      thrown.push(error, new Error("repeated"));
+      await expect(client.put("k").value("v").exec()).rejects.toThrow("FAILED_PRECONDITION");
+      expect(thrown.splice(0)).toHaveLength(1);
+    }
+  },
+);
 
 test("a signal says why its call is over: deadline, cancellation, or a lost connection", async () => {
   const reasons: number[] = [];
@@ -188,7 +203,7 @@ test("a client that does not read holds up its own stream, and no other", async 
   expect([count, calls.bufferedBytes]).toEqual([200, 0]);
 });
 
-test("a handler that does not read holds up its client", async () => {
+longTest("a handler that does not read holds up its client", async () => {
   const reading = gate();
   const { connect, calls } = await openStage({
     async watch(requests, _, sink) {
@@ -210,10 +225,10 @@ test("a handler that does not read holds up its client", async () => {
   expect(await stream.next()).toMatchObject({ watchId: 1000n });
 });
 
-test("thousands of streams share a connection, which outlasts the cancellation of all", async () => {
+test("many streams share a connection, which outlasts the cancellation of all", async () => {
   const { connect, calls } = await openStage();
   const connection = connect();
-  const streams = Array.from({ length: 2000 }, () => connection.client(Watch).watch());
+  const streams = Array.from({ length: sized(150, 2000) }, () => connection.client(Watch).watch());
   streams.forEach((stream, at) => stream.send(cancelOf(at)));
   const answers = await Promise.all(streams.map((stream) => stream.next()));
   expect(answers.map(({ watchId }) => Number(watchId))).toEqual([...streams.keys()]);

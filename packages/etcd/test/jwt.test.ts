@@ -1,6 +1,7 @@
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { openJwts } from "../src/auth/jwt.ts";
 import { parseTokenKind } from "../src/auth/options.ts";
@@ -61,7 +62,7 @@ test("a token carries the revision of the rules, and a change has its client log
   }
 });
 
-test("every family of methods signs what it accepts, until the token expires", async () => {
+longTest("every family of methods signs what it accepts, until the token expires", async () => {
   const rsa = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const pairs = {
     RS256: rsa,

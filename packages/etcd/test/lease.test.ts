@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { WatchCreateRequest_FilterType as Filter, KV, Lease } from "../src/proto/rpc_pb.ts";
 import { type Client, text } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
@@ -99,7 +100,7 @@ describe("renewing", () => {
 
   test("all renewals of a stream are answered in order, also after its last request", async () => {
     const lease = await grant(77n);
-    const ids = Array.from({ length: 3000 }, (_, at) =>
+    const ids = Array.from({ length: sized(150, 3000) }, (_, at) =>
       at % 3 === 0 ? lease : BigInt(at % 3) - 1n,
     );
     const stream = leases.leaseKeepAlive();

@@ -1,5 +1,6 @@
 import { fromJsonString, toJson } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { KV, TxnRequestSchema, TxnResponseSchema } from "../src/proto/rpc_pb.ts";
 import { bytes, text } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
@@ -48,7 +49,7 @@ test("many keys are answered over several turns, also for several calls at once"
   expect(most).toBe(1000);
 });
 
-test("so are large values, and as JSON", async () => {
+longTest("so are large values, and as JSON", async () => {
   const body = JSON.stringify({ key: btoa("l"), range_end: btoa("m") });
   const [answer, most] = await observed(async (): Promise<unknown> => {
     return (await fetch(`${group.url}/v3/kv/range`, { method: "POST", body })).json();
@@ -67,7 +68,7 @@ const spans = [
   [0, 2500],
 ] as const;
 
-test("so are the ranges of a transaction, however they are spread over it", async () => {
+longTest("so are the ranges of a transaction, however they are spread over it", async () => {
   const [first, none, second, third, all] = spans.map(([start, end]) => ({
     request_range: { key: btoa(`s${10_000 + start}`), range_end: btoa(`s${10_000 + end}`) },
   }));

@@ -1,5 +1,6 @@
 import { blankAdmin } from "@quorate/store";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import {
   AlarmRequest_AlarmAction as Action,
   AlarmType,
@@ -109,7 +110,7 @@ test("what is written through another API raises the alarm too, and compacting m
   }, polling);
 });
 
-test("a retention compacts by itself", async () => {
+longTest("a retention compacts by itself", async () => {
   const alone = await startGroup(1, { server: { retention: { ms: 50 } } });
   onTestFinished(() => alone.close());
   const kv = alone.client(KV);

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { WatchCreateRequest_FilterType as Filter, KV } from "../src/proto/rpc_pb.ts";
 import { bytes, type Client } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
@@ -96,9 +97,9 @@ describe("beginning and ending", () => {
     await vi.waitUntil(() => count() === 0, polling);
   });
 
-  test("one stream carries thousands of watches", async () => {
+  test("one stream carries many watches", async () => {
     const stream = new Watching(group);
-    const ids = Array.from({ length: 2000 }, (_, at) => BigInt(at));
+    const ids = Array.from({ length: sized(100, 2000) }, (_, at) => BigInt(at));
     for (const _ of ids) stream.ask(keys("many"));
     for (const id of ids) expect((await stream.next()).watchId).toBe(id);
     await put("many");
@@ -260,22 +261,25 @@ describe("progress", () => {
     }
   });
 
-  test("under load it is neither ahead of an event to come, nor behind one that was sent", async () => {
-    const stream = new Watching(group);
-    const first = revisionOf(await stream.create({ ...within("load"), progressNotify: true }));
-    const writer = async (): Promise<void> => {
-      for (let count = 0; count < 25; count++) {
-        await put("load/key");
-        stream.askProgress();
+  longTest(
+    "under load it is neither ahead of an event to come, nor behind one that was sent",
+    async () => {
+      const stream = new Watching(group);
+      const first = revisionOf(await stream.create({ ...within("load"), progressNotify: true }));
+      const writer = async (): Promise<void> => {
+        for (let count = 0; count < 25; count++) {
+          await put("load/key");
+          stream.askProgress();
+        }
+      };
+      await Promise.all([writer(), writer(), writer(), writer()]);
+      let seen = first;
+      for (let told = first; told < first + 100n;) {
+        const response = await stream.next();
+        for (const { kv: entry } of response.events) expect(entry?.modRevision).toBe(++seen);
+        expect(revisionOf(response)).toBe(seen);
+        if (response.events.length === 0) told = seen;
       }
-    };
-    await Promise.all([writer(), writer(), writer(), writer()]);
-    let seen = first;
-    for (let told = first; told < first + 100n;) {
-      const response = await stream.next();
-      for (const { kv: entry } of response.events) expect(entry?.modRevision).toBe(++seen);
-      expect(revisionOf(response)).toBe(seen);
-      if (response.events.length === 0) told = seen;
-    }
-  });
+    },
+  );
 });

@@ -6,6 +6,7 @@ import {
   randomConformance,
 } from "@quorate/runtime/testing";
 import { test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { NodeClock } from "../src/system/clock.ts";
 import { NodeRandom } from "../src/system/random.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
@@ -22,11 +23,12 @@ randomConformance(test, () => new NodeRandom());
 
 networkConformance(test, () => harness(() => undefined));
 
+// `tcp-tls.test.ts` has the quick tests of TLS.
 const authority = await Authority.create();
 const certified = await Promise.all([1, 2, 3, 4, 5].map((id) => authority.node(id)));
 
 networkConformance(
-  (name, run) => test(`over TLS, ${name}`, run),
+  (name, run) => longTest(`over TLS, ${name}`, run),
   () => harness((id) => ({ ca: authority.ca, ...at(certified, id - 1) })),
 );
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { openWal, type Disk, type DiskFile, type Wal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { takesDirectWrites } from "../src/disk/direct.ts";
 import { openNodeDisk } from "../src/disk/disk.ts";
 import { temporaryDirectory } from "./processes.ts";
@@ -77,11 +78,16 @@ test.each([
     segmentBytes: 256 * 1024,
     runs: [mixed, mixed, [1], mixed],
   },
-  {
-    what: "batches of megabytes",
-    segmentBytes: 12 * mebi,
-    runs: [[100_000, 5 * mebi - 9000, 6 * mebi, 7]],
-  },
+  ...sized(
+    [],
+    [
+      {
+        what: "batches of megabytes",
+        segmentBytes: 12 * mebi,
+        runs: [[100_000, 5 * mebi - 9000, 6 * mebi, 7]],
+      },
+    ],
+  ),
 ])("a real disk holds the same bytes as one in memory: $what", async ({ segmentBytes, runs }) => {
   const path = await temporaryDirectory();
   await write(await openNodeDisk(path), segmentBytes, runs);

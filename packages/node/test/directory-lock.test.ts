@@ -3,6 +3,7 @@ import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { RaftError } from "@quorate/core";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { startChild, temporaryDirectory } from "./processes.ts";
 import { until } from "./until.ts";
@@ -40,7 +41,7 @@ test("lockDirectory names the directory and the process that has it", async () =
 
 test("a killed holder leaves nothing that stands in the way", async () => {
   const directory = await temporaryDirectory();
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < sized(1, 3); round++) {
     const holder = startChild("lock-child.mjs", [directory]);
     expect(await holder.firstLine).toBe("held");
     await holder.kill();
@@ -51,7 +52,7 @@ test("a killed holder leaves nothing that stands in the way", async () => {
   expect(await readdir(directory)).toEqual([]);
 });
 
-test("a stopped holder still has the lock", async () => {
+longTest("a stopped holder still has the lock", async () => {
   const directory = await temporaryDirectory();
   const holder = startChild("lock-child.mjs", [directory]);
   expect(await holder.firstLine).toBe("held");
@@ -63,24 +64,27 @@ test("a stopped holder still has the lock", async () => {
   await (await lockDirectory(directory)).release();
 });
 
-test("of processes that start at the same instant after a crash exactly one gets the lock", async () => {
-  const directory = await temporaryDirectory();
-  for (let round = 0; round < 5; round++) {
-    const crashed = startChild("lock-child.mjs", [directory]);
-    expect(await crashed.firstLine).toBe("held");
-    await crashed.kill();
-    const startMs = String(Date.now() + 300);
-    const racers = [1, 2, 3].map(() => startChild("lock-child.mjs", [directory, startMs]));
-    const lines = await Promise.all(racers.map((racer) => racer.firstLine));
-    expect(lines.filter((line) => line === "held")).toHaveLength(1);
-    expect(lines.filter((line) => line.startsWith("locked "))).toHaveLength(2);
-    await Promise.all(racers.map((racer) => racer.kill()));
-  }
-});
+longTest(
+  "of processes that start at the same instant after a crash exactly one gets the lock",
+  async () => {
+    const directory = await temporaryDirectory();
+    for (let round = 0; round < 5; round++) {
+      const crashed = startChild("lock-child.mjs", [directory]);
+      expect(await crashed.firstLine).toBe("held");
+      await crashed.kill();
+      const startMs = String(Date.now() + 300);
+      const racers = [1, 2, 3].map(() => startChild("lock-child.mjs", [directory, startMs]));
+      const lines = await Promise.all(racers.map((racer) => racer.firstLine));
+      expect(lines.filter((line) => line === "held")).toHaveLength(1);
+      expect(lines.filter((line) => line.startsWith("locked "))).toHaveLength(2);
+      await Promise.all(racers.map((racer) => racer.kill()));
+    }
+  },
+);
 
 test("attempts within one process exclude one another, whatever their number", async () => {
   const directory = await temporaryDirectory();
-  for (let round = 0; round < 10; round++) {
+  for (let round = 0; round < sized(2, 10); round++) {
     const attempts = await Promise.allSettled([1, 2, 3, 4].map(() => lockDirectory(directory)));
     const held = attempts.filter((attempt) => attempt.status === "fulfilled");
     expect(held).toHaveLength(1);
@@ -88,7 +92,7 @@ test("attempts within one process exclude one another, whatever their number", a
   }
 });
 
-test("lockDirectory works where the path is too long for a socket", async () => {
+longTest("lockDirectory works where the path is too long for a socket", async () => {
   const directory = join(await temporaryDirectory(), "d".repeat(120));
   await mkdir(directory);
   const holder = startChild("lock-child.mjs", [directory]);

@@ -2,6 +2,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { restoreSnapshot, startReplica, type Replica, type StateMachine } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { replaceFirst } from "./embed/change.ts";
 import { DurableLedger } from "./embed/durable-ledger.ts";
 import { Ledger } from "./embed/ledger.ts";
@@ -69,48 +70,56 @@ test("the guide shows or links to every file that these tests run, and has no ot
   expect(blocks).toHaveLength(files.length);
 });
 
-test.each<[string, (id: number, directory: string) => Promise<StateMachine<string, number>>]>([
+const ledgers: [
+  string,
+  (id: number, directory: string) => Promise<StateMachine<string, number>>,
+][] = [
   ["in memory", async () => new MemoryLedger()],
   [
     "durable by itself",
     (id, directory) => DurableLedger.open(join(directory, `ledger-${id}.json`)),
   ],
-])("the ledger that is %s is written, read, saved, and joined", async (_, machineOf) => {
-  const { replicas, directory } = await startThree(machineOf);
-  const [first, second, third] = three(replicas);
-  const token = await deposit(first, "alice", 5);
-  expect(await look(second, "alice", token)).toEqual([5, 5, 5, expect.any(Number), 5]);
-  await expect(deposit(second, "alice", -6)).rejects.toThrow("not enough");
-  await expect(deposit(second, "alice", Number.NaN)).rejects.toThrow("not enough");
-  await expect(deposit(second, "alice".repeat(2 ** 20), 5)).rejects.toThrow("too_large");
+];
 
-  // The log forgets its past, so that the new node learns from a snapshot.
-  for (const replica of replicas) await replica.snapshot();
-  const [address = ""] = await freeAddresses(1);
-  const machine = await machineOf(4, directory);
-  const fourth = closedAtEnd(await startJoining(4, join(directory, "4"), machine, address));
-  vi.spyOn(console, "warn").mockImplementation(() => {});
-  await replaceFirst(second, address);
-  await until("node 4 knows its priority", () =>
-    fourth.members.list().members.some(({ id, priority }) => id === 4 && priority === 10),
-  );
-  expect(fourth.members.list().confState.voters).toEqual([2, 3, 4]);
-  expect((await fourth.read("alice")).answer).toBe(5);
-  await until("node 1 knows that it was removed", () => first.status().state === "removed");
+test.each(sampled(ledgers, 1))(
+  "the ledger that is %s is written, read, saved, and joined",
+  async (_, machineOf) => {
+    const { replicas, directory } = await startThree(machineOf);
+    const [first, second, third] = three(replicas);
+    const token = await deposit(first, "alice", 5);
+    expect(await look(second, "alice", token)).toEqual([5, 5, 5, expect.any(Number), 5]);
+    await expect(deposit(second, "alice", -6)).rejects.toThrow("not enough");
+    await expect(deposit(second, "alice", Number.NaN)).rejects.toThrow("not enough");
+    await expect(deposit(second, "alice".repeat(2 ** 20), 5)).rejects.toThrow("too_large");
 
-  await third.close();
-  const again = await machineOf(3, directory);
-  const cluster = { 3: (await freeAddresses(1))[0] ?? "" };
-  const restarted = closedAtEnd(
-    await startReplica({
-      ...{ id: 3, cluster, clusterId: "ledger", join: true },
-      ...{ dataDir: join(directory, "3"), stateMachine: again },
-    }),
-  );
-  expect((await restarted.read("alice", { timeoutMs: 20_000 })).answer).toBe(5);
-});
+    // The log forgets its past, so that the new node learns from a snapshot.
+    for (const replica of replicas) await replica.snapshot();
+    const [address = ""] = await freeAddresses(1);
+    const machine = await machineOf(4, directory);
+    const fourth = closedAtEnd(await startJoining(4, join(directory, "4"), machine, address));
+    vi.spyOn(console, "warn").mockImplementation(() => {});
+    await replaceFirst(second, address);
+    await until("node 4 knows its priority", () =>
+      fourth.members.list().members.some(({ id, priority }) => id === 4 && priority === 10),
+    );
+    expect(fourth.members.list().confState.voters).toEqual([2, 3, 4]);
+    expect((await fourth.read("alice")).answer).toBe(5);
+    await until("node 1 knows that it was removed", () => first.status().state === "removed");
 
-test("the ledger without snapshots replicates all the same", async () => {
+    await third.close();
+    const again = await machineOf(3, directory);
+    const cluster = { 3: (await freeAddresses(1))[0] ?? "" };
+    const restarted = closedAtEnd(
+      await startReplica({
+        ...{ id: 3, cluster, clusterId: "ledger", join: true },
+        ...{ dataDir: join(directory, "3"), stateMachine: again },
+      }),
+    );
+    expect((await restarted.read("alice", { timeoutMs: 20_000 })).answer).toBe(5);
+  },
+);
+
+longTest("the ledger without snapshots replicates all the same", async () => {
   const { replicas } = await startThree(async () => new Ledger());
   const [first, second] = three(replicas);
   const token = await deposit(first, "bob", 3);
@@ -118,7 +127,7 @@ test("the ledger without snapshots replicates all the same", async () => {
   await expect(first.snapshot()).rejects.toThrow("snapshot_failed");
 });
 
-test("deposits of a session are made once, though leaders come and go", async () => {
+longTest("deposits of a session are made once, though leaders come and go", async () => {
   const { replicas } = await startThree(async () => repeatable(new MemoryLedger()));
   const [first] = three(replicas);
   const session = await openLedgerSession(first);
@@ -138,7 +147,7 @@ test("deposits of a session are made once, though leaders come and go", async ()
   await session.close();
 });
 
-test("a snapshot of the ledger becomes the beginning of another group", async () => {
+longTest("a snapshot of the ledger becomes the beginning of another group", async () => {
   const { replicas, directory } = await startThree(async () => new MemoryLedger());
   const [first] = three(replicas);
   await deposit(first, "alice", 5);
@@ -153,7 +162,7 @@ test("a snapshot of the ledger becomes the beginning of another group", async ()
   expect((await restored.read("alice")).answer).toBe(5);
 });
 
-test("a signal closes the replica", async () => {
+longTest("a signal closes the replica", async () => {
   const { replicas } = await startThree(async () => new MemoryLedger());
   const [first] = three(replicas);
   const listeners = process.listeners("SIGTERM");

@@ -5,6 +5,7 @@ import { type Message, newEntry, origin } from "@quorate/core";
 import { FlightReplay, type Receiver } from "@quorate/runtime";
 import { decodeBatch, encodeBatch, encodeFrame } from "@quorate/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { flightFileCountMax, writeFlightRecord } from "../src/disk/flight-files.ts";
 import { startReplica } from "../src/replica/start.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
@@ -72,7 +73,7 @@ class ScriptedLeader {
 /** Newer than any in which node 1 campaigns by itself. */
 const term = 1000;
 
-test("a node whose core has a bug leaves a record, by which it fails again", async () => {
+longTest("a node whose core has a bug leaves a record, by which it fails again", async () => {
   const dataDir = join(await temporaryDirectory(), "1");
   const [own = 0, peer = 0, absent = 0, http = 0] = await freePorts(4);
   const address = (port: number): string => `127.0.0.1:${port}`;
@@ -112,7 +113,7 @@ test("a node whose core has a bug leaves a record, by which it fails again", asy
   expect(replay.verdict).toEqual({ kind: "failed-elsewhere" });
 });
 
-test("a signal makes a node write a record, and it goes on", async () => {
+longTest("a signal makes a node write a record, and it goes on", async () => {
   const dataDir = join(await temporaryDirectory(), "1");
   const [own = 0, http = 0] = await freePorts(2);
   const node = startProgram(program, [

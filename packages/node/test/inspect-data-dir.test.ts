@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { confStateOf, newEntry } from "@quorate/core";
 import type { StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { ReadOnlyDisk } from "../src/disk/read-only.ts";
 import { inspectDataDir, verifyDataDir } from "../src/recovery/inspect-data-dir.ts";
@@ -113,7 +114,7 @@ test("a directory in use can be verified while it is written, and damage in it i
     const { holder, log } = await verifyDataDir(path);
     expect(holder).toEqual({ pid: process.pid });
     expect(log.damages).toEqual([]);
-    return ++looks >= 25 && replica.status().snapshotIndex > 400;
+    return ++looks >= sized(3, 25) && replica.status().snapshotIndex > sized(0, 400);
   });
   isOver = true;
   await Promise.all(writers);

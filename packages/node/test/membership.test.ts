@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Entry, NodeId } from "@quorate/core";
 import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import type { RefusedConnection } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
 import { elect, steady } from "./elections.ts";
@@ -107,22 +108,25 @@ async function newGroup(changes: Changes = {}): Promise<Group> {
   return group;
 }
 
-test("nodes join a group that is written to, and have all that was written before", async () => {
-  const group = await newGroup();
-  for (const id of [4, 5]) {
-    await group.join(id);
-    await group.replicas.get(1)?.members.add({ id, address: group.address(id) }, patient);
-    await group.write(`with ${id}`, id);
-  }
-  const expected = ["first", "with 4", "with 5"];
-  for (const id of [1, 2, 3, 4, 5]) expect(await group.read(id)).toEqual(expected);
-  const members = group.replicas.get(5)?.members.list().members ?? [];
-  expect(members.map(({ id, address }) => [id, address])).toEqual(
-    [1, 2, 3, 4, 5].map((id) => [id, group.address(id)]),
-  );
-});
+longTest(
+  "nodes join a group that is written to, and have all that was written before",
+  async () => {
+    const group = await newGroup();
+    for (const id of [4, 5]) {
+      await group.join(id);
+      await group.replicas.get(1)?.members.add({ id, address: group.address(id) }, patient);
+      await group.write(`with ${id}`, id);
+    }
+    const expected = ["first", "with 4", "with 5"];
+    for (const id of [1, 2, 3, 4, 5]) expect(await group.read(id)).toEqual(expected);
+    const members = group.replicas.get(5)?.members.list().members ?? [];
+    expect(members.map(({ id, address }) => [id, address])).toEqual(
+      [1, 2, 3, 4, 5].map((id) => [id, group.address(id)]),
+    );
+  },
+);
 
-test("a node that joined finds the group again by what it knows itself", async () => {
+longTest("a node that joined finds the group again by what it knows itself", async () => {
   const group = await newGroup();
   await group.join(4);
   await group.replicas.get(2)?.members.add({ id: 4, address: group.address(4) }, patient);
@@ -137,8 +141,9 @@ test("a node that joined finds the group again by what it knows itself", async (
 test("a node that joins late gets the state, while others write", async () => {
   const early = { snapshotEveryCount: 10, snapshotTailCount: 1, snapshotTailBytes: 1 };
   const group = await newGroup(early);
-  const line = "x".repeat(100_000);
-  for (let count = 0; count < 40; count++) await group.write(line, 1 + (count % 3));
+  const line = "x".repeat(sized(1000, 100_000));
+  const earlyCount = sized(12, 40);
+  for (let count = 0; count < earlyCount; count++) await group.write(line, 1 + (count % 3));
   await until("the logs have forgotten their beginning", () =>
     [...group.replicas.values()].every((replica) => replica.status().firstIndex > 1),
   );
@@ -149,7 +154,7 @@ test("a node that joins late gets the state, while others write", async () => {
   for (let count = 0; count < 10; count++) await group.write("meanwhile", 1 + (count % 3));
   await adding;
   expect(told).toContain("snapshot-received");
-  expect((await group.read(4))?.length).toBe(51);
+  expect((await group.read(4))?.length).toBe(1 + earlyCount + 10);
 });
 
 test("a node that is removed hears of it, and the others go on", async () => {
@@ -166,67 +171,76 @@ test("a node that is removed hears of it, and the others go on", async () => {
   expect(await group.read(2)).toEqual(["first", "without 3"]);
 });
 
-test("leaders that are removed, asked at another node or at themselves, answer and go", async () => {
-  const group = await newGroup();
-  for (const isAskedItself of [false, true]) {
-    const { id: leader } = await elect([...group.replicas.values()]);
-    const other = [...group.replicas.keys()].find((id) => id !== leader) ?? 0;
-    const asked = group.replicas.get(isAskedItself ? leader : other);
-    const view = await asked?.members.remove(leader, patient);
-    expect(view?.removed).toContain(leader);
-    await until("it knows", () => group.replicas.get(leader)?.status().state === "removed");
-    await group.stop(leader);
-    await group.write(`without ${leader}`, other);
-  }
-  const [last = 0] = group.replicas.keys();
-  expect(await group.read(last)).toHaveLength(3);
-  expect(group.replicas.get(last)?.status().confState.voters).toEqual([last]);
-});
+longTest(
+  "leaders that are removed, asked at another node or at themselves, answer and go",
+  async () => {
+    const group = await newGroup();
+    for (const isAskedItself of [false, true]) {
+      const { id: leader } = await elect([...group.replicas.values()]);
+      const other = [...group.replicas.keys()].find((id) => id !== leader) ?? 0;
+      const asked = group.replicas.get(isAskedItself ? leader : other);
+      const view = await asked?.members.remove(leader, patient);
+      expect(view?.removed).toContain(leader);
+      await until("it knows", () => group.replicas.get(leader)?.status().state === "removed");
+      await group.stop(leader);
+      await group.write(`without ${leader}`, other);
+    }
+    const [last = 0] = group.replicas.keys();
+    expect(await group.read(last)).toHaveLength(3);
+    expect(group.replicas.get(last)?.status().confState.voters).toEqual([last]);
+  },
+);
 
-test("a node that lost its disk is refused with the remedy, which brings a new one in", async () => {
-  const group = await newGroup();
-  await until("the group knows all logs", () => {
-    const { members } = group.replicas.get(1)?.members.list() ?? { members: [] };
-    return members.every(({ incarnation }) => incarnation !== undefined);
-  });
-  // All are restarted, so that none remembers the log of node 3 but from what the group knows.
-  for (const id of [1, 2, 3]) await group.stop(id);
-  await rm(group.dataDir(3), { recursive: true });
-  for (const id of [1, 2, 3]) await group.start(id);
-  const remedy = "give it a new one: quorate member replace 3 NEW";
-  await until(
-    "both refuse it",
-    () => group.refusals.filter((it) => it.includes(remedy)).length >= 2,
-  );
-  await group.write("without 3");
+longTest(
+  "a node that lost its disk is refused with the remedy, which brings a new one in",
+  async () => {
+    const group = await newGroup();
+    await until("the group knows all logs", () => {
+      const { members } = group.replicas.get(1)?.members.list() ?? { members: [] };
+      return members.every(({ incarnation }) => incarnation !== undefined);
+    });
+    // All are restarted, so that none remembers the log of node 3 but from what the group knows.
+    for (const id of [1, 2, 3]) await group.stop(id);
+    await rm(group.dataDir(3), { recursive: true });
+    for (const id of [1, 2, 3]) await group.start(id);
+    const remedy = "give it a new one: quorate member replace 3 NEW";
+    await until(
+      "both refuse it",
+      () => group.refusals.filter((it) => it.includes(remedy)).length >= 2,
+    );
+    await group.write("without 3");
 
-  await group.stop(3);
-  await group.join(4, 3);
-  await group.replicas.get(1)?.members.replace(3, { id: 4, address: group.address(3) }, patient);
-  await group.write("with 4");
-  expect(await group.read(4)).toEqual(["first", "without 3", "with 4"]);
-});
+    await group.stop(3);
+    await group.join(4, 3);
+    await group.replicas.get(1)?.members.replace(3, { id: 4, address: group.address(3) }, patient);
+    await group.write("with 4");
+    expect(await group.read(4)).toEqual(["first", "without 3", "with 4"]);
+  },
+);
 
-test("a node that moved is found where it says that it is, and the group remembers it", async () => {
-  const group = await newGroup();
-  await group.stop(3);
-  await group.write("while 3 moves");
-  const listen = group.address(5);
-  await group.start(3, { listen, advertise: listen });
-  expect(await group.read(3)).toEqual(["first", "while 3 moves"]);
-  await until("the group knows its address", () =>
-    [1, 2, 3].every((id) => {
-      const members = group.replicas.get(id)?.members.list().members ?? [];
-      return members.find((member) => member.id === 3)?.address === listen;
-    }),
-  );
-  // Whoever starts anew now looks for it there.
-  await group.stop(1);
-  const one = await group.start(1);
-  await until("it is found", () => one.status().connected.includes(3));
-});
+longTest(
+  "a node that moved is found where it says that it is, and the group remembers it",
+  async () => {
+    const group = await newGroup();
+    await group.stop(3);
+    await group.write("while 3 moves");
+    const listen = group.address(5);
+    await group.start(3, { listen, advertise: listen });
+    expect(await group.read(3)).toEqual(["first", "while 3 moves"]);
+    await until("the group knows its address", () =>
+      [1, 2, 3].every((id) => {
+        const members = group.replicas.get(id)?.members.list().members ?? [];
+        return members.find((member) => member.id === 3)?.address === listen;
+      }),
+    );
+    // Whoever starts anew now looks for it there.
+    await group.stop(1);
+    const one = await group.start(1);
+    await until("it is found", () => one.status().connected.includes(3));
+  },
+);
 
-test("a node that began with a group of its own is never made a voter of another", async () => {
+longTest("a node that began with a group of its own is never made a voter of another", async () => {
   const group = new Group(await temporaryDirectory(), await freeAddresses(2));
   const alone = (id: NodeId): Promise<JournalReplica> =>
     group.start(id, { cluster: { [id]: group.address(id) } });

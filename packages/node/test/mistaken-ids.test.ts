@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Replica } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { welcomeFrame } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
 import { elect, fastForward, steady } from "./elections.ts";
@@ -35,34 +36,37 @@ async function newCluster(): Promise<Record<1 | 2 | 3, string>> {
   return { 1: one, 2: two, 3: three };
 }
 
-test("the log of a node that called under another's id is not recorded once that one answers", async () => {
-  const cluster = await newCluster();
-  const both = await Promise.all([start({ id: 1, cluster }), start({ id: 2, cluster })]);
-  const [one] = both;
-  await elect(both);
-  await one.propose("a");
-  for (const to of [1, 2] as const) {
-    const wrong = connectStranger(cluster[to], helloBytes({ from: 3, to }));
-    await until("the wrong node 3 is let in", () => wrong.received().length > 0);
-  }
-  // The right one answers, and has not called anybody yet.
-  const right = new Uint8Array(16).fill(3);
-  const server = net.createServer((socket) => {
-    socket.on("error", () => socket.destroy());
-    socket.once("data", () => socket.write(welcomeFrame(undefined, { incarnation: right })));
-  });
-  server.listen(Number(cluster[3].split(":")[1]), "127.0.0.1");
-  onTestFinished(() => void server.close());
-  await until("it is reached", () => both.every((each) => each.status().connected.includes(3)));
-  for (const command of ["b", "c"]) await one.propose(command);
-  await one.read();
-  const recorded = () => one.members.list().members.find(({ id }) => id === 3)?.incarnation;
-  expect(recorded()).toBeUndefined();
-  for (const to of [1, 2] as const) {
-    connectStranger(cluster[to], helloBytes({ from: 3, to, incarnation: right }));
-  }
-  await until("the right one is recorded", () => recorded() !== undefined);
-});
+longTest(
+  "the log of a node that called under another's id is not recorded once that one answers",
+  async () => {
+    const cluster = await newCluster();
+    const both = await Promise.all([start({ id: 1, cluster }), start({ id: 2, cluster })]);
+    const [one] = both;
+    await elect(both);
+    await one.propose("a");
+    for (const to of [1, 2] as const) {
+      const wrong = connectStranger(cluster[to], helloBytes({ from: 3, to }));
+      await until("the wrong node 3 is let in", () => wrong.received().length > 0);
+    }
+    // The right one answers, and has not called anybody yet.
+    const right = new Uint8Array(16).fill(3);
+    const server = net.createServer((socket) => {
+      socket.on("error", () => socket.destroy());
+      socket.once("data", () => socket.write(welcomeFrame(undefined, { incarnation: right })));
+    });
+    server.listen(Number(cluster[3].split(":")[1]), "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await until("it is reached", () => both.every((each) => each.status().connected.includes(3)));
+    for (const command of ["b", "c"]) await one.propose(command);
+    await one.read();
+    const recorded = () => one.members.list().members.find(({ id }) => id === 3)?.incarnation;
+    expect(recorded()).toBeUndefined();
+    for (const to of [1, 2] as const) {
+      connectStranger(cluster[to], helloBytes({ from: 3, to, incarnation: right }));
+    }
+    await until("the right one is recorded", () => recorded() !== undefined);
+  },
+);
 
 test.each([
   ["of another name", 3, "other"],

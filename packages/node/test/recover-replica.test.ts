@@ -4,6 +4,7 @@ import { confStateOf, encodeConfChange, type Entry, newEntry, RaftError } from "
 import type { StateMachine } from "@quorate/runtime";
 import { markDiverged, type OpenedWal, openWal } from "@quorate/wal";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
 import { openNodeDisk } from "../src/disk/disk.ts";
 import { inspectDataDir } from "../src/recovery/inspect-data-dir.ts";
@@ -180,7 +181,7 @@ test("a state that the state machine keeps by itself stays its own", async () =>
   await wal.close();
 });
 
-test("a long log is copied in many batches", async () => {
+longTest("a long log is copied in many batches", async () => {
   const directory = await temporaryDirectory();
   const many = Array.from({ length: 40 }, (_, at) => {
     return newEntry({ term: 1, index: at + 1 }, "command", new Uint8Array(150_000).fill(at));

@@ -12,6 +12,7 @@ import { simulateApp } from "quorate/sim";
 import { freePorts } from "quorate/testing";
 import { expect, expectTypeOf, onTestFinished, test } from "vitest";
 import { z } from "zod";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "./processes.ts";
 
 class OutOfStock extends Error {
@@ -69,29 +70,34 @@ async function group(count: number): Promise<(id: number) => Promise<ReplicatedR
   };
 }
 
-test("each command counts once while members stop and start, and a listener misses none", async () => {
-  const start = await group(3);
-  const [first, ...others] = await Promise.all([start(1), start(2), start(3)]);
-  const { take, left } = stock.on(first, patient);
-  const heard: number[] = [];
-  await stock.onApplied(first, (change) => {
-    if (change.kind === "applied" && change.command === "take") heard.push(change.result);
-  });
-  const results: number[] = [];
-  for (const other of others) {
-    await expect(stock.on(other, patient).take("pear", 1)).rejects.toStrictEqual(new OutOfStock(0));
-    await other.snapshot(patient);
-    const taken = Promise.all(Array.from({ length: 50 }, () => take("apple", 1)));
-    await other.close();
-    results.push(...(await taken));
-    expect(await stock.on(await start(other.id), patient).left("apple")).toBe(
-      1000 - results.length,
-    );
-  }
-  expect(await left("pear")).toBe(0);
-  expect(heard).toEqual(Array.from({ length: 100 }, (_, at) => 999 - at));
-  expect(results.toSorted((a, b) => b - a)).toEqual(heard);
-});
+longTest(
+  "each command counts once while members stop and start, and a listener misses none",
+  async () => {
+    const start = await group(3);
+    const [first, ...others] = await Promise.all([start(1), start(2), start(3)]);
+    const { take, left } = stock.on(first, patient);
+    const heard: number[] = [];
+    await stock.onApplied(first, (change) => {
+      if (change.kind === "applied" && change.command === "take") heard.push(change.result);
+    });
+    const results: number[] = [];
+    for (const other of others) {
+      await expect(stock.on(other, patient).take("pear", 1)).rejects.toStrictEqual(
+        new OutOfStock(0),
+      );
+      await other.snapshot(patient);
+      const taken = Promise.all(Array.from({ length: 50 }, () => take("apple", 1)));
+      await other.close();
+      results.push(...(await taken));
+      expect(await stock.on(await start(other.id), patient).left("apple")).toBe(
+        1000 - results.length,
+      );
+    }
+    expect(await left("pear")).toBe(0);
+    expect(heard).toEqual(Array.from({ length: 100 }, (_, at) => 999 - at));
+    expect(results.toSorted((a, b) => b - a)).toEqual(heard);
+  },
+);
 
 test("a command whose answer is lost is repeated, and takes effect once", async () => {
   const replica = await (await group(1))(1);
@@ -166,7 +172,7 @@ test("exactlyOnce refuses typed state, which it could not apply", () => {
   expect(() => exactlyOnce(stock as never)).toThrow("has sessions without it");
 });
 
-test("typed state is linearizable under the faults of the simulator", async () => {
+longTest("typed state is linearizable under the faults of the simulator", async () => {
   const { take, left } = stock.calls;
   let runCount = 0;
   await simulateApp({

@@ -1,6 +1,7 @@
 import { Writable } from "node:stream";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { type Lane, type LaneLimits, SendQueue } from "../src/network/send-queue.ts";
 
 const unlimited: LaneLimits = {
@@ -176,7 +177,7 @@ test("frames leave whole, each lane in its order, whatever their pieces", async 
         rest = rest.subarray(next.length);
       }
     }),
-    { numRuns: 40 },
+    { numRuns: sized(10, 40) },
   );
 });
 

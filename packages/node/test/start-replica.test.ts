@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { type Entry, RaftError } from "@quorate/core";
 import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { RefusedConnection } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
 import { elect, steady } from "./elections.ts";
@@ -104,7 +105,7 @@ test("three replicas replicate, lose their leader, go on, and take it back", asy
   }
 });
 
-test("a group that was closed finds its data again", async () => {
+longTest("a group that was closed finds its data again", async () => {
   const group = await newGroup();
   const first = await group.startAll([1, 2, 3]);
   await first[0]?.propose(Buffer.from("kept"), patient);
@@ -115,7 +116,7 @@ test("a group that was closed finds its data again", async () => {
   }
 });
 
-test("commands as large as the limit pass through the frames", async () => {
+longTest("commands as large as the limit pass through the frames", async () => {
   const group = await newGroup();
   const raft = { ...steady.raft, commandBytesMax: 20 * 1024 * 1024 };
   const replicas = await group.startAll([1, 2, 3], { raft });
@@ -259,7 +260,7 @@ test("a start that fails half-way leaves nothing behind", async () => {
   expect(await failureOf(group.start(3, { dataDir: file }))).toContain("storage_failed: ");
 });
 
-test("a node of another cluster is refused, and the rest go on", async () => {
+longTest("a node of another cluster is refused, and the rest go on", async () => {
   const group = await newGroup();
   const refusals: string[] = [];
   const onRefused = (refusal: RefusedConnection): void => {
@@ -278,7 +279,7 @@ test("a node of another cluster is refused, and the rest go on", async () => {
   );
 });
 
-test("a node that lost its disk does not come back under its old id", async () => {
+longTest("a node that lost its disk does not come back under its old id", async () => {
   const group = await newGroup();
   const refusals: string[] = [];
   const onRefused = (refusal: RefusedConnection): void => {

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { at, type NodeId, RaftError, SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { freeAddresses, openNode, peer, textFrame, type TcpNode, texts } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
@@ -73,7 +74,7 @@ class Churn {
   }
 }
 
-for (let seed = 1; seed <= 6; seed++) {
+for (let seed = 1; seed <= sized(1, 6); seed++) {
   test(`nodes that agree connect, whatever they thought before, seed ${seed}`, async () => {
     const [timersBefore, socketsBefore] = [count("Timeout"), socketCount()];
     const churn = new Churn(await freeAddresses(12), seed);

@@ -1,6 +1,7 @@
 import net from "node:net";
 import { encodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { listen, openNode, pointTo, type TcpNode, textFrame, texts } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
@@ -55,20 +56,23 @@ test("where large packets get lost, large frames arrive all the same, and small 
   expect(way.connectionCount).toBe(2);
 });
 
-test("a connection on which nothing arrives any more is replaced, though the kernel takes all", async () => {
-  const one = await openNode(1, { deadConnectionMs: 1000 });
-  const { two, way } = await remoteNode(Number.POSITIVE_INFINITY);
-  pointTo(one, new Map([[2, way.address]]));
-  await until("they are connected", () => one.connected.has(2));
-  one.network.send(2, textFrame("first"));
-  await until("a frame arrives", () => texts(two).includes("first"));
-  // From now on, another way is taken.
-  way.packetBytesMax = 1400;
-  one.network.send(2, encodeFrame("raft", [Buffer.alloc(6000)]));
-  await until("it is replaced", () =>
-    one.disconnections.includes("2: the peer received nothing of what was sent for 1000 ms"),
-  );
-  await until("small packets are sent", () => one.network.isNarrow(2) && one.connected.has(2));
-  one.network.send(2, encodeFrame("raft", [Buffer.alloc(6000)]));
-  await until("a large frame arrives", () => two.frames.length === 2);
-});
+longTest(
+  "a connection on which nothing arrives any more is replaced, though the kernel takes all",
+  async () => {
+    const one = await openNode(1, { deadConnectionMs: 1000 });
+    const { two, way } = await remoteNode(Number.POSITIVE_INFINITY);
+    pointTo(one, new Map([[2, way.address]]));
+    await until("they are connected", () => one.connected.has(2));
+    one.network.send(2, textFrame("first"));
+    await until("a frame arrives", () => texts(two).includes("first"));
+    // From now on, another way is taken.
+    way.packetBytesMax = 1400;
+    one.network.send(2, encodeFrame("raft", [Buffer.alloc(6000)]));
+    await until("it is replaced", () =>
+      one.disconnections.includes("2: the peer received nothing of what was sent for 1000 ms"),
+    );
+    await until("small packets are sent", () => one.network.isNarrow(2) && one.connected.has(2));
+    one.network.send(2, encodeFrame("raft", [Buffer.alloc(6000)]));
+    await until("a large frame arrives", () => two.frames.length === 2);
+  },
+);

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { confirmMs } from "@quorate/runtime";
 import { encodeFrame } from "@quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { welcomeFrame } from "../src/network/handshake.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
 import { withStoppedClock } from "./stopped-clock.ts";
@@ -167,9 +168,8 @@ test("a peer that stops reading costs no more than the limit of its queue", asyn
     expect(one.network.send(2, textFrame("others are served"))).toBe(true);
     await until("the other peer hears", () => texts(two).includes("others are served"));
     await until("the deaf peer is given up", () => {
-      if (!one.connected.has(3)) return true;
       advance(confirmMs);
-      return false;
+      return one.disconnections.length > 0;
     });
     expect(one.disconnections).toContain(
       "3: the peer received nothing of what was sent for 3000 ms",
@@ -178,7 +178,7 @@ test("a peer that stops reading costs no more than the limit of its queue", asyn
   });
 });
 
-test("a peer that falls silent is given up and connected anew", async () => {
+longTest("a peer that falls silent is given up and connected anew", async () => {
   const one = await openNode(1, { deadConnectionMs: 1000 });
   let connections = 0;
   const silent = await listen((socket) => {
@@ -192,7 +192,7 @@ test("a peer that falls silent is given up and connected anew", async () => {
   await until("it is connected anew", () => connections >= 2);
 });
 
-test("idle connections live on", async () => {
+longTest("idle connections live on", async () => {
   const options = { deadConnectionMs: 1000 };
   const [one, two] = await Promise.all([openNode(1, options), openNode(2, options)]);
   introduce(one, two);
@@ -246,7 +246,7 @@ test("what was sent before a network is closed is delivered", async () => {
   const [two, three] = await Promise.all([openNode(2), openNode(3)]);
   introduce(one, two, three);
   await until("they are connected", () => one.connected.size === 2 && two.connected.has(1));
-  const sent = Array.from({ length: 300 }, (_, index) => `${index}`.padEnd(60_000));
+  const sent = Array.from({ length: sized(100, 300) }, (_, index) => `${index}`.padEnd(60_000));
   const payloads = sent.filter((text) => one.network.send(2, textFrame(text)));
   const closing = one.network.close();
   expect(one.network.send(3, textFrame("late"))).toBe(false);

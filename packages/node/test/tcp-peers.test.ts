@@ -1,6 +1,7 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { encodeFrame, FrameReader } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { readRefusal, refusalFrame, welcomeFrame } from "../src/network/handshake.ts";
 import {
   connectStranger,
@@ -197,7 +198,7 @@ test("a peer that is let go gets all that waits for it, however long it takes", 
   expect(one.disconnections).toEqual(["2: it is no longer a peer"]);
 });
 
-test("a peer that is let go and never takes what waits for it is given up", async () => {
+longTest("a peer that is let go and never takes what waits for it is given up", async () => {
   const one = await openNode(1, { lingerMs: 0, deadConnectionMs: 1000 });
   const deaf = await listen((socket) => {
     socket.once("data", () => {

@@ -2,6 +2,7 @@ import { Client } from "@quorate/client";
 import { RaftError } from "@quorate/core";
 import type { SnapshotArchive } from "@quorate/node";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 import { confStateOf } from "./memory-replica.ts";
@@ -39,7 +40,7 @@ function fakeArchive(failAt = Number.POSITIVE_INFINITY): SnapshotArchive & { clo
   };
 }
 
-test("a copy that its client gives up lets go of the snapshot, and of its place", async () => {
+longTest("a copy that its client gives up lets go of the snapshot, and of its place", async () => {
   const archive = fakeArchive();
   const defects: Error[] = [];
   await http.restart({

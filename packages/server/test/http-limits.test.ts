@@ -2,6 +2,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { valueBytesMax } from "@quorate/client/internal";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
@@ -44,7 +45,7 @@ test("a connection is still good after a value that was too large", async () => 
   await connection.expect('{"status":"ok"}');
 });
 
-test("a body without end is answered and then cut off", async () => {
+longTest("a body without end is answered and then cut off", async () => {
   const connection = http.connect();
   connection.write(
     "PUT /v1/kv/a HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n",
@@ -94,7 +95,7 @@ test("bodies beyond the budget are refused as busy until others are done", async
   expect((await http.send("PUT", "/v1/kv/b", { body: "1234567890" })).status).toBe(200);
 });
 
-test("a value that comes byte by byte is held in little more room than it has", async () => {
+longTest("a value that comes byte by byte is held in little more room than it has", async () => {
   const count = 128 * 1024;
   await http.restart({ bodyBytesMax: count });
   const before = memoryBytes();
@@ -250,7 +251,7 @@ test("a node that stops reads the whole of a request before it refuses it", asyn
   await draining;
 });
 
-test("drain waits no longer than it may, and close cuts what is left", async () => {
+longTest("drain waits no longer than it may, and close cuts what is left", async () => {
   http.replica.hold();
   const connection = http.connect();
   connection.write("GET /v1/kv/a HTTP/1.1\r\nhost: localhost\r\n\r\n");
@@ -261,7 +262,7 @@ test("drain waits no longer than it may, and close cuts what is left", async () 
   await http.server.close();
 });
 
-test("an open connection is told that the node is stopping", async () => {
+longTest("an open connection is told that the node is stopping", async () => {
   http.replica.hold();
   const connection = http.connect();
   connection.write(

@@ -1,6 +1,7 @@
 import { Client } from "@quorate/client";
 import { blankAdmin } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { Authority } from "../../node/test/certificates.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
@@ -126,7 +127,7 @@ test("idempotency keys and sessions belong to one user", async () => {
   expect([await close({}), await close(bob), await close(ann)]).toEqual([401, 410, 200]);
 });
 
-test("a node that is behind lets no stranger in, and has users try again", async () => {
+longTest("a node that is behind lets no stranger in, and has users try again", async () => {
   const [{ member, replica }] = await group();
   await member.write({ kind: "put", key: "a/1", value: "one" });
   const key = { "idempotency-key": "k" };
@@ -162,28 +163,31 @@ test("a node that is behind lets no stranger in, and has users try again", async
   expect(await statusOf("GET /v1/flight-record", undefined, root)).toBe(200);
 });
 
-test("clients go on as their user once access is controlled, and watches end with the right", async () => {
-  const { url, member } = await served();
-  const user = { name: "ann", password: "secret" };
-  const client = new Client({ endpoints: [url], user });
-  onTestFinished(() => client.close());
-  const [store, stranger] = [await connected([url], { user }), await connected([url])];
-  const [watch, strange] = [
-    await store.raw.watch({ key: "a/1" }),
-    await stranger.raw.watch({ key: "z" }),
-  ];
-  const changes = async (of = watch): Promise<number> =>
-    (await of.next())?.changes.length || changes(of);
-  await client.put("b", "before");
-  await control(member);
-  await client.put("a/1", "one");
-  expect(await changes()).toBe(1);
-  await expect(changes(strange)).rejects.toMatchObject({ code: "unauthenticated" });
-  await expect(client.put("b", "one")).rejects.toMatchObject({ code: "permission_denied" });
-  await expect(store.get("b")).rejects.toMatchObject({ code: "permission_denied" });
-  await member.administer({ kind: "revoke-role", user: "ann", role: "a" });
-  await expect(changes()).rejects.toMatchObject({ code: "permission_denied" });
-});
+longTest(
+  "clients go on as their user once access is controlled, and watches end with the right",
+  async () => {
+    const { url, member } = await served();
+    const user = { name: "ann", password: "secret" };
+    const client = new Client({ endpoints: [url], user });
+    onTestFinished(() => client.close());
+    const [store, stranger] = [await connected([url], { user }), await connected([url])];
+    const [watch, strange] = [
+      await store.raw.watch({ key: "a/1" }),
+      await stranger.raw.watch({ key: "z" }),
+    ];
+    const changes = async (of = watch): Promise<number> =>
+      (await of.next())?.changes.length || changes(of);
+    await client.put("b", "before");
+    await control(member);
+    await client.put("a/1", "one");
+    expect(await changes()).toBe(1);
+    await expect(changes(strange)).rejects.toMatchObject({ code: "unauthenticated" });
+    await expect(client.put("b", "one")).rejects.toMatchObject({ code: "permission_denied" });
+    await expect(store.get("b")).rejects.toMatchObject({ code: "permission_denied" });
+    await member.administer({ kind: "revoke-role", user: "ann", role: "a" });
+    await expect(changes()).rejects.toMatchObject({ code: "permission_denied" });
+  },
+);
 
 test("with an alarm of no space, a put is refused for good, and a delete is not", async () => {
   const { url, member } = await served();
@@ -196,28 +200,31 @@ test("with an alarm of no space, a put is refused for good, and a delete is not"
   expect((await client.delete("a"))?.previousIndex).toBeGreaterThan(0);
 });
 
-test("a token of the server and a login are both needed, and a command presents both", async () => {
-  const token = "a-token-for-everything";
-  const tokenFile = await (await SecretFiles.create()).write("tokens", token);
-  const { url, member, ask } = await served({ tokenFile });
-  await control(member);
-  expect((await ask("GET /v1/kv/a/1", undefined, root)).status).toBe(401);
-  const say = async (line: string): Promise<string> => {
-    const { exit, stdout, stderr } = await runHere([...line.split(" "), "--endpoints", url]);
-    return `${exit.status} ${stdout}${stderr}`;
-  };
-  expect(await say(`put a/1 one --token-file ${tokenFile}`)).toMatch(/^2 .*log in.*--user/s);
-  expect(await say(`list a/ --token-file ${tokenFile}`)).toMatch(/^2 .*log in.*--user/s);
-  expect(await say("put a/1 one --user ann:secret")).toMatch(/^2 .*a bearer token is needed\n$/);
-  expect(await say("put a/1 one --user ann")).toMatch(/^2 .*QUORATE_PASSWORD/);
-  expect(await say(`put a/1 one --user ann:secret --token-file ${tokenFile}`)).toMatch(/^0 /);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  vi.stubEnv("QUORATE_USER", "ann").stubEnv("QUORATE_PASSWORD", "secret");
-  expect(await say(`list a/ --token-file ${tokenFile}`)).toBe("0 a/1\tone\n");
-  expect(await say(`list --token-file ${tokenFile}`)).toMatch(/^2 .*permission_denied/);
-});
+longTest(
+  "a token of the server and a login are both needed, and a command presents both",
+  async () => {
+    const token = "a-token-for-everything";
+    const tokenFile = await (await SecretFiles.create()).write("tokens", token);
+    const { url, member, ask } = await served({ tokenFile });
+    await control(member);
+    expect((await ask("GET /v1/kv/a/1", undefined, root)).status).toBe(401);
+    const say = async (line: string): Promise<string> => {
+      const { exit, stdout, stderr } = await runHere([...line.split(" "), "--endpoints", url]);
+      return `${exit.status} ${stdout}${stderr}`;
+    };
+    expect(await say(`put a/1 one --token-file ${tokenFile}`)).toMatch(/^2 .*log in.*--user/s);
+    expect(await say(`list a/ --token-file ${tokenFile}`)).toMatch(/^2 .*log in.*--user/s);
+    expect(await say("put a/1 one --user ann:secret")).toMatch(/^2 .*a bearer token is needed\n$/);
+    expect(await say("put a/1 one --user ann")).toMatch(/^2 .*QUORATE_PASSWORD/);
+    expect(await say(`put a/1 one --user ann:secret --token-file ${tokenFile}`)).toMatch(/^0 /);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv("QUORATE_USER", "ann").stubEnv("QUORATE_PASSWORD", "secret");
+    expect(await say(`list a/ --token-file ${tokenFile}`)).toBe("0 a/1\tone\n");
+    expect(await say(`list --token-file ${tokenFile}`)).toMatch(/^2 .*permission_denied/);
+  },
+);
 
-test.for([["ann"], ["root", "bob", "ann"]])(
+test.for(sampled([["root", "bob", "ann"], ["ann"]], 1))(
   "the last common name of %j is a user, unless the request logs in",
   async (names) => {
     const authority = await Authority.create();

@@ -3,6 +3,7 @@ import { text } from "node:stream/consumers";
 import { EventReader } from "@quorate/client/internal";
 import type { RawChange } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { eventIdOf } from "../../client/src/api/store/watch-events.ts";
 import type { WatchEvent } from "../../client/src/store/event-reader.ts";
 import { fastForward } from "../../node/test/elections.ts";
@@ -66,7 +67,7 @@ test("heartbeats carry the progress of other keys", async () => {
   expect(changesOf(events)).toEqual([]);
 });
 
-test("a client that does not read stops the server from asking for changes", async () => {
+longTest("a client that does not read stops the server from asking for changes", async () => {
   const node = await served();
   const numbers = { createRevision: 2, version: 1, index: 1 };
   let revision = 1;

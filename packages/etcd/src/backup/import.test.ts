@@ -12,6 +12,7 @@ import {
   StoreMember,
 } from "@quorate/store";
 import { afterAll, assert, expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { openStore } from "../../../app/src/open-store.ts";
 import { gather, madeByEtcd, sourceOf } from "../../test/backups.ts";
 import { bytes, Connection } from "../../test/client.ts";
@@ -153,34 +154,40 @@ test("planBackup writes the very records that etcd had written, after an import"
   });
 });
 
-test("importEtcd gives the same origin for the same contents, in whichever form, and only then", async () => {
-  const fromFile = await importEtcd(await fileWith(madeByEtcd("snapshot")));
-  expect(await importEtcd(await directoryOf("stopped"))).toEqual(fromFile);
-  const origins = new Set<string | undefined>();
-  for (const value of ["one", "other"]) {
-    const file = await backupOf(historyOf([{ key: "key", value, version: 1 }]));
-    origins.add((await importEtcd(await fileWith(file)))?.origin);
-  }
-  expect(origins.size).toBe(2);
-});
+longTest(
+  "importEtcd gives the same origin for the same contents, in whichever form, and only then",
+  async () => {
+    const fromFile = await importEtcd(await fileWith(madeByEtcd("snapshot")));
+    expect(await importEtcd(await directoryOf("stopped"))).toEqual(fromFile);
+    const origins = new Set<string | undefined>();
+    for (const value of ["one", "other"]) {
+      const file = await backupOf(historyOf([{ key: "key", value, version: 1 }]));
+      origins.add((await importEtcd(await fileWith(file)))?.origin);
+    }
+    expect(origins.size).toBe(2);
+  },
+);
 
-test("the first login after an import takes etcd's password, and gives the store a secret", async () => {
-  const options = await fileWith(madeByEtcd("snapshot"));
-  await importEtcd(options);
-  const store = await openStore({ dataDir: options.dataDir, segmentBytes: 65_536 });
-  onTestFinished(() => store.close());
-  const server = await createEtcdServer({ store, listen: "127.0.0.1:0" });
-  onTestFinished(() => server.close());
-  const connection = new Connection(server.urls[0] ?? "");
-  onTestFinished(() => connection.close());
-  const logIn = () => connection.client(Auth).authenticate({ name: "ada", password: "lovelace" });
-  // Each of the two proposes a secret, and the first one stays.
-  for (const { token } of await Promise.all([logIn(), logIn()])) {
-    const kv = connection.client(KV, { token });
-    expect(await kv.range({ key: bytes("pair/b") })).toMatchObject({ count: 1n });
-    await expect(kv.range({ key: bytes("old") })).rejects.toThrow("permission denied");
-  }
-});
+longTest(
+  "the first login after an import takes etcd's password, and gives the store a secret",
+  async () => {
+    const options = await fileWith(madeByEtcd("snapshot"));
+    await importEtcd(options);
+    const store = await openStore({ dataDir: options.dataDir, segmentBytes: 65_536 });
+    onTestFinished(() => store.close());
+    const server = await createEtcdServer({ store, listen: "127.0.0.1:0" });
+    onTestFinished(() => server.close());
+    const connection = new Connection(server.urls[0] ?? "");
+    onTestFinished(() => connection.close());
+    const logIn = () => connection.client(Auth).authenticate({ name: "ada", password: "lovelace" });
+    // Each of the two proposes a secret, and the first one stays.
+    for (const { token } of await Promise.all([logIn(), logIn()])) {
+      const kv = connection.client(KV, { token });
+      expect(await kv.range({ key: bytes("pair/b") })).toMatchObject({ count: 1n });
+      await expect(kv.range({ key: bytes("old") })).rejects.toThrow("permission denied");
+    }
+  },
+);
 
 test("importEtcd leaves a data directory with a log alone, and refuses one with other things", async () => {
   const options = await directoryOf("stopped");
@@ -214,30 +221,36 @@ test("importEtcd refuses a snapshot that is missing, unwanted, cut short or chan
   await expectRefusal(await fileWith(file), "corrupt", "SHA-256");
 });
 
-test("importEtcd refuses the directory of an etcd that runs, was killed, or has a damaged log", async () => {
-  const running = await directoryOf("stopped");
-  await writeFile(join(running.from, "member/wal/0.tmp"), "");
-  await expectRefusal(running, "locked", "etcd is running there");
-  await expectRefusal(await directoryOf("killed"), "log_lost", "its log has later changes");
-  const log = madeByEtcd("stopped.wal");
-  log.write("S", log.indexOf("second"));
-  await expectRefusal(await directoryOf("stopped", log), "corrupt", "etcdctl snapshot save");
-  await expectRefusal(optionsFor(folder), "malformed", "no log of etcd");
-});
+longTest(
+  "importEtcd refuses the directory of an etcd that runs, was killed, or has a damaged log",
+  async () => {
+    const running = await directoryOf("stopped");
+    await writeFile(join(running.from, "member/wal/0.tmp"), "");
+    await expectRefusal(running, "locked", "etcd is running there");
+    await expectRefusal(await directoryOf("killed"), "log_lost", "its log has later changes");
+    const log = madeByEtcd("stopped.wal");
+    log.write("S", log.indexOf("second"));
+    await expectRefusal(await directoryOf("stopped", log), "corrupt", "etcdctl snapshot save");
+    await expectRefusal(optionsFor(folder), "malformed", "no log of etcd");
+  },
+);
 
-test("importEtcd takes keys and values up to the limits of the store, and names a longer one", async () => {
-  const [key, value] = ["k".repeat(1024), "v".repeat(storedValueBytesMax)];
-  const fileOf = async (longer: object): Promise<ImportOptions> =>
-    fileWith(await backupOf(historyOf([{ key, value, version: 1, ...longer }])));
-  await expectRefusal(
-    await fileOf({ key: `${key}k` }),
-    "too_large",
-    "at revision 2 has 1025 bytes",
-  );
-  await expectRefusal(await fileOf({ key: "big", value: `${value}v` }), "too_large", '"big"');
-  const store = await imported(await fileOf({}));
-  expect((await store.range({ key })).entries[0]?.value.length).toBe(value.length);
-});
+longTest(
+  "importEtcd takes keys and values up to the limits of the store, and names a longer one",
+  async () => {
+    const [key, value] = ["k".repeat(1024), "v".repeat(storedValueBytesMax)];
+    const fileOf = async (longer: object): Promise<ImportOptions> =>
+      fileWith(await backupOf(historyOf([{ key, value, version: 1, ...longer }])));
+    await expectRefusal(
+      await fileOf({ key: `${key}k` }),
+      "too_large",
+      "at revision 2 has 1025 bytes",
+    );
+    await expectRefusal(await fileOf({ key: "big", value: `${value}v` }), "too_large", '"big"');
+    const store = await imported(await fileOf({}));
+    expect((await store.range({ key })).entries[0]?.value.length).toBe(value.length);
+  },
+);
 
 test("readDatabase finishes a compaction that etcd has only scheduled", async () => {
   const contents = historyOf([

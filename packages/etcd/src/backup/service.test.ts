@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { fastForward } from "../../../node/test/elections.ts";
 import { gather, sourceOf } from "../../test/backups.ts";
 import { bytes } from "../../test/client.ts";
@@ -44,41 +45,51 @@ test("hashKV names its revisions, and refuses those that cannot be read", async 
   await expect(maintenance.hashKV({ revision: 5n })).rejects.toThrow("is a future revision");
 });
 
-test("hash and hashKV are equal on all members, also on one that has started from a snapshot", async () => {
-  const before = await hashes();
-  await put("b");
-  await hashes();
-  await group.members[2]?.store.replica.snapshot();
-  await group.restart(3);
-  const [first, ...others] = await hashes();
-  expect(others).toEqual([first, first]);
-  expect(first).not.toEqual(before[0]);
-});
+longTest(
+  "hash and hashKV are equal on all members, also on one that has started from a snapshot",
+  async () => {
+    const before = await hashes();
+    await put("b");
+    await hashes();
+    await group.members[2]?.store.replica.snapshot();
+    await group.restart(3);
+    const [first, ...others] = await hashes();
+    expect(others).toEqual([first, first]);
+    expect(first).not.toEqual(before[0]);
+  },
+);
 
-test("snapshot sends the store as it was at first, and then the SHA-256, a few times at once", async () => {
-  await Promise.all(Array.from({ length: 30 }, (_, at) => put(`long ${at}`, "v".repeat(100_000))));
-  const { header } = await kv.range({ key: bytes("any") });
-  const streams = Array.from({ length: walkCountMax }, () => maintenance.snapshot({}));
-  const beginnings = await Promise.all(streams.map((stream) => stream.next()));
-  const beyond = maintenance.snapshot({}).next();
-  await expect(beyond.then(() => "sent")).rejects.toThrow("too many requests");
-  await put("later");
-  const [kept, ...dropped] = streams;
-  for (const stream of dropped) stream.cancel();
-  const answers = [...beginnings.slice(0, 1), ...(kept ? await gather(kept) : [])];
-  const file = Buffer.concat(answers.slice(0, -1).map(({ blob }) => blob));
-  expect(Buffer.from(answers.at(-1)?.blob ?? [])).toEqual(
-    createHash("sha256").update(file).digest(),
-  );
-  let left = file.length;
-  for (const { blob, remainingBytes } of answers.slice(0, -1)) {
-    expect(Number(remainingBytes)).toBe((left -= blob.length));
-  }
-  expect(await readDatabase(sourceOf(file))).toMatchObject({ revision: Number(header?.revision) });
-  const again = Array.from({ length: walkCountMax }, () => maintenance.snapshot({}));
-  await Promise.all(again.map((stream) => stream.next()));
-  for (const stream of again) stream.cancel();
-});
+longTest(
+  "snapshot sends the store as it was at first, and then the SHA-256, a few times at once",
+  async () => {
+    await Promise.all(
+      Array.from({ length: 30 }, (_, at) => put(`long ${at}`, "v".repeat(100_000))),
+    );
+    const { header } = await kv.range({ key: bytes("any") });
+    const streams = Array.from({ length: walkCountMax }, () => maintenance.snapshot({}));
+    const beginnings = await Promise.all(streams.map((stream) => stream.next()));
+    const beyond = maintenance.snapshot({}).next();
+    await expect(beyond.then(() => "sent")).rejects.toThrow("too many requests");
+    await put("later");
+    const [kept, ...dropped] = streams;
+    for (const stream of dropped) stream.cancel();
+    const answers = [...beginnings.slice(0, 1), ...(kept ? await gather(kept) : [])];
+    const file = Buffer.concat(answers.slice(0, -1).map(({ blob }) => blob));
+    expect(Buffer.from(answers.at(-1)?.blob ?? [])).toEqual(
+      createHash("sha256").update(file).digest(),
+    );
+    let left = file.length;
+    for (const { blob, remainingBytes } of answers.slice(0, -1)) {
+      expect(Number(remainingBytes)).toBe((left -= blob.length));
+    }
+    expect(await readDatabase(sourceOf(file))).toMatchObject({
+      revision: Number(header?.revision),
+    });
+    const again = Array.from({ length: walkCountMax }, () => maintenance.snapshot({}));
+    await Promise.all(again.map((stream) => stream.next()));
+    for (const stream of again) stream.cancel();
+  },
+);
 
 test("snapshot, hash and hashKV are for root only", async () => {
   const auth = group.client(Auth);
@@ -99,6 +110,7 @@ test("snapshot, hash and hashKV are for root only", async () => {
 
 test("snapshot works without a majority", async () => {
   const { token } = await group.client(Auth).authenticate({ name: "root", password: "root" });
+  await group.store.put("more than a piece", "v".repeat(300_000));
   for (const member of group.members.slice(1)) await member.stop();
   await fastForward("it has no leader", () => group.store.replica.status().leader === 0);
   const first = await group.client(Maintenance, { token }).snapshot({}).next();

@@ -1,6 +1,7 @@
 import { create, type DescField, type DescMessage, ScalarType, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import type { Answer } from "../calls/methods.ts";
 import { Election } from "../proto/election_pb.ts";
 import { Health } from "../proto/health_pb.ts";
@@ -56,7 +57,7 @@ test("encodeAnswer gives the bytes of the library, for the answers of all method
   )) {
     fc.assert(
       fc.property(answersOf(output), (answer) => expectSame(output, answer)),
-      { numRuns: 25 },
+      { numRuns: sized(3, 25) },
     );
   }
 });

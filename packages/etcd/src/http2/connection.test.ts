@@ -1,6 +1,7 @@
 import { Duplex } from "node:stream";
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Connection } from "./connection.ts";
 import { encodeHeaders } from "./hpack.ts";
 import { FrameType, preface, Reason, words } from "./protocol.ts";
@@ -158,7 +159,7 @@ test.for<[string, number, Buffer[]]>([
   expect(socket.writableEnded).toBe(true);
 });
 
-test("a client that sends pings without reading is no longer read, until it does", async () => {
+longTest("a client that sends pings without reading is no longer read, until it does", async () => {
   const { say, socket, wire } = await connected();
   wire.isStalled = true;
   await say(Buffer.alloc(17 * 70_000, frame("ping", 0, 0, words(0, 0))));

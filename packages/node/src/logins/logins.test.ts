@@ -6,6 +6,7 @@ import {
   type StoreMember,
 } from "@quorate/store";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Logins } from "./logins.ts";
 import { passwordQueueCountMax, PasswordThread } from "./password-thread.ts";
 
@@ -60,16 +61,19 @@ test("a name without a password costs a check of its own, as a wrong password do
   expect(run.mock.calls).toEqual(names.map(() => [task, wait.timeoutMs]));
 });
 
-test("a full queue refuses new passwords, but neither a known one nor one that is in it", async () => {
-  const { logins } = member(rules());
-  const check = (password: string) => logins.withPassword(rules(), "ann", password, wait);
-  await check("secret");
-  const queued = Array.from({ length: passwordQueueCountMax + 1 }, (_, at) => check(`${at}`));
-  const [known, shared, beyond] = [check("secret"), check("7"), check("one more")];
-  await expect(beyond).rejects.toMatchObject({ code: "busy" });
-  expect(await known).toEqual(ann);
-  expect(new Set(await Promise.all([...queued, shared]))).toEqual(new Set([undefined]));
-});
+longTest(
+  "a full queue refuses new passwords, but neither a known one nor one that is in it",
+  async () => {
+    const { logins } = member(rules());
+    const check = (password: string) => logins.withPassword(rules(), "ann", password, wait);
+    await check("secret");
+    const queued = Array.from({ length: passwordQueueCountMax + 1 }, (_, at) => check(`${at}`));
+    const [known, shared, beyond] = [check("secret"), check("7"), check("one more")];
+    await expect(beyond).rejects.toMatchObject({ code: "busy" });
+    expect(await known).toEqual(ann);
+    expect(new Set(await Promise.all([...queued, shared]))).toEqual(new Set([undefined]));
+  },
+);
 
 test("hashOf gives up at its deadline, while the event loop goes on", async () => {
   const hashing = member(rules()).logins.hashOf("secret", 10, { timeoutMs: 1 });

@@ -1,6 +1,7 @@
 import { ApiError } from "@quorate/client";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
 
 /**
@@ -34,7 +35,7 @@ test("hostile bytes and JSON are decoded, or refused as invalid_argument", () =>
         expect(["ok", "invalid_argument"]).toContain(codeOf(() => decode(bytes)));
       }
     }),
-    { numRuns: 2_000 },
+    { numRuns: sized(100, 2_000) },
   );
 });
 

@@ -2,6 +2,7 @@ import { keyBytesMax, valueBytesMax } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { encodeCommand } from "./command.ts";
 import { KvStore } from "./kv-store.ts";
 import { type KvRecord, SnapshotDecoder } from "./snapshot.ts";
@@ -135,6 +136,6 @@ test("hostile bytes are decoded or refused by a code, and never held beyond a re
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), mutated), (bytes) => {
       expect(["none", "malformed", "unsupported_version"]).toContain(codeOf(() => decode(bytes)));
     }),
-    { numRuns: 2_000 },
+    { numRuns: sized(100, 2_000) },
   );
 });
