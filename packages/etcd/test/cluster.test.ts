@@ -32,7 +32,8 @@ async function startAdded(url: string) {
   const dataDir = await mkdtemp(join(tmpdir(), "quorate-etcd-"));
   const listen = url.slice("http://".length);
   const { id, clusterId } = await awaitInvitation({ listen, timeoutMs: 30_000 });
-  const settings = { dataDir, join: true, ...steady };
+  // Its first read may be lost before it is connected, and is repeated after its own election timeout.
+  const settings = { ...steady, raft: { electionTimeoutTicks: 10 }, dataDir, join: true };
   const store = await openStore({ id, clusterId, cluster: { [id]: listen }, ...settings });
   const server = await createEtcdServer({ store, listen: "127.0.0.1:0", member: { name: "new" } });
   const connection = new Connection(server.urls[0] ?? "");

@@ -5,21 +5,21 @@ import { until } from "./until.ts";
 
 /**
  * Options for replicas in this process whose leader stays, however busy the machine is: an election timeout
- * takes 20 seconds. A test that needs one to pass calls `elect` or `fastForward`.
+ * takes five seconds. A test that needs one to pass calls `elect` or `fastForward`.
  */
 export const steady = {
   tickMs: 20,
-  raft: { electionTimeoutTicks: 1000 },
+  raft: { electionTimeoutTicks: 250 },
   handOverTimeoutMs: 1000,
   callTimeoutMs: 60_000,
   segmentBytes: 65_536,
 } as const;
 
-/** Lets each tick count a hundred times, in all cores of this process, until `condition` holds. */
+/** Lets each tick count 25 times, in all cores of this process, until `condition` holds. */
 export async function fastForward(what: string, condition: () => boolean): Promise<void> {
   const { tick } = RaftNode.prototype;
   const hasty = vi.spyOn(RaftNode.prototype, "tick").mockImplementation(function (this: RaftNode) {
-    for (let count = 0; count < 100; count++) tick.call(this);
+    for (let count = 0; count < 25; count++) tick.call(this);
   });
   try {
     await until(what, condition);
@@ -47,6 +47,8 @@ function leaderOf<Replica extends { status(): ReplicaStatus }>(
   return running.find((replica) => {
     const { id, role, term, connected } = replica.status();
     const others = statuses.filter((other) => connected.includes(other.id));
-    return role === "leader" && others.every((other) => other.leader === id && other.term === term);
+    const follows = (other: ReplicaStatus): boolean =>
+      other.leader === id && other.term === term && other.connected.includes(id);
+    return role === "leader" && others.every(follows);
   });
 }
