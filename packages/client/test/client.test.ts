@@ -235,7 +235,8 @@ test("Client leaves a node that does not answer alone", async () => {
 
 test("Client finds a node that takes long to say that it is ready", async () => {
   const held: ServerResponse[] = [];
-  const slow = (): Promise<string> => stranger((_request, response) => held.push(response));
+  const slow = (): Promise<string> =>
+    stranger((_request, response) => (held.length < 2 ? held.push(response) : response.end()));
   const endpoints = [await slow(), await slow()];
   const find = vi.spyOn(EndpointChoice.prototype, "find");
   atEnd(() => find.mockRestore());

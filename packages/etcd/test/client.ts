@@ -98,8 +98,9 @@ export class Connection {
           pieces.push(chunk);
           // A long answer is joined once, not at each piece.
           const length = pieces.reduce((sum, piece) => sum + piece.length, bytes.length);
-          if (end === Infinity || end <= length)
+          if (end === Infinity || end <= length) {
             bytes = Buffer.concat([bytes, ...pieces.splice(0)]);
+          }
         } else if (stream.readableEnded || stream.destroyed) break;
         else await new Promise<void>((resolve) => (wake = resolve));
       }

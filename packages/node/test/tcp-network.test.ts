@@ -275,7 +275,7 @@ test("a network that is closed waits as long as somebody reads, however slowly",
   for (let count = 0; count < 32; count++) expect(one.network.send(3, frame)).toBe(true);
   await withStoppedClock(async (advance) => {
     const closing = one.network.close();
-    // Whenever the kernel has taken more, most of the time to linger passes. What it has in the end, nobody sees.
+    // Whenever the kernel has taken more, most of the time to linger passes.
     let waitedMs = 0;
     for (let left = one.network.queuedBytes(3); left > 0; left = one.network.queuedBytes(3)) {
       advance(60);

@@ -181,7 +181,7 @@ export async function listen(serve: (socket: net.Socket) => void): Promise<strin
   return `127.0.0.1:${address.port}`;
 }
 
-/** Addresses on loopback that nothing listens on, for nodes that must know one another's before they listen. */
+/** Addresses on loopback that nothing listens on, for nodes that must know them before they listen. */
 export async function freeAddresses(count: number): Promise<string[]> {
   return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
 }
