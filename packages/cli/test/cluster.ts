@@ -340,14 +340,15 @@ export class Cluster {
       const timeout = node.id === 1 ? ["--election-timeout-ticks", "10"] : [];
       node.start([...optionsOf(node), ...timeout]);
     }
+    await this.settled();
     await until("node 2 leads", async () => {
-      await this.settled();
       const { id, url } = await this.leader();
       if (id === 2) return true;
       const headers = { "content-type": "application/json" };
       await fetch(`${url}/v1/leader`, { method: "POST", headers, body: '{"to":2}' });
       return false;
     });
+    await this.settled();
   }
 
   /** Waits until a node leads that `accept` takes, and returns it. */

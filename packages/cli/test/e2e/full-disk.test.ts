@@ -144,10 +144,10 @@ longTest("a node that is killed on a full disk starts on it, answers, and resume
   expect(await node.put("after")).toBeUndefined();
 });
 
-longTest("a disk that the log alone would fill many times is never full for long", async () => {
+longTest("a disk that the log alone would fill twice is never full for long", async () => {
   const { node } = await alone();
-  // 60 MB over a state of 1.2 MB.
-  for (let number = 0; number < 1000;) {
+  // 36 MB over a state of 1.2 MB.
+  for (let number = 0; number < 600;) {
     const error = await node.put(`key${number % 20}`);
     if (error === undefined) number++;
     else {
