@@ -57,7 +57,7 @@ test("three with clocks 30 s apart start each slot once, and retry that of a kil
   const since = Date.now();
   await until("the middle clock rules", () => numbers().some((slot) => slot > since));
   right.child.kill("SIGUSR2");
-  await until("a run hangs", () => right.output.includes("hangs"), 60_000);
+  await until("a run hangs", () => right.output.includes("hangs"));
   right.child.kill("SIGKILL");
   const [hung = 0] = numbers(/(\d+) hangs/g);
   await until("another retries it", () => numbers(/retry (\d+)/g).includes(hung));

@@ -354,54 +354,42 @@ export class Cluster {
   /** Waits until a node leads that `accept` takes, and returns it. */
   async leader(accept: (node: ClusterNode) => boolean = () => true): Promise<ClusterNode> {
     let found: ClusterNode | undefined;
-    await until(
-      "a node leads",
-      async () => {
-        const candidates = this.nodes.filter((node) => node.isRunning && accept(node));
-        const statuses = await Promise.all(candidates.map((node) => node.status()));
-        found = candidates.find((_, at) => statuses[at]?.role === "leader");
-        return found !== undefined;
-      },
-      60_000,
-    );
+    await until("a node leads", async () => {
+      const candidates = this.nodes.filter((node) => node.isRunning && accept(node));
+      const statuses = await Promise.all(candidates.map((node) => node.status()));
+      found = candidates.find((_, at) => statuses[at]?.role === "leader");
+      return found !== undefined;
+    });
     if (found === undefined) throw new Error("no node leads");
     return found;
   }
 
   /** Waits until every node that runs knows a leader and has applied all that the leader has committed. */
   async settled(): Promise<void> {
-    await until(
-      "all nodes agree",
-      async () => {
-        const running = this.nodes.filter((node) => node.isRunning);
-        const statuses = await Promise.all(running.map((node) => node.status()));
-        const leader = statuses.find((status) => status?.role === "leader");
-        return (
-          leader !== undefined &&
-          statuses.every(
-            (status) => status?.leader === leader.id && status.appliedIndex >= leader.commitIndex,
-          )
-        );
-      },
-      60_000,
-    );
+    await until("all nodes agree", async () => {
+      const running = this.nodes.filter((node) => node.isRunning);
+      const statuses = await Promise.all(running.map((node) => node.status()));
+      const leader = statuses.find((status) => status?.role === "leader");
+      return (
+        leader !== undefined &&
+        statuses.every(
+          (status) => status?.leader === leader.id && status.appliedIndex >= leader.commitIndex,
+        )
+      );
+    });
   }
 
   /** Waits until the leader, and whoever else knows, says that exactly `voters` vote, and nobody learns. */
   async voters(voters: readonly number[]): Promise<void> {
-    await until(
-      `the voters are ${voters.join(", ")}`,
-      async () => {
-        const leader = await this.leader();
-        const confState = (await leader.status())?.confState;
-        return (
-          confState?.voters.join() === voters.join() &&
-          confState.votersOutgoing.length === 0 &&
-          confState.learners.length === 0
-        );
-      },
-      60_000,
-    );
+    await until(`the voters are ${voters.join(", ")}`, async () => {
+      const leader = await this.leader();
+      const confState = (await leader.status())?.confState;
+      return (
+        confState?.voters.join() === voters.join() &&
+        confState.votersOutgoing.length === 0 &&
+        confState.learners.length === 0
+      );
+    });
   }
 
   /** Writes the logs of all nodes to standard error. */

@@ -44,14 +44,14 @@ export class Load {
   /** Waits until `count` more writes are acknowledged: the cluster makes progress. */
   async progress(count: number): Promise<void> {
     const goal = this.#writeCount + count;
-    await until(`${count} more writes are acknowledged`, () => this.#writeCount >= goal, 60_000);
+    await until(`${count} more writes are acknowledged`, () => this.#writeCount >= goal);
   }
 
   /** Waits until the reader at `endpoint` got `count` more answers. */
   async readsAt(endpoint: string, count: number): Promise<void> {
     const reads = (): number => this.#readCounts.get(endpoint) ?? 0;
     const goal = reads() + count;
-    await until(`${count} more reads at ${endpoint} are answered`, () => reads() >= goal, 60_000);
+    await until(`${count} more reads at ${endpoint} are answered`, () => reads() >= goal);
   }
 
   /** Ends all clients. */

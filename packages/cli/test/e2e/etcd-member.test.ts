@@ -24,7 +24,7 @@ function start(commandLine: readonly string[], setting: CommandSetting = {}): Co
 async function ready(process: CommandProcess): Promise<void> {
   const output = (): string => process.stdout + process.stderr;
   const isOver = (): boolean => output().includes(readyLine) || process.exit !== undefined;
-  await until("a member is ready", isOver, 60_000);
+  await until("a member is ready", isOver);
   expect(output()).toContain(readyLine);
 }
 

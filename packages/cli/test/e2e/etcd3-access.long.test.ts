@@ -30,7 +30,7 @@ test("roles hold at three nodes and both APIs, for passwords and for certificate
   const hosts = ports.map((port) => `localhost:${port}`);
   for (const node of cluster.nodes) node.start(["--etcd", `127.0.0.1:${ports[node.id - 1]}`]);
   const isReady = () => cluster.nodes.every((node) => node.hasLogged("ready to serve"));
-  await until("all are ready", isReady, 60_000);
+  await until("all are ready", isReady);
   const clientOf = async (name: string, more: Partial<IOptions> = {}): Promise<Etcd3> => {
     const { cert, key } = await authority.issue(name);
     const [rootCertificate, certChain, privateKey] = [

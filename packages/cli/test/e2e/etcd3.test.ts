@@ -23,10 +23,8 @@ beforeAll(async () => {
   cluster = await Cluster.lasting(3, ["--election-timeout-ticks", "40"]);
   ports = await freePorts(3);
   await cluster.elect((node) => ["--etcd", hostOf(node)]);
-  await until(
-    "all are ready",
-    () => cluster.nodes.every((node) => node.hasLogged("ready to serve")),
-    60_000,
+  await until("all are ready", () =>
+    cluster.nodes.every((node) => node.hasLogged("ready to serve")),
   );
 });
 beforeEach(() => onTestFailed(() => cluster.printLogs()));
@@ -186,7 +184,7 @@ test("a watch has every change once and a lease lives on, through kill -9 of the
   };
   await write();
   await Promise.all([write(), once(watcher, "disconnected"), leader.kill()]);
-  await until("the watch has caught up", () => seen.length >= written.length, 60_000);
+  await until("the watch has caught up", () => seen.length >= written.length);
   expect(seen).toEqual(written);
   expect(await lease.keepaliveOnce()).toMatchObject({ TTL: "600" });
   await watcher.cancel();

@@ -42,14 +42,10 @@ async function send(
 /** Repeats a write at `node` until it is answered. */
 async function repeat(node: ClusterNode, ...write: Tail<Parameters<typeof send>>): Promise<Answer> {
   let answer: Answer | undefined;
-  await until(
-    `node ${node.id} answers`,
-    async () => {
-      answer = await send(node, ...write);
-      return answer !== undefined;
-    },
-    60_000,
-  );
+  await until(`node ${node.id} answers`, async () => {
+    answer = await send(node, ...write);
+    return answer !== undefined;
+  });
   return answer ?? expect.unreachable();
 }
 
@@ -116,7 +112,7 @@ test("a client's writes take effect once and succeed, though leaders are killed 
   writing.catch(() => {});
   const progress = async (more: number): Promise<void> => {
     const goal = count + more;
-    await until(`${more} more writes`, () => count >= goal, 60_000);
+    await until(`${more} more writes`, () => count >= goal);
   };
   for (let change = 0; change < changeCount; change++) {
     await progress(30);

@@ -62,7 +62,7 @@ async function serve(words: readonly string[]): Promise<void> {
   const timeout = ["--election-timeout-ticks", "30"];
   const node = new CommandProcess([...options, ...usual, ...timeout], { tied: true });
   nodes.set(id, node);
-  await until(`node ${id} serves`, () => node.stdout.includes(`node ${id} serves`), 60_000);
+  await until(`node ${id} serves`, () => node.stdout.includes(`node ${id} serves`));
 }
 
 /** Runs a command, again as long as it is not known what became of it: that is what the guide says. */

@@ -47,7 +47,7 @@ async function printed(command: CommandProcess, text: string | RegExp): Promise<
   try {
     const isThere = (): boolean =>
       typeof text === "string" ? command.stdout.includes(text) : text.test(command.stdout);
-    await until(`"${text}" is printed`, isThere, 60_000);
+    await until(`"${text}" is printed`, isThere);
   } catch (cause) {
     throw new Error(`${command.stdout}${command.stderr}`, { cause });
   }

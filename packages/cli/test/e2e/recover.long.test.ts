@@ -108,7 +108,6 @@ async function joinGroup(
   await until(
     `node ${id} votes`,
     async () => (await first.status())?.confState.voters.includes(id) === true,
-    60_000,
   );
   return node;
 }

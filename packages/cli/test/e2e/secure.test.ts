@@ -323,12 +323,8 @@ longTest("a node joins a group by what it shows to its own clients", async () =>
     "--join": endpoints.join(","),
   });
   const where = ["--endpoints", endpoints.join(","), ...show, "--token-file", files.path("tokens")];
-  await until(
-    "it is a member",
-    async () => {
-      const list = await runHere(["member", "list", "--json", ...where]);
-      return list.stdout.includes('"voters":[1,2,3,4]');
-    },
-    60_000,
-  );
+  await until("it is a member", async () => {
+    const list = await runHere(["member", "list", "--json", ...where]);
+    return list.stdout.includes('"voters":[1,2,3,4]');
+  });
 });

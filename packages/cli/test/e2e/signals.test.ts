@@ -26,7 +26,7 @@ async function startNode(directory: string, setting: CommandSetting): Promise<Co
       ({ ok }) => ok,
       () => false,
     );
-  await until("the node serves", isReady, 60_000);
+  await until("the node serves", isReady);
   return node;
 }
 
