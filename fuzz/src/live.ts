@@ -27,7 +27,7 @@ export const memoryGrowthMax: number = 128 * 1024 * 1024;
 /** Runs one attack, and resolves with the number of inputs. `who` distinguishes the attackers. */
 type Attack = (draw: Draw, who: number) => Promise<number>;
 
-interface Front {
+interface AttackSurface {
   readonly name: string;
   /** Its share of all inputs: small if each input needs its own connection. */
   readonly share: number;
@@ -52,8 +52,8 @@ export async function attackLivePorts(
       const home = join(directory, guard === undefined ? "plain" : "secure");
       const node = await ServeProcess.start(home, guard);
       try {
-        for (const front of frontsOf(node, guard)) {
-          const report = await attackFront(node, front, extent, seed + reports.length);
+        for (const surface of frontsOf(node, guard)) {
+          const report = await attackFront(node, surface, extent, seed + reports.length);
           reports.push(report);
           onReport(report);
         }
@@ -67,7 +67,7 @@ export async function attackLivePorts(
   return reports;
 }
 
-function frontsOf({ ports }: ServeProcess, secrets: Secrets | undefined): Front[] {
+function frontsOf({ ports }: ServeProcess, secrets: Secrets | undefined): AttackSurface[] {
   const peers = { port: ports.peers };
   const http = { port: ports.http };
   // Each attacker acts as a different node, and is admitted as a guest, since the group does not know it.
@@ -102,7 +102,7 @@ function frontsOf({ ports }: ServeProcess, secrets: Secrets | undefined): Front[
 
 async function attackFront(
   node: ServeProcess,
-  { name, share, attack }: Front,
+  { name, share, attack }: AttackSurface,
   extent: { readonly inputCount: number } | { readonly seconds: number },
   seed: number,
 ): Promise<LiveReport> {

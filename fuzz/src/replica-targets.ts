@@ -7,14 +7,14 @@ import {
   decodeChangeMembers,
   decodeChanged,
   decodeFlight,
-  decodeLent,
-  decodeLoan,
+  decodeEntriesResponse,
+  decodeEntriesRequest,
   decodeNode,
   encodeChangeMembers,
   encodeChanged,
   encodeFlight,
-  encodeLent,
-  encodeLoan,
+  encodeEntriesResponse,
+  encodeEntriesRequest,
   encodeNode,
   encodeSessions,
   readSessions,
@@ -72,13 +72,13 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
     share: 0.5,
     encode: encodeFlight,
   }),
-  decodeLent: target(decodeLent, [encodeLent(entries)], {
-    encode: encodeLent,
+  decodeEntriesResponse: target(decodeEntriesResponse, [encodeEntriesResponse(entries)], {
+    encode: encodeEntriesResponse,
   }),
-  decodeLoan: target(
-    decodeLoan,
-    [0, 2].map((lastTerm) => encodeLoan({ first: 2, last: 300, lastTerm })),
-    { encode: encodeLoan },
+  decodeEntriesRequest: target(
+    decodeEntriesRequest,
+    [0, 2].map((lastTerm) => encodeEntriesRequest({ first: 2, last: 300, lastTerm })),
+    { encode: encodeEntriesRequest },
   ),
   decodeNode: target(decodeNode, [0, 300].map(encodeNode), {
     encode: encodeNode,

@@ -76,7 +76,12 @@ function replyTarget<Value>(
   });
 }
 
-const seat = { id: "8e9e05c52164694d", name: "a", peerUrls: ["http://a:2380"], isVoteDue: true };
+const raftAttributes = {
+  id: "8e9e05c52164694d",
+  name: "a",
+  peerUrls: ["http://a:2380"],
+  isVoteDue: true,
+};
 const ofRequests = { codes: ["invalid_argument"] };
 
 /** All decoders that these packages use internally. If one is missing here, this does not compile. */
@@ -118,10 +123,18 @@ const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof s
   parseLogin: textTarget(server.parseLogin, ["Basic YW5uOnNlY3JldA==", "Bearer a.1"], {
     codes: [],
   }),
-  parseSeat: textTarget(etcd.parseSeat, [JSON.stringify(seat), "null"], { codes: [] }),
-  parseSign: textTarget(etcd.parseSign, ['{"name":"a","clientUrls":["http://a:2379"]}'], {
-    codes: [],
-  }),
+  parseRaftAttributes: textTarget(
+    etcd.parseRaftAttributes,
+    [JSON.stringify(raftAttributes), "null"],
+    { codes: [] },
+  ),
+  parseAttributes: textTarget(
+    etcd.parseAttributes,
+    ['{"name":"a","clientUrls":["http://a:2379"]}'],
+    {
+      codes: [],
+    },
+  ),
   parseTokenKind: textTarget(etcd.parseTokenKind, ["jwt,sign-method=RS256,priv-key=a,ttl=1h0.5s"], {
     codes: ["invalid_options"],
   }),

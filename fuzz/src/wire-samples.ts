@@ -7,7 +7,7 @@ import {
   type NodeId,
   type Snapshot,
 } from "@quorate/core";
-import { encodeLoan } from "@quorate/runtime";
+import { encodeEntriesRequest } from "@quorate/runtime";
 import * as wire from "@quorate/wire";
 import { join } from "./target.ts";
 
@@ -138,7 +138,7 @@ export const payloads: Record<wire.FrameType, readonly Uint8Array[]> = {
   call: [
     command,
     wire.encodeMembers(table),
-    encodeLoan({ first: 1, last: 3, lastTerm: 2 }),
+    encodeEntriesRequest({ first: 1, last: 3, lastTerm: 2 }),
     told,
   ].map((payload, place) =>
     join(wire.encodeCall({ requestId: 1, method: 1 + place, payload, timeoutMs: 1000 })),

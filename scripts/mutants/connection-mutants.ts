@@ -14,7 +14,7 @@ export const connectionMutants: readonly Mutant[] = [
     ...tested,
     patches: [
       {
-        file: "packages/runtime/src/network/passage.ts",
+        file: "packages/runtime/src/network/link-probe.ts",
         find: "const isMoving = arrivedBytes >= sentBytes || arrivedBytes > this.#arrivedBytes;",
         replace: "const isMoving = arrivedBytes <= sentBytes;",
       },

@@ -50,6 +50,6 @@ export const coreRows: readonly Row[] = [
   { name: "a state as a value", files: ["image.ts"] },
   { name: "node", files: ["raft-node.ts"] },
   { name: "released names", files: ["deprecated.ts"] },
-  { name: "front door", files: ["index.ts"] },
+  { name: "entry point", files: ["index.ts"] },
   { name: "for our packages", files: ["internal.ts"] },
 ];

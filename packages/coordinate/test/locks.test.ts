@@ -163,11 +163,11 @@ test("a release aborts first, and goes on after it has returned", async () => {
 test("a waiter outlasts the loss of its lease, and a compacted watch", async () => {
   const { members, a, b, done } = await group();
   const lock = await done(a.lock("x"));
-  const mend = cutOff(b);
+  const heal = cutOff(b);
   vi.spyOn(b.raw, "watch").mockRejectedValueOnce(new RaftError("compacted", ""));
   const waiting = b.lock("x", { ttlMs: 500 });
   await members.run(1500);
-  mend();
+  heal();
   await members.run(1000);
   await done(lock.release());
   expect((await done(waiting)).signal.aborted).toBe(false);
@@ -206,10 +206,10 @@ test("close aborts holders and waiters, and hands the lead over when the work ha
 test("lead campaigns again after a loss, but not before its work has ended", async () => {
   const { members, a, done } = await group();
   const { runs, by, order } = works();
-  const mend = cutOff(a);
+  const heal = cutOff(a);
   const leading = a.lead("x", by("a"));
   await members.run(1000);
-  mend();
+  heal();
   await members.run(1000);
   expect([order(), at(runs, 0).signal.aborted]).toEqual(["a", true]);
   at(runs, 0).end();

@@ -121,8 +121,8 @@ function otherVoters({ id, voters }: RaftState): NodeId[] {
 
 /**
  * Whether to ignore vote and pre-vote requests from newer terms: a node that hears from a leader
- * stays loyal to it (thesis §4.2.3). Needs `checkQuorum`: otherwise a leader that has lost its
- * majority, but still reaches this node, could block every election.
+ * stays loyal to it (leader stickiness, thesis §4.2.3). Needs `checkQuorum`: otherwise a leader that has lost
+ * its majority, but still reaches this node, could block every election.
  */
 export function isLoyal(state: RaftState): boolean {
   return (

@@ -7,7 +7,7 @@ export { readMissedIndex } from "./backup/etcd-log.ts";
 export { planBackup } from "./backup/export.ts";
 export { etcdVersion } from "./api/version.ts";
 export { groupNameOf, hexOf, memberIdOf, nodeIdOf } from "./cluster/ids.ts";
-export { parseSeat, parseSign } from "./cluster/attributes.ts";
+export { parseRaftAttributes, parseAttributes } from "./cluster/attributes.ts";
 export { Cluster, KV, Maintenance } from "./proto/rpc_pb.ts";
 export { addressOfPeerUrl } from "./cluster/peer-url.ts";
 export { tryGrpcBody, tryHttp2, tryJsonBody, tryListenUrl } from "./testing/inputs.ts";

@@ -23,8 +23,8 @@ async function startSummer(
 ): Promise<SummingNode> {
   const args = [String(id), dataDir, JSON.stringify(cluster), isWrong ? "wrong" : "right"];
   const child = startChild("differing-child.mjs", args);
-  const door = await child.firstLine;
-  const ask = async (path: string): Promise<string> => (await fetch(`${door}${path}`)).text();
+  const url = await child.firstLine;
+  const ask = async (path: string): Promise<string> => (await fetch(`${url}${path}`)).text();
   return { id, child, ask, status: async () => JSON.parse(await ask("/status")) as ReplicaStatus };
 }
 

@@ -41,7 +41,7 @@ class Journal implements StateMachine<"all", readonly string[]> {
 type JournalReplica = Replica<"all", readonly string[]>;
 type Changes = Partial<StartOptions<"all", readonly string[]>>;
 
-const patient = { timeoutMs: 20_000 };
+const longTimeout = { timeoutMs: 20_000 };
 
 /** Up to five addresses, of which the first three are those of the first members. */
 class Group {
@@ -92,11 +92,11 @@ class Group {
   /** Writes `text` at node `at`. */
   async write(text: string, at: NodeId = 1): Promise<void> {
     await elect([...this.replicas.values()]);
-    await this.replicas.get(at)?.propose(Buffer.from(text), patient);
+    await this.replicas.get(at)?.propose(Buffer.from(text), longTimeout);
   }
 
   async read(at: NodeId): Promise<readonly string[] | undefined> {
-    return (await this.replicas.get(at)?.read("all", patient))?.answer;
+    return (await this.replicas.get(at)?.read("all", longTimeout))?.answer;
   }
 }
 
@@ -114,7 +114,7 @@ longTest(
     const group = await newGroup();
     for (const id of [4, 5]) {
       await group.join(id);
-      await group.replicas.get(1)?.members.add({ id, address: group.address(id) }, patient);
+      await group.replicas.get(1)?.members.add({ id, address: group.address(id) }, longTimeout);
       await group.write(`with ${id}`, id);
     }
     const expected = ["first", "with 4", "with 5"];
@@ -129,7 +129,7 @@ longTest(
 longTest("a node that joined finds the group again by what it knows itself", async () => {
   const group = await newGroup();
   await group.join(4);
-  await group.replicas.get(2)?.members.add({ id: 4, address: group.address(4) }, patient);
+  await group.replicas.get(2)?.members.add({ id: 4, address: group.address(4) }, longTimeout);
   await group.write("with 4");
   await group.stop(4);
   await group.write("without 4");
@@ -150,7 +150,9 @@ test("a node that joins late gets the state, while others write", async () => {
   const four = await group.join(4);
   const told: string[] = [];
   four.subscribe((event) => told.push(event.kind));
-  const adding = group.replicas.get(1)?.members.add({ id: 4, address: group.address(4) }, patient);
+  const adding = group.replicas
+    .get(1)
+    ?.members.add({ id: 4, address: group.address(4) }, longTimeout);
   for (let count = 0; count < 10; count++) await group.write("meanwhile", 1 + (count % 3));
   await adding;
   expect(told).toContain("snapshot-received");
@@ -162,7 +164,7 @@ test("a node that is removed hears of it, and the others go on", async () => {
   const three = group.replicas.get(3);
   const told: string[] = [];
   three?.subscribe((event) => told.push(event.kind));
-  await group.replicas.get(1)?.members.remove(3, patient);
+  await group.replicas.get(1)?.members.remove(3, longTimeout);
   await group.write("without 3");
   await until("it hears of it", () => told.includes("removed"));
   await until("nobody is connected to it", () =>
@@ -179,7 +181,7 @@ longTest(
       const { id: leader } = await elect([...group.replicas.values()]);
       const other = [...group.replicas.keys()].find((id) => id !== leader) ?? 0;
       const asked = group.replicas.get(isAskedItself ? leader : other);
-      const view = await asked?.members.remove(leader, patient);
+      const view = await asked?.members.remove(leader, longTimeout);
       expect(view?.removed).toContain(leader);
       await until("it knows", () => group.replicas.get(leader)?.status().state === "removed");
       await group.stop(leader);
@@ -212,7 +214,9 @@ longTest(
 
     await group.stop(3);
     await group.join(4, 3);
-    await group.replicas.get(1)?.members.replace(3, { id: 4, address: group.address(3) }, patient);
+    await group.replicas
+      .get(1)
+      ?.members.replace(3, { id: 4, address: group.address(3) }, longTimeout);
     await group.write("with 4");
     expect(await group.read(4)).toEqual(["first", "without 3", "with 4"]);
   },
@@ -251,14 +255,14 @@ longTest("a node that began with a group of its own is never made a voter of ano
   const { members } = await alone(1);
   await group.write("second");
   await alone(2);
-  const added = members.add({ id: 2, address: group.address(2) }, patient);
+  const added = members.add({ id: 2, address: group.address(2) }, longTimeout);
   await expect(added).rejects.toMatchObject({
     code: "invalid_change",
     message: expect.stringContaining("node 2 did not join this group") as string,
   });
   // With two voters, one of them useless, nothing could be decided any more.
   await group.write("third");
-  await expect(members.promote(2, patient)).rejects.toThrow("node 2 did not join this group");
-  expect((await members.remove(2, patient)).confState.voters).toEqual([1]);
+  await expect(members.promote(2, longTimeout)).rejects.toThrow("node 2 did not join this group");
+  expect((await members.remove(2, longTimeout)).confState.voters).toEqual([1]);
   expect(first.status().state).toBe("closed");
 });

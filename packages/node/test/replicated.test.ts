@@ -46,7 +46,7 @@ const stock = replicated({
   errors: { OutOfStock },
   schemas: { take: [z.string().trim(), z.int().positive()] },
 });
-const patient = { timeoutMs: 120_000 };
+const longTimeout = { timeoutMs: 120_000 };
 
 /** The function that starts, or starts again, a member of a new group of `count`. */
 async function group(count: number): Promise<(id: number) => Promise<ReplicatedReplica>> {
@@ -75,21 +75,21 @@ longTest(
   async () => {
     const start = await group(3);
     const [first, ...others] = await Promise.all([start(1), start(2), start(3)]);
-    const { take, left } = stock.on(first, patient);
+    const { take, left } = stock.on(first, longTimeout);
     const heard: number[] = [];
     await stock.onApplied(first, (change) => {
       if (change.kind === "applied" && change.command === "take") heard.push(change.result);
     });
     const results: number[] = [];
     for (const other of others) {
-      await expect(stock.on(other, patient).take("pear", 1)).rejects.toStrictEqual(
+      await expect(stock.on(other, longTimeout).take("pear", 1)).rejects.toStrictEqual(
         new OutOfStock(0),
       );
-      await other.snapshot(patient);
+      await other.snapshot(longTimeout);
       const taken = Promise.all(Array.from({ length: 50 }, () => take("apple", 1)));
       await other.close();
       results.push(...(await taken));
-      expect(await stock.on(await start(other.id), patient).left("apple")).toBe(
+      expect(await stock.on(await start(other.id), longTimeout).left("apple")).toBe(
         1000 - results.length,
       );
     }
@@ -108,12 +108,12 @@ test("a command whose answer is lost is repeated, and takes effect once", async 
     if (count++ % 2 === 0) throw new RaftError("leadership_lost", "the answer is lost");
     return applied;
   };
-  expect(await stock.on(replica, patient).take("apple", 1)).toBe(999);
-  expect(await stock.on(replica, patient).left("apple")).toBe(999);
+  expect(await stock.on(replica, longTimeout).take("apple", 1)).toBe(999);
+  expect(await stock.on(replica, longTimeout).left("apple")).toBe(999);
 });
 
 test("bad arguments and commands that are not repeatable are refused, with the reason", async () => {
-  const { take, stamp } = stock.on(await (await group(1))(1), patient);
+  const { take, stamp } = stock.on(await (await group(1))(1), longTimeout);
   expectTypeOf(take).toEqualTypeOf<(item: string, n: number) => Promise<number>>();
   await expect(take("apple", 0.5)).rejects.toThrow("invalid_argument: argument 2 of take");
   await expect(stamp(/a/ as never)).rejects.toThrow("an instance of RegExp cannot be replicated");
@@ -139,14 +139,16 @@ test("without a majority, each command ends by its own deadline or signal, as no
       .on(replica, options)
       .take("apple", 1)
       .catch((error: unknown) => error);
-  const waiting = endOf(patient);
+  const waiting = endOf(longTimeout);
   const outcome = "not-applied";
   expect(await endOf({ timeoutMs: 20 })).toMatchObject({ code: "unavailable", outcome });
-  expect(await endOf({ ...patient, signal: AbortSignal.timeout(20) })).toMatchObject({
+  expect(await endOf({ ...longTimeout, signal: AbortSignal.timeout(20) })).toMatchObject({
     code: "aborted",
     outcome,
   });
-  expect(await stock.on(replica, { ...patient, consistency: "local" }).left("apple")).toBe(1000);
+  expect(await stock.on(replica, { ...longTimeout, consistency: "local" }).left("apple")).toBe(
+    1000,
+  );
   await replica.close();
   expect(await waiting).toMatchObject({ code: "closed", outcome });
 });
@@ -203,9 +205,9 @@ test("at the limit on memory, one command that frees enough lets the others in a
     memoryBytesMax: 2 ** 21,
   });
   onTestFinished(() => replica.close());
-  const { add, clear } = list.on(replica, patient);
+  const { add, clear } = list.on(replica, longTimeout);
   await add(2 ** 21);
-  await replica.snapshot(patient);
+  await replica.snapshot(longTimeout);
   expect(replica.status().memory.stateBytes).toBeGreaterThan(2 ** 21);
   await expect(add()).rejects.toThrow("no memory");
   await clear();

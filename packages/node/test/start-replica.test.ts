@@ -75,17 +75,17 @@ async function newGroup(): Promise<Group> {
   return new Group(await temporaryDirectory(), await freeAddresses(3));
 }
 
-const patient = { timeoutMs: 20_000 };
+const longTimeout = { timeoutMs: 20_000 };
 
 test("three replicas replicate, lose their leader, go on, and take it back", async () => {
   const group = await newGroup();
   const replicas = await group.startAll([1, 2, 3]);
   for (const [position, replica] of replicas.entries()) {
-    const { result } = await replica.propose(Buffer.from(`a${position}`), patient);
+    const { result } = await replica.propose(Buffer.from(`a${position}`), longTimeout);
     expect(Buffer.from(result).toString()).toBe(String(position + 1));
   }
   for (const replica of replicas) {
-    expect((await replica.read("all", patient)).answer).toEqual(["a0", "a1", "a2"]);
+    expect((await replica.read("all", longTimeout)).answer).toEqual(["a0", "a1", "a2"]);
   }
 
   const leader = await elect(replicas);
@@ -93,26 +93,26 @@ test("three replicas replicate, lose their leader, go on, and take it back", asy
   const others = replicas.filter((replica) => replica !== leader);
   await elect(others);
   for (const [position, replica] of others.entries()) {
-    await replica.propose(Buffer.from(`b${position}`), patient);
+    await replica.propose(Buffer.from(`b${position}`), longTimeout);
   }
 
   const again = await group.start(leader.id);
   const expected = ["a0", "a1", "a2", "b0", "b1"];
-  expect((await again.read("all", patient)).answer).toEqual(expected);
-  await again.propose(Buffer.from("c"), patient);
+  expect((await again.read("all", longTimeout)).answer).toEqual(expected);
+  await again.propose(Buffer.from("c"), longTimeout);
   for (const replica of [...others, again]) {
-    expect((await replica.read("all", patient)).answer).toEqual([...expected, "c"]);
+    expect((await replica.read("all", longTimeout)).answer).toEqual([...expected, "c"]);
   }
 });
 
 longTest("a group that was closed finds its data again", async () => {
   const group = await newGroup();
   const first = await group.startAll([1, 2, 3]);
-  await first[0]?.propose(Buffer.from("kept"), patient);
+  await first[0]?.propose(Buffer.from("kept"), longTimeout);
   await Promise.all(first.map((replica) => replica.close()));
   const second = await group.startAll([1, 2, 3]);
   for (const replica of second) {
-    expect((await replica.read("all", patient)).answer).toEqual(["kept"]);
+    expect((await replica.read("all", longTimeout)).answer).toEqual(["kept"]);
   }
 });
 
@@ -145,8 +145,8 @@ test("a start that is aborted lets go of its directory and its address", async (
     },
   };
   const first = await group.start(1, { cluster, stateMachine });
-  await first.propose(Buffer.from("a"), patient);
-  await first.snapshot(patient);
+  await first.propose(Buffer.from("a"), longTimeout);
+  await first.snapshot(longTimeout);
   await first.close();
 
   const start = group.start(1, { cluster, stateMachine, signal: ended.signal });
@@ -168,7 +168,7 @@ test("a group of one needs nobody", async () => {
   const group = await newGroup();
   const cluster = { 1: group.cluster.get(1) ?? "" };
   const replica = await group.start(1, { cluster });
-  await replica.propose(Buffer.from("alone"), patient);
+  await replica.propose(Buffer.from("alone"), longTimeout);
   expect((await replica.read("all")).answer).toEqual(["alone"]);
 });
 
@@ -268,7 +268,7 @@ longTest("a node of another cluster is refused, and the rest go on", async () =>
   };
   const replicas = await group.startAll([1, 2], { onRefused });
   await group.start(3, { clusterId: "other" });
-  await replicas[0]?.propose(Buffer.from("x"), patient);
+  await replicas[0]?.propose(Buffer.from("x"), longTimeout);
   await until("the stranger is reported on both sides", () => refusals.length >= 4);
   expect(new Set(refusals)).toEqual(
     new Set([
@@ -289,7 +289,7 @@ longTest("a node that lost its disk does not come back under its old id", async 
   await until("all are connected", () =>
     replicas.every((replica) => replica.status().connected.length === 2),
   );
-  await replicas[0]?.propose(Buffer.from("a"), patient);
+  await replicas[0]?.propose(Buffer.from("a"), longTimeout);
   await replicas[2]?.close();
   await elect(replicas);
   await rm(group.dataDir(3), { recursive: true });
@@ -304,5 +304,5 @@ longTest("a node that lost its disk does not come back under its old id", async 
     ]),
   );
   expect(wiped.status().connected).toEqual([]);
-  await replicas[0]?.propose(Buffer.from("x"), patient);
+  await replicas[0]?.propose(Buffer.from("x"), longTimeout);
 });

@@ -15,7 +15,13 @@ export { checkCallOptions } from "./options/call.ts";
 /** @deprecated Internal to Quorate: do not use it. */
 export { checkWanted } from "./options/abort-signal.ts";
 /** @deprecated Internal to Quorate: do not use it. */
-export { confirmMs, Passage, type Fare, pieceBytesMax, probeBytesMin } from "./network/passage.ts";
+export {
+  confirmMs,
+  LinkProbe as Passage,
+  type LinkHealth as Fare,
+  pieceBytesMax,
+  probeBytesMin,
+} from "./network/link-probe.ts";
 /** @deprecated Internal to Quorate: do not use it. */
 export { foldMembership, restoredMembership, type Membership } from "./members/table.ts";
 /** @deprecated Internal to Quorate: do not use it. */

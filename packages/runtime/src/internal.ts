@@ -16,7 +16,13 @@ export { foldMembership, restoredMembership, type Membership } from "./members/t
 export { newIncarnation } from "./network/incarnation.ts";
 export { Names } from "./network/names.ts";
 export { readableOrigin, tellApart } from "./network/origin.ts";
-export { confirmMs, Passage, type Fare, pieceBytesMax, probeBytesMin } from "./network/passage.ts";
+export {
+  confirmMs,
+  LinkProbe,
+  type LinkHealth,
+  pieceBytesMax,
+  probeBytesMin,
+} from "./network/link-probe.ts";
 export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book.ts";
 export { checkWanted, isSignal, whenAborted } from "./options/abort-signal.ts";
 export { checkCallOptions } from "./options/call.ts";
@@ -27,5 +33,10 @@ export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
 export { Attempts } from "./sessions/attempts.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { encodeSessions } from "./sessions/snapshot.ts";
-export { decodeLent, decodeLoan, encodeLent, encodeLoan } from "./start/serve-entries.ts";
+export {
+  decodeEntriesResponse,
+  decodeEntriesRequest,
+  encodeEntriesResponse,
+  encodeEntriesRequest,
+} from "./start/serve-entries.ts";
 export { CallDeadline } from "./time/call-deadline.ts";

@@ -15,7 +15,12 @@ export { decodeFlight, encodeFlight } from "./flight/file.ts";
 /** @deprecated Internal to Quorate, which tests it itself. */
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 /** @deprecated Internal to Quorate, which tests it itself. */
-export { decodeLent, decodeLoan, encodeLent, encodeLoan } from "./start/serve-entries.ts";
+export {
+  decodeEntriesResponse as decodeLent,
+  decodeEntriesRequest as decodeLoan,
+  encodeEntriesResponse as encodeLent,
+  encodeEntriesRequest as encodeLoan,
+} from "./start/serve-entries.ts";
 /** @deprecated Internal to Quorate, which tests it itself. */
 export {
   decodeChanged,

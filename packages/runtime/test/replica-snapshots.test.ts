@@ -240,7 +240,7 @@ test("snapshot() keeps its deadline and its signal, while the disk is stuck", as
   const controller = new AbortController();
   const late = new Watched(member.replica.snapshot());
   const aborted = new Watched(member.replica.snapshot({ signal: controller.signal }));
-  const patient = new Watched(member.replica.snapshot({ timeoutMs: 60_000 }));
+  const longCall = new Watched(member.replica.snapshot({ timeoutMs: 60_000 }));
   await cluster.run(100);
   controller.abort("enough");
   await cluster.settle();
@@ -249,8 +249,8 @@ test("snapshot() keeps its deadline and its signal, while the disk is stuck", as
   await cluster.until(() => late.isSettled);
   expect(late.code).toBe("unavailable");
   member.disk.release();
-  await cluster.until(() => patient.isSettled);
-  expect(patient.value.index).toBe(member.replica.status().snapshotIndex);
+  await cluster.until(() => longCall.isSettled);
+  expect(longCall.value.index).toBe(member.replica.status().snapshotIndex);
   await cluster.close();
 });
 

@@ -69,6 +69,6 @@ export {
   tryHttp2,
   tryJsonBody,
   tryListenUrl,
-  parseSeat,
-  parseSign,
+  parseRaftAttributes as parseSeat,
+  parseAttributes as parseSign,
 } from "@quorate/etcd/internal";

@@ -19,7 +19,7 @@ export {
 } from "./plan/plan.ts";
 export { type Delivery, type Line, printScenario, type Scenario } from "./scenarios/scenario.ts";
 export { parseScenario } from "./scenarios/parse.ts";
-export { ScenarioError } from "./engine/words.ts";
+export { ScenarioError } from "./engine/line-parser.ts";
 export { play, type Played, type ScriptAudience } from "./scenarios/script.ts";
 export { shrink, type ShrinkOptions, type Shrunk } from "./scenarios/shrink.ts";
 export type { Cast } from "./stage/cast.ts";

@@ -92,9 +92,9 @@ export class JsonFields {
     return this.list(name)?.map(({ value, path }) => JsonFields.of(value, path));
   }
 
-  /** The error for a field with a `flaw`. */
-  invalid(name: string, flaw: string): ApiError {
-    return new ApiError("invalid_argument", `${this.#path}${name} ${flaw}`);
+  /** The error for a field with a `problem`. */
+  invalid(name: string, problem: string): ApiError {
+    return new ApiError("invalid_argument", `${this.#path}${name} ${problem}`);
   }
 
   /**

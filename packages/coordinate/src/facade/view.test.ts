@@ -95,12 +95,12 @@ test("a write waits for a watch that is beginning, but not beyond its own deadli
   const { raw, store, pass, after } = scripted();
   raw.watch.mockImplementation(() => after(100, { revision: 1, next: never, close() {} }));
   store.watch();
-  const patient = store.put("a", 1, { timeoutMs: 500 });
+  const longCall = store.put("a", 1, { timeoutMs: 500 });
   await expect(Promise.all([store.put("a", 2, { timeoutMs: 50 }), pass(50)])).rejects.toMatchObject(
     { code: "unavailable" },
   );
   expect(raw.write).not.toHaveBeenCalled();
-  await Promise.all([patient, pass(50)]);
+  await Promise.all([longCall, pass(50)]);
   expect(raw.write.mock.calls).toMatchObject([[{ value: "1" }, { timeoutMs: 400 }]]);
 });
 

@@ -12,7 +12,7 @@ import type { Claims } from "./claims.ts";
 import type { Tenure } from "./coordination.ts";
 import { changed, persist, unlessAborted } from "./waits.ts";
 
-/** A wish to be among the first `holders` of the keys with `prefix`. */
+/** A request to be among the first `holders` of the keys with `prefix`. */
 export interface QueueRequest {
   readonly name: string;
   readonly prefix: ByteString;
@@ -42,7 +42,7 @@ export class Queues {
     this.#claims = claims;
   }
 
-  /** Undefined only for a wish that does not wait. */
+  /** Undefined only for a request that does not wait. */
   take(request: QueueRequest, options: CallOptions): Promise<Claim | undefined> {
     const { clock } = this.#claims.connection.platform;
     const keyFor = (lease: LeaseId): ByteString =>

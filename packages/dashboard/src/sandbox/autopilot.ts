@@ -135,7 +135,7 @@ export class Autopilot {
     this.#packets.add(recording.copy(packet, now - (share * (later - now)) / (1 - share), later));
   }
 
-  /** Cuts all links of a node, or mends those to the nodes that are not cut off themselves. */
+  /** Cuts all links of a node, or heals those to the nodes that are not cut off themselves. */
   #connect(id: NodeId, isJoining: boolean): void {
     const { ids } = this.#stage;
     const others = ids.filter((other) => other !== id);

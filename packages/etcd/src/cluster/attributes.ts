@@ -22,16 +22,16 @@ export interface Attributes {
 
 /** The Raft attributes of `node`; undefined if it has none that can be read. */
 export function raftAttributesOf({ notes }: Admin, node: NodeId): RaftAttributes | undefined {
-  return parseSeat(notes.get(`etcd/seat/${node}`) ?? "");
+  return parseRaftAttributes(notes.get(`etcd/seat/${node}`) ?? "");
 }
 
 /** The same for the attributes that it has published. */
 export function attributesOf({ notes }: Admin, node: NodeId): Attributes | undefined {
-  return parseSign(notes.get(`etcd/sign/${node}`) ?? "");
+  return parseAttributes(notes.get(`etcd/sign/${node}`) ?? "");
 }
 
 /** Parses the note with Raft attributes, which is stored as a seat. */
-export function parseSeat(text: ByteString): RaftAttributes | undefined {
+export function parseRaftAttributes(text: ByteString): RaftAttributes | undefined {
   const { id: digits, name, peerUrls, isVoteDue } = fieldsOf(text);
   const id = idOfHex(digits);
   if (id === undefined || typeof name !== "string" || !areTexts(peerUrls)) return undefined;
@@ -39,7 +39,7 @@ export function parseSeat(text: ByteString): RaftAttributes | undefined {
 }
 
 /** Parses the note with attributes, which is stored as a sign. */
-export function parseSign(text: ByteString): Attributes | undefined {
+export function parseAttributes(text: ByteString): Attributes | undefined {
   const { name, clientUrls } = fieldsOf(text);
   return typeof name === "string" && areTexts(clientUrls) ? { name, clientUrls } : undefined;
 }

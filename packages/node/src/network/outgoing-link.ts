@@ -1,6 +1,6 @@
 import type net from "node:net";
 import { type NodeId, RaftError } from "@quorate/core";
-import { confirmMs, type Fare, Passage, pieceBytesMax } from "@quorate/runtime";
+import { confirmMs, type LinkHealth, LinkProbe, pieceBytesMax } from "@quorate/runtime";
 import { decodeRefusal, decodeWelcome, type Frame, FrameReader } from "@quorate/wire";
 import { type Address, formatAddress, sameAddress } from "../addresses/address.ts";
 import { backoffMs } from "./backoff.ts";
@@ -77,7 +77,7 @@ export class OutgoingLink {
   readonly #events: LinkEvents;
   readonly #tls: PeerTls | undefined;
   readonly #lookup: net.LookupFunction;
-  readonly #passage: Passage;
+  readonly #linkProbe: LinkProbe;
   /** Where the peer may be, best guess first. */
   #addresses: readonly Address[] = [];
   /**
@@ -98,7 +98,7 @@ export class OutgoingLink {
     this.#tls = tls;
     this.#lookup = lookup;
     this.#events = events;
-    this.#passage = new Passage(limits.deadConnectionMs, narrowMsMin * (1 + Math.random()));
+    this.#linkProbe = new LinkProbe(limits.deadConnectionMs, narrowMsMin * (1 + Math.random()));
   }
 
   /** The other end of the open connection: an IP address, so that nothing needs to be looked up. */
@@ -115,7 +115,7 @@ export class OutgoingLink {
 
   /** Whether only small packets seem to reach the peer. */
   get isNarrow(): boolean {
-    return this.#passage.isNarrow;
+    return this.#linkProbe.isNarrow;
   }
 
   /**
@@ -302,19 +302,19 @@ export class OutgoingLink {
   ): void {
     const { sendQueueBytesMax, snapshotQueueBytesMax, deadConnectionMs } = this.#limits;
     const limits = { urgent: sendQueueBytesMax, bulk: snapshotQueueBytesMax };
-    const passage = this.#passage;
+    const linkProbe = this.#linkProbe;
     const sinceMs = performance.now();
-    passage.begin(sinceMs, received === undefined ? undefined : roundTripMs);
-    const rate = { pieceBytesMax: passage.isNarrow ? pieceBytesMax : undefined };
+    linkProbe.begin(sinceMs, received === undefined ? undefined : roundTripMs);
+    const rate = { pieceBytesMax: linkProbe.isNarrow ? pieceBytesMax : undefined };
     const queue = new SendQueue(socket, limits, rate);
     if (received !== undefined) {
       queue.confirm(received);
-      queue.push(passage.isNarrow ? promptFrame() : probeFrames(), "urgent");
+      queue.push(linkProbe.isNarrow ? promptFrame() : probeFrames(), "urgent");
     }
-    socket.on("data", () => passage.heard());
+    socket.on("data", () => linkProbe.heard());
     const checks = setInterval(() => {
-      const fare = passage.check(queue, performance.now());
-      if (fare !== "works") socket.destroy(new Error(reasons[fare](deadConnectionMs)));
+      const health = linkProbe.check(queue, performance.now());
+      if (health !== "works") socket.destroy(new Error(reasons[health](deadConnectionMs)));
     }, confirmMs);
     this.#reachedAt = address;
     this.#state = { kind: "open", address, socket, queue, checks, sinceMs };
@@ -377,7 +377,7 @@ export class OutgoingLink {
 }
 
 /** Why a connection is given up that a check found unfit, after `deadMs` if that is what it took. */
-const reasons: Readonly<Record<Exclude<Fare, "works">, (deadMs: number) => string>> = {
+const reasons: Readonly<Record<Exclude<LinkHealth, "works">, (deadMs: number) => string>> = {
   silent: (deadMs) => `nothing was received from the peer for ${deadMs} ms`,
   stuck: (deadMs) => `the peer received nothing of what was sent for ${deadMs} ms`,
   "probe-lost": () => "large packets do not reach the peer, so only small ones are sent",

@@ -18,7 +18,7 @@ export interface MemoryGuardHost {
 }
 
 /** The parts of a replica that measure and shorten the log, and that know the commands that will be in it. */
-export interface MeasuringParts {
+export interface InstrumentedParts {
   readonly snapshotter: Pick<Snapshotter, "bytesAfter" | "shorten">;
   readonly proposals: Pick<Proposals, "bytes">;
 }
@@ -30,14 +30,14 @@ export interface MeasuringParts {
 export class MemoryGuard {
   readonly #options: MemoryGuardOptions;
   readonly #host: MemoryGuardHost;
-  readonly #parts: MeasuringParts;
+  readonly #parts: InstrumentedParts;
   #stateBytes = 0;
   #logBytes = 0;
   #isExhausted = false;
   /** Whether a command was refused since the last tick. */
   #hasRefused = false;
 
-  constructor(options: MemoryGuardOptions, host: MemoryGuardHost, parts: MeasuringParts) {
+  constructor(options: MemoryGuardOptions, host: MemoryGuardHost, parts: InstrumentedParts) {
     this.#options = options;
     this.#host = host;
     this.#parts = parts;

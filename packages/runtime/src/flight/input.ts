@@ -36,24 +36,24 @@ export type FlightInput =
  * entries of messages are skipped. Throws `malformed`.
  */
 export function readInput(
-  tape: FlightReader,
+  stream: FlightReader,
   isBuilt: boolean,
   older: OlderEntries,
 ): FlightInput | undefined {
-  const code = tape.number();
+  const code = stream.number();
   switch (code) {
     case codes.tick:
       return { kind: "tick" };
     case codes.step:
-      return { kind: "step", message: readMessage(tape, isBuilt) };
+      return { kind: "step", message: readMessage(stream, isBuilt) };
     case codes.propose:
-      return readPropose(tape);
+      return readPropose(stream);
     case codes.proposeChange:
-      return { kind: "propose-change", change: decodeConfChange(tape.bytes()).change };
+      return { kind: "propose-change", change: decodeConfChange(stream.bytes()).change };
     case codes.readIndex:
       return { kind: "read-index" };
     case codes.transferLeadership:
-      return { kind: "transfer-leadership", node: tape.number() };
+      return { kind: "transfer-leadership", node: stream.number() };
     case codes.stepDown:
       return { kind: "step-down" };
     case codes.forgetLeader:
@@ -63,30 +63,30 @@ export function readInput(
     case codes.campaign:
       return { kind: "campaign" };
     case codes.reportUnreachable:
-      return { kind: "report-unreachable", node: tape.number() };
+      return { kind: "report-unreachable", node: stream.number() };
     case codes.reportSnapshot:
-      return { kind: "report-snapshot", node: tape.number(), ok: tape.flag() };
+      return { kind: "report-snapshot", node: stream.number(), ok: stream.flag() };
     case codes.compact:
-      return { kind: "compact", snapshot: decodeSnapshot(tape.bytes()), index: tape.number() };
+      return { kind: "compact", snapshot: decodeSnapshot(stream.bytes()), index: stream.number() };
     case codes.ready:
       return { kind: "ready" };
     case codes.accept:
-      return { kind: "accept", digest: tape.number() };
+      return { kind: "accept", digest: stream.number() };
     case codes.persisted:
-      return { kind: "persisted", number: tape.number() };
+      return { kind: "persisted", number: stream.number() };
     case codes.applied:
-      return { kind: "applied", index: tape.number() };
+      return { kind: "applied", index: stream.number() };
     case codes.lengths:
-      older.learn(tape);
+      older.learn(stream);
       return undefined;
     default:
       throw malformed(`an input of kind ${code}`);
   }
 }
 
-function readPropose(tape: FlightReader): FlightInput {
-  const command = tape.blank(tape.length());
-  const times = tape.number();
+function readPropose(stream: FlightReader): FlightInput {
+  const command = stream.blank(stream.length());
+  const times = stream.number();
   if (times < 1 || times > paddedMax) throw malformed(`${times} commands at once`);
   return { kind: "propose", command, times };
 }

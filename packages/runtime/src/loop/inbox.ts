@@ -58,7 +58,7 @@ export interface InboxHost {
   /** Whether this leader starts no reads: whoever asked will ask again. */
   isSilent(): boolean;
   /** Whether `message` is a candidacy that would begin another group than the one that there is. */
-  isVain(message: Message): boolean;
+  isFutile(message: Message): boolean;
   /** Whether the node that forwarded a command may still be told its outcome. */
   maySend(): boolean;
   /** The time in milliseconds. */
@@ -158,7 +158,7 @@ export class Inbox {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
     if (message.kind === "read-index" && this.#host.isSilent()) return;
-    if (this.#host.isVain(message)) return;
+    if (this.#host.isFutile(message)) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
     if (!isAppend || !this.#host.isBehind()) this.#step(message);
     this.#host.onMessage(message);

@@ -27,7 +27,7 @@ import { Leadership } from "../leadership/leadership.ts";
 import { transferMethod } from "../leadership/calls.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
 import { foldMembership, memberOf, restoredMembership } from "../members/table.ts";
-import { Measuring } from "../observe/measuring.ts";
+import { Instrumentation } from "../observe/instrumentation.ts";
 import { Members } from "../members/members.ts";
 import { MemoryGuard } from "../calls/memory-guard.ts";
 import { MembersCalls } from "../members/calls.ts";
@@ -74,7 +74,7 @@ export class ReplicaParts<Query, Answer> {
   readonly #opened: Opened;
   readonly #loop: LoopControl;
   readonly #forwarding: Forwarding;
-  readonly #measuring: Measuring | undefined;
+  readonly #instrumentation: Instrumentation | undefined;
   readonly #commitNotifier: CommitNotifier | undefined;
   readonly #sessionSupport: SessionSupport;
   /** The snapshot that the state machine was restored from, until the core is told. */
@@ -90,7 +90,7 @@ export class ReplicaParts<Query, Answer> {
     this.#options = options;
     this.#opened = opened;
     this.#loop = loop;
-    this.#measuring = options.observer && new Measuring(options.observer, clock);
+    this.#instrumentation = options.observer && new Instrumentation(options.observer, clock);
     this.#sessionSupport = new SessionSupport(options.stateMachine);
     const announces = options.companion?.awaitsCommits === true;
     this.#commitNotifier = announces ? new CommitNotifier(opened.node, clock, loop) : undefined;
@@ -104,7 +104,7 @@ export class ReplicaParts<Query, Answer> {
         this.observer.onSent(messages);
         this.failover.onSent(messages);
       },
-      (message) => this.members.isVain(message),
+      (message) => this.members.isFutile(message),
     );
     this.leadership = this.#newLeadership();
     this.failover = this.#newFastFailover();
@@ -224,7 +224,7 @@ export class ReplicaParts<Query, Answer> {
     return new DiskQueue(clock, diskFullRetryMs, {
       append: (append) => {
         const write = this.diskGuard.append(append);
-        return this.#measuring?.persist(append, write) ?? write;
+        return this.#instrumentation?.persist(append, write) ?? write;
       },
       onPersisted: (number, messages) => this.#loop.onPersisted(number, messages),
       onFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
@@ -235,7 +235,7 @@ export class ReplicaParts<Query, Answer> {
   #newApplyQueue(): ApplyQueue<Query, Answer> {
     const { node } = this.#opened;
     const { stateMachine } = this.#options;
-    const machine = this.#measuring?.machine(stateMachine) ?? stateMachine;
+    const machine = this.#instrumentation?.machine(stateMachine) ?? stateMachine;
     return new ApplyQueue(
       this.#sessionSupport.surviving(machine),
       {
@@ -281,7 +281,7 @@ export class ReplicaParts<Query, Answer> {
     this.digests.onRestored();
     this.proposals.onRestored(index);
     this.receiver.onRestored(index);
-    this.#measuring?.restored(index);
+    this.#instrumentation?.restored(index);
   }
 
   #callsHost(): CallsHost {
@@ -351,7 +351,7 @@ export class ReplicaParts<Query, Answer> {
       forward: (leader, command, timeoutMs) => this.#forwarding.send(leader, command, timeoutMs),
       wake: () => this.#loop.wake(),
       resume: (work) => this.#loop.resume(work),
-      monitor: this.#measuring?.monitor,
+      monitor: this.#instrumentation?.monitor,
     });
   }
 
@@ -531,7 +531,7 @@ export class ReplicaParts<Query, Answer> {
         this.diskQueue.unpersistedBytes > this.#options.unpersistedBytesMax ||
         this.applyBacklog.bytes > this.#options.unappliedBytesMax,
       isSilent: () => this.#loop.isSilent(),
-      isVain: (message) => this.members.isVain(message),
+      isFutile: (message) => this.members.isFutile(message),
       now: () => this.#options.clock.now(),
       contradictionMsMax: 10 * this.#options.tickMs * this.#options.electionTimeoutTicks,
       maySend: () => this.#loop.maySend(),

@@ -145,7 +145,7 @@ export class Members {
   }
 
   /** Whether `message` asks for votes for a node without a log, which would begin another group. */
-  isVain(message: Message): boolean {
+  isFutile(message: Message): boolean {
     const isCandidacy = message.kind === "pre-vote" || message.kind === "request-vote";
     return isCandidacy && message.last.index === none && this.founded !== undefined;
   }

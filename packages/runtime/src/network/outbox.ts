@@ -20,7 +20,7 @@ export class Outbox {
   readonly #network: Network;
   readonly #onUnreachable: (peer: NodeId) => void;
   readonly #onSent: (messages: readonly Message[]) => void;
-  readonly #isVain: (message: Message) => boolean;
+  readonly #isFutile: (message: Message) => boolean;
   readonly #framer = new BatchFramer();
   /** For each peer, the latest heartbeat since the last tick that could not be sent to it. */
   readonly #missed = new Map<NodeId, Message>();
@@ -29,18 +29,18 @@ export class Outbox {
 
   /**
    * `onUnreachable` is called for every peer that a frame could not be sent to, and `onSent` with everything
-   * that is being sent. What `isVain` is never sent.
+   * that is being sent. What `isFutile` is never sent.
    */
   constructor(
     network: Network,
     onUnreachable: (peer: NodeId) => void,
     onSent: (messages: readonly Message[]) => void = () => {},
-    isVain: (message: Message) => boolean = () => false,
+    isFutile: (message: Message) => boolean = () => false,
   ) {
     this.#network = network;
     this.#onUnreachable = onUnreachable;
     this.#onSent = onSent;
-    this.#isVain = isVain;
+    this.#isFutile = isFutile;
   }
 
   /** How many messages the network has accepted. */
@@ -51,7 +51,7 @@ export class Outbox {
   /** Adds messages, in order, to the next frames. */
   add(all: readonly Message[]): void {
     if (all.length === 0) return;
-    const messages = all.some(this.#isVain) ? this.#withoutVain(all) : all;
+    const messages = all.some(this.#isFutile) ? this.#withoutFutile(all) : all;
     this.#onSent(messages);
     for (let offset = 0; offset < messages.length; offset++) this.#queue(at(messages, offset));
   }
@@ -88,8 +88,8 @@ export class Outbox {
     this.#onUnreachable(to);
   }
 
-  #withoutVain(messages: readonly Message[]): readonly Message[] {
-    return messages.filter((message) => !this.#isVain(message));
+  #withoutFutile(messages: readonly Message[]): readonly Message[] {
+    return messages.filter((message) => !this.#isFutile(message));
   }
 
   #queue(message: Message): void {

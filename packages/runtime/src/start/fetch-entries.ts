@@ -3,7 +3,7 @@ import type { Damage, MissingEntries } from "@quorate/wal";
 import { decodeCallResult, encodeCall, encodeFrame, type Frame } from "@quorate/wire";
 import type { Mended } from "../api/repair.ts";
 import { methods } from "../calls/calls.ts";
-import { decodeLent, encodeLoan } from "./serve-entries.ts";
+import { decodeEntriesResponse, encodeEntriesRequest } from "./serve-entries.ts";
 import type { Clock, Network, Random, Receiver } from "../api/ports.ts";
 
 /** What a fetcher works with. */
@@ -111,10 +111,10 @@ export class EntryFetcher {
     let bytes = 0;
     try {
       for (let first = missing.first; first <= missing.last;) {
-        const answer = await this.#ask(peer, encodeLoan({ ...missing, first }), deadline);
+        const answer = await this.#ask(peer, encodeEntriesRequest({ ...missing, first }), deadline);
         bytes += answer.length;
         if (bytes > fetchedBytesMax) throw new RaftError("malformed", "it returned too much");
-        const received = decodeLent(answer);
+        const received = decodeEntriesResponse(answer);
         if (!areConsecutive(received, first, missing.last)) {
           throw new RaftError("malformed", "it returned entries that were not requested");
         }

@@ -1,6 +1,6 @@
 import { at, type Entry, RaftError, RaftNode } from "@quorate/core";
 import { expect, test } from "vitest";
-import { decodeLent, encodeLoan, entriesMethod } from "./serve-entries.ts";
+import { decodeEntriesResponse, encodeEntriesRequest, entriesMethod } from "./serve-entries.ts";
 
 /** A group of one with `lengths.length` commands, all applied. */
 function nodeWith(lengths: readonly number[]): RaftNode {
@@ -17,7 +17,7 @@ function nodeWith(lengths: readonly number[]): RaftNode {
 
 function answer(node: RaftNode, first: number, last: number, lastTerm: number): Uint8Array {
   let served: Uint8Array | RaftError | undefined;
-  entriesMethod(node)(encodeLoan({ first, last, lastTerm }), 1000, (result) => {
+  entriesMethod(node)(encodeEntriesRequest({ first, last, lastTerm }), 1000, (result) => {
     served = result;
   });
   if (!(served instanceof Uint8Array)) throw new Error("nothing was served");
@@ -25,7 +25,7 @@ function answer(node: RaftNode, first: number, last: number, lastTerm: number): 
 }
 
 function fetch(node: RaftNode, first: number, last: number, lastTerm: number): Entry[] {
-  return decodeLent(answer(node, first, last, lastTerm));
+  return decodeEntriesResponse(answer(node, first, last, lastTerm));
 }
 
 test("entries are served as they are, of every kind", () => {

@@ -21,7 +21,7 @@ import type { Method } from "../calls/call.ts";
  * How one member provides entries that another has lost from its log: as answers to calls, which are
  * protobuf messages:
  *
- *     message Loan {              message Lent {
+ *     message EntriesRequest {    message EntriesResponse {
  *       uint64 first = 1;           repeated raftpb.Entry entries = 1;
  *       uint64 last = 2;          }
  *       uint64 lastTerm = 3;
@@ -38,12 +38,12 @@ const answerBytesMax = 1024 * 1024;
 const entryHeadBytesMax = 6;
 
 /** Encodes a call that asks for `missing`. */
-export function encodeLoan({ first, last, lastTerm }: MissingEntries): Uint8Array {
+export function encodeEntriesRequest({ first, last, lastTerm }: MissingEntries): Uint8Array {
   return encodeRecord([first, last, lastTerm])[0] ?? new Uint8Array(0);
 }
 
 /** Decodes what a call asks for. Throws `malformed`. */
-export function decodeLoan(payload: Uint8Array): MissingEntries {
+export function decodeEntriesRequest(payload: Uint8Array): MissingEntries {
   const reader = new ProtoReader(payload);
   const fields = [0, 0, 0];
   while (reader.more) {
@@ -64,7 +64,7 @@ export function decodeLoan(payload: Uint8Array): MissingEntries {
  */
 export function entriesMethod(node: Pick<RaftNode, "entries">): Method {
   return (payload, _, reply) => {
-    reply(encodeLent(entriesFor(node, decodeLoan(payload))));
+    reply(encodeEntriesResponse(entriesFor(node, decodeEntriesRequest(payload))));
     return { end: () => undefined };
   };
 }
@@ -99,7 +99,7 @@ function entryAt(node: Pick<RaftNode, "entries">, index: LogIndex): Entry {
 }
 
 /** Encodes an answer that contains `entries`. */
-export function encodeLent(entries: readonly Entry[]): Uint8Array {
+export function encodeEntriesResponse(entries: readonly Entry[]): Uint8Array {
   const pieces: Uint8Array[] = [];
   for (const entry of entries) pieces.push(...encodeRecord([encodeEntry(entry)]));
   const served = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
@@ -112,7 +112,7 @@ export function encodeLent(entries: readonly Entry[]): Uint8Array {
 }
 
 /** Decodes the entries of an answer, which are views of its bytes. Throws `malformed`. */
-export function decodeLent(bytes: Uint8Array): Entry[] {
+export function decodeEntriesResponse(bytes: Uint8Array): Entry[] {
   const reader = new ProtoReader(bytes);
   const entries: Entry[] = [];
   while (reader.more) {

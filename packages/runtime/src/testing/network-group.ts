@@ -54,7 +54,7 @@ export interface Member {
 }
 
 /** How a node starts, where that differs from the default. */
-export interface Beginning {
+export interface StartState {
   /** The peers that it is given before it is opened. */
   readonly peers?: readonly Peer[];
   /** The removed nodes that it is given before it is opened. */
@@ -74,7 +74,7 @@ export class Group {
     this.until = harness.until;
   }
 
-  async open(id: NodeId, { peers, removed, log = 1 }: Beginning = {}): Promise<Member> {
+  async open(id: NodeId, { peers, removed, log = 1 }: StartState = {}): Promise<Member> {
     const member = { network: this.#harness.network(id), recorder: new EventRecorder() };
     this.#members.push(member);
     if (peers !== undefined) member.network.setPeers(peers);

@@ -12,7 +12,7 @@ import {
 } from "./scenario.ts";
 import type { Host } from "../stage/host.ts";
 import type { Step } from "../stage/step.ts";
-import { ScenarioError, Words } from "../engine/words.ts";
+import { ScenarioError, LineParser } from "../engine/line-parser.ts";
 
 /** The maximum number of lines in a scenario, where each tick counts as one, and of nodes. */
 const lineCountMax = 1_000_000;
@@ -37,7 +37,7 @@ export function parseScenario(text: string): Scenario {
   let isInBlock = false;
   const rows = text.split("\n");
   for (const [offset, row] of rows.entries()) {
-    const words = new Words(row, offset + 1);
+    const words = new LineParser(row, offset + 1);
     if (words.verb === "#") {
       comments.push(words.text);
       if (!isInBlock) blocks.push({ before: lines.length, rows: [] });
@@ -67,7 +67,7 @@ class Head {
   readonly #said = new Set<string>();
 
   /** Parses a line if it belongs to the head, which ends once the play `hasBegun`. */
-  take(words: Words, hasBegun: boolean): boolean {
+  take(words: LineParser, hasBegun: boolean): boolean {
     const { verb } = words;
     switch (verb) {
       case "level":
@@ -98,7 +98,7 @@ class Head {
     return true;
   }
 
-  #addHost(words: Words): void {
+  #addHost(words: LineParser): void {
     const count = this.hosts.length + 1;
     if (words.node() !== count) words.fail("nodes are numbered from n1 on");
     if (count > nodeCountMax) words.fail(`more than ${nodeCountMax} nodes`);
@@ -136,7 +136,7 @@ const optionNames: Readonly<
   pendingReadCountMax: true,
 };
 
-function parseOptions(words: Words): RaftOptions {
+function parseOptions(words: LineParser): RaftOptions {
   const options: Record<string, number | boolean> = {};
   for (const [name, value] of words.pairs()) {
     if (!Object.hasOwn(optionNames, name)) words.fail(`there is no option ${name}`);
@@ -157,7 +157,7 @@ function parseOptions(words: Words): RaftOptions {
 /** Checks that a node takes part, and returns its id. */
 type Known = (id: NodeId) => NodeId;
 
-function parseLine(words: Words, nodeCount: number): readonly Line[] {
+function parseLine(words: LineParser, nodeCount: number): readonly Line[] {
   const known = (id: NodeId): NodeId => {
     if (id < 1 || id > nodeCount) words.fail(`there is no node n${id}`);
     return id;
@@ -171,7 +171,7 @@ function parseLine(words: Words, nodeCount: number): readonly Line[] {
   return Array.from({ length: count }, () => step);
 }
 
-function parseStep(words: Words, known: Known): Exclude<Step, { readonly kind: "deliver" }> {
+function parseStep(words: LineParser, known: Known): Exclude<Step, { readonly kind: "deliver" }> {
   const kind = words.verb;
   switch (kind) {
     case "tick":
@@ -219,11 +219,11 @@ function parseStep(words: Words, known: Known): Exclude<Step, { readonly kind: "
   }
 }
 
-function countOf(words: Words): number {
+function countOf(words: LineParser): number {
   return Math.max(1, words.number("count", { fallback: 1 }));
 }
 
-function parseDelivery(words: Words, known: Known): Delivery {
+function parseDelivery(words: LineParser, known: Known): Delivery {
   const { text } = words;
   const from = known(words.node());
   words.oneOf(["->"]);
@@ -231,7 +231,7 @@ function parseDelivery(words: Words, known: Known): Delivery {
   return { kind: "deliver", from, node, message: words.oneOf(messageKinds), text };
 }
 
-function parseConvergence(words: Words, known: Known): Convergence {
+function parseConvergence(words: LineParser, known: Known): Convergence {
   const node = known(words.node());
   const members = [node];
   while (words.hasNode) members.push(known(words.node()));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseScenario } from "./parse.ts";
 import { printScenario, type Scenario } from "./scenario.ts";
-import { ScenarioError } from "../engine/words.ts";
+import { ScenarioError } from "../engine/line-parser.ts";
 
 const text = `# I7: node 1 forgets
 # Found with seed 1.

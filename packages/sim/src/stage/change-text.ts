@@ -5,7 +5,7 @@ import {
   type NodeId,
   type Transition,
 } from "@quorate/core";
-import type { Words } from "../engine/words.ts";
+import type { LineParser } from "../engine/line-parser.ts";
 
 /**
  * How configuration changes are written in scenarios: `auto +n4 ~n2 -n3`; `auto` alone leaves a joint one.
@@ -25,7 +25,7 @@ export function changeText({ transition, changes }: ConfChange): string {
 }
 
 /** Parses the output of `changeText`; `known` checks an id. */
-export function parseChange(words: Words, known: (id: NodeId) => NodeId): ConfChange {
+export function parseChange(words: LineParser, known: (id: NodeId) => NodeId): ConfChange {
   const transition = words.oneOf(transitions);
   const changes: MemberChange[] = [];
   for (let member = words.marked("+~-"); member !== undefined; member = words.marked("+~-")) {

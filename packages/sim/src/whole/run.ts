@@ -1,6 +1,6 @@
 import type { App } from "./apps/app.ts";
 import { checkApart } from "./checks/apart.ts";
-import { checkDisks } from "./checks/point.ts";
+import { checkDisks } from "./checks/power-loss.ts";
 import type { Decision } from "./decisions/decision.ts";
 import { checkExplanations } from "./checks/explanations.ts";
 import { Nemesis } from "./faults/nemesis.ts";

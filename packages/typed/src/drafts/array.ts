@@ -1,5 +1,5 @@
 import { checkLength, fieldOf } from "../values/plain.ts";
-import { type Draft, type Gate, PlainTraps, type Target, targetOf } from "./draft.ts";
+import { type Draft, type DraftBoundary, PlainTraps, type Target, targetOf } from "./draft.ts";
 
 /**
  * The draft of an array, which is also the handler of its proxy. It has no holes, since a snapshot would fill
@@ -8,16 +8,16 @@ import { type Draft, type Gate, PlainTraps, type Target, targetOf } from "./draf
 export class ArrayDraft extends PlainTraps implements Draft, ProxyHandler<Target> {
   readonly face: object;
   readonly #base: unknown[];
-  readonly #gate: Gate;
+  readonly #boundary: DraftBoundary;
   /** The items are the first `#keptCount` of the base, with `#written` over them, and then `#tail`. */
   #keptCount: number;
   readonly #written = new Map<number, unknown>();
   #tail: unknown[] = [];
 
-  constructor(base: unknown[], gate: Gate) {
+  constructor(base: unknown[], boundary: DraftBoundary) {
     super();
     this.#base = base;
-    this.#gate = gate;
+    this.#boundary = boundary;
     this.#keptCount = base.length;
     this.face = new Proxy(targetOf(base), this);
   }
@@ -29,7 +29,7 @@ export class ArrayDraft extends PlainTraps implements Draft, ProxyHandler<Target
   get(target: Target, key: string | symbol): unknown {
     if (key === "length") return this.#length;
     const index = indexOf(key);
-    if (index !== undefined) return this.#gate.show(this.#itemAt(index), index);
+    if (index !== undefined) return this.#boundary.show(this.#itemAt(index), index);
     if (key === "shift" || key === "unshift" || key === "splice") {
       return (...args: unknown[]) => this.#move(key, args);
     }
@@ -46,8 +46,8 @@ export class ArrayDraft extends PlainTraps implements Draft, ProxyHandler<Target
       throw new TypeError(`an array in the state has no field ${String(key)}`);
     }
     if (index >= this.#length) this.#resize(index + 1);
-    if (index < this.#keptCount) this.#written.set(index, this.#gate.hold(value));
-    else this.#tail[index - this.#keptCount] = this.#gate.hold(value);
+    if (index < this.#keptCount) this.#written.set(index, this.#boundary.hold(value));
+    else this.#tail[index - this.#keptCount] = this.#boundary.hold(value);
     return true;
   }
 
@@ -113,11 +113,11 @@ export class ArrayDraft extends PlainTraps implements Draft, ProxyHandler<Target
       this.#tail = kept.concat(this.#tail);
       this.#keptCount = 0;
     }
-    const gate = this.#gate;
-    if (method === "shift") return gate.show(this.#tail.shift(), 0);
-    const held = args.map((value) => gate.hold(value));
+    const boundary = this.#boundary;
+    if (method === "shift") return boundary.show(this.#tail.shift(), 0);
+    const held = args.map((value) => boundary.hold(value));
     const result: unknown = Reflect.apply(this.#tail[method], this.#tail, held);
-    return Array.isArray(result) ? result.map((value, at) => gate.show(value, at)) : result;
+    return Array.isArray(result) ? result.map((value, at) => boundary.show(value, at)) : result;
   }
 }
 

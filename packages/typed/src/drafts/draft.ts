@@ -13,7 +13,7 @@ export interface Draft {
 }
 
 /** Translates between what a draft holds and what a command sees. */
-export interface Gate {
+export interface DraftBoundary {
   /** What the command gets for `value`, which it has found under `key`. */
   show(value: unknown, key: unknown): unknown;
   /** What to hold for `value`, which the command is writing. */

@@ -1,20 +1,24 @@
 import { checkKey, put } from "../values/plain.ts";
-import type { Draft, Gate } from "./draft.ts";
+import type { Draft, DraftBoundary } from "./draft.ts";
 
 /** The draft of an object, a map or a set: changes of single keys, which cost the same at any size. */
 export class Overlay implements Draft {
   readonly face: object;
   readonly #base: object;
-  readonly #gate: Gate;
+  readonly #boundary: DraftBoundary;
   /** Keys of the base that have lost their place. One that is written again comes last. */
   #deleted: Set<unknown> | undefined;
   #written: Map<unknown, unknown> | undefined;
   /** The written keys that follow those of the base. */
   #appended: Set<unknown> | undefined;
 
-  constructor(base: object, gate: Gate, faceOf: (overlay: Overlay, base: object) => object) {
+  constructor(
+    base: object,
+    boundary: DraftBoundary,
+    faceOf: (overlay: Overlay, base: object) => object,
+  ) {
     this.#base = base;
-    this.#gate = gate;
+    this.#boundary = boundary;
     this.face = faceOf(this, base);
   }
 
@@ -28,11 +32,11 @@ export class Overlay implements Draft {
   }
 
   get(key: unknown): unknown {
-    if (this.#written?.has(key) === true) return this.#gate.show(this.#written.get(key), key);
+    if (this.#written?.has(key) === true) return this.#boundary.show(this.#written.get(key), key);
     if (!this.#isInPlace(key)) return undefined;
     const base = this.#base;
     if (base instanceof Set) return key;
-    return this.#gate.show(
+    return this.#boundary.show(
       base instanceof Map ? base.get(key) : Reflect.get(base, String(key)),
       key,
     );
@@ -41,7 +45,7 @@ export class Overlay implements Draft {
   set(key: unknown, value: unknown): void {
     checkKey(key);
     if (!this.#isInPlace(key)) (this.#appended ??= new Set()).add(key);
-    (this.#written ??= new Map()).set(key, this.#gate.hold(value));
+    (this.#written ??= new Map()).set(key, this.#boundary.hold(value));
   }
 
   delete(key: unknown): boolean {

@@ -1,7 +1,7 @@
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
 import { ArrayDraft } from "./array.ts";
 import { collectionFace } from "./collections.ts";
-import type { Draft, Gate } from "./draft.ts";
+import type { Draft, DraftBoundary } from "./draft.ts";
 import { LeafDraft } from "./leaf.ts";
 import { objectFace } from "./object.ts";
 import { Overlay } from "./overlay.ts";
@@ -87,9 +87,13 @@ export class Transaction {
   };
 }
 
-function draftOf(base: object, gate: Gate): Draft {
-  if (Array.isArray(base)) return new ArrayDraft(base, gate);
+function draftOf(base: object, boundary: DraftBoundary): Draft {
+  if (Array.isArray(base)) return new ArrayDraft(base, boundary);
   const kind = kindOf(base);
   if (kind === "date" || kind === "bytes") return new LeafDraft(base);
-  return new Overlay(base, gate, kind === "map" || kind === "set" ? collectionFace : objectFace);
+  return new Overlay(
+    base,
+    boundary,
+    kind === "map" || kind === "set" ? collectionFace : objectFace,
+  );
 }

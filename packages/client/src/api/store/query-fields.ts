@@ -45,9 +45,9 @@ export class QueryFields {
     throw this.invalid(name, `is "${text}", must be true or false`);
   }
 
-  /** The error for a parameter with a `flaw`. */
-  invalid(name: string, flaw: string): ApiError {
-    return new ApiError("invalid_argument", `${name} ${flaw}`);
+  /** The error for a parameter with a `problem`. */
+  invalid(name: string, problem: string): ApiError {
+    return new ApiError("invalid_argument", `${name} ${problem}`);
   }
 
   /** Throws if any parameter was not taken. */

@@ -2,7 +2,7 @@ import { assert, at, type Entry, type LogIndex, type NodeId, type Term } from "@
 import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import type { App } from "../apps/app.ts";
-import { withoutPlace, withPlace } from "./place-head.ts";
+import { withoutPosition, withPosition } from "./position-header.ts";
 import { sameValue, valueText } from "../apps/same-value.ts";
 
 /** A command that some replica applied. So it is committed, and every replica applies it at this index. */
@@ -15,11 +15,11 @@ export interface Committed {
 }
 
 /** Follows the position of a machine that is saved and restored. */
-interface PlaceWatch {
+interface PositionTracker {
   /** How many commands it has applied. */
   place(): number;
   /** It was restored to the state after this many commands. */
-  onPlace(count: number): void;
+  onPosition(count: number): void;
   onRestored(): void;
 }
 
@@ -116,7 +116,7 @@ export class OneLog<Query, Answer> {
         : {
             snapshots: this.#snapshots(snapshots, {
               place: () => count,
-              onPlace: moved,
+              onPosition: moved,
               onRestored: () => {
                 if (this.#app.stray?.isIn(machine) === true) this.#strays.add(node);
                 this.#watch(() => this.#compare(node, count, machine));
@@ -147,10 +147,10 @@ export class OneLog<Query, Answer> {
    * The snapshots of a machine, each with the number of commands that it covers. This shows whether a
    * restored state is the one that others had at that point.
    */
-  #snapshots(snapshots: MemorySnapshots, watch: PlaceWatch): MemorySnapshots {
+  #snapshots(snapshots: MemorySnapshots, watch: PositionTracker): MemorySnapshots {
     return {
       kind: "memory",
-      save: () => this.#measured(withPlace(watch.place(), snapshots.save())),
+      save: () => this.#measured(withPosition(watch.place(), snapshots.save())),
       restore: async (chunks) => {
         let isCutShort = false;
         const source = (async function* () {
@@ -163,12 +163,12 @@ export class OneLog<Query, Answer> {
         })();
         let place: number | undefined;
         try {
-          await snapshots.restore(withoutPlace(source, (count) => (place = count)));
+          await snapshots.restore(withoutPosition(source, (count) => (place = count)));
         } catch (error) {
           if (!isCutShort) this.#watch(() => raise(error));
           throw error;
         }
-        watch.onPlace(
+        watch.onPosition(
           place ??
             this.#watch(() => raise(new Violation("I14", "a restored state has no beginning"))),
         );

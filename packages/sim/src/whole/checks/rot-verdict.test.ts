@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { callOf } from "../apps/app.ts";
-import { checkDisks } from "./point.ts";
+import { checkDisks } from "./power-loss.ts";
 import { parseDecision } from "../decisions/decision.ts";
 import { kvApp, type KvQuery } from "../apps/kv-app.ts";
 import { settleRot } from "./rot-verdict.ts";

@@ -1,5 +1,5 @@
 import { isSafe } from "@quorate/core";
-import { ScenarioError } from "../../engine/words.ts";
+import { ScenarioError } from "../../engine/line-parser.ts";
 import { type App, callOf } from "../apps/app.ts";
 import { type Decision, formatDecision, parseDecision } from "./decision.ts";
 import { calmWholePlan, type WholePlan } from "../plan/plan.ts";

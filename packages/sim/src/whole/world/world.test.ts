@@ -2,7 +2,7 @@ import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { callOf } from "../apps/app.ts";
 import type { AppCall } from "../apps/call.ts";
-import { checkDisks } from "../checks/point.ts";
+import { checkDisks } from "../checks/power-loss.ts";
 import { parseDecision } from "../decisions/decision.ts";
 import { kvApp, type KvQuery } from "../apps/kv-app.ts";
 import { checkCalls } from "../checkers/verdict.ts";
@@ -255,7 +255,7 @@ test("a leader that is heard and hears nobody is followed by another", async () 
 });
 
 test("a leader whose event loop lags gives up, and one that closes hands over", async () => {
-  // Long timeouts: the leader must be late by nearly one, and its followers seldom lose patience first.
+  // Long timeouts: the leader must be late by nearly one, and its followers seldom time out first.
   const world = await worldAfter(2000, [], { electionTimeoutTicks: 40 });
   const first = leaderOf(world).leader;
   for (let round = 0; round < 4; round++) {

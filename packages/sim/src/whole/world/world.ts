@@ -17,7 +17,7 @@ import { countDiskCall, countEnding, countEvent, checkEvent } from "./events.ts"
 import { GroupShadow } from "../checkers/group-shadow.ts";
 import { Host } from "../hosts/host.ts";
 import { OneLog } from "../checkers/one-log.ts";
-import { describeCall, describeEvent, describeOperation } from "./lines.ts";
+import { describeCall, describeEvent, describeOperation } from "./describe.ts";
 import { mayDiffer } from "./divergence.ts";
 import { type OperationRecord, Operators } from "./operators.ts";
 import { perform } from "./perform.ts";

@@ -17,7 +17,7 @@ export const probeBytesMin = 9216;
 const probeCheckCount = 3;
 
 /** What a check has found. */
-export type Fare =
+export type LinkHealth =
   | "works"
   /** Nothing has come back for too long. */
   | "silent"
@@ -36,7 +36,7 @@ export interface Delivered {
 
 /**
  * Whether what a node sends to one peer arrives, judged by what the peer confirms: the system accepts data
- * long after the way has become impassable. If only large packets get lost, as with a tunnel on the way
+ * long after the path has stopped working. If only large packets get lost, as with a tunnel on the way
  * whose MTU nobody learns of, small pieces still pass, as long as each waits until the one before it has
  * arrived.
  *
@@ -44,7 +44,7 @@ export interface Delivered {
  * timed: after a pause of this process, the first check finds nothing new although all is well, but whatever
  * arrived meanwhile is read before the next.
  */
-export class Passage {
+export class LinkProbe {
   readonly #deadCheckCount: number;
   readonly #retryMs: number;
   #narrowUntilMs = Number.NEGATIVE_INFINITY;
@@ -92,7 +92,7 @@ export class Passage {
   }
 
   /** Checks the connection. Called every `confirmMs`. */
-  check({ sentBytes, arrivedBytes }: Delivered, nowMs: number): Fare {
+  check({ sentBytes, arrivedBytes }: Delivered, nowMs: number): LinkHealth {
     this.#silentCount = this.#isHeard ? 0 : this.#silentCount + 1;
     if (this.#silentCount > this.#deadCheckCount) return "silent";
     const isMoving = arrivedBytes >= sentBytes || arrivedBytes > this.#arrivedBytes;

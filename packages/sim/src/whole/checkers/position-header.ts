@@ -2,7 +2,7 @@
 const headBytes = 4;
 
 /** The chunks of a state after `count` commands, preceded by a header with that number. */
-export async function* withPlace(
+export async function* withPosition(
   count: number,
   chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void> {
@@ -12,10 +12,13 @@ export async function* withPlace(
   yield* chunks;
 }
 
-/** The chunks from `withPlace`, however they are split, without the header; `onPlace` receives its number. */
-export async function* withoutPlace(
+/**
+ * The chunks from `withPosition`, however they are split, without the header; `onPosition` receives its
+ * number.
+ */
+export async function* withoutPosition(
   chunks: AsyncIterable<Uint8Array>,
-  onPlace: (count: number) => void,
+  onPosition: (count: number) => void,
 ): AsyncGenerator<Uint8Array, void> {
   const head = new Uint8Array(headBytes);
   let taken = 0;
@@ -23,7 +26,7 @@ export async function* withoutPlace(
     const part = chunk.subarray(0, headBytes - taken);
     head.set(part, taken);
     taken += part.length;
-    if (part.length > 0 && taken === headBytes) onPlace(new DataView(head.buffer).getUint32(0));
+    if (part.length > 0 && taken === headBytes) onPosition(new DataView(head.buffer).getUint32(0));
     if (chunk.length > part.length) yield chunk.subarray(part.length);
   }
 }

@@ -8,7 +8,7 @@ import { ProposalMonitor } from "../calls/proposal-monitor.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
 /** Takes the measurements for a replica's observer. */
-export class Measuring {
+export class Instrumentation {
   readonly #observer: ReplicaObserver;
   readonly #clock: Clock;
   /** Follows commands; undefined if nobody observes them. */

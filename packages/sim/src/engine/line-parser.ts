@@ -21,7 +21,7 @@ export interface NumberOptions {
 }
 
 /** One line of a scenario, parsed word by word. Throws a `ScenarioError` if anything is wrong. */
-export class Words {
+export class LineParser {
   /** The first word. Empty for an empty line, `#` for a comment. */
   readonly verb: string;
   /** Everything after the first word, unchanged. */
