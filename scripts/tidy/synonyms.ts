@@ -9,7 +9,47 @@ export interface Synonym {
   readonly folder?: string;
   /** `value` stands for variables, parameters and fields, but not functions and types. */
   readonly of?: "value";
+  /** The published names that keep the word, matched against `path:identifier`. */
+  readonly except?: RegExp;
 }
+
+/** A word that is used in no identifier and no path. `words` is a pattern in lower case. */
+function coined(words: string, instead: string, except?: RegExp): Synonym {
+  const capitalized = words.replaceAll(/(?<=^|\|)\w/g, (letter) => letter.toUpperCase());
+  const name = new RegExp(`((?<![A-Za-z])(${words})|${capitalized})s?(?![a-z])`);
+  return except === undefined ? { name, instead } : { name, instead, except };
+}
+
+/** The simulator's injected bugs, two fields, and the functions that say what is wrong with an input. */
+const publishedFlaws =
+  /\/(sim|dashboard)\/|(inspect|error)\.ts:flaw$|:(address|clusterId|command|confState|on|snapshot)Flaw$/;
+
+/** Words for which the field has its own. */
+export const coinedWords: readonly Synonym[] = [
+  coined("judge|judged|jury", "check, checker", /sim\/src\/(stage|world)\/.*:jury$/),
+  coined("conduct|manner", "behaviour"),
+  coined("errand", "workload"),
+  coined("mischief", "nemesis, fault"),
+  coined("flaw|flawed", "problem, violation or injected bug", publishedFlaws),
+  coined("door", "listener, server or API", /^packages\/sim\/|DoorLimits$/),
+  coined("mend|mended|mending", "repair", /:(mend|mendDisk|mended|Mended|onMended)$/),
+  coined("patience|patient", "timeout, deadline or call budget", /views\.ts:patience$/),
+  coined("tape", "queue, reader or writer"),
+  coined("interlude", "exclusive task"),
+  coined("farewell", "graceful shutdown"),
+  coined("lobby", "pending handshakes"),
+  coined("passage|fare", "link probe, link health"),
+  coined("borrower|borrowing|lending|loan", "fetch or serve entries"),
+  coined("keeper", "what it does: snapshotter, watchdog"),
+  coined("succession|vacancy", "failover, leaderless"),
+  coined("reign", "term"),
+  coined("reel|footage|camera", "recording, recorder"),
+  coined("agenda", "event queue"),
+  coined("chronicle", "ghost state"),
+  coined("seat|seating", "host or member", /^examples\/|box-office|sim\/src\/.*:seats?$/),
+  { name: /^(disk|memory)Room/i, instead: "disk guard, memory guard" },
+  { name: /^Pace$/, instead: "send rate or time slicer" },
+];
 
 const core = "packages/core/src/";
 
@@ -36,6 +76,7 @@ export const synonyms: readonly Synonym[] = [
   { name: /^(mgr|cb|evt|cnt)$|Mgr$/, instead: "the whole word" },
   { name: /(Manager|Util|Utils|Helper|Helpers)$/, instead: "what it is, or does" },
   { name: /^(max|min)[A-Z]/, instead: "…Max, …Min: qualifiers come last", of: "value" },
+  ...coinedWords,
 ];
 
 /** File names that say nothing about the contents. */

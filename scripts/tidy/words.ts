@@ -1,6 +1,6 @@
 import ts from "typescript";
 import { type Finding, isTypeScript, lineAt, parse, type SourceText, walk } from "./source.ts";
-import { emptyFileName, type Synonym, synonyms } from "./synonyms.ts";
+import { coinedWords, emptyFileName, type Synonym, synonyms } from "./synonyms.ts";
 
 /**
  * Identifiers use the project's word for a thing. Only declarations are checked, not names from elsewhere.
@@ -16,6 +16,13 @@ export function houseWords(
     const message = "the file's name does not say what is inside";
     findings.push({ path: file.path, line: 1, rule: "house-words", message });
   }
+  const inPath = coinedWords.find(
+    (word) => word.name.test(file.path) && !word.except?.test(file.path),
+  );
+  if (inPath !== undefined) {
+    const message = `in the path: say ${inPath.instead}`;
+    findings.push({ path: file.path, line: 1, rule: "house-words", message });
+  }
   walk(tree, (node) => {
     const declared = declaredName(node);
     if (declared === undefined) return;
@@ -24,7 +31,8 @@ export function houseWords(
       (w) =>
         w.name.test(name) &&
         (w.folder === undefined || file.path.startsWith(w.folder)) &&
-        (w.of === undefined || declared.isValue),
+        (w.of === undefined || declared.isValue) &&
+        !w.except?.test(`${file.path}:${name}`),
     );
     if (word === undefined) return;
     const line = lineAt(tree, declared.name.getStart(tree));
