@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 import { build } from "rolldown";
 import { licensePlugin } from "rolldown-license-plugin";
-import { noticesOf } from "../bundle/notices.ts";
+import { noticesOf, withNotices } from "../bundle/notices.ts";
 import { outputOf } from "../child.ts";
 
 /** Starts the command as its launcher does, which called `runCommandLine` before there was `main`. */
@@ -32,7 +32,11 @@ export async function packedProgram(commit: string, folder: string): Promise<Uin
     cwd: folder,
     input: "launcher.js",
     external: ["@node-rs/crc32", /^\.\/sim[-/]commands\.ts$/],
-    plugins: [licensePlugin({ done: (libraries) => void (notices = noticesOf(libraries)) })],
+    plugins: [
+      licensePlugin({
+        done: (libraries) => void (notices = noticesOf(libraries.map(withNotices))),
+      }),
+    ],
     write: false,
     platform: "node",
     tsconfig: false,
