@@ -112,7 +112,9 @@ export async function unpack(packed: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-earlier-"));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const text = brotliDecompressSync(await readFile(packed)).toString();
-  const parts = text.split(/4096(?<=(?:digestEveryCount \?\? |"--digest-every-count .*)4096)/);
+  const parts = text.split(
+    /4096(?<=(?:digestEveryCount \?\? |everyCountDefault\S* = |"--digest-every-count .*)4096)/,
+  );
   expect(parts.length).toBeGreaterThan(1);
   const path = join(folder, "quorate.mjs");
   await writeFile(path, parts.join(String(digestEveryCount)));

@@ -1,5 +1,10 @@
 import { readdirSync } from "node:fs";
+import { cp, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { connectStore } from "@quorate/client";
+import { freePorts, replicated, startReplica } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster } from "../cluster.ts";
 import { until } from "../../../node/test/until.ts";
@@ -13,7 +18,10 @@ const earlyDate = "const now=Date.now,shift=now()-Date.UTC(2026,0);Date.now=()=>
 test.each(releases.map(({ name }) => name))("the data of release %s opens whole", async (name) => {
   vi.stubEnv("NODE_OPTIONS", `--import=data:text/javascript,${encodeURIComponent(earlyDate)}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const cluster = await Cluster.start(3, [], `${released}/${name}`);
+  const cluster = await Cluster.prepare(3, [], `${released}/${name}`);
+  const etcd = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const hasStore = name !== "2c6eb60";
+  for (const node of cluster.nodes) node.start(hasStore && node.id === 1 ? ["--etcd", etcd] : []);
   await cluster.settled();
   const read = async (key: string, node: number): Promise<string | number> => {
     const answer = await fetch(`${cluster.endpoints[node]}/v1/kv/${key}`);
@@ -37,5 +45,70 @@ test.each(releases.map(({ name }) => name))("the data of release %s opens whole"
   await until("the group knows where it began, and all is well", async () => {
     const status = await leader.status();
     return status?.origin?.founders.join() === "1,2,3" && status.findings.length === 0;
+  });
+  if (hasStore) await expectStore(cluster);
+  if (hasStore) await expectUsers(cluster, etcd);
+});
+
+async function expectStore({ endpoints }: Cluster): Promise<void> {
+  const store = await connectStore({ endpoints, timeoutMs: 600_000 });
+  onTestFinished(() => store.close());
+  const history: unknown[] = [];
+  for await (const change of store.watch("history", { fromRevision: 1 })) {
+    if (history.push(change.kind === "put" ? change.value : change.kind) === 4) break;
+  }
+  expect(history).toEqual([1, 2, "delete", 3]);
+  expect(await store.jobs()).toMatchObject([{ name: "report", last: { outcome: "succeeded" } }]);
+  expect(await store.tryLock("held")).toBeUndefined();
+
+  const lease = (await store.get("leased/before"))?.lease;
+  expect(await store.count("leased/")).toBe(2);
+  await store.raw.revoke(lease ?? "");
+  expect(await store.count("leased/")).toBe(0);
+}
+
+async function expectUsers({ endpoints }: Cluster, etcd: string): Promise<void> {
+  const enabled = await fetch(`http://${etcd}/v3/auth/enable`, { method: "POST", body: "{}" });
+  expect(enabled.status).toBe(200);
+  const read = async (login: string, key: string): Promise<number> => {
+    const headers = { authorization: `Basic ${btoa(login)}`, "x-quorate-timeout-ms": "60000" };
+    return (await fetch(`${endpoints[0]}/v1/kv/${key}`, { headers })).status;
+  };
+  expect(await read("ann:apples", "key-1")).toBe(200);
+  expect(await read("ann:apples", "key-2")).toBe(403);
+  expect(await read("root:secret", "key-2")).toBe(200);
+}
+
+const typed = releases.map(({ name }) => name).filter((name) => name !== "2c6eb60");
+
+test.each(typed)("the typed state of release %s opens whole", async (name) => {
+  const dataDir = await mkdtemp(join(tmpdir(), "quorate-typed-"));
+  onTestFinished(() => rm(dataDir, { recursive: true, force: true }));
+  await cp(`${released}/${name}/typed`, dataDir, { recursive: true });
+  const stock = replicated({
+    initial: () => ({
+      items: new Map<string, number>(),
+      tags: new Set<string>(),
+      sold: 0n,
+      since: new Date(1),
+    }),
+    commands: {
+      add(state, item: string, count: number) {
+        state.items.set(item, (state.items.get(item) ?? 0) + count);
+        state.tags.add(item.charAt(0));
+        state.sold += BigInt(count);
+      },
+    },
+    queries: { all: (state) => state },
+  });
+  const cluster = { 1: `127.0.0.1:${(await freePorts(1))[0]}` };
+  const options = { id: 1, cluster, dataDir, segmentBytes: 8192, reserveBytes: 0 };
+  const replica = await startReplica({ ...options, stateMachine: stock });
+  onTestFinished(() => replica.close());
+  expect(await stock.on(replica, { timeoutMs: 600_000 }).all()).toEqual({
+    items: new Map(Object.entries({ apple: 6, pear: 3, fig: 1 })),
+    tags: new Set("apf"),
+    sold: 10n,
+    since: new Date(0),
   });
 });

@@ -3,6 +3,7 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { storeFormat } from "@quorate/store";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { type ClusterNode, type Ended, run } from "../cluster.ts";
 import { runHere } from "../run-here.ts";
 import { until } from "../../../node/test/until.ts";
@@ -10,8 +11,8 @@ import { UpgradingGroup } from "../upgrading-group.ts";
 
 const released = fileURLToPath(new URL("../released", import.meta.url));
 const given = process.env["UPGRADE_FROM"];
-const paths =
-  given === undefined ? readdirSync(released).map((name) => join(released, name)) : [given];
+const names = sized(["b3f5156.mjs.br"], readdirSync(released));
+const paths = given === undefined ? names.map((name) => join(released, name)) : [given];
 const programs = paths
   .filter((path) => path.endsWith(".mjs.br"))
   .map((path) => [basename(path, ".mjs.br"), path]);
