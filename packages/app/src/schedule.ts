@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Job, type JobOptions, jobSettingsOf, type JobWork } from "@quorate/coordinate";
-import { RaftError } from "@quorate/core";
-import { hasCode } from "@quorate/core/internal";
+import { hasCode, RaftError } from "@quorate/core";
 import { jobPlatform } from "@quorate/node";
 import { tryDefaultStore } from "./default-store.ts";
 

@@ -1,7 +1,7 @@
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import { type RunReport, runSeed, shrinkSeed } from "./level.ts";
 import type { Subject } from "./settings.ts";
 

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 
 /** Does `work` with the file at `path`. Errors of the system become usage errors that name the file. */

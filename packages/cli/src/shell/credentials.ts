@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
 import { ApiError, type ClientCredentials, type ClientUser } from "@quorate/client";
 import { checkToken, decodeText, loginHeader, UsableTls, userIn } from "@quorate/client/internal";
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 import { parseTokens } from "@quorate/server/internal";
 import { type Command, Option } from "commander";
 import { CommandError } from "./exit-status.ts";

@@ -1,6 +1,5 @@
 import { parseEndpoint } from "@quorate/client/internal";
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { addCredentials, type CredentialSettings } from "./credentials.ts";
 import { clusterHelp } from "./help.ts";

@@ -3,7 +3,7 @@ import process from "node:process";
 import type { Readable } from "node:stream";
 import { TextDecoder } from "node:util";
 import { encodingOf } from "@quorate/client/internal";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import {
   checkHistoryText,
   describeReport,

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { decodeText } from "@quorate/client/internal";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import { ScenarioError } from "@quorate/sim";
 import { runCampaign, type Tally } from "../campaigns/campaign.ts";
 import { FailureList, isSameRun } from "../campaigns/failure-list.ts";

@@ -1,7 +1,6 @@
 import { validateHeaderValue } from "node:http";
 import { createSecureContext } from "node:tls";
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 import { certificatesOf, type Pem, privateKeyOf } from "@quorate/node";
 import { ApiError } from "../api/error.ts";
 import type { ClientUser } from "../api/user.ts";

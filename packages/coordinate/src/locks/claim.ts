@@ -1,5 +1,4 @@
-import { assert, RaftError } from "@quorate/core";
-import { hasCode } from "@quorate/core/internal";
+import { assert, hasCode, RaftError } from "@quorate/core";
 import type {
   Aborter,
   Bytes,

@@ -1,4 +1,4 @@
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import type { Edit, Moment, Origin, Outline, Run } from "./run.ts";
 
 /** What the page asks of the worker that holds its run. Each request gets one reply. */

@@ -1,5 +1,5 @@
 import { type Signal, signal } from "@preact/signals";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import type { PlayerLocation } from "../player/player.ts";
 import type { Origin } from "../runs/run.ts";
 import { placeOf } from "./address.ts";

@@ -1,5 +1,4 @@
-import { type ErrorCode, RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { type ErrorCode, messageOf, RaftError } from "@quorate/core";
 import { AccessError, type AccessErrorCode } from "@quorate/store";
 import { Code, EtcdError, etcdError, type EtcdErrorName } from "./errors.ts";
 

@@ -1,7 +1,6 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 import { errors, jwtVerify, SignJWT } from "jose";
 import { Code, EtcdError } from "../api/errors.ts";
 import type { JwtSettings } from "./options.ts";

@@ -6,7 +6,7 @@ import {
   type Message,
   toJson,
 } from "@bufbuild/protobuf";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { Notation } from "../calls/long-answer.ts";
 import { type Answer, fieldCountMax } from "../calls/methods.ts";

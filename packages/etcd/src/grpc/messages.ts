@@ -7,7 +7,7 @@ import {
   ScalarType,
 } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf } from "@quorate/core";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import { fieldCountMax } from "../calls/methods.ts";
 

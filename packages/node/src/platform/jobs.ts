@@ -1,7 +1,6 @@
 import { hostname } from "node:os";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError, shown } from "@quorate/core";
 import { Cron } from "croner";
-import { RaftError, shown } from "@quorate/core";
 import type { JobPlatform } from "@quorate/store";
 
 const longNames =

@@ -1,6 +1,5 @@
 import { constants } from "node:os";
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 
 /** The code of an error of the operating system, such as `ENOENT`; empty for any other error. */
 export function systemCode(error: unknown): string {

@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 
 /** A value that is read from files which may change while the process runs. */
 export interface WatchedFilesOptions<Value> {

@@ -1,7 +1,6 @@
 import { constants, createPrivateKey, type X509Certificate } from "node:crypto";
 import tls from "node:tls";
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 import type { UsedCertificate } from "@quorate/runtime";
 import { certificatesOf, type Pem, privateKeyOf } from "./pem.ts";
 import { WatchedFiles } from "../system/watched-files.ts";

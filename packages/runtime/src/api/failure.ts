@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 
 /** The coded error for a failure of a disk, a state machine or a snapshot. */
 export function failureOf(

@@ -1,5 +1,6 @@
 import {
   type Entry,
+  hexOf,
   type LogIndex,
   membersOf,
   type NodeId,
@@ -7,7 +8,6 @@ import {
   type RaftNode,
   type Term,
 } from "@quorate/core";
-import { hexOf } from "@quorate/core/internal";
 import { type Disk, markDiverged } from "@quorate/wal";
 import {
   decodeDigests,

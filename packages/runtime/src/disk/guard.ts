@@ -1,5 +1,4 @@
-import { RaftError, type Ticks } from "@quorate/core";
-import { isDiskFull } from "@quorate/core/internal";
+import { isDiskFull, RaftError, type Ticks } from "@quorate/core";
 import type { Append, AppendOptions, Reserve, Wal } from "@quorate/wal";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";

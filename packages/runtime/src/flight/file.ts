@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
+import { RaftError, viewOf } from "@quorate/core";
 import { crc32c, decodeUtf8, encodeUtf8 } from "@quorate/wire";
 import { malformed } from "./reader.ts";
 

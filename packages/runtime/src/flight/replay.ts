@@ -8,10 +8,10 @@ import {
   RaftNode,
   type Ready,
   type RoleKind,
+  sameBytes,
   type Status,
   type Term,
 } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
 import { decodeFlight, failureText, type FlightFile } from "./file.ts";
 import { describeInput, type FlightInput } from "./input.ts";
 import { FlightSteps, type FlightTask } from "./steps.ts";

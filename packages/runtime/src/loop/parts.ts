@@ -1,5 +1,4 @@
-import { isMember, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
-import { isDiskFull } from "@quorate/core/internal";
+import { isDiskFull, isMember, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import { encodeMembers } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
 import type { ReplicaStatus } from "../api/status.ts";

@@ -1,5 +1,4 @@
-import { assert, type Message } from "@quorate/core";
-import { isDiskFull } from "@quorate/core/internal";
+import { assert, isDiskFull, type Message } from "@quorate/core";
 import type { SnapshotStore } from "@quorate/wal";
 
 /** What the bootstrap of a group works with. */

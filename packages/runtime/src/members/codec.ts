@@ -1,13 +1,13 @@
 import {
   decodeConfState,
-  encodeConfState,
   emptyConfState,
+  encodeConfState,
+  joinChunks,
   type LogIndex,
   type NodeId,
   none,
   RaftError,
 } from "@quorate/core";
-import { joinChunks } from "@quorate/core/internal";
 import {
   decodeMembers,
   encodeMembers,

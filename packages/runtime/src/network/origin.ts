@@ -1,5 +1,4 @@
-import type { NodeId } from "@quorate/core";
-import { hexOf } from "@quorate/core/internal";
+import { hexOf, type NodeId } from "@quorate/core";
 import { founderCountMax, type Origin, originIdBytes } from "@quorate/wire";
 import type { GroupOrigin } from "../api/observations.ts";
 import type { Random } from "../api/ports.ts";

@@ -1,5 +1,4 @@
-import { type NodeId, RaftError } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
+import { type NodeId, RaftError, sameBytes } from "@quorate/core";
 import type { Origin } from "@quorate/wire";
 import { isForeign } from "./incarnation.ts";
 import { isSameOrigin, readableOrigin, tellApart } from "./origin.ts";

@@ -1,5 +1,4 @@
-import { type LogIndex, RaftError } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
+import { type LogIndex, RaftError, viewOf } from "@quorate/core";
 import { bytesOf } from "../options/call.ts";
 import { onceKeyBytesMax } from "./limits.ts";
 import { sessionTraces } from "./traces.ts";

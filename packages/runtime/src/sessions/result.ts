@@ -1,5 +1,4 @@
-import type { LogIndex } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
+import { type LogIndex, viewOf } from "@quorate/core";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";
 
 /**

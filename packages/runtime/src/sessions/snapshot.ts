@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
+import { RaftError, viewOf } from "@quorate/core";
 import { onceKeyBytesMax } from "./limits.ts";
 import type { KeptResult, SessionName, SessionsView, SessionView } from "./table.ts";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";

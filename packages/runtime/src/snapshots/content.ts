@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 
 /** The forms in which a state machine can provide its state. */
 export type SnapshotChunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;

@@ -5,10 +5,10 @@ import {
   none,
   RaftError,
   type RaftNode,
+  sameBytes,
   type Snapshot,
   type Term,
 } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
 import type { SnapshotStore, StoredSnapshot } from "@quorate/wal";
 import {
   encodeFrame,

@@ -1,5 +1,4 @@
-import { assert, at } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
+import { assert, at, sameBytes } from "@quorate/core";
 import { encodeFrame } from "@quorate/wire";
 import type { TestFunction } from "./conformance.ts";
 import { bytesOf, frameOf, Group, type NetworkHarness, type WithGroup } from "./network-group.ts";

@@ -1,5 +1,4 @@
-import { assert, at } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
+import { assert, at, sameBytes } from "@quorate/core";
 import {
   bytesOf,
   frameOf,

@@ -1,4 +1,4 @@
-import { viewOf } from "@quorate/core/internal";
+import { viewOf } from "@quorate/core";
 
 /** Numbers the commands of a run, so that each is unique. */
 

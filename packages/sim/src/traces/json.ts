@@ -1,5 +1,14 @@
-import type { Entry, LogIndex, Message, NodeId, Ready, Snapshot, Status } from "@quorate/core";
-import { hexOf, idOf } from "@quorate/core/internal";
+import {
+  type Entry,
+  hexOf,
+  idOf,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type Ready,
+  type Snapshot,
+  type Status,
+} from "@quorate/core";
 import type { Observer } from "../checking/checker.ts";
 
 /** The version of the format. It increases if a line changes its meaning, but not for new kinds or fields. */

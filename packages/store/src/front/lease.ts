@@ -1,5 +1,4 @@
-import { RaftError, shown } from "@quorate/core";
-import { hasCode } from "@quorate/core/internal";
+import { hasCode, RaftError, shown } from "@quorate/core";
 import type { CallOptions, Clock, Timer } from "@quorate/runtime";
 import { type LeaseId, noLease } from "../model/keys.ts";
 import { isLeaseId, newLeaseId } from "../model/lease-id.ts";

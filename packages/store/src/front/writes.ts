@@ -1,5 +1,4 @@
-import { assert, RaftError } from "@quorate/core";
-import { hasCode } from "@quorate/core/internal";
+import { assert, hasCode, RaftError } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
 import { newLeaseId } from "../model/lease-id.ts";

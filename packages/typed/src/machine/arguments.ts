@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 import { type ArgumentSchema, issuesText } from "@quorate/runtime";
 import { copyOf } from "../values/plain.ts";
 

@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import { messageOf } from "@quorate/core/internal";
+import { messageOf, RaftError } from "@quorate/core";
 import type { ArgumentSchema, Clock } from "@quorate/runtime";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
 

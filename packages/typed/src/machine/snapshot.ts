@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import { joinChunks } from "@quorate/core/internal";
+import { joinChunks, RaftError } from "@quorate/core";
 import { DataDecoder } from "../values/decoder.ts";
 import { isObject, itemsOf, kindOf } from "../values/plain.ts";
 import { checkHead, head } from "./command.ts";

@@ -1,4 +1,4 @@
-import { sameBytes } from "@quorate/core/internal";
+import { sameBytes } from "@quorate/core";
 
 /** The kinds of object that plain data consists of. A `dictionary` is an object without a prototype. */
 export type Kind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";

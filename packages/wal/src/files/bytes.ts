@@ -1,4 +1,4 @@
-import { sameBytes, viewOf } from "@quorate/core/internal";
+import { sameBytes, viewOf } from "@quorate/core";
 
 /** Numbers in files are little-endian. Those of 64 bits hold safe integers; readers check with `isSafe`. */
 

@@ -1,5 +1,4 @@
-import { isSafe, type NodeId, RaftError } from "@quorate/core";
-import { sameBytes, viewOf } from "@quorate/core/internal";
+import { isSafe, type NodeId, RaftError, sameBytes, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { getUint64, setUint64 } from "./bytes.ts";
 import { corrupt } from "./damage.ts";

@@ -1,5 +1,4 @@
-import { RaftError, SeededRandom } from "@quorate/core";
-import { isDiskFull, viewOf } from "@quorate/core/internal";
+import { isDiskFull, RaftError, SeededRandom, viewOf } from "@quorate/core";
 import type { Disk, DiskFile } from "./disk.ts";
 import { temporaryName } from "./name.ts";
 import { makeFile } from "./new-file.ts";

@@ -1,5 +1,4 @@
-import { assert, RaftError } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
+import { assert, RaftError, sameBytes } from "@quorate/core";
 import { type Batch, encodeTrailer, trailerBytes } from "../segments/batch.ts";
 import { corrupt } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";

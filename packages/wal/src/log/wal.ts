@@ -5,10 +5,10 @@ import {
   type Entry,
   type EntryId,
   type HardState,
+  isDiskFull,
   type LogIndex,
   none,
 } from "@quorate/core";
-import { isDiskFull } from "@quorate/core/internal";
 import { type Batch, batchBytes, encodeBatch, payloadBytesOf } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";

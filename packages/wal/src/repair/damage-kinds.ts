@@ -1,5 +1,4 @@
-import { type Entry, type LogIndex, none, type Term } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
+import { type Entry, type LogIndex, none, sameBytes, type Term } from "@quorate/core";
 import {
   batchBytes,
   batchHeaderBytes,

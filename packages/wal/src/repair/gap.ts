@@ -1,5 +1,12 @@
-import { at, type Entry, type EntryId, type HardState, type LogIndex, none } from "@quorate/core";
-import { sameBytes } from "@quorate/core/internal";
+import {
+  at,
+  type Entry,
+  type EntryId,
+  type HardState,
+  type LogIndex,
+  none,
+  sameBytes,
+} from "@quorate/core";
 import {
   type Batch,
   batchBytes,

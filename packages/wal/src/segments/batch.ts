@@ -1,13 +1,13 @@
 import {
   assert,
   at,
-  isSafe,
-  RaftError,
   type Entry,
   type EntryId,
   type HardState,
+  isSafe,
+  RaftError,
+  viewOf,
 } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
 import { crc32c, decodeEntry, encodedEntryBytes, writeEntry } from "@quorate/wire";
 import { alignmentBytes } from "./segment.ts";
 import { getUint64, roundUp, setUint64 } from "../files/bytes.ts";

@@ -1,5 +1,4 @@
-import { AssertionError } from "@quorate/core";
-import { isDiskFull } from "@quorate/core/internal";
+import { AssertionError, isDiskFull } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";

@@ -1,4 +1,4 @@
-import { viewOf } from "@quorate/core/internal";
+import { viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { ascii } from "../files/bytes.ts";
 import {

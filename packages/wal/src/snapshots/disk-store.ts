@@ -1,5 +1,4 @@
-import { at, RaftError } from "@quorate/core";
-import { isDiskFull } from "@quorate/core/internal";
+import { at, isDiskFull, RaftError } from "@quorate/core";
 import { logRemedy } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { divergenceMarkName } from "../files/divergence-mark.ts";

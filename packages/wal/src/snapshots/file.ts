@@ -4,8 +4,8 @@ import {
   RaftError,
   type Snapshot,
   snapshotFlaw,
+  viewOf,
 } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
 import { crc32c } from "@quorate/wire";
 import { ascii, getUint64, setUint64 } from "../files/bytes.ts";
 import { corrupt } from "../files/damage.ts";

@@ -1,5 +1,4 @@
-import { assert, RaftError } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
+import { assert, RaftError, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { corrupt, remedied } from "../files/damage.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";

@@ -1,5 +1,4 @@
-import { assert, RaftError } from "@quorate/core";
-import { isDiskFull, viewOf } from "@quorate/core/internal";
+import { assert, isDiskFull, RaftError, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { FileHeader } from "../files/header.ts";

@@ -1,5 +1,4 @@
-import { assert, RaftError } from "@quorate/core";
-import { joinChunks } from "@quorate/core/internal";
+import { assert, joinChunks, RaftError } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { MemoryFile, type SurvivesSector } from "./memory-file.ts";
 

@@ -1,5 +1,4 @@
-import { assert, at, type Entry } from "@quorate/core";
-import { viewOf } from "@quorate/core/internal";
+import { assert, at, type Entry, viewOf } from "@quorate/core";
 import { exactlyOnce, type MemorySnapshots, type StateMachine } from "@quorate/runtime";
 import { crc32c } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";

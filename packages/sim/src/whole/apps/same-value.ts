@@ -1,4 +1,4 @@
-import { hexOf, sameBytes } from "@quorate/core/internal";
+import { hexOf, sameBytes } from "@quorate/core";
 
 /**
  * Whether two plain values are equal: numbers, strings and the like, byte arrays, lists, maps, sets, and

@@ -1,4 +1,4 @@
-import { viewOf } from "@quorate/core/internal";
+import { viewOf } from "@quorate/core";
 import type { MemoryDisk } from "@quorate/wal/testing";
 
 /** Which part of a disk is damaged. */
