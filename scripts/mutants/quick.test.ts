@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sampled, sized } from "../suite/effort.ts";
+import { longTest, sampled } from "../suite/effort.ts";
 import { isUnmutatedClean, tryMutants, tryUnmutated } from "./campaign.ts";
 import { catalogue } from "./catalogue.ts";
 import { Build } from "./packages.ts";
@@ -20,19 +20,18 @@ const quick: ReadonlySet<string> = new Set([
   "M8-learners-commit",
   "L2-read-without-round",
 ]);
-const range = { starts: [1], seedCountMax: sized(3, 30) };
+const range = { starts: [1], seedCountMax: 30 };
 
-test(
-  "the simulator sees deliberate bugs, and nothing in the code as it is",
-  { timeout: 600_000 },
-  async () => {
-    const build = new Build();
-    const named = catalogue.filter(({ id }) => quick.has(id));
-    expect(named.length).toBe(quick.size);
-    const mutants = sampled(named, 1);
-    expect(isUnmutatedClean(await tryUnmutated(build, mutants, range, 1))).toBe(true);
-    const results = await tryMutants(build, mutants, range, 1, () => undefined);
-    const escaped = results.filter((result) => statusOf(result) !== "caught");
-    expect(escaped.map((result) => `${result.mutant.id}: ${catchersOf(result)}`)).toEqual([]);
-  },
-);
+const mutants = catalogue.filter(({ id }) => quick.has(id));
+const build = new Build();
+
+longTest("the simulator sees nothing in the code as it is", async () => {
+  expect(isUnmutatedClean(await tryUnmutated(build, mutants, range, 1))).toBe(true);
+});
+
+test("the simulator sees deliberate bugs", async () => {
+  expect(mutants.length).toBe(quick.size);
+  const results = await tryMutants(build, sampled(mutants, 1), range, 1, () => undefined);
+  const escaped = results.filter((result) => statusOf(result) !== "caught");
+  expect(escaped.map((result) => `${result.mutant.id}: ${catchersOf(result)}`)).toEqual([]);
+});

@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import { storeOn } from "../src/facade/view.ts";
 import type { JobOptions, JobRun, JobWork } from "../src/jobs/job.ts";
@@ -63,20 +64,25 @@ async function world(options: JobOptions = {}, work: JobWork = () => {}) {
   };
 }
 
-test.for([
+const clockOffsets = [
   [0, 0, 0],
   [30_000, 0, -30_000],
   [year, 0, 0],
   [-year, 0, 0],
   [0, year],
   [0, -year],
-])("each slot runs once and on time with clocks that are ahead by %s, %s", async (offsets) => {
-  const { start, until, runs } = await world({ lateMsMax: 1000 });
-  for (const offset of offsets) start(offset);
-  await until(4.5);
-  const times = runs.filter(({ slot }) => slot !== 0).map(({ slot, at }) => [slot, at]);
-  expect(times).toEqual([1000, 2000, 3000, 4000].map((time) => [time, time]));
-});
+];
+
+test.for(sampled(clockOffsets, 2))(
+  "each slot runs once and on time with clocks that are ahead by %s, %s",
+  async (offsets) => {
+    const { start, until, runs } = await world({ lateMsMax: 1000 });
+    for (const offset of offsets) start(offset);
+    await until(4.5);
+    const times = runs.filter(({ slot }) => slot !== 0).map(({ slot, at }) => [slot, at]);
+    expect(times).toEqual([1000, 2000, 3000, 4000].map((time) => [time, time]));
+  },
+);
 
 test("a job returns from the future to which its only clock jumped, and repeats nothing", async () => {
   const { start, until, seconds } = await world({ lateMsMax: 1000 });

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { AssertionError } from "./assert.ts";
 import { type Entry, entryBytes, newEntry } from "./entry.ts";
 import { chunkLength, EntryList, packedCountMax } from "./entry-list.ts";
@@ -19,7 +20,7 @@ const textOf = ({ term, index, kind, data, encoded }: Entry): string =>
 
 test("EntryList is like an array, whatever is added, removed, packed and copied", () => {
   let packedCount = 0;
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= sized(2, 6); seed++) {
     const random = new SeededRandom(seed);
     const near = (): number =>
       random.below(3) * chunkLength + random.below(2) * random.below(chunkLength);

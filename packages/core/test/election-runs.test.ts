@@ -160,7 +160,7 @@ function attempt(act: () => void): void {
 
 test("whoever hears whom while the configuration changes, no two lead a term, and nothing is lost", () => {
   const seen = new Set<string>();
-  const seedCount = Number(process.env["SEEDS"] ?? sized(20, 150));
+  const seedCount = Number(process.env["SEEDS"] ?? sized(12, 150));
   for (let seed = 1; seed <= seedCount; seed++) {
     const world = new ElectionWorld(seed);
     try {

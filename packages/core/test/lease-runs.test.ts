@@ -220,7 +220,7 @@ function nameOf(node: NodeId, readId: ReadId): string {
 
 test("nobody is elected while a leader counts on a lease", () => {
   const seen = new Map<string, number>();
-  const seedCount = Number(process.env["SEEDS"] ?? sized(8, 60));
+  const seedCount = Number(process.env["SEEDS"] ?? sized(5, 60));
   for (let seed = 1; seed <= seedCount; seed++) {
     const world = new LeaseWorld(seed);
     try {

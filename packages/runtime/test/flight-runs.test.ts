@@ -144,7 +144,7 @@ function play(node: RecordedNode): number | undefined {
 test("a replay of random calls ends as the node, whatever room there was, and however long its log", () => {
   let longest = 0;
   const lookCounts = new Map<number | undefined, number>();
-  const seedCount = sized(2, 12, 30);
+  const seedCount = sized(1, 12, 30);
   for (let seed = 1; seed <= seedCount; seed++) {
     const random = new SeededRandom(seed);
     const bytes = [2048, 4096, 16_384][seed % 3] ?? 0;
@@ -153,7 +153,7 @@ test("a replay of random calls ends as the node, whatever room there was, and ho
       return { node, inbox: [], writing: [] };
     });
     let away = 0;
-    for (let turn = 0; turn < 6000; turn++) {
+    for (let turn = 0; turn < sized(3000, 6000); turn++) {
       if (random.below(1000) === 0) away = random.below(5);
       const driven = group[random.below(3)];
       if (driven === undefined || (driven.node.id === away && random.below(4) > 0)) continue;
@@ -174,6 +174,6 @@ test("a replay of random calls ends as the node, whatever room there was, and ho
     }
   }
   expect(longest).toBeGreaterThan(sized(0, 300));
-  expect(lookCounts.get(2)).toBeGreaterThan(sized(3, 30));
+  expect(lookCounts.get(2)).toBeGreaterThan(sized(0, 30));
   expect(lookCounts.get(undefined) ?? 0).toBeGreaterThanOrEqual(sized(0, 4));
 });

@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import { LastCommand } from "./last-command.ts";
 import { big, close, fill, kinds, segmentBytes, usual } from "./small-disks.ts";
@@ -106,27 +107,30 @@ describe("a group with full disks", () => {
     await cluster.close();
   });
 
-  test("does not change its leader while the only node with room receives a snapshot", async () => {
-    const cluster = await trio({
-      snapshotEveryCount: 10,
-      snapshotTailBytes: 0,
-      snapshotKeepBytesMax: 0,
-      snapshotBytesPerSecond: 20,
-      snapshotChunkBytes: 20,
-    });
-    const behind = await cluster.crash(3);
-    await cluster.untilLed();
-    for (let number = 0; number < 30; number++) await cluster.write(cluster.leader, big);
-    const fullDisks = [await crashFull(cluster, 1), await crashFull(cluster, 2)];
-    for (const [place, left] of fullDisks.entries()) {
-      // They have been full for different times, so that one is silent when the other is not.
-      await cluster.start(place + 1, left, { stateMachine: new LastCommand() });
-      await cluster.run(5000);
-    }
-    const again = await cluster.start(3, behind, { stateMachine: new LastCommand() });
-    await cluster.until(() => kinds(again).includes("snapshot-received"));
-    await cluster.until(() => again.replica.status().role === "leader");
-    expect(await cluster.write(again, "after")).toBe("after");
-    await cluster.close();
-  });
+  longTest(
+    "does not change its leader while the only node with room receives a snapshot",
+    async () => {
+      const cluster = await trio({
+        snapshotEveryCount: 10,
+        snapshotTailBytes: 0,
+        snapshotKeepBytesMax: 0,
+        snapshotBytesPerSecond: 20,
+        snapshotChunkBytes: 20,
+      });
+      const behind = await cluster.crash(3);
+      await cluster.untilLed();
+      for (let number = 0; number < 30; number++) await cluster.write(cluster.leader, big);
+      const fullDisks = [await crashFull(cluster, 1), await crashFull(cluster, 2)];
+      for (const [place, left] of fullDisks.entries()) {
+        // They have been full for different times, so that one is silent when the other is not.
+        await cluster.start(place + 1, left, { stateMachine: new LastCommand() });
+        await cluster.run(5000);
+      }
+      const again = await cluster.start(3, behind, { stateMachine: new LastCommand() });
+      await cluster.until(() => kinds(again).includes("snapshot-received"));
+      await cluster.until(() => again.replica.status().role === "leader");
+      expect(await cluster.write(again, "after")).toBe("after");
+      await cluster.close();
+    },
+  );
 });

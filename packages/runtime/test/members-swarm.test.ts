@@ -142,7 +142,7 @@ function newcomerOf(wish: MemberWish): NodeId | undefined {
 // Rerun one failure with SEED=<n>.
 const seeds = process.env["SEED"]
   ? [Number(process.env["SEED"])]
-  : Array.from({ length: sized(2, 8) }, (_, offset) => offset + 1);
+  : Array.from({ length: sized(1, 8) }, (_, offset) => offset + 1);
 
 test.each(seeds)("members change under faults, and all is as was told, seed %d", async (seed) => {
   const swarm = new Swarm(seed);

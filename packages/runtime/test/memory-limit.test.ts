@@ -1,6 +1,7 @@
 import type { Entry } from "@quorate/core";
 import { exactlyOnce, explain, type MemorySnapshots, type StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, type Watched } from "./cluster.ts";
 import { bytesOf, textOf } from "./journal.ts";
 import { LastCommand } from "./last-command.ts";
@@ -168,7 +169,7 @@ async function withSlowFollower(stateBytes: number) {
   return { cluster, slow, write };
 }
 
-test("a slow follower does not make the log of small commands use up the memory", async () => {
+longTest("a slow follower does not make the log of small commands use up the memory", async () => {
   const { cluster, write } = await withSlowFollower(0);
   for (let round = 0; round < 100; round++) expect(await write("x")).toBe("resolved");
   await cluster.close();

@@ -199,7 +199,7 @@ class Swarm {
 
 const seeds = process.env["SEED"]
   ? [Number(process.env["SEED"])]
-  : Array.from({ length: sized(2, 12) }, (_, seed) => seed);
+  : Array.from({ length: sized(1, 12) }, (_, seed) => seed);
 
 for (const seed of seeds) {
   test(`no read is older than it may be, and each ends, seed ${seed}`, async () => {
@@ -207,7 +207,7 @@ for (const seed of seeds) {
     const learners = seed % 2 === 0 ? withLearners(size) : {};
     const group = await TimedGroup.led(size, { seed: seed + 1, ...learners });
     const swarm = new Swarm(group, new SeededRandom(seed, 1));
-    await swarm.run(20_000);
+    await swarm.run(sized(8000, 20_000));
     await swarm.heal();
   });
 }

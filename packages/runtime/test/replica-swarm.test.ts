@@ -312,7 +312,7 @@ function isLed({ replica }: Member, present: readonly Member[]): boolean {
 }
 
 // SEEDS=500 FIRST=1000 looks further.
-const { SEEDS = sized(2, 10), FIRST = "0" } = process.env;
+const { SEEDS = sized(1, 10), FIRST = "0" } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, offset) => Number(FIRST) + offset);
 /** The events and outcomes of all seeds. */
 const seen = new Set<string>();

@@ -1,6 +1,7 @@
 import type { AbortSignalLike, Missing } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 import { Ledger } from "./ledger.ts";
 import { followerOf, overwriteBatchOf, turnBitOf, written } from "./rot.ts";
@@ -79,7 +80,7 @@ test("a start that is aborted wherever it is rejects, and leaves the disk as it 
 
   for (const what of ["passes on", "swallows", "renames"] as const) {
     let lookCount = 0;
-    for (; ; lookCount++) {
+    for (; ; lookCount += sized(3, 1)) {
       const memory = left.afterKill();
       const options = { stateMachine: ledgerThat(what), signal: new AbortsAfterLooks(lookCount) };
       const watched = await start(cluster, 1, memory, options);
@@ -102,7 +103,7 @@ const damages: [string, (memory: MemoryDisk) => Promise<void>][] = [
   ["a batch", (memory) => overwriteBatchOf(memory, "command 7.")],
 ];
 
-test.each(damages)(
+test.each(sampled(damages, 1))(
   "a start that is aborted while %s is repaired leaves all or nothing",
   async (_, damage) => {
     const cluster = await written(20);
@@ -112,7 +113,7 @@ test.each(damages)(
     const before = await filesOf(left);
 
     const kinds = new Set<string>();
-    for (let lookCount = 0; ; lookCount++) {
+    for (let lookCount = 0; ; lookCount += sized(3, 1)) {
       const memory = left.afterKill();
       const watched = await start(cluster, other, memory, {
         signal: new AbortsAfterLooks(lookCount),

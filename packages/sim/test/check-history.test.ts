@@ -1,7 +1,7 @@
 import { SeededRandom } from "@quorate/core";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import {
   checkHistory,
   type CounterInput,
@@ -176,28 +176,34 @@ test.each<[string, Traffic, number]>([
   ["20 clients and few values", { operations: 10_000, clients: 20, keys: 10, values: 4 }, 400_000],
 ])("what %s see of a true register is linearizable, in few steps", (_, traffic, stepsMax) => {
   for (let seed = 1; seed <= sized(1, 5); seed++) {
-    const verdict = checkHistory(registerModel, trueHistory(seed, traffic), { stepsMax });
+    const history = trueHistory(seed, { ...traffic, operations: sized(1000, traffic.operations) });
+    const verdict = checkHistory(registerModel, history, {
+      stepsMax: sized(stepsMax / 5, stepsMax),
+    });
     expect([seed, verdict.kind]).toEqual([seed, "ok"]);
   }
 });
 
-test("one stale read among 10,000 operations is found, and shown with what contradicts it", () => {
-  const history = trueHistory(7, { operations: 10_000, clients: 10, keys: 10 });
-  const key = "3";
-  const reads = history.filter((one) => one.key === key && one.input.kind === "read");
-  const last = reads.at(-1);
-  const early = reads.find(({ end }) => end.kind === "ok" && end.output !== null);
-  if (last?.end.kind !== "ok" || early?.end.kind !== "ok") throw new Error("both reads ended");
-  const { output } = early.end;
-  const end = { ...last.end, output };
-  const stale = history.map((one) => (one === last ? { ...one, end } : one));
-  const verdict = checkHistory(registerModel, stale);
-  if (verdict.kind !== "illegal") throw new Error(verdict.kind);
-  const { window } = verdict;
-  expect([window.key, window.last.id, window.isSmallest]).toEqual([key, last.id, true]);
-  expect(window.operations.length).toBeLessThanOrEqual(4);
-  expect(window.operations.map(({ id }) => id)).toContain(last.id);
-});
+longTest(
+  "one stale read among 10,000 operations is found, and shown with what contradicts it",
+  () => {
+    const history = trueHistory(7, { operations: 10_000, clients: 10, keys: 10 });
+    const key = "3";
+    const reads = history.filter((one) => one.key === key && one.input.kind === "read");
+    const last = reads.at(-1);
+    const early = reads.find(({ end }) => end.kind === "ok" && end.output !== null);
+    if (last?.end.kind !== "ok" || early?.end.kind !== "ok") throw new Error("both reads ended");
+    const { output } = early.end;
+    const end = { ...last.end, output };
+    const stale = history.map((one) => (one === last ? { ...one, end } : one));
+    const verdict = checkHistory(registerModel, stale);
+    if (verdict.kind !== "illegal") throw new Error(verdict.kind);
+    const { window } = verdict;
+    expect([window.key, window.last.id, window.isSmallest]).toEqual([key, last.id, true]);
+    expect(window.operations.length).toBeLessThanOrEqual(4);
+    expect(window.operations.map(({ id }) => id)).toContain(last.id);
+  },
+);
 
 /** Adds that overlap, of which the total is none of the sums: every order must be tried. */
 function hard(count: number): History<CounterInput, CounterOutput> {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { type Flaw, nameFailure, parseScenario, play, shrink, simulate } from "@quorate/sim";
+import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { shrinkScenario } from "../src/scenarios/shrink.ts";
 
 /** A seed whose run fails if every host has `flaw`; not 0, which fails late and takes long to shrink. */
@@ -14,32 +15,37 @@ function firstSeed(flaw: Flaw): number {
   throw new Error(`no seed shows ${flaw}`);
 }
 
-test.each([
+const shrunkLengths = [
   ["forgets-vote", 8],
   ["sends-early", 24],
   ["lying-disk", 28],
-] as const)("a run that fails by %s shrinks to a few lines", async (flaw, lineCountMax) => {
-  const shrunk = await shrink(firstSeed(flaw), { flaw });
+] as const;
 
-  expect(shrunk).toBeDefined();
-  if (shrunk === undefined) return;
-  const { scenario, text, stepCountBefore } = shrunk;
-  expect(scenario.lines.length).toBeLessThanOrEqual(lineCountMax);
-  expect(stepCountBefore).toBeGreaterThan(scenario.lines.length);
-  // The text alone shows the same failure, and nothing in it can be spared.
-  const read = parseScenario(text);
-  expect(nameFailure(play(read).error)).toBe(read.expect);
-  for (const offset of read.lines.keys()) {
-    const lines = read.lines.filter((_, other) => other !== offset);
-    expect(nameFailure(play({ ...read, lines }).error)).not.toBe(read.expect);
-  }
-  // It is the flaw that fails.
-  const honest = text.replace(/^flaw .*\n/m, "").replace(/^lie /gm, "persist ");
-  expect(play(parseScenario(honest)).error).toBeUndefined();
-});
+test.each(sampled(shrunkLengths, 1))(
+  "a run that fails by %s shrinks to a few lines",
+  async (flaw, lineCountMax) => {
+    const shrunk = await shrink(firstSeed(flaw), { flaw });
+
+    expect(shrunk).toBeDefined();
+    if (shrunk === undefined) return;
+    const { scenario, text, stepCountBefore } = shrunk;
+    expect(scenario.lines.length).toBeLessThanOrEqual(lineCountMax);
+    expect(stepCountBefore).toBeGreaterThan(scenario.lines.length);
+    // The text alone shows the same failure, and nothing in it can be spared.
+    const read = parseScenario(text);
+    expect(nameFailure(play(read).error)).toBe(read.expect);
+    for (const offset of read.lines.keys()) {
+      const lines = read.lines.filter((_, other) => other !== offset);
+      expect(nameFailure(play({ ...read, lines }).error)).not.toBe(read.expect);
+    }
+    // It is the flaw that fails.
+    const honest = text.replace(/^flaw .*\n/m, "").replace(/^lie /gm, "persist ");
+    expect(play(parseScenario(honest)).error).toBeUndefined();
+  },
+);
 
 test("a run that does not fail has nothing to shrink", async () => {
-  expect(await shrink(1)).toBeUndefined();
+  expect(await shrink(sized(3, 1))).toBeUndefined();
 });
 
 test("a failure of liveness shrinks to what keeps the cluster from converging", async () => {

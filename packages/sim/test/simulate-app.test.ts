@@ -1,8 +1,10 @@
 import { type AppDefect, AppFailure, simulateApp, type SimulateAppOptions } from "@quorate/sim";
 import type { StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { BoxOffice, HastyBoxOffice } from "./box-office.ts";
+
+const seedCount = sized(1, 4);
 
 const boxOffice: SimulateAppOptions<number, number> = {
   stateMachine: () => new BoxOffice(),
@@ -12,7 +14,7 @@ const boxOffice: SimulateAppOptions<number, number> = {
       ? { kind: "write", command: Uint8Array.of(show), label: `buy ${show}` }
       : { kind: "read", query: show };
   },
-  seeds: 4,
+  seeds: seedCount,
 };
 
 const hasty = { ...boxOffice, stateMachine: () => new HastyBoxOffice() };
@@ -41,10 +43,10 @@ test("a state machine that is right goes through, and every run is told", async 
     },
     onRun: ({ hash }) => void hashes.push(hash),
   });
-  expect(report.runCount).toBe(4);
-  expect(report.eventCount).toBeGreaterThan(2000);
-  expect(report.coverage.get("write-applied")).toBeGreaterThan(30);
-  expect(new Set(hashes).size).toBe(4);
+  expect(report.runCount).toBe(seedCount);
+  expect(report.eventCount).toBeGreaterThan(500 * seedCount);
+  expect(report.coverage.get("write-applied")).toBeGreaterThan(sized(0, 30));
+  expect(new Set(hashes).size).toBe(seedCount);
 });
 
 test.each([Number.NaN, -1, 1.5])(
@@ -56,7 +58,7 @@ test.each([Number.NaN, -1, 1.5])(
   },
 );
 
-// That it shrinks to a few steps takes long to see, and the test of the example does.
+// That it shrinks to a few steps takes long to see, and the long test of the example does.
 test("what depends on how commands are batched is found, with a scenario that repeats it", async () => {
   const failure = await failureOf({ ...hasty, seeds: 100, shrinkRunsMax });
   expect(failure.cause).toSatisfy((cause: AppDefect) => cause.name === "AppDefect");
@@ -109,7 +111,7 @@ test("a state machine that throws, and a query that does, are found", async () =
   expect((await failureOf(throwing("query"))).message).toContain("rejected with RangeError: oops");
 });
 
-test("a digest that depends on more than the state is found, and blamed", async () => {
+longTest("a digest that depends on more than the state is found, and blamed", async () => {
   const stateMachine = (): StateMachine<number, number> => {
     const office = new BoxOffice();
     let callCount = 0;
@@ -140,12 +142,12 @@ test("a state machine may be asynchronous", async () => {
         query: async (show: number) => office.query(show),
       };
     },
-    seeds: 2,
+    seeds: sized(1, 2),
   };
-  expect((await simulateApp(asynchronous)).runCount).toBe(2);
+  expect((await simulateApp(asynchronous)).runCount).toBe(asynchronous.seeds);
 });
 
-test("a state machine that waits for the world outside is told so", async () => {
+longTest("a state machine that waits for the world outside is told so", async () => {
   const waiting = {
     ...boxOffice,
     shrinkRunsMax: 1,

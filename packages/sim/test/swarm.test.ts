@@ -24,12 +24,12 @@ if (chosen !== undefined) {
 
   test("a seed gives the same run each time, and another seed another run", () => {
     const hashes = new Set<string>();
-    const seedCount = sized(2, 3, 8);
-    for (let seed = 1; seed <= seedCount; seed++) {
+    const seeds = sized([3, 21], [1, 2, 3], [1, 2, 3, 4, 5, 6, 7, 8]);
+    for (const seed of seeds) {
       const { hash } = simulate(seed);
       expect(simulate(seed).hash).toBe(hash);
       hashes.add(hash);
     }
-    expect(hashes.size).toBe(seedCount);
+    expect(hashes.size).toBe(seeds.length);
   });
 }

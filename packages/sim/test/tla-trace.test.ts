@@ -1,5 +1,6 @@
 import { type Message, newEntry, RaftError, RaftNode, type Status } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { calmPlan, drawPlan, type Plan } from "../src/plan/plan.ts";
 import type { TlaEvent, TlaEventName } from "../src/tla/event.ts";
 import { TlaTrace } from "../src/tla/trace.ts";
@@ -133,7 +134,13 @@ const names: readonly TlaEventName[] = [
   "SendRequestVoteResponse",
 ];
 
-test("runs under faults follow the rules, and use every word", () => {
+test("a run under faults follows the rules", () => {
+  const { events } = trace(untouched(drawPlan(1)), 1000);
+  expect(events.length).toBeGreaterThan(100);
+  expect(() => check(events)).not.toThrow();
+});
+
+longTest("runs under faults follow the rules, and use every word", () => {
   const seen = new Set<string>();
   const types = new Set<string>();
   let restartCount = 0;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { simulateWhole, wholeCoverageKinds } from "@quorate/sim";
-import { sampled, sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { seedsFor } from "./seeds.ts";
 
 // Production code over simulated disks, network, clocks and randomness; one seed draws everything.
@@ -9,7 +9,7 @@ const chosen = process.env["SEED"];
 const varied = [
   38, 53, 54, 74, 78, 87, 92, 112, 116, 118, 129, 140, 171, 178, 182, 186, 192, 214, 235, 257,
 ];
-const choice = { varied: sampled(varied, 2), thoroughCount: 100, seedMax: 500 };
+const choice = { varied: sampled(varied, 1), thoroughCount: 100, seedMax: 500 };
 /** What takes hundreds of seeds now and then. A campaign tells what it has not seen. */
 const rare = ["connection-refused", "ended-disk-full", "rot-of-majority", "wipe"];
 
@@ -32,7 +32,7 @@ if (chosen !== undefined) {
     },
   );
 
-  test("a seed gives the same whole run each time, and another seed another", async () => {
+  longTest("a seed gives the same whole run each time, and another seed another", async () => {
     const hashes = new Set<string>();
     for (const seed of [1, 11, 12]) {
       const { hash } = await simulateWhole(seed);
@@ -43,8 +43,9 @@ if (chosen !== undefined) {
   });
 
   test("runs that take turns do not change one another", async () => {
-    const alone = [(await simulateWhole(1)).hash, (await simulateWhole(12)).hash];
-    const together = await Promise.all([simulateWhole(1), simulateWhole(12)]);
+    const [one, other] = sized<[number, number]>([11, 20], [1, 12]);
+    const alone = [(await simulateWhole(one)).hash, (await simulateWhole(other)).hash];
+    const together = await Promise.all([simulateWhole(one), simulateWhole(other)]);
     expect(together.map(({ hash }) => hash)).toEqual(alone);
   });
 }

@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { refusalOfPlain } from "../src/format/result.ts";
@@ -113,7 +113,7 @@ describe("a change of the rules", () => {
     expect(verdictOn(store, write(put("a")))).toBe("denied");
   });
 
-  test("is refused beyond the limit, below which a snapshot is restored", async () => {
+  longTest("is refused beyond the limit, below which a snapshot is restored", async () => {
     const store = new DrivenMachine();
     const note = (place: number): Step =>
       administer({ kind: "note", name: `${place}`, text: "x".repeat(16 * 1024) });

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { prefixRange } from "../src/model/keys.ts";
 import type { Operation } from "../src/model/operations.ts";
@@ -38,7 +39,7 @@ test("writes that are made together share an entry, but neither a revision nor a
   ]);
 });
 
-test("more writes than a session holds wait for their turn", async () => {
+longTest("more writes than a session holds wait for their turn", async () => {
   const group = await Members.ready();
   const { store } = group.leader;
   const alone: Operation = { kind: "put", key: "a", value: "", previous: true };

@@ -65,7 +65,7 @@ for (const fault of faults) {
   test(`Wal survives a crash at any operation (${fault})`, async () => {
     const count = await operationCountOf(workload);
     expect(count).toBeGreaterThan(60);
-    for (let number = 1; number <= count; number += sized(13, 2, 1)) {
+    for (let number = 1; number <= count; number += sized(19, 2, 1)) {
       const crashed = await runUntil(workload, number, fault);
       expect(crashed.disk.isDead).toBe(true);
       for (const disk of aftermaths(crashed.disk, 2)) await crashed.fork(disk).survive();
@@ -77,7 +77,7 @@ test("Wal survives a second crash at any operation of the recovery from the firs
   const count = await operationCountOf(workload);
   for (let number = 1; number <= count; number += sized(83, 13, 1)) {
     const crashed = await runUntil(workload, number, "kill-after");
-    for (const disk of aftermaths(crashed.disk, 3)) {
+    for (const disk of aftermaths(crashed.disk, sized(0, 3))) {
       for (let again = 1; ; again++) {
         const second = crashed.fork(disk.afterKill());
         const fault = again % 2 === 0 ? "kill-before" : "kill-after";
@@ -110,7 +110,7 @@ test("openWal reports the same to each process that opens it, whatever is lost i
 test("Wal takes a torn batch for torn, whichever of its sectors are written", async () => {
   // The head of the batch under test starts at aligned places within a sector.
   for (let before = 0; before < 512; before += 16 * sized(32, 5, 1)) {
-    for (const length of [0, 30, 700, 1500]) {
+    for (const length of sampled([0, 30, 700, 1500], 2)) {
       const harness = new Harness(new MemoryDisk());
       await harness.open();
       await harness.run([{ append: [1500 + before], term: 1 }, { append: [1] }]);
@@ -200,7 +200,7 @@ for (const kind of ["write", "sync", "rename", "create", "remove", "sync-directo
     const kinds = await operationKindsOf(workload);
     expect(kinds).toContain(kind);
     const numbers = kinds.flatMap((each, before) => (each === kind ? [before + 1] : []));
-    for (const number of sampled(numbers, 3)) {
+    for (const number of sampled(numbers, 2)) {
       const disk = new MemoryDisk();
       let failed: string | undefined;
       disk.intercept = (operation) => {

@@ -208,7 +208,7 @@ test("a long snapshot is whole or gone after a crash at any of its operations", 
     await store().catch((error: unknown) => {
       if (!log.disk.isDead) throw error;
     });
-    for (let seed = 0; seed < 12; seed++) {
+    for (let seed = 0; seed < sized(2, 12); seed++) {
       const disk = log.disk.afterPowerLoss((part) => {
         return part.kind === "sector" ? (part.sector + seed) % 3 > 0 : (seed & 1) === 0;
       });
@@ -224,6 +224,6 @@ test("a long snapshot is whole or gone after a crash at any of its operations", 
     }
     if (!log.disk.isDead) break;
   }
-  expect(outcomes.whole).toBeGreaterThan(12);
-  expect(outcomes.gone).toBeGreaterThan(50);
+  expect(outcomes.whole).toBeGreaterThan(sized(2, 12));
+  expect(outcomes.gone).toBeGreaterThan(sized(8, 50));
 });

@@ -111,7 +111,7 @@ test("a writer that found no room is over, and gives its room back at once", asy
 test("many snapshots in a row, some given up, leave the newest one alone", async () => {
   const log = await logWith(new MemoryDisk());
   let bytesMax = 0;
-  for (let round = 0; round < 300; round++) {
+  for (let round = 0; round < sized(50, 300); round++) {
     const last = log.durable.entries.length;
     const given = await log.snapshots.create(snapshotAt({ term: 1, index: last }).metadata);
     await given.write(long.subarray(0, round * 300));

@@ -7,7 +7,7 @@ import {
   RecordedNode,
 } from "@quorate/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { longTest } from "../../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import type { Moment, Run } from "../runs/run.ts";
 import type { SceneNode } from "../scene/scene.ts";
 import { flightRun } from "./flight.ts";
@@ -71,7 +71,7 @@ test("flightRun shows the state of a replay at every position, in whatever order
   );
   const random = new SeededRandom(1);
   const jumps = Array.from({ length: 100 }, () => random.below(moments.length));
-  for (const position of [...[...moments.keys()].toReversed(), ...jumps]) {
+  for (const position of sampled([...[...moments.keys()].toReversed(), ...jumps], 30)) {
     expect(JSON.stringify(run.momentAt(position))).toBe(JSON.stringify(moments[position]));
   }
   expect([run.momentAt(-5), run.momentAt(1e9)]).toEqual([moments[0], moments.at(-1)]);

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { RaftNode } from "@quorate/core";
 import { playWhole, ScenarioError, wholeServiceOf } from "@quorate/sim";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { sampled } from "../../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import type { Moment, Run } from "../runs/run.ts";
 import type { SceneNode } from "../scene/scene.ts";
 import { wholeScenarioRun, wholeSeedRun } from "./whole.ts";
@@ -54,10 +54,12 @@ test.each(sampled(readdirSync(folder), 1))(
   },
 );
 
-test.each([
+const seeds = [
   [20, undefined],
   [12, "store"],
-] as const)(
+] as const;
+
+test.each(sampled(seeds, 1))(
   "wholeSeedRun shows seed %d with the service %s",
   { timeout: 0 },
   async (seed, service) => {
@@ -79,7 +81,7 @@ expect holds
 @1500ms close node=2 downMs=100
 `;
 
-test("wholeScenarioRun shows faults, what they lose, and the votes that elect", async () => {
+longTest("wholeScenarioRun shows faults, what they lose, and the votes that elect", async () => {
   const run = await wholeScenarioRun(troubled);
   const moments = momentsOf(run, run.outline().length);
   const sceneAt = (time: number) => run.momentAt(run.positionAt(time)).scene;

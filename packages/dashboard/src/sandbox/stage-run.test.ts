@@ -37,13 +37,13 @@ function agree(count: number): (moment: Moment) => boolean {
 }
 
 describe("a simulated group", () => {
-  test.each(sampled([3, 4, 5, 6, 7], 2))(
+  test.each(sampled([3, 4, 5, 6, 7], 1))(
     "of %i elects a leader by a majority, and keeps it",
     (size) => {
       const run = group(size);
       const { scene, node } = first(run, 0, hasLeader);
       expect(scene.nodes[node - 1]?.votes).toHaveLength(Math.floor(size / 2) + 1);
-      run.momentAt(3000);
+      run.momentAt(sized(500, 3000));
       expect(run.outline().marks.map(({ kind }) => kind)).toEqual(["elected"]);
     },
   );
@@ -138,37 +138,40 @@ describe("the edits of a run, made anew", () => {
     seed: (seed) => seedRun(seed, "none"),
   };
 
-  test.each(Object.entries(origins))("give the same run, which holds: a %s", (_, open) => {
-    for (let seed = 1; seed <= sized(1, 1, 2); seed++) {
-      const [run, random] = [open(seed), new SeededRandom(seed)];
-      let edits: Edit[] = [];
-      let at = random.below(Math.min(1500, run.outline().length));
-      for (let count = 0; count < sized(5, 25); count++) {
-        // Mostly onwards, and sometimes back to before earlier edits.
-        const { position, scene } = run.momentAt(Math.max(0, at + random.below(60) - 15));
-        const acts = [...messageActs, ...nodeActs, "client"] as const;
-        const act = acts[random.below(acts.length)] ?? "client";
-        const targets = messageActs.some((each) => each === act) ? scene.messages : scene.nodes;
-        const target = targets[random.below(targets.length || 1)]?.id ?? 0;
-        edits = [...edits.filter((edit) => edit.at < position), { at: position, act, target }];
-        at = change(run, position, act, target);
+  test.each(sampled(Object.entries(origins), 1))(
+    "give the same run, which holds: a %s",
+    (_, open) => {
+      for (let seed = 1; seed <= sized(1, 1, 2); seed++) {
+        const [run, random] = [open(seed), new SeededRandom(seed)];
+        let edits: Edit[] = [];
+        let at = random.below(Math.min(1500, run.outline().length));
+        for (let count = 0; count < sized(5, 25); count++) {
+          // Mostly onwards, and sometimes back to before earlier edits.
+          const { position, scene } = run.momentAt(Math.max(0, at + random.below(60) - 15));
+          const acts = [...messageActs, ...nodeActs, "client"] as const;
+          const act = acts[random.below(acts.length)] ?? "client";
+          const targets = messageActs.some((each) => each === act) ? scene.messages : scene.nodes;
+          const target = targets[random.below(targets.length || 1)]?.id ?? 0;
+          edits = [...edits.filter((edit) => edit.at < position), { at: position, act, target }];
+          at = change(run, position, act, target);
+        }
+        const again = open(seed);
+        again.edit?.(edits);
+        for (let position = Math.max(0, at - 400); position < at + 200; position += sized(67, 7)) {
+          const [one, other] = [run, again].map((each) => ({
+            ...each.momentAt(position),
+            nextTime: 0,
+          }));
+          expect(other, `seed ${seed}`).toEqual(one);
+        }
+        expect(run.outline().ending).toBeUndefined();
       }
-      const again = open(seed);
-      again.edit?.(edits);
-      for (let position = Math.max(0, at - 400); position < at + 200; position += sized(67, 7)) {
-        const [one, other] = [run, again].map((each) => ({
-          ...each.momentAt(position),
-          nextTime: 0,
-        }));
-        expect(other, `seed ${seed}`).toEqual(one);
-      }
-      expect(run.outline().ending).toBeUndefined();
-    }
-  });
+    },
+  );
 });
 
 describe("a seed", () => {
-  test.each(sampled([1, 2, 3], 1))("goes through the states of the simulator: %i", (seed) => {
+  test.each(sized([3], [1, 2, 3]))("goes through the states of the simulator: %i", (seed) => {
     const lines: string[] = [];
     simulate(seed, { writer: (line) => lines.push(line) });
     const run = seedRun(seed, "none");

@@ -1,6 +1,7 @@
 import { type Entry, newEntry } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { exactlyOnce } from "./exactly-once.ts";
 import { encodeSessionCommand, type SessionCommand } from "./command.ts";
 import { decodeSessionResult } from "./result.ts";
@@ -297,7 +298,7 @@ test("how the log is cut, how slow a machine is and where it was restored change
   );
 });
 
-test("what long results let the group forget does not depend on batches either", async () => {
+longTest("what long results let the group forget does not depend on batches either", async () => {
   const command = new Uint8Array(sessionResultBytesMax - 200);
   const echo = exactlyOnce({
     apply: async (entries) => entries.map(({ data }) => data),

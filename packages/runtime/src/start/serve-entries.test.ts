@@ -1,5 +1,6 @@
 import { at, type Entry, RaftError, RaftNode } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { decodeEntriesResponse, encodeEntriesRequest, entriesMethod } from "./serve-entries.ts";
 
 /** A group of one with `lengths.length` commands, all applied. */
@@ -43,7 +44,7 @@ test("as much as an answer holds is served, and at least one entry", () => {
   expect(fetch(node, 3, last.index, 0).map(({ index }) => index)).toEqual([3, 4]);
 });
 
-test("an answer full of short entries is no longer than any other", () => {
+longTest("an answer full of short entries is no longer than any other", () => {
   const node = nodeWith(Array.from({ length: 150_000 }, () => 0));
   const { length } = answer(node, 1, node.status().last.index, 0);
   expect(length).toBeGreaterThan(2 ** 19);

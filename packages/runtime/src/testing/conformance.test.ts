@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { clockConformance } from "./clock-conformance.ts";
 import type { Until } from "./conformance.ts";
 import { LoopbackHub } from "./loopback-hub.ts";
@@ -122,7 +123,7 @@ function telling(change: (receiver: Receiver) => Partial<Receiver>) {
   });
 }
 
-test("networkConformance finds a network that loses, repeats, swaps or misnames", async () => {
+longTest("networkConformance finds a network that loses, repeats, swaps or misnames", async () => {
   expect(await failuresOfNetwork(() => ({}))).toEqual([]);
   expect(await failuresOfNetwork(telling(() => ({})))).toEqual([]);
   expect(await failuresOfNetwork(() => ({ send: () => true }))).not.toEqual([]);
@@ -160,32 +161,37 @@ test("networkConformance finds a network that does not follow the table of its p
   expect(cutsOff).toEqual(["Network delivers to a peer what it is sent before it is let go"]);
 });
 
-test("networkConformance finds a network that tells too little, too much or too soon", async () => {
-  const silent = await failuresOfNetwork(telling(() => ({ onRemoved: () => {} })));
-  expect(silent).toContain("Network refuses a removed node, and tells it so");
-  const blind = await failuresOfNetwork(telling(() => ({ onPeerSeen: () => {} })));
-  expect(blind).toContain("Network tells the name of a log that its table lacks, and of no other");
-  const chatty = await failuresOfNetwork(
-    telling((receiver) => ({
-      onConnected: (id) => {
-        receiver.onConnected(id);
-        receiver.onPeerSeen({ id, address: "", incarnation: new Uint8Array(16) });
-      },
-    })),
-  );
-  expect(chatty).toContain("Network connects the peers that it is told before it opens");
-  const hasty = await failuresOfNetwork((network) => {
-    let told: Receiver | undefined;
-    return {
-      open: (receiver, incarnation) => network.open((told = receiver), incarnation),
-      setRemoved: (ids) => {
-        network.setRemoved(ids);
-        for (const id of ids) told?.onDisconnected(id, "removed");
-      },
-    };
-  });
-  expect(hasty).toContain("Network delivers to a peer what it is sent before it is let go");
-});
+longTest(
+  "networkConformance finds a network that tells too little, too much or too soon",
+  async () => {
+    const silent = await failuresOfNetwork(telling(() => ({ onRemoved: () => {} })));
+    expect(silent).toContain("Network refuses a removed node, and tells it so");
+    const blind = await failuresOfNetwork(telling(() => ({ onPeerSeen: () => {} })));
+    expect(blind).toContain(
+      "Network tells the name of a log that its table lacks, and of no other",
+    );
+    const chatty = await failuresOfNetwork(
+      telling((receiver) => ({
+        onConnected: (id) => {
+          receiver.onConnected(id);
+          receiver.onPeerSeen({ id, address: "", incarnation: new Uint8Array(16) });
+        },
+      })),
+    );
+    expect(chatty).toContain("Network connects the peers that it is told before it opens");
+    const hasty = await failuresOfNetwork((network) => {
+      let told: Receiver | undefined;
+      return {
+        open: (receiver, incarnation) => network.open((told = receiver), incarnation),
+        setRemoved: (ids) => {
+          network.setRemoved(ids);
+          for (const id of ids) told?.onDisconnected(id, "removed");
+        },
+      };
+    });
+    expect(hasty).toContain("Network delivers to a peer what it is sent before it is let go");
+  },
+);
 
 test("randomConformance finds a generator that is stuck, too small or a fraction", async () => {
   const failures = (random: Random) =>

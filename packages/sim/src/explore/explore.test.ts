@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Message, RaftNode } from "@quorate/core";
-import { sampled } from "../../../../scripts/suite/effort.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { Violation } from "../checking/checker.ts";
 import type { Bound } from "./bound.ts";
 import { Counterexample } from "./counterexample.ts";
@@ -29,9 +29,11 @@ function find(bound: Bound, options: ExploreOptions): Counterexample {
 }
 
 test("the standard explorations are complete, find nothing, and report on their way", () => {
-  const explorations = sampled(standardExplorations, 1);
+  const chosen = <Item>(items: readonly Item[]): readonly Item[] =>
+    sized<readonly Item[]>(items.slice(1, 2), items);
+  const explorations = chosen(standardExplorations);
   // The number of states is the same every time, on every platform. Changes to the core alter it.
-  const stateCounts = sampled([29_903, 31_532, 36_198, 929_269], 1);
+  const stateCounts = chosen([29_903, 31_532, 36_198, 929_269]);
   let progressCount = 0;
   const onProgress = (): void => void (progressCount += 1);
   const reports = exploreStandard(

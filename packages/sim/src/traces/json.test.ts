@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { JsonTrace } from "./json.ts";
 import { calmPlan, drawPlan, type Plan } from "../plan/plan.ts";
 import { World } from "../world/world.ts";
@@ -109,9 +110,10 @@ test("entries and commands are told with their bytes", () => {
   );
 });
 
-test("runs under faults are told with every kind of line, in the order of time", () => {
+/** The kinds of lines in some runs under faults. Fails if time goes back in one. */
+function kindsOf(seedCount: number): readonly string[] {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= seedCount; seed++) {
     let now = 0;
     for (const { kind, time } of trace(drawPlan(seed), 1500).slice(1)) {
       seen.add(kind);
@@ -119,7 +121,15 @@ test("runs under faults are told with every kind of line, in the order of time",
       now = time;
     }
   }
-  expect([...seen].toSorted()).toEqual([
+  return [...seen].toSorted();
+}
+
+test("a run under faults is told in the order of time", () => {
+  expect(kindsOf(1)).toContain("sent");
+});
+
+longTest("runs under faults are told with every kind of line", () => {
+  expect(kindsOf(12)).toEqual([
     "acknowledged",
     "appended",
     "applied",

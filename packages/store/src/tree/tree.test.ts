@@ -1,6 +1,7 @@
 import { at } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { type Measure, type Summary, Tree, type Walk } from "./tree.ts";
 
 interface Item extends Summary {
@@ -82,7 +83,7 @@ test("a Tree and its copies each hold what an array would, as they grow and shri
       compare(pair, at(keys, from), at(keys, to));
     }
   });
-  fc.assert(holds, { numRuns: 8 });
+  fc.assert(holds, { numRuns: sized(2, 8) });
 });
 
 test("set finds its place although the tree has changed since the key was read", () => {

@@ -1,6 +1,7 @@
 import { at } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { type Ranged, RangeIndex } from "./range-index.ts";
 
 const keyOf = (number: number): string => String(number).padStart(4, "0");
@@ -31,7 +32,7 @@ test("a RangeIndex finds what a filter would, also if items are added or deleted
       } else for (const set of [index, model]) set[kind === "delete" ? kind : "add"](item);
     }
   });
-  fc.assert(holds, { numRuns: 10, plugins: [fc.unbiased()] });
+  fc.assert(holds, { numRuns: sized(2, 10), plugins: [fc.unbiased()] });
 });
 
 test("a RangeIndex does not overflow the stack when all watch the same key", () => {

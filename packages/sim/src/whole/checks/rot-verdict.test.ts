@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest, sampled } from "../../../../../scripts/suite/effort.ts";
 import { callOf } from "../apps/app.ts";
 import { checkDisks } from "./power-loss.ts";
 import { parseDecision } from "../decisions/decision.ts";
@@ -35,7 +36,7 @@ async function worldAfter(
 }
 
 test("a log that went bad while its node was down is repaired with the help of others", async () => {
-  for (const part of ["head", "payload"]) {
+  for (const part of sampled(["head", "payload"], 1)) {
     const world = await worldAfter(1500, [rot(part)]);
     expect(world.coverage.counts.get("rot-mended-by-others")).toBe(1);
     expect(world.host(2).replica).toBeDefined();
@@ -77,7 +78,7 @@ test("what nobody can prove to belong there is refused, and stays so", async () 
   expect(world.host(2).isRefused).toBe(true);
 });
 
-test("a node that stays down although it could be helped is found out", async () => {
+longTest("a node that stays down although it could be helped is found out", async () => {
   const world = await worldAfter(1000, [
     "@850ms cut links=n1>n2,n2>n1,n3>n2,n2>n3 forMs=60000",
     rot("head"),
@@ -88,7 +89,7 @@ test("a node that stays down although it could be helped is found out", async ()
   );
 });
 
-test("a node is not checked while the only one that can help it is still closing", async () => {
+longTest("a node is not checked while the only one that can help it is still closing", async () => {
   const world = await worldAfter(1500, [
     "@1ms cut links=n1>n2,n2>n1,n1>n3,n3>n1 forMs=60000",
     "@850ms stuck-disk node=3 forMs=5000",

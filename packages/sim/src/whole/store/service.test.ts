@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import { afterEach, expect, test, vi } from "vitest";
-import { sampled, sized } from "../../../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../../../scripts/suite/effort.ts";
 import { seedsFor } from "../../../test/seeds.ts";
 import type { Decision } from "../decisions/decision.ts";
 import { parseWholeScenario, printWholeScenario } from "../decisions/scenario.ts";
@@ -34,7 +34,7 @@ test(
     const kinds = storeCoverageKinds.filter((kind) => /^(store|watch|lease|lock|job)-/.test(kind));
     const unseen = new Set(sized([], kinds));
     unseen.delete("store-expire-in-vain");
-    const varied = sampled([2, 19, 32, 35, 37, 38, 40], 1);
+    const varied = sized([12], [2, 19, 32, 35, 37, 38, 40]);
     for (const seed of seedsFor(unseen, { varied, thoroughCount: 10, seedMax: 200 })) {
       const { coverage } = await simulateWhole(seed, { service: "store" });
       for (const kind of coverage.keys()) unseen.delete(kind);
@@ -43,27 +43,30 @@ test(
   },
 );
 
-test("the decisions of a run of the store, written down and played, give the same run", async () => {
-  const drawn = { ...drawStorePlan(2), lengthMs: sized(700, 2000) };
-  const run = await runWhole({
-    ...setup,
-    plan: drawn,
-    trouble: { kind: "draw", faultRates: drawStoreFaultRates(drawn) },
-  });
-  expect(run.coverage.get("store-write")).toBeGreaterThan(0);
-  const text = printWholeScenario({
-    comments: [],
-    expect: "holds",
-    plan: drawn,
-    decisions: run.decisions,
-  });
-  expect(await replay(parseWholeScenario(text), setup)).toMatchObject({
-    hash: run.hash,
-    failure: undefined,
-  });
-});
+longTest(
+  "the decisions of a run of the store, written down and played, give the same run",
+  async () => {
+    const drawn = { ...drawStorePlan(2), lengthMs: 2000 };
+    const run = await runWhole({
+      ...setup,
+      plan: drawn,
+      trouble: { kind: "draw", faultRates: drawStoreFaultRates(drawn) },
+    });
+    expect(run.coverage.get("store-write")).toBeGreaterThan(0);
+    const text = printWholeScenario({
+      comments: [],
+      expect: "holds",
+      plan: drawn,
+      decisions: run.decisions,
+    });
+    expect(await replay(parseWholeScenario(text), setup)).toMatchObject({
+      hash: run.hash,
+      failure: undefined,
+    });
+  },
+);
 
-test("a failure of the store shrinks to the workload that shows it", async () => {
+longTest("a failure of the store shrinks to the workload that shows it", async () => {
   vi.spyOn(StoreMember.prototype, "renew").mockResolvedValue(1_000_000);
   const small = await shrinkDecisions(plan, decisions, "I20", setup, 30);
   expect(small?.decisions.map((each) => workloadLabelOf(plan.seed, each))).toEqual([

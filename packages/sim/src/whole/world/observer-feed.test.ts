@@ -1,11 +1,14 @@
 import { expect, test } from "vitest";
+import { sampled } from "../../../../../scripts/suite/effort.ts";
 import { simulateWhole } from "../simulate-whole.ts";
 import type { WholeSight } from "./observer-feed.ts";
 
-test.each([
+const runs = [
   ["registers", 20],
   ["store", 12],
-] as const)(
+] as const;
+
+test.each(sampled(runs, 1))(
   "a run of the %s is the same with an observer, line by line",
   { timeout: 0 },
   async (service, seed) => {

@@ -1,5 +1,6 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest, sampled } from "../../../../../scripts/suite/effort.ts";
 import { callOf } from "../apps/app.ts";
 import type { AppCall } from "../apps/call.ts";
 import { checkDisks } from "../checks/power-loss.ts";
@@ -153,7 +154,7 @@ test("a follower that is far behind goes on from a snapshot", async () => {
   const pieces = { snapshotChunkBytes: 7, snapshotWindowBytes: 7 };
   const log = { ...pieces, snapshotTailBytes: 0, snapshotKeepBytesMax: 0 };
   const plan = { ...log, snapshotEveryCount: 3, snapshotTailCount: 0 };
-  for (const durableMachine of [0, 1]) {
+  for (const durableMachine of sampled([0, 1], 1)) {
     const world = await worldAfter(1500, lines, { ...plan, durableMachine });
     expect(world.coverage.counts.get("snapshot-received")).toBeGreaterThan(0);
     await demandWholeLiveness(world);
@@ -168,68 +169,74 @@ test("checkDisks finds a snapshot whose state is lost", async () => {
   await expect(checkDisks(world)).rejects.toThrow("and its state up to 0 only");
 });
 
-test("a wiped disk is refused also when all others have started again, and then replaced", async () => {
-  // Which log each node has is recorded at most once a second.
-  const world = await worldAfter(3000, writes, { spares: 1 });
-  const { leader, others } = leaderOf(world);
-  const victim = at(others, 0);
-  world.perform({ kind: "wipe", node: victim, downMs: 50 });
-  for (const node of world.founders) {
-    world.perform({ kind: "crash", node, how: "power", survivePerMille: 0, downMs: 40 });
-  }
-  await pass(world, 1000);
-  expect(world.coverage.counts.get("connection-refused")).toBeGreaterThan(1);
-  for (const node of world.founders) {
-    if (node !== victim) expect(world.network.isConnected(victim, node)).toBe(false);
-  }
-  world.perform({ kind: "join", node: 11 });
-  await pass(change(world, leader, `replace:${victim}:11`), 1000);
-  expect(world.operators.records.map(({ ending }) => ending)).toEqual([done]);
-  expect(world.group.newest.voters).toContain(11);
-  expect(world.group.newest.voters).not.toContain(victim);
-  await demandWholeLiveness(world);
-});
+longTest(
+  "a wiped disk is refused also when all others have started again, and then replaced",
+  async () => {
+    // Which log each node has is recorded at most once a second.
+    const world = await worldAfter(3000, writes, { spares: 1 });
+    const { leader, others } = leaderOf(world);
+    const victim = at(others, 0);
+    world.perform({ kind: "wipe", node: victim, downMs: 50 });
+    for (const node of world.founders) {
+      world.perform({ kind: "crash", node, how: "power", survivePerMille: 0, downMs: 40 });
+    }
+    await pass(world, 1000);
+    expect(world.coverage.counts.get("connection-refused")).toBeGreaterThan(1);
+    for (const node of world.founders) {
+      if (node !== victim) expect(world.network.isConnected(victim, node)).toBe(false);
+    }
+    world.perform({ kind: "join", node: 11 });
+    await pass(change(world, leader, `replace:${victim}:11`), 1000);
+    expect(world.operators.records.map(({ ending }) => ending)).toEqual([done]);
+    expect(world.group.newest.voters).toContain(11);
+    expect(world.group.newest.voters).not.toContain(victim);
+    await demandWholeLiveness(world);
+  },
+);
 
-test("a lease is over before another leads, with clocks as far off as they may be", async () => {
-  const plan = { leaseReads: 1, clockDriftPerMille: 300, callTimeoutMs: 60 };
-  const world = await worldAfter(800, writes, plan);
-  const { leader, others } = leaderOf(world);
-  const perMilleOf = (node: number): number => (node === leader ? 700 : 1300);
-  for (const node of world.founders) {
-    world.perform({ kind: "clock-rate", node, perMille: perMilleOf(node), forMs: 10_000 });
-  }
-  const numbersOf = (isFit: (call: AppCall<KvQuery>) => boolean): readonly number[] => {
-    const numbers = Array.from({ length: 500 }, (_, offset) => 1000 + offset);
-    return numbers.filter((number) => isFit(callOf(kvApp, calmWholePlan.seed, number)));
-  };
-  const put = numbersOf(({ kind }) => kind === "write");
-  const get = numbersOf((call) => call.kind === "read" && call.consistency === "lease");
-  const call = (node: number, number: number): void => {
-    world.perform({ kind: "call", client: node, node, number, timeoutMs: 0, abortMs: 0 });
-  };
-  // This creates a lease, and renews it.
-  for (let round = 0; round < 20; round++) {
-    call(leader, at(get, round));
-    await pass(world, 5);
-  }
-  const links = others.flatMap((id) => [
-    { from: id, to: leader },
-    { from: leader, to: id },
-  ]);
-  world.perform({ kind: "cut", links, forMs: 10_000 });
-  const before = world.coverage.counts.get("leader-elected");
-  for (let round = 0; round < 50; round++) {
-    for (const node of others) call(node, at(put, 2 * round + others.indexOf(node)));
-    call(leader, at(get, 20 + round));
-    await pass(world, 5);
-  }
-  expect(world.coverage.counts.get("read-lease-at-leader")).toBeGreaterThan(5);
-  expect(world.coverage.counts.get("leader-elected")).toBeGreaterThan(before ?? 0);
-  await demandWholeLiveness(world);
-  await checkCalls(kvApp, world.log.commands, world.callers.records);
-});
+longTest(
+  "a lease is over before another leads, with clocks as far off as they may be",
+  async () => {
+    const plan = { leaseReads: 1, clockDriftPerMille: 300, callTimeoutMs: 60 };
+    const world = await worldAfter(800, writes, plan);
+    const { leader, others } = leaderOf(world);
+    const perMilleOf = (node: number): number => (node === leader ? 700 : 1300);
+    for (const node of world.founders) {
+      world.perform({ kind: "clock-rate", node, perMille: perMilleOf(node), forMs: 10_000 });
+    }
+    const numbersOf = (isFit: (call: AppCall<KvQuery>) => boolean): readonly number[] => {
+      const numbers = Array.from({ length: 500 }, (_, offset) => 1000 + offset);
+      return numbers.filter((number) => isFit(callOf(kvApp, calmWholePlan.seed, number)));
+    };
+    const put = numbersOf(({ kind }) => kind === "write");
+    const get = numbersOf((call) => call.kind === "read" && call.consistency === "lease");
+    const call = (node: number, number: number): void => {
+      world.perform({ kind: "call", client: node, node, number, timeoutMs: 0, abortMs: 0 });
+    };
+    // This creates a lease, and renews it.
+    for (let round = 0; round < 20; round++) {
+      call(leader, at(get, round));
+      await pass(world, 5);
+    }
+    const links = others.flatMap((id) => [
+      { from: id, to: leader },
+      { from: leader, to: id },
+    ]);
+    world.perform({ kind: "cut", links, forMs: 10_000 });
+    const before = world.coverage.counts.get("leader-elected");
+    for (let round = 0; round < 50; round++) {
+      for (const node of others) call(node, at(put, 2 * round + others.indexOf(node)));
+      call(leader, at(get, 20 + round));
+      await pass(world, 5);
+    }
+    expect(world.coverage.counts.get("read-lease-at-leader")).toBeGreaterThan(5);
+    expect(world.coverage.counts.get("leader-elected")).toBeGreaterThan(before ?? 0);
+    await demandWholeLiveness(world);
+    await checkCalls(kvApp, world.log.commands, world.callers.records);
+  },
+);
 
-test("a leader whose disk hangs is followed by another while it hangs", async () => {
+longTest("a leader whose disk hangs is followed by another while it hangs", async () => {
   const world = await worldAfter(800, writes);
   const { leader, others } = leaderOf(world);
   world.perform({ kind: "stuck-disk", node: leader, forMs: 10_000 });
