@@ -21,7 +21,7 @@ function coined(words: string, instead: string, except?: RegExp): Synonym {
 }
 
 /** The simulator's injected bugs, two fields, and the functions that say what is wrong with an input. */
-const publishedFlaws =
+const releasedUses =
   /\/(sim|dashboard)\/|(inspect|error)\.ts:flaw$|:(address|clusterId|command|confState|on|snapshot)Flaw$/;
 
 /** Words for which the field has its own. */
@@ -30,7 +30,7 @@ export const coinedWords: readonly Synonym[] = [
   coined("conduct|manner", "behaviour"),
   coined("errand", "workload"),
   coined("mischief", "nemesis, fault"),
-  coined("flaw|flawed", "problem, violation or injected bug", publishedFlaws),
+  coined("flaw|flawed", "problem, violation or injected bug", releasedUses),
   coined("door", "listener, server or API", /^packages\/sim\/|DoorLimits$/),
   coined("mend|mended|mending", "repair", /:(mend|mendDisk|mended|Mended|onMended)$/),
   coined("patience|patient", "timeout, deadline or call budget", /views\.ts:patience$/),

@@ -216,8 +216,9 @@ function chunkProblem(chunk: SnapshotChunk): string | undefined {
   if (!isSafe(offset) || !isSafe(offset + data.length)) {
     return `${data.length} bytes of a snapshot cannot begin at ${offset}`;
   }
-  if (!chunk.last)
+  if (!chunk.last) {
     return data.length > 0 ? streamProblem(streamId) : "a chunk in the middle is empty";
+  }
   const { checksum } = chunk;
   if (!isSafe(checksum) || checksum > checksumMax) return `${checksum} is no CRC-32C`;
   return streamProblem(streamId);

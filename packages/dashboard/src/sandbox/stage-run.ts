@@ -128,8 +128,9 @@ export class StageRun implements Run {
 export function failedEnding(recorder: StageRecorder, error: unknown): Ending {
   recorder.end();
   // What has not arrived is not lost: the run is just over.
-  for (const packet of recorder.recording.packetsAt(recorder.recording.length))
+  for (const packet of recorder.recording.packetsAt(recorder.recording.length)) {
     packet.isLost = false;
+  }
   const name = nameFailure(error);
   recorder.recording.mark("failure", `${name} fails`);
   const text = error instanceof Error ? error.message : name;

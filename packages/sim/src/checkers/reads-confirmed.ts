@@ -39,8 +39,9 @@ export class ReadsConfirmed implements Checker {
       confStates: [confState],
     });
     const [oldest] = this.#leaderTerms.keys();
-    if (this.#leaderTerms.size > termCountMax && oldest !== undefined)
+    if (this.#leaderTerms.size > termCountMax && oldest !== undefined) {
       this.#leaderTerms.delete(oldest);
+    }
   }
 
   stepped(before: Status, { id, role, term, confState }: Status): void {

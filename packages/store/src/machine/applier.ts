@@ -93,8 +93,9 @@ export class Applier {
     else if (step.kind !== "write") checkRoot(state.admin.access, caller);
     this.#heedAlarms(step);
     if (step.kind === "write") yield* guardOperation(state, caller, step.operation, this.#slicer);
-    else if (step.kind === "revoke")
+    else if (step.kind === "revoke") {
       yield* guardLease(state, caller, "write", step.id, this.#slicer);
+    }
   }
 
   *#plain(command: PlainCommand, index: LogIndex): Work<PlainResult> {

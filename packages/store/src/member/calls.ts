@@ -224,8 +224,9 @@ export class StoreCalls implements GuardedStore {
 
   async #guardLease(view: View, right: "read" | "write", id: LeaseId): Promise<void> {
     const { pace: slicer } = this.#context;
-    if (this.#caller !== undefined)
+    if (this.#caller !== undefined) {
       await slicer.run(guardLease(view, this.#caller, right, id, slicer));
+    }
   }
 
   #guardCaller({ admin }: View): void {
