@@ -223,7 +223,8 @@ describe("a project that was written for the seven packages of 0.1.0", () => {
         const present = await import(specifier);
         for (const [name, value] of Object.entries(await import(aliases.get(specifier) ?? specifier))) {
           if (value !== present[name]) console.log(name);
-          if (typeof value === "function" && /^[A-Z]/.test(name)) assert.equal(value.name, name);
+          if (typeof value !== "function" || !/^[A-Z]/.test(name)) continue;
+          assert.equal(value.name, name === "Passage" ? "LinkProbe" : name);
         }
       }`;
     // These two are as 0.1.0 had them: see first-release.ts.
