@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import {
   confStateOf,
@@ -321,13 +322,14 @@ export class Harness {
           { ...newest, members, content: await contentOf(snapshots, newest) },
           snapshotAt({ term, index }),
         );
-        expect(storage.snapshot).toBe(newest.snapshot);
+        assert.equal(storage.snapshot, newest.snapshot);
       }
-      expect(hardState.commitIndex).toBeGreaterThanOrEqual(index);
-      expect(base.index).toBeLessThanOrEqual(index);
-      expect(base.index).toBeLessThanOrEqual(model.compacted);
+      // This runs for each of many thousand disks, where `expect` would take a good part of the time.
+      assert.ok(hardState.commitIndex >= index, "the snapshot is committed");
+      assert.ok(base.index <= index, "the log begins no later than its snapshot");
+      assert.ok(base.index <= model.compacted, "no more is compacted than was asked for");
       const before = base.index === 0 ? "0/0" : model.entries[base.index - 1]?.split(" ")[0];
-      expect(before).toBe(`${base.term}/${base.index}`);
+      assert.equal(before, `${base.term}/${base.index}`);
       this.durable = { ...model, hardState, snapshot: { term, index } };
       this.pending = this.durable;
       this.beside = [];

@@ -38,31 +38,34 @@ function newRandom(seed: number): (below: number) => number {
 /** Noise, or a valid input with one to four things done to it. */
 function nextInput(random: (below: number) => number, valid: readonly Uint8Array[]): Uint8Array {
   if (random(4) === 0) return Uint8Array.from({ length: random(64) }, () => random(256));
-  let bytes = [...(valid[random(valid.length)] ?? [])];
+  const pick = (): Uint8Array => valid[random(valid.length)] ?? new Uint8Array(0);
+  let bytes = pick();
   for (let left = 1 + random(4); left > 0; left--) {
     const offset = random(bytes.length + 1);
-    const other = valid[random(valid.length)] ?? [];
+    const other = pick();
+    const splice = (count: number, ...added: number[]): Uint8Array =>
+      joined([bytes.subarray(0, offset), new Uint8Array(added), bytes.subarray(offset + count)]);
     switch (random(6)) {
       case 0:
-        bytes[offset] = random(256);
+        bytes = splice(1, random(256));
         break;
       case 1:
         bytes = bytes.slice(0, offset);
         break;
       case 2:
-        bytes.splice(offset, random(8));
+        bytes = splice(random(8));
         break;
       case 3:
-        bytes.splice(offset, 0, ...Array.from({ length: random(12) }, () => 0x80 | random(128)));
+        bytes = splice(0, ...Array.from({ length: random(12) }, () => 0x80 | random(128)));
         break;
       case 4:
-        bytes.splice(offset, 0, ...other.slice(0, random(24)));
+        bytes = splice(0, ...other.subarray(0, random(24)));
         break;
       default:
-        bytes[offset] = (bytes[offset] ?? 0) ^ (1 << random(8));
+        bytes = splice(1, (bytes[offset] ?? 0) ^ (1 << random(8)));
     }
   }
-  return Uint8Array.from(bytes);
+  return bytes;
 }
 
 let stackTraceLimit = 0;

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { RaftError } from "@quorate/core";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { decodeUtf8, encodeUtf8 } from "../src/utf8.ts";
 
@@ -44,8 +45,7 @@ function ownDecode(bytes: Uint8Array): string {
   try {
     return decodeUtf8(bytes);
   } catch (error) {
-    expect(error).toMatchObject({ code: "malformed" });
-    return "malformed";
+    return error instanceof RaftError ? error.code : expect.fail(String(error));
   }
 }
 
