@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFailed, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { until } from "../../node/test/until.ts";
 import { defaultStore } from "../src/default-store.ts";
 import { schedule } from "../src/schedule.ts";
 
-const examples = "../../../../examples/services/dist";
+const examples = "../../../examples/services/dist";
 
 /** Sets the variables for a group on this machine, and starts programs with them. */
 async function machine(size = 3) {
@@ -25,6 +25,7 @@ async function machine(size = 3) {
   vi.stubEnv("QUORATE_CLUSTER", addresses.slice(0, size).join());
   vi.stubEnv("QUORATE_DATA_DIR", directory);
   const all: { output: string }[] = [];
+  onTestFailed(() => void process.stderr.write(all.map(({ output }) => output).join("\n")));
   const start = (path: string, variables: Record<string, string> = {}, ...args: string[]) => {
     const program = fileURLToPath(new URL(path, import.meta.url));
     const child = spawn(process.execPath, [program, ...args], {

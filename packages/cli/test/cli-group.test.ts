@@ -6,7 +6,16 @@ import { join } from "node:path";
 import { type ErrorCode, RaftError } from "@quorate/core";
 import { freePorts, freeRange } from "@quorate/node";
 import { createHttpServer, type HttpServer } from "@quorate/server";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { confStateOf, MemoryReplica } from "../../server/test/memory-replica.ts";
@@ -175,16 +184,21 @@ test.each<[ErrorCode, number]>([
 
 test("who waits for nodes that do not answer is told for what, and for how long", async () => {
   const port = await freeRange(1);
-  const dead = ["--endpoints", `http://127.0.0.1:${port}`, "--timeout-ms", "2000"];
+  const dead = ["--endpoints", `http://127.0.0.1:${port}`, "--timeout-ms", "60000"];
+  // Time is up as soon as the command has said that it waits.
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
   for (const command of [
     ["member", "list"],
     ["snapshot", "save"],
     ["put", "a", "1"],
   ]) {
-    const { exit, stderr } = await runHere([...command, ...dead]);
+    const { exit, stderr } = await runHere([...command, ...dead], () =>
+      vi.advanceTimersByTime(60_000),
+    );
     expect([command, exit.status]).toEqual([command, 3]);
     const [told, ended, ...rest] = stderr.trimEnd().split("\n");
-    expect(told).toMatch(/^quorate: http:\S+ .*ECONNREFUSED.*; trying again for up to 2 s$/);
+    expect(told).toMatch(/^quorate: http:\S+ .*ECONNREFUSED.*; trying again for up to 60 s$/);
     expect(ended).toMatch(/^quorate: unavailable: /);
     expect(rest).toEqual(["To see why, run: quorate status"]);
   }

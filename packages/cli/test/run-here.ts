@@ -5,10 +5,14 @@ import type { Ended } from "./cluster.ts";
 /**
  * Runs the command to its end in this process, one at a time: starting another process takes many times
  * longer. Not for commands that read standard input, handle signals, or are to be run from the build.
+ * `onStderr` is called whenever it writes there.
  */
-export async function runHere(commandLine: readonly string[]): Promise<Ended> {
+export async function runHere(
+  commandLine: readonly string[],
+  onStderr?: () => void,
+): Promise<Ended> {
   const stdout = new Capture(process.stdout);
-  const stderr = new Capture(process.stderr);
+  const stderr = new Capture(process.stderr, onStderr);
   try {
     const status = await runCommandLine(commandGroups, commandLine);
     const stdoutBytes = stdout.bytes;
@@ -27,7 +31,7 @@ class Capture {
   readonly #listeners: ReadonlySet<unknown>;
   readonly #chunks: Uint8Array[] = [];
 
-  constructor(stream: NodeJS.WriteStream) {
+  constructor(stream: NodeJS.WriteStream, onWrite?: () => void) {
     this.#stream = stream;
     this.#write = stream.write;
     this.#listeners = new Set(stream.listeners("error"));
@@ -37,6 +41,7 @@ class Capture {
       done?: (error?: Error | null) => void,
     ): boolean => {
       this.#chunks.push(typeof chunk === "string" ? Buffer.from(chunk) : chunk);
+      onWrite?.();
       queueMicrotask(() => (typeof encodingOrDone === "function" ? encodingOrDone() : done?.()));
       return true;
     };

@@ -53,6 +53,17 @@ async function printed(command: CommandProcess, text: string | RegExp): Promise<
   }
 }
 
+/** Starts `local`, and waits for all its nodes. It prints its advice as soon as two have elected a leader. */
+async function startServing(): Promise<CommandProcess> {
+  const local = startLocal();
+  await printed(local, "Ctrl-C stops all nodes.");
+  for (let at = 0; at < nodeCount; at++) {
+    const ask = () => fetch(`http://127.0.0.1:${httpPort + at}/readyz`).catch(() => undefined);
+    await until(`node ${at + 1} is ready`, async () => (await ask())?.ok === true);
+  }
+  return local;
+}
+
 /** The process ids of the nodes, as they were printed at the start. */
 function pidsOf(local: CommandProcess): number[] {
   return [...local.stdout.matchAll(/^ {2}node \d .* pid (\d+)$/gm)].map(([, pid]) => Number(pid));
@@ -73,8 +84,7 @@ function suggestions(local: CommandProcess): string[][] {
 }
 
 test("local prints where its nodes are and commands that work", async () => {
-  const first = startLocal();
-  await printed(first, "Ctrl-C stops all nodes.");
+  const first = await startServing();
   expect(pidsOf(first)).toHaveLength(nodeCount);
   const [, link = ""] = /in your browser: .*?(http:[^ ]+\/)/.exec(first.stdout) ?? [];
   expect(await (await fetch(link)).text()).toContain('name="quorate-group" content="here"');
@@ -103,8 +113,7 @@ longTest("local goes on without etcd's port and a killed leader, and says so", a
   const blocker = createServer().unref();
   await new Promise<void>((resolve) => blocker.listen(etcdPort, "127.0.0.1", resolve));
   onTestFinished(() => void blocker.close());
-  const local = startLocal();
-  await printed(local, "Ctrl-C stops all nodes.");
+  const local = await startServing();
   expect(local.stdout).toContain(`Node 1 does not serve etcd's API: port ${etcdPort} is in use.`);
   expect(local.stdout).toContain(`etcdctl --endpoints=127.0.0.1:${etcdPort + 1},`);
   const [put = [], get = [], , kill = []] = suggestions(local);
@@ -129,8 +138,7 @@ longTest("local goes on without etcd's port and a killed leader, and says so", a
 });
 
 longTest("local keeps its data, spares a removed node, and ends with its last", async () => {
-  const first = startLocal();
-  await printed(first, "Ctrl-C stops all nodes.");
+  const first = await startServing();
   const endpoints = ["--endpoints", `http://127.0.0.1:${httpPort}`];
   expect((await runHere(["put", "kept", "yes", ...endpoints])).exit.status).toBe(0);
   expect((await runHere(["member", "remove", "3", ...endpoints])).exit.status).toBe(0);
@@ -162,8 +170,7 @@ test("local starts nothing if a port is busy, and names it", async () => {
 });
 
 longTest("local refuses data in use or of another size, and no node outlives it", async () => {
-  const local = startLocal();
-  await printed(local, "Ctrl-C stops all nodes.");
+  const local = await startServing();
   const other = String(await freeRange(2 * nodeCount));
   const ports = [
     "--http-port",
