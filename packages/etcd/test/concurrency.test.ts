@@ -1,3 +1,4 @@
+import { type ClientHttp2Stream, constants } from "node:http2";
 import { anonymous, type GuardedStore } from "@quorate/store";
 import {
   afterAll,
@@ -168,13 +169,19 @@ describe.each(["lock", "campaign"])("the late delete of a cancelled %s", (method
 });
 
 describe("a call that was cancelled before its key was put", () => {
-  const hasty = { "grpc-timeout": "200m" };
-
-  /** Holds the first write of `ask` back until its deadline. The result lets it go on, and awaits it. */
-  async function delayed(ask: () => Promise<unknown>): Promise<() => Promise<void>> {
+  /** Holds the first write of `ask` back, and cancels the call. The result lets it go on, and awaits it. */
+  async function delayed(ask: (to: Connection) => Promise<unknown>): Promise<() => Promise<void>> {
+    const connection = new Connection(group.url);
+    onTestFinished(() => connection.close());
+    const request = vi.spyOn(connection.session, "request");
     const { held, arrive } = holdNextWrite();
-    expect(await outcomeOf(ask())).toMatch(/^4 /);
+    const cancelled = outcomeOf(ask(connection));
     await held;
+    const stream = request.mock.results[0]?.value as ClientHttp2Stream;
+    stream.close(constants.NGHTTP2_CANCEL);
+    expect(await cancelled).not.toBe("ok");
+    // The server has seen that before it answers the next call of the connection.
+    await connection.client(KV).range(keys("any"));
     return async () => {
       await arrive();
       // These come after all that the cancelled call could write now: a put, and a delete.
@@ -185,7 +192,7 @@ describe("a call that was cancelled before its key was put", () => {
   test("leaves the place of its retry alone", async () => {
     const request = { name: bytes("overtaken"), lease: await grant() };
     await kv.put(pair("overtaken/holder"));
-    const arrive = await delayed(() => group.client(Lock, hasty).lock(request));
+    const arrive = await delayed((to) => to.client(Lock).lock(request));
     const retry = outcomeOf(locks.lock(request));
     await untilQueued("overtaken", 2n);
     await arrive();
@@ -195,7 +202,7 @@ describe("a call that was cancelled before its key was put", () => {
 
   test("does not undo what its retry has proclaimed", async () => {
     const request = { name: bytes("outdated"), lease: await grant(), value: bytes("old") };
-    const arrive = await delayed(() => group.client(Election, hasty).campaign(request));
+    const arrive = await delayed((to) => to.client(Election).campaign(request));
     const { leader } = await elections.campaign(request);
     await elections.proclaim({ leader, value: bytes("new") });
     await arrive();

@@ -141,7 +141,8 @@ test("a peer that stops reading costs no more than the limit of its queue", asyn
   // A peer that welcomes, again and again, and reads nothing after the hello.
   const deaf = await listen((socket) => {
     socket.once("data", () => {
-      socket.pause();
+      // Otherwise the kernel holds welcomes back by its own clock, which runs on.
+      socket.setNoDelay(true).pause();
       socket.write(welcomeFrame());
       const timer = setInterval(() => socket.write(welcomeFrame()), 100);
       socket.on("close", () => clearInterval(timer));
@@ -169,7 +170,7 @@ test("a peer that stops reading costs no more than the limit of its queue", asyn
     await until("the other peer hears", () => texts(two).includes("others are served"));
     await until("the deaf peer is given up", () => {
       advance(confirmMs);
-      return one.disconnections.length > 0;
+      return one.disconnections.some((reason) => reason.startsWith("3: "));
     });
     expect(one.disconnections).toContain(
       "3: the peer received nothing of what was sent for 3000 ms",
