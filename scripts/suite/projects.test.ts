@@ -16,7 +16,7 @@ test.each([
 
 test.each([
   ['vi.doMock("quorate")', true],
-  ["trace.setGlobalTracerProvider(provider)", true],
+  ["useCrc32c(native)", true],
   ['process.kill(process.pid, "SIGUSR2")', true],
   ['process.kill(child.pid, "SIGKILL")', false],
   ['vi.spyOn(dns, "lookup")', false],

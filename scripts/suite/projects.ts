@@ -64,8 +64,7 @@ export function pathNamed(word: string): string | undefined {
   return [folder, ...below.filter((part) => part !== "")].join("/");
 }
 
-const processWide =
-  /\bvi\.(mock|doMock)\(|\.setGlobal\w+\(|\buseCrc32c\(|\bprocess\.(emit\(|kill\(process\.pid,)/;
+const processWide = /\bvi\.(mock|doMock)\(|\buseCrc32c\(|\bprocess\.(emit\(|kill\(process\.pid,)/;
 
 /**
  * Whether the test file with this text must not share a process with others: it replaces a module, registers

@@ -1,5 +1,6 @@
 import { blankAdmin } from "@quorate/store";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { Auth, KV, Lease } from "../src/proto/rpc_pb.ts";
 import { type Metadata, text } from "./client.ts";
 import { type Group, type Member, startGroup } from "./group.ts";
@@ -11,7 +12,7 @@ let root: Metadata;
 let ann: Metadata;
 
 beforeAll(async () => {
-  group = await startGroup(3, { server: { auth: quickAuth } });
+  group = await startGroup(sized(1, 3), { server: { auth: quickAuth } });
   await control(group);
   [root, ann] = [await logIn(group, "root"), await logIn(group, "ann")];
 });
@@ -181,7 +182,7 @@ test("a simple token outlasts changes of roles, but not a new password or its us
   ]);
 });
 
-test("a member that has missed a user accepts its token as soon as it is back", async () => {
+longTest("a member that has missed a user accepts its token as soon as it is back", async () => {
   const [first, , last] = group.members as [Member, Member, Member];
   await last.stop();
   await first.client(Auth, root).userAdd({ name: "late", password: "secret" });

@@ -149,23 +149,26 @@ longTest(
   },
 );
 
-test("a cluster of one that adds a voter goes on alone until that has started and votes", async () => {
-  const alone = await startGroup();
-  onTestFinished(() => alone.close());
-  const cluster = alone.client(Cluster);
-  const url = await freeUrl();
-  const { members } = await cluster.memberAdd({ peerURLs: [url] });
-  expect(members.map(({ isLearner }) => isLearner)).toEqual([false, false]);
-  await alone.client(KV).put(pair("meanwhile"));
-  for (const call of [
-    () => cluster.memberRemove({ ID: 1n }),
-    async () => cluster.memberAdd({ peerURLs: [await freeUrl()] }),
-  ]) {
-    expect(await outcomeOf(call())).toMatch(/not enough started members$/);
-  }
-  const { store } = await startAdded(url);
-  expect(store.replica.status().confState.voters).toHaveLength(2);
-});
+longTest(
+  "a cluster of one that adds a voter goes on alone until that has started and votes",
+  async () => {
+    const alone = await startGroup();
+    onTestFinished(() => alone.close());
+    const cluster = alone.client(Cluster);
+    const url = await freeUrl();
+    const { members } = await cluster.memberAdd({ peerURLs: [url] });
+    expect(members.map(({ isLearner }) => isLearner)).toEqual([false, false]);
+    await alone.client(KV).put(pair("meanwhile"));
+    for (const call of [
+      () => cluster.memberRemove({ ID: 1n }),
+      async () => cluster.memberAdd({ peerURLs: [await freeUrl()] }),
+    ]) {
+      expect(await outcomeOf(call())).toMatch(/not enough started members$/);
+    }
+    const { store } = await startAdded(url);
+    expect(store.replica.status().confState.voters).toHaveLength(2);
+  },
+);
 
 test("with a member down, risky changes are refused, but not its removal", async () => {
   const cluster = group.client(Cluster);

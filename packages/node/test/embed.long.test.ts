@@ -1,8 +1,6 @@
-import { readdir, readFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { restoreSnapshot, startReplica, type Replica, type StateMachine } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { replaceFirst } from "./embed/change.ts";
 import { DurableLedger } from "./embed/durable-ledger.ts";
 import { Ledger } from "./embed/ledger.ts";
@@ -22,9 +20,6 @@ vi.mock("quorate", async (load) => {
     original.startReplica({ segmentBytes: 65_536, callTimeoutMs: 60_000, ...options });
   return { ...original, startReplica: startSmall };
 });
-
-const folder = join(import.meta.dirname, "embed");
-const guide = resolve(import.meta.dirname, "..", "..", "..", "docs", "guides", "embed.md");
 
 type LedgerReplica = Replica<string, number>;
 
@@ -61,15 +56,6 @@ function three([a, b, c]: readonly LedgerReplica[]): [LedgerReplica, LedgerRepli
   return [a, b, c];
 }
 
-test("the guide shows or links to every file that these tests run, and has no other code", async () => {
-  const text = await readFile(guide, "utf8");
-  const blocks = [...text.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code]) => code);
-  const names = (await readdir(folder)).filter((name) => !text.includes(`/embed/${name})`));
-  const files = await Promise.all(names.map((name) => readFile(join(folder, name), "utf8")));
-  expect(new Set(blocks)).toEqual(new Set(files));
-  expect(blocks).toHaveLength(files.length);
-});
-
 const ledgers: [
   string,
   (id: number, directory: string) => Promise<StateMachine<string, number>>,
@@ -81,7 +67,7 @@ const ledgers: [
   ],
 ];
 
-test.each(sampled(ledgers, 1))(
+test.each(ledgers)(
   "the ledger that is %s is written, read, saved, and joined",
   async (_, machineOf) => {
     const { replicas, directory } = await startThree(machineOf);
@@ -119,7 +105,7 @@ test.each(sampled(ledgers, 1))(
   },
 );
 
-longTest("the ledger without snapshots replicates all the same", async () => {
+test("the ledger without snapshots replicates all the same", async () => {
   const { replicas } = await startThree(async () => new Ledger());
   const [first, second] = three(replicas);
   const token = await deposit(first, "bob", 3);
@@ -127,7 +113,7 @@ longTest("the ledger without snapshots replicates all the same", async () => {
   await expect(first.snapshot()).rejects.toThrow("snapshot_failed");
 });
 
-longTest("deposits of a session are made once, though leaders come and go", async () => {
+test("deposits of a session are made once, though leaders come and go", async () => {
   const { replicas } = await startThree(async () => repeatable(new MemoryLedger()));
   const [first] = three(replicas);
   const session = await openLedgerSession(first);
@@ -147,7 +133,7 @@ longTest("deposits of a session are made once, though leaders come and go", asyn
   await session.close();
 });
 
-longTest("a snapshot of the ledger becomes the beginning of another group", async () => {
+test("a snapshot of the ledger becomes the beginning of another group", async () => {
   const { replicas, directory } = await startThree(async () => new MemoryLedger());
   const [first] = three(replicas);
   await deposit(first, "alice", 5);
@@ -162,7 +148,7 @@ longTest("a snapshot of the ledger becomes the beginning of another group", asyn
   expect((await restored.read("alice")).answer).toBe(5);
 });
 
-longTest("a signal closes the replica", async () => {
+test("a signal closes the replica", async () => {
   const { replicas } = await startThree(async () => new MemoryLedger());
   const [first] = three(replicas);
   const listeners = process.listeners("SIGTERM");

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { freePorts } from "../src/addresses/free-ports.ts";
 import { seedDataDir, type SeedOptions } from "../src/recovery/seed-data-dir.ts";
 import { openSnapshotArchive } from "../src/recovery/snapshot-archive.ts";
@@ -21,41 +22,44 @@ function seedOf(dataDir: string, state: string): SeedOptions {
   };
 }
 
-test("nodes that were seeded with one state form a group, and refuse one with another", async () => {
-  const directory = await temporaryDirectory();
-  const cluster = new Map((await freePorts(3)).map((port, at) => [at + 1, `127.0.0.1:${port}`]));
-  const refusals: string[] = [];
-  const replicas = await Promise.all(
-    ["same", "same", "other"].map(async (seed, at) => {
-      const node = { dataDir: join(directory, String(at)), id: at + 1, cluster };
-      await seedDataDir({ ...seedOf(node.dataDir, seed), ...node });
-      let state = "";
-      const replica = await startReplica<undefined, string>({
-        ...node,
-        tickMs: 20,
-        segmentBytes: 65_536,
-        onRefused: ({ error }) => void refusals.push(error.code),
-        stateMachine: {
-          apply: (entries) => entries.map(({ data }) => data),
-          query: () => state,
-          snapshots: {
-            kind: "memory",
-            save: () => [Buffer.from(state)],
-            async restore(chunks) {
-              for await (const chunk of chunks) state += Buffer.from(chunk).toString();
+longTest(
+  "nodes that were seeded with one state form a group, and refuse one with another",
+  async () => {
+    const directory = await temporaryDirectory();
+    const cluster = new Map((await freePorts(3)).map((port, at) => [at + 1, `127.0.0.1:${port}`]));
+    const refusals: string[] = [];
+    const replicas = await Promise.all(
+      ["same", "same", "other"].map(async (seed, at) => {
+        const node = { dataDir: join(directory, String(at)), id: at + 1, cluster };
+        await seedDataDir({ ...seedOf(node.dataDir, seed), ...node });
+        let state = "";
+        const replica = await startReplica<undefined, string>({
+          ...node,
+          tickMs: 20,
+          segmentBytes: 65_536,
+          onRefused: ({ error }) => void refusals.push(error.code),
+          stateMachine: {
+            apply: (entries) => entries.map(({ data }) => data),
+            query: () => state,
+            snapshots: {
+              kind: "memory",
+              save: () => [Buffer.from(state)],
+              async restore(chunks) {
+                for await (const chunk of chunks) state += Buffer.from(chunk).toString();
+              },
             },
           },
-        },
-      });
-      onTestFinished(() => replica.close());
-      return replica;
-    }),
-  );
-  const read = await replicas[1]?.read(undefined, { timeoutMs: 60_000 });
-  expect(read?.answer).toBe("same");
-  await expect.poll(() => refusals, { timeout: 60_000 }).toContain("wrong_identity");
-  expect(replicas[2]?.status()).toMatchObject({ leader: 0, commitIndex: 7 });
-});
+        });
+        onTestFinished(() => replica.close());
+        return replica;
+      }),
+    );
+    const read = await replicas[1]?.read(undefined, { timeoutMs: 60_000 });
+    expect(read?.answer).toBe("same");
+    await expect.poll(() => refusals, { timeout: 60_000 }).toContain("wrong_identity");
+    expect(replicas[2]?.status()).toMatchObject({ leader: 0, commitIndex: 7 });
+  },
+);
 
 test("seedDataDir leaves nothing if its options are wrong, or the state fails halfway", async () => {
   const seed = seedOf(join(await temporaryDirectory(), "data"), "state");

@@ -223,7 +223,7 @@ test("options that cannot be are refused before anything is touched", async () =
   expect(await readdir(group.directory)).toEqual([]);
 });
 
-test("a data directory in use is refused, and named", async () => {
+longTest("a data directory in use is refused, and named", async () => {
   const group = await newGroup();
   await mkdir(group.dataDir(1));
   const holder = startChild("lock-child.mjs", [group.dataDir(1)]);

@@ -8,6 +8,7 @@ import tls from "node:tls";
 import type { NodeId } from "@quorate/core";
 import { FrameReader } from "@quorate/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { readRefusal } from "../src/network/handshake.ts";
 import { peerName, urisOf } from "../src/tls/peer-certificate.ts";
 import type { PeerTlsOptions } from "../src/tls/peers.ts";
@@ -378,7 +379,7 @@ test("who floods a node with handshakes is in its own way, not in that of others
   await until("it is welcomed", () => early.received().length > 0);
 });
 
-test("replicas commit over TLS", async () => {
+longTest("replicas commit over TLS", async () => {
   const addresses = await freeAddresses(3);
   const cluster = new Map(addresses.map((address, at) => [at + 1, address]));
   const replicas = await Promise.all(

@@ -1,5 +1,6 @@
 import { ServerResponse } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { GroupOverview } from "../src/overview/overview.ts";
 import { GroupViewer } from "./group-viewer.ts";
@@ -8,7 +9,7 @@ import { SecretFiles } from "../../node/test/secret-files.ts";
 import { served, shown } from "./served-store.ts";
 import { until } from "../../node/test/until.ts";
 
-test("a member with only the store's companion is unseen, and keeps working", async () => {
+longTest("a member with only the store's companion is unseen, and keeps working", async () => {
   const node = await shown({}, [2, 2]);
   const viewer = await GroupViewer.open(node);
   const { members } = await viewer.sees(

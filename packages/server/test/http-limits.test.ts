@@ -198,31 +198,34 @@ test("connections beyond the limit are closed", async () => {
   await first.expect('"ready"');
 });
 
-test("drain refuses new work, finishes what is in progress, and then close frees the port", async () => {
-  const connection = http.connect();
-  connection.write("GET /healthz HTTP/1.1\r\nhost: localhost\r\n\r\n");
-  await connection.expect("200 OK");
-  http.replica.hold();
-  const slow = http.send("PUT", "/v1/kv/a", { body: "x" });
-  await until("it is proposed", () => http.replica.callCount === 1);
-  const busy = http.connect();
-  busy.write("PUT /v1/kv/b HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1\r\n\r\n");
-  await until("the head was read", async () => !busy.closed);
+longTest(
+  "drain refuses new work, finishes what is in progress, and then close frees the port",
+  async () => {
+    const connection = http.connect();
+    connection.write("GET /healthz HTTP/1.1\r\nhost: localhost\r\n\r\n");
+    await connection.expect("200 OK");
+    http.replica.hold();
+    const slow = http.send("PUT", "/v1/kv/a", { body: "x" });
+    await until("it is proposed", () => http.replica.callCount === 1);
+    const busy = http.connect();
+    busy.write("PUT /v1/kv/b HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1\r\n\r\n");
+    await until("the head was read", async () => !busy.closed);
 
-  let drained = false;
-  const draining = http.server.drain(30_000).then(() => {
-    drained = true;
-  });
-  const late = await http.send("PUT", "/v1/kv/late", { body: "x" });
-  expect([late.status, late.headers.get("connection")]).toEqual([503, "close"]);
-  expect(drained).toBe(false);
-  busy.destroy();
-  http.replica.release();
-  expect((await slow).headers.get("connection")).toBe("close");
-  await draining;
-  await http.server.close();
-  await connection.expectClosed();
-});
+    let drained = false;
+    const draining = http.server.drain(30_000).then(() => {
+      drained = true;
+    });
+    const late = await http.send("PUT", "/v1/kv/late", { body: "x" });
+    expect([late.status, late.headers.get("connection")]).toEqual([503, "close"]);
+    expect(drained).toBe(false);
+    busy.destroy();
+    http.replica.release();
+    expect((await slow).headers.get("connection")).toBe("close");
+    await draining;
+    await http.server.close();
+    await connection.expectClosed();
+  },
+);
 
 test("drain lets an idle connection ask once more, and ends once all have been told", async () => {
   const connection = http.connect();

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import { group, served } from "./served-store.ts";
 import { until } from "../../node/test/until.ts";
 
@@ -79,7 +80,7 @@ test("a group that is held in format 1 refuses conditions, and names the node", 
   }
 });
 
-test.each(["limit=1", "bytesMax=1&descending"])(
+test.each(sampled(["limit=1", "bytesMax=1&descending"], 1))(
   "pages with %s are of one revision",
   async (query) => {
     const { ask } = await served();

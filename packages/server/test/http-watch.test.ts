@@ -125,7 +125,7 @@ test("a node that drains ends its watches", async () => {
   expect(await reading).toContain("this node is stopping");
 });
 
-test("a node without a leader ends its watches, and begins no others", async () => {
+longTest("a node without a leader ends its watches, and begins no others", async () => {
   const [one, two] = await group([2, 2]);
   const node = await served({ watchLeaderlessMs: 150 }, one);
   const reading = text(await open(node));
