@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import {
+  type CallOptions,
   exactlyOnce,
   RaftError,
   replicated,
@@ -103,8 +104,8 @@ test("a command whose answer is lost is repeated, and takes effect once", async 
   const replica = await (await group(1))(1);
   const propose = replica.propose.bind(replica);
   let count = 0;
-  replica.propose = async (...args) => {
-    const applied = await propose(...args);
+  replica.propose = async (command: Uint8Array | string, options?: CallOptions) => {
+    const applied = await propose(command, options);
     if (count++ % 2 === 0) throw new RaftError("leadership_lost", "the answer is lost");
     return applied;
   };

@@ -1,6 +1,7 @@
+import net from "node:net";
 import { RaftError } from "@quorate/core";
 import { FrameReader } from "@quorate/wire";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { readRefusal, refusalFrame } from "../src/network/handshake.ts";
 import { withStoppedClock } from "./stopped-clock.ts";
 import {
@@ -128,6 +129,27 @@ test("a handshake that dawdles is ended, and too many end the oldest", async () 
     await until("all are ended", () => dawdlers.every((it) => it.closed()));
   });
   expect(one.refusals).toEqual([]);
+});
+
+test("who floods a node with handshakes is in its own way, not in that of others", async () => {
+  const one = await openNode(1, { handshakeCountMax: 4 });
+  const early = connectStranger(one.address, helloBytes().subarray(0, 10));
+  await new Promise((done) => early.socket.once("connect", done));
+  const port = Number(one.address.slice(one.address.lastIndexOf(":") + 1));
+  let endedCount = 0;
+  for (let count = 0; count < 20; count++) {
+    const socket = net.connect({ host: "127.0.0.1", localAddress: "127.0.0.2", port });
+    onTestFinished(() => {
+      socket.destroy();
+    });
+    socket.on("error", () => {});
+    socket.on("close", () => endedCount++);
+    await new Promise((done) => socket.once("connect", done));
+  }
+  await until("all but three are ended", () => endedCount === 17);
+  expect(early.closed()).toBe(false);
+  early.socket.write(helloBytes().subarray(10));
+  await until("it is welcomed", () => early.received().length > 0);
 });
 
 test("a newer connection of a peer replaces the older", async () => {

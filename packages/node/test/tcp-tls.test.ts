@@ -1,7 +1,6 @@
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
@@ -356,27 +355,6 @@ test("a TLS handshake that dawdles is ended, and bytes that are none are refused
     expect(secure.bytesRead).toBe(0);
   });
   expect(reasons(one).join()).toContain("the other side does not seem to");
-});
-
-test("who floods a node with handshakes is in its own way, not in that of others", async () => {
-  const one = await openNode(1, { handshakeCountMax: 4 });
-  const early = connectStranger(one.address, helloBytes().subarray(0, 10));
-  await new Promise((done) => early.socket.once("connect", done));
-  const port = Number(one.address.slice(one.address.lastIndexOf(":") + 1));
-  let endedCount = 0;
-  for (let count = 0; count < 20; count++) {
-    const socket = net.connect({ host: "127.0.0.1", localAddress: "127.0.0.2", port });
-    onTestFinished(() => {
-      socket.destroy();
-    });
-    socket.on("error", () => {});
-    socket.on("close", () => endedCount++);
-    await new Promise((done) => socket.once("connect", done));
-  }
-  await until("all but three are ended", () => endedCount === 17);
-  expect(early.closed()).toBe(false);
-  early.socket.write(helloBytes().subarray(10));
-  await until("it is welcomed", () => early.received().length > 0);
 });
 
 longTest("replicas commit over TLS", async () => {
