@@ -88,6 +88,12 @@ test("a write whose answer is lost is applied once, and a refusal stays certain"
   });
 });
 
+test("a write with null for its name is not sent, since a repetition would apply it again", async () => {
+  const store = await connected([await deadEnd()], { timeoutMs: 50 });
+  const put = { kind: "put", key: "a", value: "1" } as const;
+  await expect(store.raw.write(put, { idempotency: null as never })).rejects.toThrow(TypeError);
+});
+
 test.each(["aborted", "stopped"])(
   "a write that is %s on its way has an unknown outcome",
   async (code) => {

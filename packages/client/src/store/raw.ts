@@ -194,7 +194,7 @@ class HttpRawStore implements RawStore {
 
   #once(write: Omit<ClientRequest, "need">, options: RawWriteOptions): Promise<Reply> {
     const { idempotency } = options;
-    const name = idempotency && headersOf(idempotency);
+    const name = idempotency === undefined ? undefined : headersOf(idempotency);
     return this.#requests.write({ ...write, replyBytesMax }, options, name);
   }
 
