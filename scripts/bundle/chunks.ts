@@ -13,7 +13,8 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   calls: /runtime\/src\/\w+\/(abort-signal|names|sequence-window)\./,
-  "runtime-clients": /packages\/runtime\/src\/(clients|options\/schema|time\/call-deadline)\./,
+  "runtime-clients":
+    /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/call-deadline)\./,
   runtime: /packages\/runtime\/src\/index\./,
   keys: /store\/src\/model\/(keys|limits)\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.

@@ -98,6 +98,14 @@ describe("a project that installs the tarball of quorate", () => {
     expect(readFileSync(join(installed, "dist/sim.d.cts"), "utf8")).toContain("/** ");
   });
 
+  test("loads no replica for a client of the store", () => {
+    const dist = join(installed, "dist");
+    const chunk = readdirSync(dist).find((name) => name.startsWith("store-client-")) ?? "";
+    const hasReplica = (name: string): boolean =>
+      loadedWith(dist, name).some((text) => text.includes("ReplicaLoop"));
+    expect([chunk, "clients.js", "index.js"].filter(hasReplica)).toEqual(["index.js"]);
+  });
+
   test("loads etcd's API only when asked", () => {
     for (const name of ["index", "server", "main"]) {
       expect(loadedWith(join(installed, "dist"), `${name}.js`).join()).not.toContain(
