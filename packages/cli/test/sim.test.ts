@@ -140,7 +140,7 @@ test("sim explains what it cannot do", async () => {
   }
 });
 
-test("a campaign that is interrupted says what it has seen", async () => {
+longTest("a campaign that is interrupted says what it has seen", async () => {
   const failures = join(directory, "interrupted.jsonl");
   await writeFile(failures, '{"level":"core","seed":5,"commit":"0","what":"I1: two leaders"}\n');
   const range = ["--seeds", "1-100000000", "--jobs", "2", "--failures", failures];

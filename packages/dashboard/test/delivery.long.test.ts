@@ -5,7 +5,6 @@ import type { AddressInfo } from "node:net";
 import { extname, join } from "node:path";
 import type { Page, Request } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, run } from "../../cli/test/cluster.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { watchedPage } from "./browser.ts";
@@ -47,7 +46,7 @@ test("the first load of a simulated or a live group takes at most 150 kB", async
   }
 });
 
-longTest("the static files work below a path of a server that knows nothing of them", async () => {
+test("the static files work below a path of a server that knows nothing of them", async () => {
   const root = (await SecretFiles.create()).path("site");
   expect((await run(["dashboard", "--out", join(root, "some/where")])).exit.status).toBe(0);
   const types: Record<string, string> = {
@@ -72,7 +71,7 @@ longTest("the static files work below a path of a server that knows nothing of t
   expect(faults).toEqual([]);
 });
 
-longTest("a stored value is not run as a script, a worker or a page of its node", async () => {
+test("a stored value is not run as a script, a worker or a page of its node", async () => {
   const { url } = await (await Cluster.start(1)).leader();
   for (const [key, type, body] of [
     ["a.js", "text/javascript", "postMessage('ran')"],
