@@ -4,12 +4,16 @@ import { DataDecoder, decodeData } from "./decoder.ts";
 import { DataEncoder, encodeData } from "./encoder.ts";
 import { copyOf, isSame } from "./plain.ts";
 
+// Any scalar value. The unit "binary" of fast-check gives the same, but takes a second to set up.
+const character = fc
+  .oneof(fc.nat(0xd7ff), fc.integer({ min: 0xe000, max: 0x10_ffff }))
+  .map((scalar) => String.fromCodePoint(scalar));
 const primitive = fc.oneof(
   fc.constantFrom(undefined, null, true, false, -0, Number.NaN, 2 ** 32 - 1, 2 ** 32, "\ud800"),
   fc.integer(),
   fc.double(),
   fc.bigInt(),
-  fc.string({ unit: "binary" }),
+  fc.string({ unit: character }),
 );
 const { data } = fc.letrec((tie) => ({
   data: fc.oneof(
