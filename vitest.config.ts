@@ -56,7 +56,7 @@ const projects: readonly Options[] = [
     restoreMocks: true,
     setupFiles: [fileURLToPath(new URL("./packages/dashboard/test/setup.ts", import.meta.url))],
   },
-  { ...withProcesses, name: "alone", include: [...filesOf("alone"), ...loners] },
+  { ...withProcesses, name: "alone", include: loners },
 ];
 
 /** Runs the files of a project folder by folder. */

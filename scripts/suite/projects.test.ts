@@ -18,6 +18,8 @@ test.each([
   ['vi.doMock("quorate")', true],
   ["useCrc32c(native)", true],
   ['process.kill(process.pid, "SIGUSR2")', true],
+  ["new CopyMeter()", true],
+  ['import { Session } from "node:inspector/promises"', true],
   ['process.kill(child.pid, "SIGKILL")', false],
   ['vi.spyOn(dns, "lookup")', false],
 ])("needsOwnProcess of %s is %s", (text, isNeeded) => {

@@ -26,8 +26,8 @@ const places: readonly (readonly [folder: string, project: Project])[] = [
   ["packages/client", "real"],
   ["packages/app", "real"],
   ["packages/dashboard/test", "real"],
-  ["fuzz", "alone"],
-  ["bench", "alone"],
+  ["fuzz", "real"],
+  ["bench", "real"],
 ];
 
 /** The packages and other folders that have tests. */
@@ -65,13 +65,14 @@ export function pathNamed(word: string): string | undefined {
 }
 
 const processWide = /\bvi\.(mock|doMock)\(|\buseCrc32c\(|\bprocess\.(emit\(|kill\(process\.pid,)/;
+const measuring = /\bnew \w+Meter\(|\bcoreAllocations\(|"node:inspector/;
 
 /**
  * Whether the test file with this text must not share a process with others: it replaces a module, registers
- * something for the whole process, or signals it.
+ * something for the whole process, signals it, or measures it.
  */
 export function needsOwnProcess(text: string): boolean {
-  return processWide.test(text);
+  return processWide.test(text) || measuring.test(text);
 }
 
 /** Whether `path` is `folder`, or below it. */
