@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { historyFormats, modelNames } from "@quorate/sim";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { formats, models } from "../src/sim/check-settings.ts";
-import { run } from "./cluster.ts";
+import { run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let directory: string;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Client } from "@quorate/client";
 import { freePorts, inspectDataDir } from "@quorate/node";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CommandProcess, run } from "./cluster.ts";
+import { CommandProcess, run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let directory: string;

@@ -19,7 +19,7 @@ import {
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { confStateOf, MemoryReplica } from "../../server/test/memory-replica.ts";
-import { CommandProcess, run } from "./cluster.ts";
+import { CommandProcess, run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let replica: MemoryReplica;

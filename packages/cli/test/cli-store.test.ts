@@ -1,7 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { Cluster, type ClusterNode, CommandProcess, run } from "./cluster.ts";
+import { Cluster, type ClusterNode } from "./cluster.ts";
+import { CommandProcess, run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 import { until } from "../../node/test/until.ts";
 

@@ -20,7 +20,8 @@ import {
 } from "vitest";
 import { until } from "../../node/test/until.ts";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
-import { CommandProcess, isAboutLoad, run } from "./cluster.ts";
+import { isAboutLoad } from "./cluster.ts";
+import { CommandProcess, run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let replica: MemoryReplica;

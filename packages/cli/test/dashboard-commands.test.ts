@@ -7,7 +7,8 @@ import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { plainRequest } from "../../server/test/plain-request.ts";
-import { Cluster, CommandProcess } from "./cluster.ts";
+import { Cluster } from "./cluster.ts";
+import { CommandProcess } from "./command-process.ts";
 import { servePage } from "./page-server.ts";
 import { runHere } from "./run-here.ts";
 

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { sampled } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { etcdAddresses } from "../src/local/set-up.ts";
-import { run } from "./cluster.ts";
+import { run } from "./command-process.ts";
 
 /** Addresses of this machine: one that is taken, and three that are free. */
 async function addresses(): Promise<{ port: number; taken: string; free: string[] }> {

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { program } from "./cluster.ts";
+import { program } from "./command-process.ts";
 import { connected, served } from "../../server/test/served-store.ts";
 import { until } from "../../node/test/until.ts";
 

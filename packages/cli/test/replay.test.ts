@@ -6,7 +6,7 @@ import { FlightReplay } from "@quorate/runtime";
 import { createHttpServer, KvStore } from "@quorate/server";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
-import { run } from "./cluster.ts";
+import { run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let directory: string;

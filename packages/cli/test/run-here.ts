@@ -1,6 +1,6 @@
 import { runCommandLine } from "../src/command-line.ts";
 import { commandGroups } from "../src/main.ts";
-import type { Ended } from "./cluster.ts";
+import type { Ended } from "./command-process.ts";
 
 /**
  * Runs the command to its end in this process, one at a time: starting another process takes many times

@@ -7,7 +7,7 @@ import process from "node:process";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { CommandProcess, program, run } from "./cluster.ts";
+import { CommandProcess, program, run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 import { until } from "../../node/test/until.ts";
 

@@ -5,7 +5,8 @@ import type { AddressInfo } from "node:net";
 import { extname, join } from "node:path";
 import type { Page, Request } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { Cluster, run } from "../../cli/test/cluster.ts";
+import { Cluster } from "../../cli/test/cluster.ts";
+import { run } from "../../cli/test/command-process.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { watchedPage } from "./browser.ts";
 

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { CommandProcess, run } from "../../cli/test/cluster.ts";
+import { CommandProcess, run } from "../../cli/test/command-process.ts";
 import { until } from "../../node/test/until.ts";
 import { stories } from "../src/stories/catalogue.ts";
 import { expectAccessible, openPage, servePage } from "./browser.ts";

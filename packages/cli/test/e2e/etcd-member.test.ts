@@ -11,7 +11,7 @@ import { keys, pair, shown } from "../../../etcd/test/shorthand.ts";
 import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, type CommandSetting, program } from "../cluster.ts";
+import { CommandProcess, type CommandSetting, program } from "../command-process.ts";
 
 const readyLine = "ready to serve client requests";
 

@@ -1,6 +1,7 @@
 import { Client } from "@quorate/client";
 import { expect, onTestFinished, test } from "vitest";
-import { Cluster, type ClusterNode, run } from "../cluster.ts";
+import { Cluster, type ClusterNode } from "../cluster.ts";
+import { run } from "../command-process.ts";
 
 /** Slow enough that nobody notices by itself that the leader is gone before it is forgotten. */
 const tickMs = 300;

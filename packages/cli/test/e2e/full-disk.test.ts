@@ -4,7 +4,7 @@ import { freePorts } from "@quorate/node";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, run } from "../cluster.ts";
+import { CommandProcess, run } from "../command-process.ts";
 import { SmallDisk } from "../small-disk.ts";
 
 const mebi = 1024 * 1024;

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { freePorts } from "@quorate/node";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, type Ended, run, withoutWait } from "../cluster.ts";
+import { CommandProcess, type Ended, run, withoutWait } from "../command-process.ts";
 
 const guide = resolve(import.meta.dirname, "../../../../docs/guides/change-members.md");
 const machineCount = 6;

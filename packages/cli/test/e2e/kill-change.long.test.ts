@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { Cluster, type ClusterNode, CommandProcess, run } from "../cluster.ts";
+import { Cluster, type ClusterNode } from "../cluster.ts";
+import { CommandProcess, run } from "../command-process.ts";
 import { Load } from "../load.ts";
 import { until } from "../../../node/test/until.ts";
 

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
-import { CommandProcess, run } from "../cluster.ts";
+import { CommandProcess, run } from "../command-process.ts";
 
 const guide = resolve(import.meta.dirname, "../../../../docs/guides/kubernetes.md");
 

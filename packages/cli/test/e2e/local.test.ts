@@ -7,7 +7,7 @@ import { freeRange } from "@quorate/node";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, run } from "../cluster.ts";
+import { CommandProcess, run } from "../command-process.ts";
 import { runHere } from "../run-here.ts";
 
 const nodeCount = 3;

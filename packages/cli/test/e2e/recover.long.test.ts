@@ -3,7 +3,8 @@ import { dirname, join } from "node:path";
 import { Client } from "@quorate/client";
 import { expect, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
-import { Cluster, type ClusterNode, run } from "../cluster.ts";
+import { Cluster, type ClusterNode } from "../cluster.ts";
+import { run } from "../command-process.ts";
 import { Load } from "../load.ts";
 
 /** All files in `directory`, with what is in them. */

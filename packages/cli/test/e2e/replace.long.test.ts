@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { Cluster, run } from "../cluster.ts";
+import { Cluster } from "../cluster.ts";
+import { run } from "../command-process.ts";
 import { Load } from "../load.ts";
 import { until } from "../../../node/test/until.ts";
 

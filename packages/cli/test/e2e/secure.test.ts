@@ -7,7 +7,7 @@ import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Authority, type Certified } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, run, withoutWait } from "../cluster.ts";
+import { CommandProcess, run, withoutWait } from "../command-process.ts";
 import { runHere } from "../run-here.ts";
 
 const [token, nextToken, readToken] = [

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, type CommandSetting, run } from "../cluster.ts";
+import { CommandProcess, type CommandSetting, run } from "../command-process.ts";
 
 /** A group of one in `directory`, which serves. */
 async function startNode(directory: string, setting: CommandSetting): Promise<CommandProcess> {

@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess } from "../cluster.ts";
+import { CommandProcess } from "../command-process.ts";
 
 interface SpanLine {
   readonly name: string;
