@@ -190,7 +190,7 @@ longTest("a watch and a renewal leave a node that has frozen", async () => {
   expect(await holder.renew("0000000000000001", { timeoutMs: 3_000 })).toBe(600_000);
 });
 
-test("a watch says so if what it has missed is compacted", async () => {
+longTest("a watch says so if what it has missed is compacted", async () => {
   const node = await served();
   const url = await proxy(
     node,

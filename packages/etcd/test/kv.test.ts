@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import {
   KV,
   RangeRequest_SortOrder as Order,
@@ -216,17 +217,20 @@ describe("puts and deletes", () => {
     ]);
   });
 
-  test("a request that writes has up to 1.5 MiB, and one that reads may have more", async () => {
-    const of = (length: number) => ({ key: bytes("large"), value: new Uint8Array(length) });
-    const limit = 1.5 * 1024 * 1024;
-    expect(await outcomeOf(kv.put(of(limit - 32)))).toBe("ok");
-    expect(await outcomeOf(kv.put(of(limit - 16)))).toBe("3 request is too large");
-    const success = [step.put(of(limit / 2))];
-    expect(await outcomeOf(kv.txn({ success, failure: success }))).toBe("3 request is too large");
-    const range = { key: of(limit).value };
-    expect(await outcomeOf(kv.deleteRange(range))).toBe("3 request is too large");
-    expect(await outcomeOf(kv.txn({ success: [step.get(range)] }))).toBe("ok");
-  });
+  longTest(
+    "a request that writes has up to 1.5 MiB, and one that reads may have more",
+    async () => {
+      const of = (length: number) => ({ key: bytes("large"), value: new Uint8Array(length) });
+      const limit = 1.5 * 1024 * 1024;
+      expect(await outcomeOf(kv.put(of(limit - 32)))).toBe("ok");
+      expect(await outcomeOf(kv.put(of(limit - 16)))).toBe("3 request is too large");
+      const success = [step.put(of(limit / 2))];
+      expect(await outcomeOf(kv.txn({ success, failure: success }))).toBe("3 request is too large");
+      const range = { key: of(limit).value };
+      expect(await outcomeOf(kv.deleteRange(range))).toBe("3 request is too large");
+      expect(await outcomeOf(kv.txn({ success: [step.get(range)] }))).toBe("ok");
+    },
+  );
 });
 
 describe("compaction", () => {

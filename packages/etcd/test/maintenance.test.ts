@@ -95,20 +95,23 @@ test("a put beyond the quota raises the alarm, which stops all growth until it i
   expect(await outcomeOf(kv.put(pair("small")))).toBe("ok");
 });
 
-test("what is written through another API raises the alarm too, and compacting makes room", async () => {
-  const kv = group.client(KV);
-  await group.store.put("big", "x".repeat(quotaBytes));
-  const isRaised = async (): Promise<boolean> =>
-    (await group.client(Maintenance).alarm()).alarms.length > 0;
-  await vi.waitUntil(isRaised, polling);
-  await kv.deleteRange(keys("big"));
-  const revision = revisionOf(await kv.deleteRange(keys("small")));
-  await kv.compact({ revision, physical: true });
-  await vi.waitUntil(async () => {
-    await disarm();
-    return (await outcomeOf(kv.put(pair("small")))) === "ok";
-  }, polling);
-});
+longTest(
+  "what is written through another API raises the alarm too, and compacting makes room",
+  async () => {
+    const kv = group.client(KV);
+    await group.store.put("big", "x".repeat(quotaBytes));
+    const isRaised = async (): Promise<boolean> =>
+      (await group.client(Maintenance).alarm()).alarms.length > 0;
+    await vi.waitUntil(isRaised, polling);
+    await kv.deleteRange(keys("big"));
+    const revision = revisionOf(await kv.deleteRange(keys("small")));
+    await kv.compact({ revision, physical: true });
+    await vi.waitUntil(async () => {
+      await disarm();
+      return (await outcomeOf(kv.put(pair("small")))) === "ok";
+    }, polling);
+  },
+);
 
 longTest("a retention compacts by itself", async () => {
   const alone = await startGroup(1, { server: { retention: { ms: 50 } } });

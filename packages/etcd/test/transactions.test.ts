@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import {
   type CompareSchema,
   Compare_CompareResult as Is,
@@ -220,12 +221,17 @@ describe("what a transaction does", () => {
     expect(await kv.range(keys("undone"))).toMatchObject({ count: 0n, header: { revision: now } });
   });
 
-  test("one that only reads makes no entry, and may return more than an entry can", async () => {
-    await kv.put({ key: bytes("heavy"), value: new Uint8Array(1024 * 1024) });
-    const { commitIndex } = group.store.replica.status();
-    const success = [step.txn({ success: reads(5).map(() => step.get(keys("heavy"))) })];
-    const [first] = (await kv.txn({ success })).responses;
-    expect(first?.response.case === "responseTxn" && first.response.value.responses.length).toBe(5);
-    expect(group.store.replica.status().commitIndex).toBe(commitIndex);
-  });
+  longTest(
+    "one that only reads makes no entry, and may return more than an entry can",
+    async () => {
+      await kv.put({ key: bytes("heavy"), value: new Uint8Array(1024 * 1024) });
+      const { commitIndex } = group.store.replica.status();
+      const success = [step.txn({ success: reads(5).map(() => step.get(keys("heavy"))) })];
+      const [first] = (await kv.txn({ success })).responses;
+      expect(first?.response.case === "responseTxn" && first.response.value.responses.length).toBe(
+        5,
+      );
+      expect(group.store.replica.status().commitIndex).toBe(commitIndex);
+    },
+  );
 });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Replica } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { welcomeFrame } from "../src/network/handshake.ts";
 import { type StartOptions, startReplica } from "../src/replica/start.ts";
 import { elect, fastForward, steady } from "./elections.ts";
@@ -68,10 +68,12 @@ longTest(
   },
 );
 
-test.each([
+const strangers = [
   ["of another name", 3, "other"],
   ["with another id", 7, "test"],
-])(
+] as const;
+
+test.each(sampled(strangers, 1))(
   "a node %s at the address of a founder keeps no group from beginning",
   async (_, id, clusterId) => {
     const cluster = await newCluster();

@@ -46,7 +46,7 @@ test("frames arrive whole, in order, and under the name of their sender", async 
   expect(one.refusals).toEqual([]);
 });
 
-test("a frame of many megabytes in large and small chunks arrives unaltered", async () => {
+longTest("a frame of many megabytes in large and small chunks arrives unaltered", async () => {
   const [one, two] = await Promise.all([openNode(1), openNode(2)]);
   introduce(one, two);
   await until("they are connected", () => one.connected.has(2));
@@ -290,20 +290,23 @@ test("a network that is closed waits as long as somebody reads, however slowly",
   expect(received).toBe(32 * Buffer.concat(frame).length);
 });
 
-test("a network that is closed waits for those who read nothing, but not for ever", async () => {
-  const one = await openNode(1);
-  const deaf = await listen((socket) => {
-    socket.once("data", () => {
-      socket.pause();
-      socket.write(welcomeFrame());
+longTest(
+  "a network that is closed waits for those who read nothing, but not for ever",
+  async () => {
+    const one = await openNode(1);
+    const deaf = await listen((socket) => {
+      socket.once("data", () => {
+        socket.pause();
+        socket.write(welcomeFrame());
+      });
     });
-  });
-  pointTo(one, new Map([[3, deaf]]));
-  await until("they are connected", () => one.connected.has(3));
-  while (one.network.send(3, textFrame("x".repeat(500_000))));
-  await one.network.close();
-  expect([one.network.queuedBytes(3), one.disconnections]).toEqual([0, []]);
-});
+    pointTo(one, new Map([[3, deaf]]));
+    await until("they are connected", () => one.connected.has(3));
+    while (one.network.send(3, textFrame("x".repeat(500_000))));
+    await one.network.close();
+    expect([one.network.queuedBytes(3), one.disconnections]).toEqual([0, []]);
+  },
+);
 
 test("a network that is closed by what it delivers delivers nothing more", async () => {
   const network = new TcpNetwork({

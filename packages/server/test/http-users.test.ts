@@ -1,7 +1,7 @@
 import { Client } from "@quorate/client";
 import { blankAdmin } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { longTest, sampled } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { Authority } from "../../node/test/certificates.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
@@ -68,13 +68,15 @@ const routes: readonly (readonly [line: string, statuses: string, body?: string]
 
 test("every route is served or refused as the rules say", async () => {
   const { ask } = await controlled();
+  // Each route finds what those before it have left.
+  const asked = routes.slice(0, sized(11, routes.length));
   const found: string[] = [];
-  for (const [line, , body] of routes) {
+  for (const [line, , body] of asked) {
     const statuses = [];
     for (const who of [{}, bob, ann, root]) statuses.push((await ask(line, body, who)).status);
     found.push(`${line}: ${statuses.join(" ")}`);
   }
-  expect(found).toEqual(routes.map(([line, statuses]) => `${line}: ${statuses}`));
+  expect(found).toEqual(asked.map(([line, statuses]) => `${line}: ${statuses}`));
 });
 
 test("a login gives a token, which ends with the password; until then it is ignored", async () => {

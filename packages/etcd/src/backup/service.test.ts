@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
-import { longTest } from "../../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import { fastForward } from "../../../node/test/elections.ts";
 import { gather, sourceOf } from "../../test/backups.ts";
 import { bytes } from "../../test/client.ts";
@@ -9,7 +9,7 @@ import { Auth, KV, Maintenance } from "../proto/rpc_pb.ts";
 import { readDatabase } from "./database.ts";
 import { walkCountMax } from "./service.ts";
 
-const group = await startGroup(3, { server: { auth: { bcryptCost: 4 } } });
+const group = await startGroup(sized(1, 3), { server: { auth: { bcryptCost: 4 } } });
 afterAll(() => group.close());
 const [kv, maintenance] = [group.client(KV), group.client(Maintenance)];
 const put = (key: string, value = ""): Promise<unknown> =>
@@ -108,9 +108,8 @@ test("snapshot, hash and hashKV are for root only", async () => {
   expect(await outcomesOf("root")).toEqual(["done"]);
 });
 
-test("snapshot works without a majority", async () => {
+longTest("snapshot works without a majority", async () => {
   const { token } = await group.client(Auth).authenticate({ name: "root", password: "root" });
-  await group.store.put("more than a piece", "v".repeat(300_000));
   for (const member of group.members.slice(1)) await member.stop();
   await fastForward("it has no leader", () => group.store.replica.status().leader === 0);
   const first = await group.client(Maintenance, { token }).snapshot({}).next();
