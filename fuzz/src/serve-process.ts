@@ -16,6 +16,10 @@ export interface Ports {
 const program = fileURLToPath(new URL("../../bin/quorate.js", import.meta.url));
 /** Makes the process collect its garbage on a signal; its memory is measured after that. */
 const collector = "data:text/javascript,process.on('SIGUSR2',()=>globalThis.gc())";
+/** Keeps it from dialling: a mutated hello or change of members may name any address in the world. */
+const noDialling =
+  "data:text/javascript,import{Socket}from'node:net';" +
+  "Socket.prototype.connect=function(){return this.destroy(new Error('no dialling'))}";
 /** The maximum time that a node may take to start or to answer, in milliseconds. */
 const waitMsMax = 60_000;
 /** How many characters of the process's output are kept. */
@@ -31,7 +35,7 @@ export class ServeProcess {
 
   private constructor(ports: Ports, commandLine: readonly string[], client: ClientCredentials) {
     this.ports = ports;
-    const node = ["--expose-gc", "--import", collector, program];
+    const node = ["--expose-gc", "--import", collector, "--import", noDialling, program];
     this.#child = spawn(process.execPath, [...node, ...commandLine], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
