@@ -51,8 +51,8 @@ function build(folder: string, asked: readonly Probe[]): void {
     for (const file of ["package.json", "tsconfig.json"]) {
       cpSync(join(root, rule.folder, file), join(folder, rule.folder, file));
     }
-    // Two files, since the compiler reports each foreign file only once.
-    for (const file of ["src/index.ts", "src/inside.ts"]) {
+    // Beside the entries one more, since the compiler reports each foreign file only once.
+    for (const file of ["src/index.ts", "src/internal.ts", "src/inside.ts"]) {
       writeFileSync(join(folder, rule.folder, file), "export const here: boolean = true;\n");
     }
     symlinkSync(join(folder, rule.folder), join(modules, rule.name));
