@@ -104,7 +104,7 @@ export function refuseExposure(
   if (etcd !== undefined && settings.tokenFile !== undefined) {
     throw new CommandError(
       "--etcd would be a way around --token-file, since clients of etcd send no such tokens: secure both " +
-        "doors with --tls-ca instead",
+        "ports with --tls-ca instead",
     );
   }
   if (settings.insecure) return;
