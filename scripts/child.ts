@@ -45,8 +45,10 @@ export function runTool(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Ended> {
-  // The compiler and the linter are written in Go, and would spend a third of their time collecting garbage.
-  return runScript(scriptOf(tool), args, { ...options, env: { GOGC: "400", ...options.env } });
+  // Tools trade memory for time in their garbage collectors, in V8 and in Go (the compiler and the linter).
+  const flags = ["--min-semi-space-size=32", "--max-semi-space-size=64", "--single-threaded-gc"];
+  const env = { GOGC: "400", ...options.env };
+  return run(process.execPath, [...flags, scriptOf(tool), ...args], { ...options, env });
 }
 
 /** On Windows, node_modules/.bin has no links to the scripts, but programs for shells that name them. */
