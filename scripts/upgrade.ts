@@ -26,8 +26,8 @@ async function main([revision = "-", ...rest]: readonly string[]): Promise<numbe
     console.log(`packing ${commit} into ${path} …`);
     await writeFile(path, await packedProgram(commit, folder));
     process.env["UPGRADE_FROM"] = path;
-    const test = join(tests, "e2e/upgrade.test.ts");
-    return (await runTool("vitest", ["run", test], { show: true })).ok ? 0 : 1;
+    const test = join(tests, "e2e/upgrade.long.test.ts");
+    return (await runTool("vitest", ["run", test], { show: true, env: { LONG: "1" } })).ok ? 0 : 1;
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     return 1;

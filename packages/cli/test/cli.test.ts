@@ -18,6 +18,7 @@ import {
   test,
   vi,
 } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
 import { isAboutLoad } from "./cluster.ts";
@@ -300,7 +301,7 @@ test("serve stops on SIGTERM with status 0, and finds its data again", async () 
   }
 });
 
-test("serve logs elections and leaders, and nothing for each entry", async () => {
+longTest("serve logs elections and leaders, and nothing for each entry", async () => {
   const { http, options } = await serveOptions("quiet");
   const node = start(options);
   await until("the node is ready", isReady(http));

@@ -59,19 +59,22 @@ test.each([Number.NaN, -1, 1.5])(
 );
 
 // That it shrinks to a few steps takes long to see, and the long test of the example does.
-test("what depends on how commands are batched is found, with a scenario that repeats it", async () => {
-  const failure = await failureOf({ ...hasty, seeds: 100, shrinkRunsMax });
-  expect(failure.cause).toSatisfy((cause: AppDefect) => cause.name === "AppDefect");
-  const steps = failure.scenario.split("\n").filter((line) => /^(@|frame)/.test(line));
-  expect(steps.length).toBeGreaterThan(0);
-  expect(failure.scenario).toContain("# buy");
+longTest(
+  "what depends on how commands are batched is found, with a scenario that repeats it",
+  async () => {
+    const failure = await failureOf({ ...hasty, seeds: 100, shrinkRunsMax });
+    expect(failure.cause).toSatisfy((cause: AppDefect) => cause.name === "AppDefect");
+    const steps = failure.scenario.split("\n").filter((line) => /^(@|frame)/.test(line));
+    expect(steps.length).toBeGreaterThan(0);
+    expect(failure.scenario).toContain("# buy");
 
-  // The scenario fails again, and holds once the defect is fixed.
-  const again = await failureOf({ ...hasty, seeds: [], scenarios: [failure.scenario] });
-  expect(again.scenario).toBe(failure.scenario);
-  const repaired = await simulateApp({ ...boxOffice, seeds: [], scenarios: [failure.scenario] });
-  expect(repaired.runCount).toBe(1);
-});
+    // The scenario fails again, and holds once the defect is fixed.
+    const again = await failureOf({ ...hasty, seeds: [], scenarios: [failure.scenario] });
+    expect(again.scenario).toBe(failure.scenario);
+    const repaired = await simulateApp({ ...boxOffice, seeds: [], scenarios: [failure.scenario] });
+    expect(repaired.runCount).toBe(1);
+  },
+);
 
 test("what differs from the model is found", async () => {
   const model = (): BoxOffice => {

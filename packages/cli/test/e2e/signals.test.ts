@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { CommandProcess, type CommandSetting, run } from "../command-process.ts";
 
@@ -50,7 +51,7 @@ test("SIGHUP makes a node read its files again, and does not end it, under nohup
   expect(await node.exited).toEqual({ status: 0, signal: null });
 });
 
-test("a node that is stopped ends although nobody reads its log", async () => {
+longTest("a node that is stopped ends although nobody reads its log", async () => {
   const directory = await directoryWithTokens();
   const pipe = join(directory, "log");
   execFileSync("mkfifo", [pipe]);

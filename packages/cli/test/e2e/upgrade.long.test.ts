@@ -3,7 +3,6 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { storeFormat } from "@quorate/store";
 import { expect, test } from "vitest";
-import { sized } from "../../../../scripts/suite/effort.ts";
 import type { ClusterNode } from "../cluster.ts";
 import { type Ended, run } from "../command-process.ts";
 import { runHere } from "../run-here.ts";
@@ -12,7 +11,7 @@ import { UpgradingGroup } from "../upgrading-group.ts";
 
 const released = fileURLToPath(new URL("../released", import.meta.url));
 const given = process.env["UPGRADE_FROM"];
-const names = sized(["b3f5156.mjs.br"], readdirSync(released));
+const names = readdirSync(released);
 const paths = given === undefined ? names.map((name) => join(released, name)) : [given];
 const programs = paths
   .filter((path) => path.endsWith(".mjs.br"))
