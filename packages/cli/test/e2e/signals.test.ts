@@ -68,9 +68,9 @@ longTest("a node that is stopped ends although nobody reads its log", async () =
 });
 
 test("a signal that arrives while a node is being loaded ends it with status 0, too", async () => {
-  // Sends the signal as soon as anything listens to it.
-  const send = "setImmediate(() => process.kill(process.pid))";
-  const early = `process.on("newListener", (name) => name === "SIGTERM" && ${send})`;
+  // As soon as anything listens. A real signal takes a turn of the loop, by which all may be loaded.
+  const send = "queueMicrotask(() => this.emit(name))";
+  const early = `process.on("newListener", function (name) { if (name === "SIGTERM") ${send} })`;
   const env = { NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(early)}` };
   const [peers] = await freePorts(1);
   const places = `--cluster 1=127.0.0.1:${peers} --http 127.0.0.1:0 --data-dir data`.split(" ");
