@@ -1,6 +1,6 @@
 import type { Store } from "@quorate/coordinate";
 import { type NodeId, RaftError, shown } from "@quorate/core";
-import { heapBytesMax, NodeClock, type StartOptions, startReplica, storeOver } from "@quorate/node";
+import { heapBytesMax, NodeClock, type StartOptions, startReplica, storeWith } from "@quorate/node";
 import { checkWanted, type Replica } from "@quorate/runtime";
 import {
   type HistoryLimits,
@@ -92,7 +92,7 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
       await member.range({ key: "\0" }, { signal: options.signal }).catch(() => {});
       checkWanted(options.signal);
     }
-    return Object.assign(storeOver(member), {
+    return Object.assign(storeWith(member, {}), {
       raw: member,
       replica,
       status: () => member.status(),

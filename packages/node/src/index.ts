@@ -20,7 +20,7 @@ export { parsePeerAddress, type TcpLimits, type TcpNetworkOptions } from "./netw
 export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
 export { replicated } from "./platform/replicated.ts";
-export { storeOver } from "./platform/store.ts";
+export { storeOver, storeWith } from "./platform/store.ts";
 export {
   inspectDataDir,
   type InspectedDataDir,

@@ -42,11 +42,13 @@ export {
 } from "./front/listing.ts";
 export {
   type Aborter,
+  type Activity,
   disposable,
   type Disposes,
   type Flow,
   type JobPlatform,
   type PlatformSignal,
+  type Processes,
   type SlotAfter,
   type StorePlatform,
 } from "./front/platform.ts";

@@ -1,6 +1,6 @@
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { storeOver } from "@quorate/node";
+import { storeWith } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
   type HistoryLimits,
@@ -46,7 +46,8 @@ const replyBytesMax = 64 * 1024 * 1024;
 export function httpStore(options: ConnectStoreOptions): Store {
   checkConnectOptions(options);
   try {
-    return storeOver(new HttpRawStore(new ClientRequests(options), options.silenceMs ?? 3_000));
+    const raw = new HttpRawStore(new ClientRequests(options), options.silenceMs ?? 3_000);
+    return storeWith(raw, {});
   } catch (cause) {
     throw cause instanceof ApiError
       ? new RaftError("invalid_options", cause.message, { cause })

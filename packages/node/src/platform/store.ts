@@ -1,13 +1,19 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
 import { type Store, storeOn } from "@quorate/coordinate";
-import type { Flow, RawStore } from "@quorate/store";
+import type { Flow, RawStore, StorePlatform } from "@quorate/store";
 import { NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
+import { printWarning } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
 
-/** The `Store` over `raw`: what `openStore` and `connectStore` are made with. Closing it closes `raw`. */
+/** The `Store` over `raw`. Closing it closes `raw`. */
 export function storeOver(raw: RawStore): Store {
+  return storeWith(raw, {});
+}
+
+/** The same, with parts of the platform that depend on how the store was opened. */
+export function storeWith(raw: RawStore, parts: Partial<StorePlatform>): Store {
   const platform = {
     clock: new NodeClock(),
     random: new NodeRandom(),
@@ -16,6 +22,8 @@ export function storeOver(raw: RawStore): Store {
     newAbortController,
     newFlow,
     jobs: jobPlatform(),
+    warn: printWarning,
+    ...parts,
   };
   return storeOn(platform, raw);
 }

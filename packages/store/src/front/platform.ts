@@ -1,3 +1,4 @@
+import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, Clock, Random } from "@quorate/runtime";
 import type { Bytes } from "../model/bytes.ts";
 
@@ -27,6 +28,26 @@ export interface StorePlatform {
   newFlow?<Value>(): Flow<Value>;
   /** Without this, no job can be scheduled. */
   readonly jobs?: JobPlatform;
+  /** Without this, a process that has ended counts until its lease ends. */
+  readonly processes?: Processes;
+  /** Tells the user what makes no progress, and the remedy. Never throws. Callers say each thing once. */
+  warn?(error: RaftError): void;
+  /** Says that something is under way, until the returned function is called, once. */
+  hold?(activity: Activity): () => void;
+}
+
+/**
+ * Why a process must go on. It is `waiting` for the group: for an answer, a change, a lock or a slot. Or it is
+ * `working`: code of the user's runs under a lease, which a majority must stay for.
+ */
+export type Activity = "waiting" | "working";
+
+/** What this process can know about the life of others. */
+export interface Processes {
+  /** Names this process, and no other ever, for `isGone` in any process. Short, and in printable ASCII. */
+  readonly self: string;
+  /** True only with proof that the process has ended, or has closed its store. Never throws, and is cheap. */
+  isGone(process: string): boolean;
 }
 
 /** The first slot of a job after a time, both in milliseconds since 1970; undefined if there is none. */
