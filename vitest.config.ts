@@ -84,6 +84,8 @@ export default defineConfig({
   test: {
     exclude,
     setupFiles: [fileURLToPath(new URL("./scripts/suite/setup.ts", import.meta.url))],
+    // Tests cause trouble on purpose. Those that are about warnings take them with `onError`.
+    onConsoleLog: (text) => !text.startsWith("quorate: "),
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     teardownTimeout: 30_000,

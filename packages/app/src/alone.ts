@@ -1,6 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@quorate/core";
-import { openInDirectory, openOnDisk, type StartOptions } from "@quorate/node";
+import {
+  openInDirectory,
+  openOnDisk,
+  type StartOptions,
+  Troubles,
+  warnThrough,
+} from "@quorate/node";
 import { type AbortSignalLike, checkWanted, type Network, type Replica } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 
@@ -32,6 +38,7 @@ export async function startAlone<Query, Answer>(
     await replica.close();
     throw error;
   }
+  new Troubles(warnThrough(options.onError)).watch(replica);
   // A new member could never be reached, and would stay as a learner.
   Object.assign(replica.members, { add: refuse, replace: refuse, set: refuse, change: refuse });
   return replica;

@@ -1,25 +1,35 @@
 import { hostname, networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectStore } from "@quorate/client";
-import type { Store } from "@quorate/coordinate";
+import type { JobTrouble, Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
-import { parseAddress, type RefusedConnection } from "@quorate/node";
+import { parseAddress, printWarning, warnThrough } from "@quorate/node";
 import { parseTokens } from "@quorate/server/internal";
 import { contentOf, type MemberConfig, planOf, type StorePlan } from "./environment.ts";
-import { type MemberStore, openStore } from "./open-store.ts";
+import { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
 import { misconfigured } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
 const claimWaitMs = 30_000;
 
 let opening: Promise<Store> | undefined;
+let warn = printWarning;
+
+/** Tells the `onError` that `defaultStore` was last given, or prints. */
+export function onError(error: unknown, job?: JobTrouble): void {
+  warn(error, job);
+}
 
 /**
  * The store that the environment names: a member with `QUORATE_CLUSTER`, otherwise a client with
  * `QUORATE_ENDPOINTS`. All calls return the same one, until it is closed. Rejects as `openStore` does: with
  * `invalid_options` if neither is set, and with `locked` if other processes are all this machine's members.
  */
-export async function defaultStore(): Promise<Store> {
+export function defaultStore(): Promise<Store>;
+/** The same. `onError` takes over the warnings of this store and of `schedule`, also if it is open already. */
+export function defaultStore(options: Pick<OpenStoreOptions, "onError">): Promise<Store>;
+export async function defaultStore(options?: Pick<OpenStoreOptions, "onError">): Promise<Store> {
+  if (options?.onError !== undefined) warn = warnThrough(options.onError);
   for (const endMs = performance.now() + claimWaitMs; ; await sleep(250)) {
     try {
       return await tryDefaultStore();
@@ -54,10 +64,10 @@ export function tryDefaultStore(): Promise<Store> {
 async function open(plan: StorePlan): Promise<Store> {
   const { tokenFile } = plan;
   if ("client" in plan) {
-    if (tokenFile === undefined) return connectStore(plan.client);
+    if (tokenFile === undefined) return connectStore({ ...plan.client, onError });
     const tokens = parseTokens(contentOf("TOKEN_FILE", tokenFile) ?? "", tokenFile);
     const token = tokens.find(({ isReadOnly }) => !isReadOnly) ?? tokens[0];
-    return connectStore({ ...plan.client, token: token?.text });
+    return connectStore({ ...plan.client, token: token?.text, onError });
   }
   for (const config of plan.candidates) {
     try {
@@ -74,7 +84,7 @@ async function open(plan: StorePlan): Promise<Store> {
 }
 
 async function take({ options, isFounderAmongOthers }: MemberConfig): Promise<MemberStore> {
-  const store = await openStore({ ...options, onRefused });
+  const store = await openStore({ ...options, onError });
   if (!isFounderAmongOthers || store.replica.members.list().members.length !== 1) return store;
   // It would go on alone, beside a new group of the others, and both would run every job.
   await store.close();
@@ -82,10 +92,6 @@ async function take({ options, isFounderAmongOthers }: MemberConfig): Promise<Me
     `${options.dataDir} belongs to a group of one, but QUORATE_CLUSTER has more: stop all instances and ` +
       "delete their data to begin anew, or list the new ids in QUORATE_JOIN and add them as members",
   );
-}
-
-function onRefused({ address, error }: RefusedConnection): void {
-  process.emitWarning(`the connection with ${address} was refused: ${error.message}`, "Quorate");
 }
 
 async function served(

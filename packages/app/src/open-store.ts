@@ -1,6 +1,13 @@
-import type { Store } from "@quorate/coordinate";
+import type { JobTrouble, Store } from "@quorate/coordinate";
 import { type NodeId, RaftError, shown } from "@quorate/core";
-import { heapBytesMax, NodeClock, type StartOptions, startReplica, storeWith } from "@quorate/node";
+import {
+  heapBytesMax,
+  NodeClock,
+  type StartOptions,
+  startReplica,
+  storeWith,
+  warnThrough,
+} from "@quorate/node";
 import { checkWanted, type Replica } from "@quorate/runtime";
 import {
   type HistoryLimits,
@@ -16,7 +23,7 @@ type ReplicaSettings = StartOptions<KvQuery, KvAnswer>;
 /** The options of `openStore`, wherever its data is. */
 export interface StoreSettings extends Omit<
   ReplicaSettings,
-  "id" | "cluster" | "dataDir" | "stateMachine" | "companion"
+  "id" | "cluster" | "dataDir" | "stateMachine" | "companion" | "onError"
 > {
   /** The id of this member, which `cluster` needs. @default 1 */
   readonly id?: NodeId | undefined;
@@ -26,6 +33,12 @@ export interface StoreSettings extends Omit<
   readonly history?: Partial<HistoryLimits> | undefined;
   /** The newest format that this member agrees to, during an upgrade. @default the newest that it knows */
   readonly formatMax?: number | undefined;
+  /**
+   * Told what makes no progress, once, with the remedy, and the errors of each `job` that has no `onError`.
+   *
+   * @default they are printed on standard error
+   */
+  readonly onError?: ((error: Error, job?: JobTrouble) => unknown) | undefined;
 }
 
 /** The options of `openStore`: those of `startReplica`, and the store's own. */
@@ -71,6 +84,7 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
   const problem = problemOf(options);
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
   const { id = 1, cluster, dataDir, history, formatMax, callTimeoutMs, isMemoryFull } = options;
+  const warn = warnThrough(options.onError);
   const member = new StoreMember({ clock: new NodeClock(), history, formatMax, callTimeoutMs });
   const objectBytesMax = heapBytesMax() * heapShare;
   const settings = {
@@ -92,7 +106,7 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
       await member.range({ key: "\0" }, { signal: options.signal }).catch(() => {});
       checkWanted(options.signal);
     }
-    return Object.assign(storeWith(member, {}), {
+    return Object.assign(storeWith(member, { warn }), {
       raw: member,
       replica,
       status: () => member.status(),

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Job, type JobOptions, jobSettingsOf, type JobWork } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import { jobPlatform } from "@quorate/node";
-import { tryDefaultStore } from "./default-store.ts";
+import { onError, tryDefaultStore } from "./default-store.ts";
 
 const names = new Set<string>();
 
@@ -19,7 +19,12 @@ const names = new Set<string>();
  * ```
  */
 export function schedule(cron: string, name: string, work: JobWork, options: JobOptions = {}): Job {
-  const { report } = jobSettingsOf(jobPlatform(), [cron, name, work, options]);
+  const { report } = jobSettingsOf({ ...jobPlatform(), print: onError }, [
+    cron,
+    name,
+    work,
+    options,
+  ]);
   if (names.has(name)) {
     throw new RaftError("invalid_argument", `job "${name}" is scheduled already: use another name`);
   }

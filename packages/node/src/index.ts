@@ -57,9 +57,11 @@ export {
   type StartOptions,
   startReplica,
 } from "./replica/start.ts";
+export { Troubles } from "./replica/troubles.ts";
 export { NodeClock } from "./system/clock.ts";
 export { heapBytesMax } from "./system/process-memory.ts";
 export { NodeRandom } from "./system/random.ts";
+export { printWarning, type Warn, warnThrough } from "./system/warnings.ts";
 export { reloadFiles, WatchedFiles, type WatchedFilesOptions } from "./system/watched-files.ts";
 export { commonNameOf } from "./tls/common-name.ts";
 export {

@@ -24,7 +24,8 @@ export async function withStore<T>(
   settings: ClientSettings,
   call: (store: Store<Uint8Array>) => Promise<T>,
 ): Promise<T> {
-  const store = await connectStore(clientOptionsOf(settings));
+  // Commands say in their own words what has failed.
+  const store = await connectStore({ ...clientOptionsOf(settings), onError: () => {} });
   try {
     return await call(store.as("bytes"));
   } catch (error) {

@@ -138,6 +138,8 @@ async function start(
       ...repairLogger(log),
       onFlightRecord: (result) => logFlightRecord(log, result),
       onRefused: (refusal) => logRefused(log, refusal),
+      // The log has all this, as events and findings.
+      onError: () => {},
     });
   } catch (error) {
     if (error instanceof RaftError && error.code === "aborted") return undefined;

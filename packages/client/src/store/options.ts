@@ -1,3 +1,4 @@
+import type { JobTrouble } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { checkCallOptions } from "@quorate/runtime";
 import type { ClientOptions } from "../calls/client.ts";
@@ -11,12 +12,19 @@ export interface ConnectStoreOptions extends ClientOptions {
    * @default 3_000
    */
   readonly silenceMs?: number | undefined;
+  /**
+   * Told what makes no progress, once, with the remedy, and the errors of each `job` that has no `onError`.
+   *
+   * @default they are printed on standard error
+   */
+  readonly onError?: ((error: Error, job?: JobTrouble) => unknown) | undefined;
 }
 
 const types = new Map([
   ["timeoutMs", "number"],
   ["silenceMs", "number"],
   ["onRetry", "function"],
+  ["onError", "function"],
   ["token", "string"],
   ["user", "object"],
   ["tls", "object"],

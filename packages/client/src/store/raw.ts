@@ -1,6 +1,6 @@
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { storeWith } from "@quorate/node";
+import { storeWith, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
   type HistoryLimits,
@@ -47,7 +47,7 @@ export function httpStore(options: ConnectStoreOptions): Store {
   checkConnectOptions(options);
   try {
     const raw = new HttpRawStore(new ClientRequests(options), options.silenceMs ?? 3_000);
-    return storeWith(raw, {});
+    return storeWith(raw, { warn: warnThrough(options.onError) });
   } catch (cause) {
     throw cause instanceof ApiError
       ? new RaftError("invalid_options", cause.message, { cause })

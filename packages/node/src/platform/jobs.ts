@@ -2,13 +2,14 @@ import { hostname } from "node:os";
 import { messageOf, RaftError, shown } from "@quorate/core";
 import { Cron } from "croner";
 import type { JobPlatform } from "@quorate/store";
+import { printWarning } from "../system/warnings.ts";
 
 const longNames =
   /\b(january|february|march|april|june|july|august|september|october|november|december|[a-z]{3,6}day)\b/gi;
 
 /** What jobs need of this process. */
 export function jobPlatform(): JobPlatform {
-  return { process: `${hostname()}:${process.pid}`, slotsOf, print };
+  return { process: `${hostname()}:${process.pid}`, slotsOf, print: printWarning };
 }
 
 function slotsOf(cron: string, timezone: string): ReturnType<JobPlatform["slotsOf"]> {
@@ -26,12 +27,4 @@ function slotsOf(cron: string, timezone: string): ReturnType<JobPlatform["slotsO
     const message = `cannot schedule ${shown(cron)} in the time zone ${shown(timezone)}: ${reason}`;
     throw new RaftError("invalid_argument", message, { cause });
   }
-}
-
-function print(...[error, { name, slot }]: Parameters<JobPlatform["print"]>): void {
-  const when =
-    slot === undefined ? " cannot run here for now" : `, slot ${new Date(slot).toJSON()}`;
-  const what = error instanceof RaftError ? error.message : error;
-  // oxlint-disable-next-line no-console -- a job without onError must not fail in silence
-  console.error("quorate: job %j%s:", name, when, what);
 }

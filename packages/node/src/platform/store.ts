@@ -4,7 +4,7 @@ import { type Store, storeOn } from "@quorate/coordinate";
 import type { Flow, RawStore, StorePlatform } from "@quorate/store";
 import { NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
-import { printWarning } from "../system/warnings.ts";
+import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
 
 /** The `Store` over `raw`. Closing it closes `raw`. */
@@ -13,7 +13,8 @@ export function storeOver(raw: RawStore): Store {
 }
 
 /** The same, with parts of the platform that depend on how the store was opened. */
-export function storeWith(raw: RawStore, parts: Partial<StorePlatform>): Store {
+export function storeWith(raw: RawStore, parts: Partial<StorePlatform> & { warn?: Warn }): Store {
+  const { warn = printWarning } = parts;
   const platform = {
     clock: new NodeClock(),
     random: new NodeRandom(),
@@ -21,8 +22,8 @@ export function storeWith(raw: RawStore, parts: Partial<StorePlatform>): Store {
     decodeText: textOf,
     newAbortController,
     newFlow,
-    jobs: jobPlatform(),
-    warn: printWarning,
+    jobs: { ...jobPlatform(), print: warn },
+    warn,
     ...parts,
   };
   return storeOn(platform, raw);

@@ -4,7 +4,7 @@ import { checkClusterId } from "./lineage.ts";
 import { isEmptyDirectory } from "../disk/new-directory.ts";
 import { writeDataDir } from "./seed-data-dir.ts";
 import { openSnapshotArchive, type SnapshotArchive } from "./snapshot-archive.ts";
-import { validateCluster } from "../replica/start.ts";
+import { validateCluster } from "../replica/validate.ts";
 
 /** What to create a data directory from. */
 export interface RestoreOptions {

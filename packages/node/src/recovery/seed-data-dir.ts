@@ -5,7 +5,7 @@ import { openWal } from "@quorate/wal";
 import { clusterIdFlaw, encodeMembersDelta, type Origin, originIdBytes } from "@quorate/wire";
 import { openNodeDisk } from "../disk/disk.ts";
 import { isEmptyDirectory, makeInPlace } from "../disk/new-directory.ts";
-import { validateCluster } from "../replica/start.ts";
+import { validateCluster } from "../replica/validate.ts";
 import { NodeRandom } from "../system/random.ts";
 
 /** A node of a new group, and the state that the group begins with. */

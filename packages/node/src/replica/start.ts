@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { type NodeId, RaftError, type RaftOptions, shown } from "@quorate/core";
+import { type NodeId, RaftError, shown } from "@quorate/core";
 import {
   type Answered,
   type Applied,
@@ -17,17 +17,19 @@ import {
   type StateMachine,
 } from "@quorate/runtime";
 import type { StateMachineMaker } from "@quorate/typed";
-import { formatAddress } from "../addresses/address.ts";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
 import { openNodeDisk } from "../disk/disk.ts";
 import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
 import type { RefusedConnection } from "../network/handshake.ts";
-import { parsePeerAddress, type TcpLimits } from "../network/options.ts";
+import type { TcpLimits } from "../network/options.ts";
 import { TcpNetwork } from "../network/tcp.ts";
 import { NodeClock } from "../system/clock.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
+import { warnThrough } from "../system/warnings.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
+import { Troubles } from "./troubles.ts";
+import { stateMachineOf, validateCluster, validateFrameBytesMax } from "./validate.ts";
 
 /** The options of `startReplica`: what it needs to know, and all limits of a replica, which have defaults. */
 export interface StartOptions<Query, Answer> extends Omit<
@@ -107,8 +109,20 @@ export interface StartOptions<Query, Answer> extends Omit<
    */
   readonly onFlightRecord?: ((result: FlightRecordResult) => void) | undefined;
 
-  /** Called for connections refused by either side, once per distinct reason. Must not throw. */
+  /**
+   * Called for connections refused by either side, once per distinct reason. Must not throw.
+   *
+   * @default they go to `onError`
+   */
   readonly onRefused?: ((refusal: RefusedConnection) => void) | undefined;
+
+  /**
+   * Told what makes no progress, once, with the remedy: no majority, a missing peer, a full disk, a replica
+   * that has stopped by itself.
+   *
+   * @default it is printed on standard error
+   */
+  readonly onError?: ((error: Error) => unknown) | undefined;
 }
 
 /** The same, where the state machine may also be the result of `replicated`. */
@@ -171,6 +185,7 @@ export async function startReplica<Query, Answer>(
     connections,
     tls,
     onRefused,
+    onError,
     onFlightRecord = () => {},
     ...rest
   } = options;
@@ -184,6 +199,7 @@ export async function startReplica<Query, Answer>(
     throw new RaftError("invalid_options", "dataDir must name a directory");
   }
   const stateMachine = stateMachineOf(rest.stateMachine);
+  const troubles = new Troubles(warnThrough(onError));
   const network = new TcpNetwork({
     ...connections,
     frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, options.raft),
@@ -193,9 +209,9 @@ export async function startReplica<Query, Answer>(
     advertise: advertise ?? own,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls,
-    onRefused,
+    onRefused: onRefused ?? ((refusal) => troubles.onRefused(refusal)),
   });
-  return openInDirectory(dataDir, onFlightRecord, {
+  const replica = await openInDirectory(dataDir, onFlightRecord, {
     ...rest,
     stateMachine,
     voters: rest.join === true ? [] : [...addresses.keys()],
@@ -204,6 +220,8 @@ export async function startReplica<Query, Answer>(
     clusterId,
     network,
   });
+  troubles.watch(replica);
+  return replica;
 }
 
 /** The options of a replica, less what this process provides. */
@@ -311,84 +329,4 @@ class LockedReplica<Query, Answer> implements Replica<Query, Answer> {
       await this.#lock.release();
     }
   }
-}
-
-/** The addresses, by id. Throws `invalid_options`. */
-export function validateCluster(
-  cluster: Readonly<Record<NodeId, string>> | ReadonlyMap<NodeId, string>,
-): Map<NodeId, string> {
-  if (typeof cluster !== "object" || cluster === null) {
-    throw new RaftError("invalid_options", "cluster must name an address for each id");
-  }
-  const entries: Iterable<readonly [unknown, string]> = isMap(cluster)
-    ? cluster
-    : Object.entries(cluster);
-  const addresses = new Map<NodeId, string>();
-  const idOf = new Map<string, NodeId>();
-  for (const [key, address] of entries) {
-    const id = Number(key);
-    if (!Number.isSafeInteger(id) || id < 1 || String(id) !== String(key)) {
-      throw new RaftError(
-        "invalid_options",
-        `cluster has the id "${String(key)}": ids must be integers of at least 1`,
-      );
-    }
-    const normal = formatAddress(parsePeerAddress(address)).toLowerCase();
-    const other = idOf.get(normal);
-    if (other !== undefined) {
-      throw new RaftError("invalid_options", `nodes ${other} and ${id} both have ${normal}`);
-    }
-    idOf.set(normal, id);
-    addresses.set(id, address);
-  }
-  return addresses;
-}
-
-/** Refuses what would otherwise fail only when it is first used: on every replica, at the same command. */
-function stateMachineOf<Query, Answer>(
-  given: AnyStartOptions<Query, Answer>["stateMachine"],
-): StateMachine<Query, Answer> {
-  const isMaker =
-    typeof given === "object" &&
-    given !== null &&
-    !("apply" in given) &&
-    "newStateMachine" in given;
-  const machine = isMaker ? given.newStateMachine(new NodeClock()) : given;
-  validateStateMachine(machine);
-  return machine;
-}
-
-function validateStateMachine<Query, Answer>(
-  machine: Partial<StateMachine<Query, Answer>> | null | undefined,
-): void {
-  if (typeof machine?.apply !== "function" || typeof machine.query !== "function") {
-    throw new RaftError("invalid_options", "stateMachine must be an object with apply and query");
-  }
-  const { snapshots } = machine;
-  if (snapshots !== undefined && !["memory", "durable"].includes(snapshots?.kind)) {
-    throw new RaftError("invalid_options", "snapshots must be of the kind memory or durable");
-  }
-}
-
-function isMap<Key, Value>(value: object): value is ReadonlyMap<Key, Value> {
-  return value instanceof Map;
-}
-
-const mebi = 1024 * 1024;
-
-/**
- * The largest frame to accept. One frame holds one of these: up to 1 MiB of messages and one more message,
- * whose entries may double in size when encoded if they are tiny; one whole command; or everything that is
- * known about the members, which is at most 1 MiB.
- */
-function validateFrameBytesMax(given: number | undefined, raft: RaftOptions | undefined): number {
-  const { messageBytesMax = mebi / 4, commandBytesMax = 4 * mebi } = raft ?? {};
-  const least = 2 * (mebi + messageBytesMax) + Math.max(mebi, commandBytesMax);
-  if (given !== undefined && given < least) {
-    throw new RaftError(
-      "invalid_options",
-      `frameBytesMax must be at least ${least} for the limits of raft: got ${given}`,
-    );
-  }
-  return given ?? Math.max(16 * mebi, least);
 }

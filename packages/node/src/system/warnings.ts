@@ -1,5 +1,45 @@
+import type { JobTrouble } from "@quorate/coordinate";
+import { RaftError } from "@quorate/core";
+
+/** Tells the user of an error that no call can reject with; `job` if it concerns one. Never throws. */
+export type Warn = (error: unknown, job?: JobTrouble) => void;
+
 /** Shows what makes no progress to a user who has not asked to hear of it. */
-export function printWarning(error: Error): void {
+export function printWarning(error: unknown, job?: JobTrouble): void {
+  const { name, slot } = job ?? {};
+  const when =
+    slot === undefined ? " cannot run here for now" : `, slot ${new Date(slot).toJSON()}`;
+  const about = job === undefined ? "" : ` job ${JSON.stringify(name)}${when}:`;
   // oxlint-disable-next-line no-console -- what is stuck must not be silent
-  console.error("quorate: %s", error.message);
+  console.error("%s", `quorate:${about}`, ...partsOf(error));
+}
+
+/** A stack is shown only if it leads to the user's code. */
+function partsOf(error: unknown): unknown[] {
+  if (!(error instanceof RaftError)) return [error];
+  const { code, message, cause } = error;
+  return code === "state_machine_failed" && cause instanceof Error ? [message, cause] : [message];
+}
+
+/**
+ * What the option `onError` asks for. What a handler fails to take is printed, with its failure. Throws
+ * `invalid_options`.
+ */
+export function warnThrough(
+  onError: ((error: Error, job?: JobTrouble) => unknown) | undefined,
+): Warn {
+  if (onError === undefined) return printWarning;
+  if (typeof onError !== "function") {
+    throw new RaftError("invalid_options", "onError must be a function");
+  }
+  const tell = async (thrown: unknown, job?: JobTrouble): Promise<void> => {
+    try {
+      const error = thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
+      await (job === undefined ? onError(error) : onError(error, job));
+    } catch (failure) {
+      printWarning(thrown, job);
+      if (failure !== thrown) printWarning(new Error("onError has failed", { cause: failure }));
+    }
+  };
+  return (error, job) => void tell(error, job);
 }

@@ -1,0 +1,89 @@
+import { type NodeId, RaftError, type RaftOptions } from "@quorate/core";
+import type { StateMachine } from "@quorate/runtime";
+import type { StateMachineMaker } from "@quorate/typed";
+import { formatAddress } from "../addresses/address.ts";
+import { parsePeerAddress } from "../network/options.ts";
+import { NodeClock } from "../system/clock.ts";
+
+/** The addresses, by id. Throws `invalid_options`. */
+export function validateCluster(
+  cluster: Readonly<Record<NodeId, string>> | ReadonlyMap<NodeId, string>,
+): Map<NodeId, string> {
+  if (typeof cluster !== "object" || cluster === null) {
+    throw new RaftError("invalid_options", "cluster must name an address for each id");
+  }
+  const entries: Iterable<readonly [unknown, string]> = isMap(cluster)
+    ? cluster
+    : Object.entries(cluster);
+  const addresses = new Map<NodeId, string>();
+  const idOf = new Map<string, NodeId>();
+  for (const [key, address] of entries) {
+    const id = Number(key);
+    if (!Number.isSafeInteger(id) || id < 1 || String(id) !== String(key)) {
+      throw new RaftError(
+        "invalid_options",
+        `cluster has the id "${String(key)}": ids must be integers of at least 1`,
+      );
+    }
+    const normal = formatAddress(parsePeerAddress(address)).toLowerCase();
+    const other = idOf.get(normal);
+    if (other !== undefined) {
+      throw new RaftError("invalid_options", `nodes ${other} and ${id} both have ${normal}`);
+    }
+    idOf.set(normal, id);
+    addresses.set(id, address);
+  }
+  return addresses;
+}
+
+/** Refuses what would otherwise fail only when it is first used: on every replica, at the same command. */
+export function stateMachineOf<Query, Answer>(
+  given: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>,
+): StateMachine<Query, Answer> {
+  const isMaker =
+    typeof given === "object" &&
+    given !== null &&
+    !("apply" in given) &&
+    "newStateMachine" in given;
+  const machine = isMaker ? given.newStateMachine(new NodeClock()) : given;
+  validateStateMachine(machine);
+  return machine;
+}
+
+function validateStateMachine<Query, Answer>(
+  machine: Partial<StateMachine<Query, Answer>> | null | undefined,
+): void {
+  if (typeof machine?.apply !== "function" || typeof machine.query !== "function") {
+    throw new RaftError("invalid_options", "stateMachine must be an object with apply and query");
+  }
+  const { snapshots } = machine;
+  if (snapshots !== undefined && !["memory", "durable"].includes(snapshots?.kind)) {
+    throw new RaftError("invalid_options", "snapshots must be of the kind memory or durable");
+  }
+}
+
+function isMap<Key, Value>(value: object): value is ReadonlyMap<Key, Value> {
+  return value instanceof Map;
+}
+
+const mebi = 1024 * 1024;
+
+/**
+ * The largest frame to accept. One frame holds one of these: up to 1 MiB of messages and one more message,
+ * whose entries may double in size when encoded if they are tiny; one whole command; or everything that is
+ * known about the members, which is at most 1 MiB.
+ */
+export function validateFrameBytesMax(
+  given: number | undefined,
+  raft: RaftOptions | undefined,
+): number {
+  const { messageBytesMax = mebi / 4, commandBytesMax = 4 * mebi } = raft ?? {};
+  const least = 2 * (mebi + messageBytesMax) + Math.max(mebi, commandBytesMax);
+  if (given !== undefined && given < least) {
+    throw new RaftError(
+      "invalid_options",
+      `frameBytesMax must be at least ${least} for the limits of raft: got ${given}`,
+    );
+  }
+  return given ?? Math.max(16 * mebi, least);
+}
