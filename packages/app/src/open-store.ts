@@ -2,6 +2,7 @@ import type { JobTrouble, Store } from "@quorate/coordinate";
 import { type NodeId, RaftError, shown } from "@quorate/core";
 import {
   heapBytesMax,
+  memberProcesses,
   NodeClock,
   type StartOptions,
   startReplica,
@@ -87,13 +88,18 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
   const warn = warnThrough(options.onError);
   const member = new StoreMember({ clock: new NodeClock(), history, formatMax, callTimeoutMs });
   const objectBytesMax = heapBytesMax() * heapShare;
+  const stopping = new AbortController();
+  const stop = (): void => {
+    member.companion.stop();
+    stopping.abort();
+  };
   const settings = {
     leadsAlone: true,
     ...options,
     id,
     isMemoryFull: isMemoryFull ?? (() => member.machine.objectBytes > objectBytesMax),
     stateMachine: member.stateMachine,
-    companion: member.companion,
+    companion: { ...member.companion, stop },
   };
   try {
     const replica = await (cluster === undefined
@@ -106,7 +112,12 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
       await member.range({ key: "\0" }, { signal: options.signal }).catch(() => {});
       checkWanted(options.signal);
     }
-    return Object.assign(storeWith(member, { warn }), {
+    const parts = {
+      warn,
+      stopped: stopping.signal,
+      ...(dataDir === undefined ? {} : { processes: await memberProcesses(replica, dataDir) }),
+    };
+    return Object.assign(storeWith(member, parts), {
       raw: member,
       replica,
       status: () => member.status(),

@@ -19,6 +19,7 @@ export { awaitInvitation, type Invitation, type InvitationOptions } from "./netw
 export { parsePeerAddress, type TcpLimits, type TcpNetworkOptions } from "./network/options.ts";
 export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
+export { memberProcesses } from "./platform/processes.ts";
 export { replicated } from "./platform/replicated.ts";
 export { storeOver, storeWith } from "./platform/store.ts";
 export {

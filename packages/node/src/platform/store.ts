@@ -6,6 +6,7 @@ import { NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
 import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
+import { nodeProcesses } from "./processes.ts";
 
 /** The `Store` over `raw`. Closing it closes `raw`. */
 export function storeOver(raw: RawStore): Store {
@@ -24,6 +25,7 @@ export function storeWith(raw: RawStore, parts: Partial<StorePlatform> & { warn?
     newFlow,
     jobs: { ...jobPlatform(), print: warn },
     warn,
+    processes: nodeProcesses,
     ...parts,
   };
   return storeOn(platform, raw);

@@ -1,5 +1,5 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
-import type { CallOptions, Clock, Timer } from "@quorate/runtime";
+import { type CallOptions, type Clock, type Timer, whenAborted } from "@quorate/runtime";
 import { type LeaseId, noLease } from "../model/keys.ts";
 import { isLeaseId, newLeaseId } from "../model/lease-id.ts";
 import { callFields, checkFields, invalid } from "./checks.ts";
@@ -85,10 +85,19 @@ class HeldLease {
     this.#connection = connection;
     this.#age = age;
     this.#aborter = connection.platform.newAbortController(() => void this.#isHeld());
-    this.#leave = connection.onClose(() => {
+    const close = (): void =>
       this.#end(new RaftError("closed", `the store of lease ${id} was closed`));
+    const leave = connection.onClose(() => {
+      close();
       return this.revoke({ timeoutMs: partingMs });
     });
+    const { stopped } = connection.platform;
+    const unlisten = stopped === undefined ? undefined : whenAborted(stopped, close);
+    this.#leave = () => {
+      leave();
+      unlisten?.();
+    };
+    if (stopped?.aborted === true) close();
     this.#tick();
   }
 

@@ -30,6 +30,8 @@ export interface StorePlatform {
   readonly jobs?: JobPlatform;
   /** Without this, a process that has ended counts until its lease ends. */
   readonly processes?: Processes;
+  /** Aborts when the member has stopped, before another run can take its place. That ends its leases. */
+  readonly stopped?: AbortSignalLike;
   /** Tells the user what makes no progress, and the remedy. Never throws. Callers say each thing once. */
   warn?(error: RaftError): void;
   /** Says that something is under way, until the returned function is called, once. */
@@ -48,6 +50,10 @@ export interface Processes {
   readonly self: string;
   /** True only with proof that the process has ended, or has closed its store. Never throws, and is cheap. */
   isGone(process: string): boolean;
+  /** Whether the end of the process can be seen from here, so that it is worth asking `isGone` again. */
+  isVisible?(process: string): boolean;
+  /** Whether `isGone` knows of earlier runs of this member what no other process can. */
+  readonly knowsEarlierRuns?: boolean;
 }
 
 /** The first slot of a job after a time, both in milliseconds since 1970; undefined if there is none. */
