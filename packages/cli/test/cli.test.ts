@@ -310,7 +310,7 @@ longTest("serve logs elections and leaders, and nothing for each entry", async (
     '"message":"election started"',
     '"message":"node 1 leads"',
     " serves",
-    "uses format 2",
+    "uses format 3",
   ]) {
     await until(`${line} is logged`, () => node.stdout.includes(line));
   }

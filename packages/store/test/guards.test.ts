@@ -20,7 +20,7 @@ import type { Operation } from "../src/model/operations.ts";
 // Coincidences that a whole group seldom meets with: here the test plays the replica and the other members.
 
 const id = "0000000000000001";
-const upgrade: Step = { kind: "upgrade", limits: historyDefault };
+const upgrade: Step = { kind: "upgrade", limits: historyDefault, format: 3 };
 const grant: Step = { kind: "grant", id, ttlMs: 1000 };
 const put = (key: string): Operation => ({ kind: "put", key, value: "" });
 const write = (operation: Operation): Step => ({ kind: "write", operation });

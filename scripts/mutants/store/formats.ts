@@ -13,9 +13,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...guarded,
-    patches: [
-      { file: snapshotter, find: "this.#waitsFor.length === 0 && group", replace: "group" },
-    ],
+    patches: [{ file: snapshotter, find: ", ...said.values())", replace: ")" }],
     why: "A majority switches the format against a member that says no.",
   },
   {
@@ -26,8 +24,8 @@ export const formatMutants: readonly Mutant[] = [
     patches: [
       {
         file: snapshotter,
-        find: " && group.agreed((id) => said.get(id) ?? 0) >= formatMax",
-        replace: "",
+        find: "formatMax, ofMajority,",
+        replace: "formatMax,",
       },
     ],
     why: "A new group switches with fewer answers than a majority.",
@@ -123,7 +121,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...simulated,
-    patches: [{ file: parts, find: "[this.#formatMax]", replace: "[2]" }],
+    patches: [{ file: parts, find: "[this.#formatMax]", replace: "[3]" }],
     why: "A member agrees to more than its `formatMax`.",
   },
   {
@@ -157,9 +155,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K26"],
     property: "SMS",
     ...guarded,
-    patches: [
-      { file: applier, find: 'state.format === 1 && step.kind !== "upgrade"', replace: "false" },
-    ],
+    patches: [{ file: applier, find: "state.format < formatOf(step)", replace: "false" }],
     why: "A command of the new format takes effect in the old one.",
   },
   {

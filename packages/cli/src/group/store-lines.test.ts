@@ -21,6 +21,6 @@ test("storeLines has a remedy for each node that holds the format back", () => {
 });
 
 test("storeLines believes no node that has not yet applied the switch", () => {
-  const ahead = { id: 4, appliedIndex: 10, store: storeOf({ used: 2, newest: 2, waitsFor: [] }) };
-  expect(storeLines([...statuses, ahead])).toEqual([expect.stringContaining("store: format 2")]);
+  const ahead = { id: 4, appliedIndex: 10, store: storeOf({ used: 3, newest: 3, waitsFor: [] }) };
+  expect(storeLines([...statuses, ahead])).toEqual([expect.stringContaining("store: format 3")]);
 });

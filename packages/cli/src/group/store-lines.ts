@@ -2,7 +2,7 @@ import type { NodeStatus } from "@quorate/client";
 import type { NodeId } from "@quorate/core";
 import { storeFormat, type StoreStatus } from "@quorate/store";
 
-type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store">;
+type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store"> & { readonly version?: string };
 
 /** The store according to the node that has applied most, and who keeps it from using a newer format. */
 export function storeLines(statuses: readonly Said[]): string[] {
@@ -27,9 +27,10 @@ export function storeLines(statuses: readonly Said[]): string[] {
     );
   }
   // What a node says about itself is more exact.
-  for (const { id, store: own } of used < storeFormat ? statuses : []) {
-    if (own === undefined) holders.set(id, ["runs an older version", `Upgrade node ${id}.`]);
-    else if (own.format.newest <= used) {
+  for (const { id, version, store: own } of used < storeFormat ? statuses : []) {
+    if (own === undefined || (used === 2 && version?.startsWith("0.2.") === true)) {
+      holders.set(id, ["runs an older version", `Upgrade node ${id}.`]);
+    } else if (own.format.newest <= used) {
       holders.set(id, ["is limited to it", `Restart node ${id} without --format-max.`]);
     }
   }

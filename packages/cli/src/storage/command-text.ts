@@ -36,7 +36,7 @@ export function describeStoreCommand(data: Uint8Array): string {
 function describeStep(step: Step): string {
   switch (step.kind) {
     case "upgrade":
-      return `use format 2, and ${describeLimits(step.limits)}`;
+      return `use format ${step.format ?? 2}, and ${describeLimits(step.limits)}`;
     case "limit-history":
       return describeLimits(step.limits);
     case "write":
@@ -48,6 +48,11 @@ function describeStep(step: Step): string {
     case "revoke":
     case "expire":
       return `${step.kind} lease ${step.id}`;
+    case "checkpoint":
+      return `note that lease ${step.id} is ${step.checkpoint.ageMs} ms old`;
+    case "renewed":
+    case "unheld":
+      return `note that lease ${step.id} is ${step.kind}`;
     case "administer":
       return describeAdminChange(step.change);
   }

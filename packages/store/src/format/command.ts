@@ -5,21 +5,23 @@ import type { LeaseId, Revision } from "../model/keys.ts";
 import { type HistoryLimits, storeFormat, ttlMsMax } from "../model/limits.ts";
 import type { Operation } from "../model/operations.ts";
 import { checkLeaseId, checkOperation, checkWhole } from "../model/rules.ts";
+import { type Checkpoint, pourCheckpoint } from "../state/view.ts";
 import { adminChangeFrom, writeAdminChange } from "./admin.ts";
+import { checkpointFrom } from "./lease.ts";
 import { operationFrom, writeOperation } from "./operation.ts";
 import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.ts";
 import { malformed, Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
-/** A part of a command of format 2. Each succeeds or fails by itself, and has its own revision. */
+/** A part of a command from format 2 on. Each succeeds or fails by itself, and has its own revision. */
 export type Step = Action & {
   /** Whose rights are checked when it is applied. @default nobody's: a member itself wants it */
   readonly caller?: Caller | undefined;
 };
 
 type Action =
-  /** Begins to use format 2, unless the group already does. */
-  | { readonly kind: "upgrade"; readonly limits: HistoryLimits }
+  /** Begins to use `format`, or 2, unless the group already does. The limits are for a group of format 1. */
+  | { readonly kind: "upgrade"; readonly limits: HistoryLimits; readonly format?: number }
   | { readonly kind: "write"; readonly operation: Operation }
   | { readonly kind: "compact"; readonly revision: Revision }
   | { readonly kind: "limit-history"; readonly limits: HistoryLimits }
@@ -27,7 +29,17 @@ type Action =
   | { readonly kind: "revoke"; readonly id: LeaseId }
   | { readonly kind: "administer"; readonly change: AdminChange }
   /** Revokes the lease of the grant with this number, but only in an entry of `term`. */
-  | { readonly kind: "expire"; readonly id: LeaseId; readonly serial: number; readonly term: Term };
+  | { readonly kind: "expire"; readonly id: LeaseId; readonly serial: number; readonly term: Term }
+  /** Records the age of that grant, likewise only in an entry of `term`. */
+  | {
+      readonly kind: "checkpoint";
+      readonly id: LeaseId;
+      readonly serial: number;
+      readonly term: Term;
+      readonly checkpoint: Checkpoint;
+    }
+  /** Removes the checkpoint of a lease, or says that nobody holds it. Nothing happens if it has ended. */
+  | { readonly kind: "renewed" | "unheld"; readonly id: LeaseId };
 
 /** What the bytes of an entry are to a store. */
 export type StoreCommand =
@@ -45,15 +57,26 @@ const kinds = [
   "expire",
   "administer",
   "caller",
+  "checkpoint",
+  "renewed",
+  "unheld",
 ] as const;
+/** The first of them that format 2 lacks. */
+const firstOfFormat3 = kinds.indexOf("checkpoint");
 /** The number of the first of them. Those before it are the kinds of format 1. */
 const firstKind = 3;
 
 /** Encodes one or more steps as a command. Throws as `checkStep` does. */
 export function encodeStoreCommand(steps: readonly Step[]): Uint8Array {
-  const writer = new Writer();
+  const writer = new Writer().number(Math.max(2, ...steps.map(formatOf)));
   for (const step of steps) writeStep(writer, checkStep(step));
   return writer.take();
+}
+
+/** The oldest format that has `step`. */
+export function formatOf(step: Step): number {
+  if (step.kind === "upgrade") return step.format ?? 2;
+  return kinds.indexOf(step.kind) < firstOfFormat3 ? 2 : 3;
 }
 
 /** Returns `step`, or throws `invalid_argument` or `too_large`. */
@@ -77,6 +100,9 @@ export function checkStep(step: Step): Step {
       break;
     case "revoke":
     case "expire":
+    case "checkpoint":
+    case "renewed":
+    case "unheld":
       checkLeaseId(step.id);
       break;
     case "administer":
@@ -86,7 +112,7 @@ export function checkStep(step: Step): Step {
   return step;
 }
 
-/** Adds a step that has been checked to the command in `writer`, or begins one with it. */
+/** Adds a step that has been checked to the command in `writer`, or begins one of format 2 with it. */
 export function writeStep(writer: Writer, step: Step): void {
   if (writer.length === 0) writer.number(2);
   if (step.caller !== undefined) {
@@ -109,7 +135,12 @@ export function writeStep(writer: Writer, step: Step): void {
       writer.lease(step.id).number(step.ttlMs);
       break;
     case "revoke":
+    case "renewed":
+    case "unheld":
       writer.lease(step.id);
+      break;
+    case "checkpoint":
+      pourCheckpoint(step.checkpoint, writer.lease(step.id).number(step.serial).number(step.term));
       break;
     case "expire":
       writer.lease(step.id).number(step.serial).number(step.term);
@@ -123,16 +154,21 @@ export function writeStep(writer: Writer, step: Step): void {
 /** Whether `bytes` begin like no command that this version knows, so that it would have to stop at them. */
 export function isUnsupported(bytes: Uint8Array): boolean {
   const version = bytes[0] ?? 0;
-  return version > storeFormat || (version > 1 && kinds[(bytes[1] ?? 0) - firstKind] === undefined);
+  return version > storeFormat || (version > 1 && kindOf(bytes[1] ?? 0, version) === undefined);
+}
+
+function kindOf(number: number, format: number): (typeof kinds)[number] | undefined {
+  const place = number - firstKind;
+  return format < 3 && place >= firstOfFormat3 ? undefined : kinds[place];
 }
 
 /** Decodes a command of any format. Never throws. */
 export function decodeStoreCommand(bytes: Uint8Array): StoreCommand {
-  if (bytes[0] !== 2 || isUnsupported(bytes)) return decodePlainCommand(bytes);
+  if ((bytes[0] ?? 0) < 2 || isUnsupported(bytes)) return decodePlainCommand(bytes);
   const reader = new Reader(bytes);
   try {
-    reader.number();
-    return { kind: "steps", steps: reader.rest(() => checkStep(stepFrom(reader))) };
+    const format = reader.number();
+    return { kind: "steps", steps: reader.rest(() => checkStep(stepFrom(reader, format))) };
   } catch (error) {
     if (!(error instanceof RaftError)) throw error;
     return { kind: "malformed", reason: error.reason };
@@ -146,13 +182,14 @@ export function mayGrow(step: Step | Operation): boolean {
   return step.kind === "put" || step.kind === "grant";
 }
 
-function stepFrom(reader: Reader, caller?: Caller): Step {
-  const kind = kinds[reader.number() - firstKind];
+function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
+  const kind = kindOf(reader.number(), format);
   if (kind === undefined) throw malformed("a step has an unknown kind");
   if (kind === "write") return { kind, operation: operationFrom(reader), caller };
+  if (kind === "upgrade" && format > 2) return { kind, limits: limitsFrom(reader), format, caller };
   if (kind !== "caller") return { ...actionFrom(reader, kind), caller };
   if (caller !== undefined) throw malformed("a step has two callers");
-  return stepFrom(reader, { user: reader.string(), since: reader.number() });
+  return stepFrom(reader, format, { user: reader.string(), since: reader.number() });
 }
 
 function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write">): Action {
@@ -161,14 +198,24 @@ function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write">): Act
       return { kind, change: adminChangeFrom(reader) };
     case "upgrade":
     case "limit-history":
-      return { kind, limits: { countMax: reader.number(), bytesMax: reader.number() } };
+      return { kind, limits: limitsFrom(reader) };
     case "compact":
       return { kind, revision: reader.number() };
     case "grant":
       return { kind, id: reader.lease(), ttlMs: reader.number() };
     case "revoke":
+    case "renewed":
+    case "unheld":
       return { kind, id: reader.lease() };
+    case "checkpoint": {
+      const grant = { id: reader.lease(), serial: reader.number(), term: reader.number() };
+      return { kind, ...grant, checkpoint: checkpointFrom(reader) };
+    }
     case "expire":
       return { kind, id: reader.lease(), serial: reader.number(), term: reader.number() };
   }
+}
+
+function limitsFrom(reader: Reader): HistoryLimits {
+  return { countMax: reader.number(), bytesMax: reader.number() };
 }

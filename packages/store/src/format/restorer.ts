@@ -1,16 +1,11 @@
 import { RaftError } from "@quorate/core";
 import { type KeyValue, noLease } from "../model/keys.ts";
-import {
-  keyBytesMax,
-  storedValueBytesMax,
-  storeFormat,
-  ttlMsMax,
-  valueBytesMax,
-} from "../model/limits.ts";
+import { keyBytesMax, storedValueBytesMax, storeFormat, valueBytesMax } from "../model/limits.ts";
 import type { State } from "../state/state.ts";
 import { plainKey } from "../state/version.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { adminFrom } from "./admin.ts";
+import { leaseFrom } from "./lease.ts";
 import { malformed, Reader } from "./reader.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
@@ -121,13 +116,11 @@ class Restorer {
 
   #lease(reader: Reader): void {
     const state = this.#state;
-    const key = reader.lease();
-    if (key === noLease || state.leases.get(key)) throw malformed("a lease has no id of its own");
-    state.addLease({
-      key,
-      ttlMs: reader.number(ttlMsMax),
-      serial: reader.number(state.grantCount),
-    });
+    const lease = leaseFrom(reader, state.format, state.grantCount);
+    if (lease.key === noLease || state.leases.get(lease.key)) {
+      throw malformed("a lease has no id of its own");
+    }
+    state.addLease(lease);
   }
 
   #key(entry: KeyValue): void {

@@ -1,9 +1,10 @@
 import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { endOfKeys } from "../model/keys.ts";
 import { versionAt, type View } from "../state/view.ts";
+import { writeLease } from "./lease.ts";
 import { Writer } from "./writer.ts";
 
-/** What begins each record of a snapshot of format 2. They come in this order, and `end` is last. */
+/** What begins each record of a snapshot from format 2 on. They come in this order, and `end` is last. */
 export const tags = { admin: 0, lease: 1, key: 2, change: 3, end: 4 } as const;
 
 /** The size at which a chunk is handed out, in bytes. */
@@ -36,9 +37,7 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
   writer.number(limits.countMax).number(limits.bytesMax);
   if (!isBlankAdmin(view.admin)) pourAdmin(view.admin, writer.number(tags.admin));
   for (const some of view.leases.walk(all)) {
-    for (const { key, ttlMs, serial } of some) {
-      yield writer.number(tags.lease).lease(key).number(ttlMs).number(serial);
-    }
+    for (const lease of some) yield writeLease(writer.number(tags.lease), lease, view.format);
   }
   for (const some of view.keys.walk(all)) {
     for (const newest of some) {

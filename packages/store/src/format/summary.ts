@@ -1,6 +1,7 @@
 import type { Revision } from "../model/keys.ts";
 import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
 import { adminFrom } from "./admin.ts";
+import { leaseFrom } from "./lease.ts";
 import { malformed, Reader } from "./reader.ts";
 import { formatFrom, recordBytesMax } from "./restorer.ts";
 import { tags } from "./snapshot.ts";
@@ -72,9 +73,7 @@ function takeRecord(reader: Reader, summary: SnapshotSummary): boolean {
   else if (tag === tags.key || tag === tags.change) reader.entry();
   else if (tag === tags.admin) adminFrom(reader);
   else {
-    reader.lease();
-    reader.number();
-    reader.number();
+    leaseFrom(reader, summary.format);
     summary.leaseCount += 1;
   }
   return tag === tags.end;

@@ -1,7 +1,7 @@
 import { type Entry, type LogIndex, none, RaftError } from "@quorate/core";
 import { changedAdmin } from "../admin/changes.ts";
 import { checkCaller, checkRoot } from "../admin/rights.ts";
-import { decodeStoreCommand, mayGrow, type Step } from "../format/command.ts";
+import { decodeStoreCommand, formatOf, mayGrow, type Step } from "../format/command.ts";
 import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
 import { Reader } from "../format/reader.ts";
 import {
@@ -13,6 +13,7 @@ import {
 import { Writer } from "../format/writer.ts";
 import type { Alarm, Caller } from "../model/admin.ts";
 import { byteStringOf } from "../model/bytes.ts";
+import type { LeaseId } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import { Execution } from "../state/execution.ts";
@@ -115,7 +116,7 @@ export class Applier {
   *#attempt(step: Step, entry: Entry): Work<StepOutcome> {
     const { state } = this;
     try {
-      if (state.format === 1 && step.kind !== "upgrade") {
+      if (step.kind !== "upgrade" && state.format < formatOf(step)) {
         throw new RaftError("unsupported_version", "");
       }
       const { caller } = step;
@@ -140,6 +141,7 @@ export class Applier {
     switch (step.kind) {
       case "upgrade":
         if (state.format === 1) this.#upgrade(step.limits, index);
+        state.format = Math.max(state.format, formatOf(step));
         break;
       case "compact":
         if (step.revision === state.compactedRevision) throw new RaftError("compacted", "");
@@ -173,14 +175,32 @@ export class Applier {
         if (lease?.serial === step.serial && step.term === term) yield* this.#end(lease, index);
         break;
       }
+      case "checkpoint":
+        if (step.term === term) this.#amend(step, { checkpoint: step.checkpoint });
+        break;
+      case "renewed":
+        this.#amend(step, { checkpoint: undefined });
+        break;
+      case "unheld":
+        this.#amend(step, { isUnheld: true });
+        break;
     }
+  }
+
+  /** Changes what is known of the time of a lease, unless it has ended or is of another grant. */
+  #amend({ id, serial }: { id: LeaseId; serial?: number }, fields: Partial<Lease>): void {
+    const lease = this.state.leases.get(id);
+    if (lease === undefined || (serial ?? lease.serial) !== lease.serial) return;
+    const amended = { ...lease, ...fields };
+    this.state.removeLease(lease);
+    this.state.addLease(amended);
+    this.#observer.onAmended(amended);
   }
 
   /** Existing keys have their indexes as revisions, so the store continues above all of them. */
   #upgrade(limits: HistoryLimits, index: LogIndex): void {
     const { state } = this;
     const isEmpty = state.keys.weight === 0;
-    state.format = 2;
     state.limits = limits;
     state.revision = isEmpty ? 1 : index;
     state.compactedRevision = isEmpty ? 0 : index;

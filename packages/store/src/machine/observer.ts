@@ -9,6 +9,8 @@ export interface MachineObserver {
   /** All changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
   onGranted(lease: Lease): void;
+  /** A lease has another checkpoint or none, or has become unheld. */
+  onAmended(lease: Lease): void;
   onEnded(lease: Lease): void;
   /** A snapshot replaces the state. Its leases and its revision will be reported, but not its changes. */
   onRestoring(): void;
@@ -21,6 +23,7 @@ export const nobody: MachineObserver = {
   onChange: () => 0,
   onRevision() {},
   onGranted() {},
+  onAmended() {},
   onEnded() {},
   onRestoring() {},
   onSettled() {},

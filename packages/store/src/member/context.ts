@@ -60,6 +60,7 @@ export class MemberContext {
         times.add(lease, this.options.clock.now());
         this.parts?.expiry.observe();
       },
+      onAmended() {},
       onEnded: (lease) => times.remove(lease.key),
       onRestoring: () => {
         this.#isRestoring = true;

@@ -10,7 +10,7 @@ import type { CompleteMemberOptions } from "./options.ts";
 const surveyMs = 500;
 
 /**
- * Takes the group to a newer format once all its members understand it, and sets the limits of its history.
+ * Takes the group to the newest format that all its members understand, and sets the limits of its history.
  * Members are asked each time, since one may have gone back to an older version. All of them ask, so that
  * each can say whom the group waits for, but only the leader proposes. See docs/internals/upgrades.md.
  */
@@ -41,14 +41,16 @@ export class FormatUpgrader {
   refusal(): RaftError | undefined {
     if (this.#machine.format > 1) return undefined;
     const { formatMax } = this.#options;
-    const old = this.waitsFor.filter(({ newest }) => newest > 0).map(({ id }) => id);
+    const old = this.waitsFor.filter(({ newest }) => newest === 1).map(({ id }) => id);
     if (formatMax === 1) old.push(this.#group.node.id);
     if (old.length > 0) {
       const remedy = `upgrade node ${old.join(" and ")}, or start it without a limit on the format`;
       return new RaftError("unsupported_version", `the group still uses format 1: ${remedy}`);
     }
-    if (this.waitsFor.length === 0 || this.#group.node.leader === none) return undefined;
-    const silent = this.waitsFor.map(({ id }) => id).join(" and ");
+    const silent = this.waitsFor
+      .flatMap(({ id, newest }) => (newest === 0 ? id : []))
+      .join(" and ");
+    if (silent === "" || this.#group.node.leader === none) return undefined;
     const reason = `the group still uses format 1, and waits for node ${silent}: start it, or remove it`;
     return new RaftError("unavailable", reason);
   }
@@ -64,9 +66,10 @@ export class FormatUpgrader {
   }
 
   get #owesLimits(): boolean {
-    const { history, formatMax } = this.#options;
+    const { history } = this.#options;
     const { ledTerm } = this.#group;
-    const hasTarget = formatMax > 1 && (history.countMax ?? history.bytesMax) !== undefined;
+    const hasTarget =
+      this.#machine.format > 1 && (history.countMax ?? history.bytesMax) !== undefined;
     return hasTarget && ledTerm !== none && ledTerm !== this.#limitedIn;
   }
 
@@ -76,13 +79,13 @@ export class FormatUpgrader {
     await Promise.resolve();
     while (this.#group.end === undefined && (this.#isBehind || this.#owesLimits)) {
       const eventCount = this.#eventCount;
-      const isDone = await (this.#isBehind ? this.#upgrade() : this.#limit()).catch(expected);
+      const isDone = await (this.#owesLimits ? this.#limit() : this.#upgrade()).catch(expected);
       if (isDone !== true && eventCount === this.#eventCount) await this.#group.sleep(surveyMs);
     }
     this.#isWorking = false;
   }
 
-  /** Returns whether the group now uses the format. */
+  /** Returns whether the group now uses a newer format. */
   async #upgrade(): Promise<boolean> {
     const group = this.#group;
     const { ledTerm } = group;
@@ -101,15 +104,13 @@ export class FormatUpgrader {
     this.#waitsFor = members
       .map(({ id }) => ({ id, newest: said.get(id) ?? formatMax }))
       .filter(({ newest }) => newest < formatMax);
-    const isAgreed =
-      this.#waitsFor.length === 0 && group.agreed((id) => said.get(id) ?? 0) >= formatMax;
+    const ofMajority = group.agreed((id) => said.get(id) ?? 0);
+    const format = Math.min(formatMax, ofMajority, ...said.values());
     const isSame = group.ledTerm === ledTerm && group.replica.members.list().index === index;
-    if (ledTerm === none || !isSame || !isAgreed) return false;
+    if (ledTerm === none || !isSame || format <= this.#machine.format) return false;
     const bytesMax = Math.min(historyDefault.bytesMax, group.historyRoom);
-    await group.propose([
-      { kind: "upgrade", limits: this.#target({ ...historyDefault, bytesMax }) },
-    ]);
-    this.#limitedIn = ledTerm;
+    const limits = this.#target({ ...historyDefault, bytesMax });
+    await group.propose([{ kind: "upgrade", limits, format }]);
     return true;
   }
 

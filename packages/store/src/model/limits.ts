@@ -39,4 +39,4 @@ export interface HistoryLimits {
 export const historyDefault: HistoryLimits = { countMax: 100_000, bytesMax: 16 * 1024 * 1024 };
 
 /** The newest format of commands, results, snapshots and digests that this version understands. */
-export const storeFormat = 2;
+export const storeFormat = 3;

@@ -8,7 +8,7 @@ import { type Keyed, type Measure, Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { Hash, HashSum } from "./hash.ts";
 import { type Change, live, Version } from "./version.ts";
-import type { Lease, View } from "./view.ts";
+import { type Lease, pourCheckpoint, type View } from "./view.ts";
 
 const measure: Measure<Version> = {
   weightOf: ({ version }) => (version === 0 ? 0 : 1),
@@ -19,6 +19,7 @@ const measure: Measure<Version> = {
 const changeBytes = 256;
 /** The memory that things take besides their contents, in bytes: measured with V8, and rounded up. */
 const overhead = { key: 192, array: 208, arrayOutside: 304, attachment: 96, lease: 256 };
+const checkpointBytes = 128;
 
 /** Everything that the log has made of a store. It keeps indexes, sizes and hashes in step with the keys. */
 export class State implements View {
@@ -177,8 +178,11 @@ export class State implements View {
     this.#otherSum.count(hash, sign);
   }
 
-  #countLease({ key, ttlMs, serial }: Lease, sign: number): void {
-    this.heapBytes += sign * overhead.lease;
-    this.#otherSum.count(new Hash().bytes(key).number(ttlMs).number(serial), sign);
+  #countLease({ key, ttlMs, serial, isUnheld, checkpoint }: Lease, sign: number): void {
+    const hash = new Hash().bytes(key).number(ttlMs).number(serial);
+    if (isUnheld === true) hash.word(1);
+    if (checkpoint !== undefined) pourCheckpoint(checkpoint, hash);
+    this.heapBytes += sign * (overhead.lease + (checkpoint === undefined ? 0 : checkpointBytes));
+    this.#otherSum.count(hash, sign);
   }
 }

@@ -15,6 +15,28 @@ export interface Lease {
   readonly ttlMs: number;
   /** Counts all grants, and so tells it from an earlier lease with the same id. */
   readonly serial: number;
+  /** Whether nobody relies on it by a clock of their own, so that the time of day may end it. */
+  readonly isUnheld?: boolean | undefined;
+  readonly checkpoint?: Checkpoint | undefined;
+}
+
+/** How old a lease was at a moment that outlasts processes. A renewal clears it. Times are in milliseconds. */
+export interface Checkpoint {
+  /** At least so long ago, the lease was granted or last renewed. */
+  readonly ageMs: number;
+  /** No majority of the voters had a later time of day. */
+  readonly wallMs: number;
+  /** The `Uptime` of the leader's machine; 0 and 0 if it had none. */
+  readonly boot: number;
+  readonly uptimeMs: number;
+}
+
+/** Gives the fields of `checkpoint` to a writer or a hash, in the order of the format. */
+export function pourCheckpoint(
+  { ageMs, wallMs, boot, uptimeMs }: Checkpoint,
+  into: { number(value: number): unknown },
+): void {
+  for (const field of [ageMs, wallMs, boot, uptimeMs]) into.number(field);
 }
 
 /** The numbers of a state. */

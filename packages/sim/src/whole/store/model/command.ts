@@ -34,12 +34,13 @@ function stateAfter(
     case "delete":
       return afterPlain(state, command, index);
     case "upgrade": {
-      if (state.format > 1) return state;
+      const { format = 2 } = command;
+      if (state.format > 1) return format > state.format ? { ...state, format } : state;
       const { keys } = state;
       const revision = keys.length === 0 ? 1 : index;
       const moments = [{ revision, keys, changes: [] }];
       const compactedRevision = keys.length === 0 ? 0 : revision;
-      return { ...state, format: 2, limits: command.limits, revision, compactedRevision, moments };
+      return { ...state, format, limits: command.limits, revision, compactedRevision, moments };
     }
     case "compact":
       if (command.revision <= state.compactedRevision) throw new Refusal("compacted");
@@ -62,6 +63,11 @@ function stateAfter(
       return lease?.serial === command.serial && term === command.term
         ? without(state, lease, index)
         : state;
+    // These change nothing but when a leader decides to expire a lease.
+    case "checkpoint":
+    case "renewed":
+    case "unheld":
+      return state;
   }
 }
 

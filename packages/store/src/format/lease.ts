@@ -1,0 +1,35 @@
+import { ttlMsMax } from "../model/limits.ts";
+import { type Checkpoint, type Lease, pourCheckpoint } from "../state/view.ts";
+import type { Reader } from "./reader.ts";
+import type { Writer } from "./writer.ts";
+
+/** Writes `lease` as a snapshot of `format` has it. */
+export function writeLease(writer: Writer, lease: Lease, format: number): void {
+  const { key, ttlMs, serial, isUnheld, checkpoint } = lease;
+  writer.lease(key).number(ttlMs).number(serial);
+  if (format < 3) return;
+  writer.flag(isUnheld).flag(checkpoint !== undefined);
+  if (checkpoint !== undefined) pourCheckpoint(checkpoint, writer);
+}
+
+/** Reads a lease in a snapshot of `format`, in which there were `grantCount` grants. Throws `malformed`. */
+export function leaseFrom(reader: Reader, format: number, grantCount?: number): Lease {
+  const lease = {
+    key: reader.lease(),
+    ttlMs: reader.number(ttlMsMax),
+    serial: reader.number(grantCount),
+  };
+  if (format < 3) return lease;
+  const isUnheld = reader.flag();
+  return { ...lease, isUnheld, checkpoint: reader.flag() ? checkpointFrom(reader) : undefined };
+}
+
+/** Throws `malformed`. */
+export function checkpointFrom(reader: Reader): Checkpoint {
+  return {
+    ageMs: reader.number(),
+    wallMs: reader.number(),
+    boot: reader.number(),
+    uptimeMs: reader.number(),
+  };
+}
