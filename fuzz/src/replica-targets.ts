@@ -6,12 +6,14 @@ import {
   encodeSessionResult,
   decodeChangeMembers,
   decodeChanged,
+  decodeCommandNames,
   decodeFlight,
   decodeEntriesResponse,
   decodeEntriesRequest,
   decodeNode,
   encodeChangeMembers,
   encodeChanged,
+  encodeCommandNames,
   encodeFlight,
   encodeEntriesResponse,
   encodeEntriesRequest,
@@ -66,6 +68,9 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
   ),
   decodeChanged: target(decodeChanged, [encodeChanged(changed)], {
     encode: encodeChanged,
+  }),
+  decodeCommandNames: target(decodeCommandNames, [[], ["add", "grüß"]].map(encodeCommandNames), {
+    encode: encodeCommandNames,
   }),
   decodeFlight: target(decodeFlight, [encodeFlight(flight)], {
     codes: ["malformed", "corrupt", "unsupported_version"],

@@ -5,6 +5,8 @@ import {
   decodeTypedResult,
   encodeTypedCommand,
   readImage,
+  readSaved,
+  TypedRegistry,
 } from "@quorate/typed";
 import { join, type Target, target } from "./target.ts";
 
@@ -30,6 +32,9 @@ export async function newStoreTargets(): Promise<readonly Target[]> {
   const commands = [...values.map((value) => calls.keep(value)), calls.fail()].map(
     ({ command }) => command,
   );
+  const report = { names: new Set(["keep", "fail"]), index: 300 };
+  const reports = new TypedRegistry([]).encodeReports(new Map([1, 2].map((id) => [id, report])));
+  commands.push(reports);
   const machine = newStateMachine();
   const results = await machine.apply(
     commands.map((data, at) => newEntry({ term: 1, index: at + 1 }, "command", data)),
@@ -44,9 +49,15 @@ export async function newStoreTargets(): Promise<readonly Target[]> {
   return [
     target(decodeTypedCommand, commands, { codes, encode: encodeTypedCommand }),
     target((bytes) => decodeTypedResult(bytes, classes), results, { name: "decodeTypedResult" }),
-    target((bytes) => readImage([bytes.subarray(0, 5), bytes.subarray(5)]), [image], {
-      name: "readImage",
+    target((bytes) => new TypedRegistry([]).add(decodeTypedCommand(bytes).args[0]), [reports], {
+      name: "TypedRegistry.add",
       codes,
     }),
+    target(restore, [image], { name: "readSaved", codes }),
   ];
+}
+
+async function restore(bytes: Uint8Array): Promise<void> {
+  const [, , registry] = await readSaved([bytes.subarray(0, 5), bytes.subarray(5)]);
+  new TypedRegistry([]).restore(registry);
 }

@@ -27,6 +27,7 @@ import { transactionMutants } from "./store/transactions.ts";
 import { watchMutants } from "./store/watches.ts";
 import { streamMutants } from "./stream-mutants.ts";
 import { transferMutants } from "./transfer-mutants.ts";
+import { versionMutants } from "./version-mutants.ts";
 import { voteMutants } from "./vote-mutants.ts";
 
 /** All mutants, in the order in which they are run and shown. */
@@ -48,6 +49,7 @@ export const catalogue: readonly Mutant[] = [
   ...readMutants,
   ...writeMutants,
   ...sessionMutants,
+  ...versionMutants,
   ...transferMutants,
   ...leaseMutants,
   ...streamMutants,

@@ -140,6 +140,8 @@ const clients: readonly Row[] = [
   row("L12", "a command that is sent again is executed twice"),
   row("L13", "a command that later commits is called lost"),
   row("L14", "another command at the same index answers the client"),
+  row("L15", "a command is logged that a member lacks"),
+  row("L16", "a command is refused that every working member has"),
 ];
 
 const store: readonly Row[] = [

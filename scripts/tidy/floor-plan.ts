@@ -21,6 +21,7 @@ export const floorPlan: FloorPlan = {
     "disk/",
     "leadership/",
     "sessions/",
+    "versions/",
     "observe/",
     "digests/",
     "explain/",

@@ -187,6 +187,70 @@ longTest("typed state is linearizable under the faults of the simulator", async 
   expect(runCount).toBe(3);
 });
 
+const counter = { initial: () => ({ n: 0 }), queries: { n: (state: { n: number }) => state.n } };
+const add = (state: { n: number }, n: number): number => (state.n += n);
+const oldCounter = replicated({ ...counter, commands: { add } });
+const newCounter = replicated({
+  ...counter,
+  commands: { add, set: (state, n: number) => (state.n = n) },
+});
+
+test("a new version says that its command closes the way back, and the old one what it lacks", async () => {
+  const told: string[] = [];
+  const options = {
+    id: 1,
+    cluster: { 1: `127.0.0.1:${(await freePorts(1))[0]}` },
+    dataDir: await temporaryDirectory(),
+    leadsAlone: true,
+    segmentBytes: 65_536,
+    reserveBytes: 0,
+    onError: (error: Error) => told.push(error.message),
+  };
+  const start = async (stateMachine: typeof oldCounter): Promise<ReplicatedReplica> => {
+    const replica = await startReplica({ ...options, stateMachine });
+    onTestFinished(() => replica.close());
+    return replica;
+  };
+  const first = await start(oldCounter);
+  await oldCounter.on(first, longTimeout).add(1);
+  await first.close();
+  const second = await start(newCounter as never);
+  await newCounter.on(second, longTimeout).set(5);
+  await second.close();
+  expect(told).toEqual([expect.stringContaining("adds the command set")]);
+  await start(oldCounter);
+  await expect
+    .poll(() => told[1], { timeout: 60_000 })
+    .toMatch(/has no command set, which the group has used at entry \d+: start this node with/);
+});
+
+longTest("under the faults of the simulator, a deploy stops no old member", async () => {
+  const ends = new Set<string>();
+  let startCount = 0;
+  await simulateApp({
+    // Nodes 1 and 2 begin with the old version, and get the new one when they restart.
+    stateMachine: () => (++startCount <= 2 ? oldCounter : newCounter).newStateMachine(),
+    model: newCounter.newStateMachine,
+    workload: (_, number) => newCounter.calls.add(number),
+    // A member that the group has never heard of does not count.
+    prepared(call, { number, records }) {
+      const hasWritten = (id: number): boolean =>
+        records.some(({ node, ending }) => node === id && ending.kind === "applied");
+      const isNew = number % 2 === 0 && number < 10_000 && [1, 2].every(hasWritten);
+      return isNew ? { ...newCounter.calls.set(number), label: "set" } : call;
+    },
+    check({ calls }) {
+      startCount = 0;
+      for (const { call, ending } of calls) {
+        if (call.label === "set") ends.add(ending.kind === "failed" ? ending.code : ending.kind);
+      }
+    },
+    seeds: 6,
+    shrinkRunsMax: 0,
+  });
+  expect([...ends]).toEqual(expect.arrayContaining(["unsupported_version", "applied"]));
+});
+
 test("at the limit on memory, one command that frees enough lets the others in again", async () => {
   const list = replicated({
     initial: () => ({ texts: [] as string[] }),

@@ -40,3 +40,11 @@ export {
   encodeEntriesRequest,
 } from "./start/serve-entries.ts";
 export { CallDeadline } from "./time/call-deadline.ts";
+export { decodeCommandNames, encodeCommandNames } from "./versions/codec.ts";
+export {
+  type CommandRegistry,
+  type CommandReport,
+  type CommandReports,
+  registryOf,
+  withRegistry,
+} from "./versions/registry.ts";

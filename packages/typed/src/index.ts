@@ -11,5 +11,6 @@ export {
   type StateChange,
   type StateMachineMaker,
 } from "./machine/replicated.ts";
+export { TypedRegistry } from "./machine/registry.ts";
 export { decodeTypedResult } from "./machine/result.ts";
-export { readImage } from "./machine/snapshot.ts";
+export { readImage, readSaved } from "./machine/snapshot.ts";

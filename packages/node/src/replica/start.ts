@@ -8,6 +8,7 @@ import {
   type Disk,
   openReplica,
   type ReadOptions,
+  registryOf,
   type Replica,
   type ReplicaEvent,
   type ReplicaMembers,
@@ -199,7 +200,10 @@ export async function startReplica<Query, Answer>(
     throw new RaftError("invalid_options", "dataDir must name a directory");
   }
   const stateMachine = stateMachineOf(rest.stateMachine);
-  const troubles = new Troubles(warnThrough(onError));
+  const warn = warnThrough(onError);
+  const troubles = new Troubles(warn);
+  const registry = registryOf(stateMachine);
+  if (registry !== undefined) registry.warn = warn;
   const network = new TcpNetwork({
     ...connections,
     frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, options.raft),

@@ -23,6 +23,7 @@ export const methods = {
   entries: 3,
   tellDigests: 4,
   askCompanion: 5,
+  listCommands: 6,
 } as const;
 
 /** What the table of calls works with. */

@@ -43,6 +43,8 @@ export interface ProposalsHost {
   refusal(): RaftError | undefined;
   /** Why this replica never accepts `command`; undefined if it may. */
   refusalOf(command: Uint8Array): RaftError | undefined;
+  /** Why the present members cannot take `command`, or that it must wait; undefined if they can. */
+  check?(command: Uint8Array): RaftError | "wait" | undefined;
   /** Whether the leader still has to record who founded the group: no command may come before that. */
   isBootstrapping(): boolean;
   /** Why this leader has no memory for `command`, which is pending; undefined if it has. */
@@ -257,9 +259,15 @@ export class Proposals {
     return this.#host.refusal();
   }
 
-  /** Hands over a waiting command, if there is a node to accept it. Returns false if it continues to wait. */
+  /** Hands over a waiting command, if it can. Returns false if there is no node to accept any. */
   #dispatch(proposal: Proposal): boolean {
-    const refusal = this.#host.refusal();
+    const goesOn = !proposal.remote || this.#host.node.role === "leader";
+    const refusal =
+      this.#host.refusal() ?? (goesOn ? this.#host.check?.(proposal.command) : undefined);
+    if (refusal === "wait") {
+      this.#wait(proposal);
+      return true;
+    }
     if (refusal !== undefined) {
       this.#settle(proposal, refusal);
       return true;

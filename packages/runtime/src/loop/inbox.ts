@@ -29,6 +29,7 @@ import type { Forwarding } from "../calls/forwarding.ts";
 import type { Proposals } from "../calls/proposals.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
+import type { CommandGate } from "../versions/gate.ts";
 
 /**
  * What the core must not hear from the network: of a snapshot before its state is stored, of a proposal
@@ -48,6 +49,7 @@ export interface InboxHost {
   readonly proposals: Proposals;
   readonly calls: Calls;
   readonly companion: Pick<CompanionLink<never, unknown>, "onCall" | "onResult">;
+  readonly gate: CommandGate | undefined;
   readonly digests: Digests;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
@@ -98,7 +100,7 @@ export class Inbox {
     if (from === this.#host.node.id) {
       throw new RaftError("stranger", `node ${from} sends to itself`);
     }
-    const { proposals, calls, sender, receiver } = this.#host;
+    const { proposals, calls, gate, sender, receiver } = this.#host;
     switch (frame.type) {
       case "raft":
         this.#onMessages(from, decodeBatch(frame.payload));
@@ -107,9 +109,12 @@ export class Inbox {
         this.#checkMember(from);
         this.#onForward(from, decodeForward(frame.payload));
         break;
-      case "forward-result":
-        proposals.onResult(from, decodeForwardResult(frame.payload));
+      case "forward-result": {
+        const result = decodeForwardResult(frame.payload);
+        proposals.onResult(from, result);
+        gate?.onResult(from, result);
         break;
+      }
       case "call":
         this.#onCall(from, decodeCall(frame.payload));
         break;
@@ -117,6 +122,7 @@ export class Inbox {
         const result = decodeCallResult(frame.payload);
         calls.onResult(from, result);
         this.#host.companion.onResult(from, result);
+        gate?.onResult(from, result);
         break;
       }
       case "snapshot-offer":
@@ -196,6 +202,11 @@ export class Inbox {
   #onCall(from: NodeId, call: Call): void {
     if (call.method === methods.tellDigests) {
       this.#host.digests.onTold(from, call.payload);
+      return;
+    }
+    // A node that joins is asked before it knows the members.
+    if (call.method === methods.listCommands && this.#host.gate !== undefined) {
+      this.#host.gate.onCall(from, call);
       return;
     }
     this.#checkMember(from);

@@ -37,6 +37,8 @@ import { Reads } from "../calls/reads.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 import { digestEveryCountOf } from "../options/digests.ts";
 import { SessionSupport } from "../sessions/support.ts";
+import { CommandGate } from "../versions/gate.ts";
+import { registryOf } from "../versions/registry.ts";
 import type { Entries, Opened } from "./opened.ts";
 
 /**
@@ -61,6 +63,7 @@ export class ReplicaParts<Query, Answer> {
   readonly members: Members;
   readonly bootstrap: Bootstrap;
   readonly membersCalls: MembersCalls;
+  readonly gate: CommandGate | undefined;
   readonly proposals: Proposals;
   readonly reads: Reads<Query, Answer>;
   readonly digests: Digests;
@@ -120,6 +123,7 @@ export class ReplicaParts<Query, Answer> {
     this.bootstrap = this.#newBootstrap();
     this.membersCalls = new MembersCalls(this.members, this.calls, options.memberTimeoutMs);
     this.#defineMethods();
+    this.gate = this.#newGate();
     this.proposals = this.#newProposals();
     this.reads = this.#newReads();
     const interrupt = (task: ExclusiveTask): void => this.#interrupt(task);
@@ -144,6 +148,7 @@ export class ReplicaParts<Query, Answer> {
     this.outbox.onTicks();
     this.diskGuard.onTicks(count);
     this.memory.onTicks();
+    this.gate?.onTicks();
   }
 
   /** Tells the parts that a connection to `peer` was made. */
@@ -154,6 +159,7 @@ export class ReplicaParts<Query, Answer> {
     if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#loop.wake();
     this.sender.onConnected(peer);
     this.digests.onConnected(peer);
+    this.gate?.onConnected(peer);
     this.proposals.retry();
     this.calls.retry();
   }
@@ -168,6 +174,7 @@ export class ReplicaParts<Query, Answer> {
     this.proposals.onDisconnected(peer);
     this.calls.onDisconnected(peer);
     this.companion.onDisconnected(peer);
+    this.gate?.onDisconnected(peer);
     this.events.emit({ kind: "peer-disconnected", peer, reason });
   }
 
@@ -243,6 +250,7 @@ export class ReplicaParts<Query, Answer> {
           this.snapshotter.onEntryApplied(entry);
           this.proposals.onEntryApplied(entry, result);
           this.digests.onEntryApplied(entry);
+          this.gate?.onApplied(entry.term);
         },
         onRestored: (from) => {
           this.#restored = from;
@@ -270,6 +278,7 @@ export class ReplicaParts<Query, Answer> {
     this.snapshotter.onApplied();
     this.memory.measure();
     this.#commitNotifier?.onApplied();
+    this.gate?.observe();
     this.#loop.wake();
   }
 
@@ -278,6 +287,7 @@ export class ReplicaParts<Query, Answer> {
     this.members.onRestored(restoredMembership(confState, members));
     this.snapshotter.onRestored(snapshot);
     this.digests.onRestored();
+    this.gate?.onApplied(snapshot.term);
     this.proposals.onRestored(index);
     this.receiver.onRestored(index);
     this.#instrumentation?.restored(index);
@@ -338,13 +348,30 @@ export class ReplicaParts<Query, Answer> {
     this.calls.define(methods.entries, entriesMethod(this.#opened.node), "anyone");
   }
 
+  #newGate(): CommandGate | undefined {
+    const { stateMachine, tickMs, callTimeoutMs } = this.#options;
+    const registry = registryOf(stateMachine);
+    if (registry === undefined) return undefined;
+    return new CommandGate(registry, {
+      ...this.#callsHost(),
+      tickMs,
+      propose: (command, reply) =>
+        this.proposals.submit(command, callTimeoutMs, undefined, reply, reply),
+      onChanged: () => this.proposals.retry(),
+    });
+  }
+
   #newProposals(): Proposals {
     return new Proposals(this.#options, {
       node: this.#opened.node,
       clock: this.#options.clock,
       deadlines: this.deadlines,
       refusal: () => this.#loop.proposalRefusal(),
-      refusalOf: (command) => this.#sessionSupport.refusalOf(command),
+      refusalOf: (command) => {
+        const refusal = this.#sessionSupport.refusalOf(command);
+        return refusal && (this.gate?.ownRefusalOf(command) ?? refusal);
+      },
+      check: (command) => this.gate?.check(command),
       isBootstrapping: () => this.members.isBootstrapping,
       memoryRefusal: (command) => this.memory.refusalOf(command),
       forward: (leader, command, timeoutMs) => this.#forwarding.send(leader, command, timeoutMs),
@@ -522,6 +549,7 @@ export class ReplicaParts<Query, Answer> {
       proposals: this.proposals,
       calls: this.calls,
       companion: this.companion,
+      gate: this.gate,
       digests: this.digests,
       sender: this.sender,
       receiver: this.receiver,

@@ -87,8 +87,8 @@ async function play<Query, Answer>(
   checkApart(world);
   await checkDisks(world);
   checkExplanations(world);
-  if (world.service === undefined) await checkCalls(app, world.log.commands, world.callers.records);
-  else world.service.check();
+  if (world.service !== undefined) world.service.check();
+  else await checkCalls(app, world.log.clientCommands, world.callers.records);
   checkOperations(world.founders, world.ids, world.group, world.operators.records);
   await check?.(world);
 }

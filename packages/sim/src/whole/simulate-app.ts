@@ -149,7 +149,7 @@ function setupOf<Query, Answer>(options: SimulateAppOptions<Query, Answer>): Set
   const { check } = options;
   return {
     app: options,
-    check: ({ log, callers }) => check?.({ commands: log.commands, calls: callers.records }),
+    check: ({ log, callers }) => check?.({ commands: log.clientCommands, calls: callers.records }),
   };
 }
 

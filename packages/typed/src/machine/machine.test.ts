@@ -210,6 +210,22 @@ test("initial fields of another version are announced, and spare what a command 
   await expect.poll(() => member.warnings).toHaveLength(4);
 });
 
+test("reports and uses are in snapshots, but not in the digest, which Quorate 0.2.0 must share", async () => {
+  const [member, other] = [new Member(), new Member()];
+  const { registry } = member.machine;
+  member.run("grow", 1);
+  const digest = await member.machine.digest();
+  const report = { names: new Set(["grow"]), index: 5 };
+  member.apply(registry.encodeReports(new Map([1, 2].map((id) => [id, report]))));
+  member.apply(registry.encodeReports(new Map([[2, undefined]])));
+  const odd = new Map<unknown, unknown>([[1, "later"]]).set("id", [new Set(), 1]);
+  member.apply(encodeTypedCommand({ name: undefined, args: [odd], fields: undefined }));
+  await other.machine.snapshots.restore(member.save());
+  expect(other.machine.registry.reports).toEqual(new Map([[1, report]]));
+  expect(other.machine.registry.uses).toEqual(new Map([["grow", 9]]));
+  expect([await member.machine.digest(), await other.machine.digest()]).toEqual([digest, digest]);
+});
+
 test("FORMAT.md shows the bytes of a command", () => {
   const bytes = encodeTypedCommand({ name: "take", args: ["apple", 2], fields: undefined });
   const hex = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join(" ");

@@ -4,6 +4,7 @@ import { copyOf, isSame, put } from "../values/plain.ts";
 import type { StatePath, Transaction } from "../drafts/transaction.ts";
 import { decodeTypedCommand } from "./command.ts";
 import type { Definition, Platform, StateFunction } from "./definition.ts";
+import { TypedRegistry } from "./registry.ts";
 import { decodeTypedResult, encodeReturned, encodeThrown } from "./result.ts";
 import { KeptState } from "./state.ts";
 
@@ -38,6 +39,7 @@ export type ReplicatedQuery =
 
 /** Runs the commands and queries of a definition on one replica. */
 export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
+  readonly registry: TypedRegistry;
   readonly #definition: Definition;
   readonly #platform: Platform;
   readonly #state: KeptState;
@@ -45,14 +47,15 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
 
   readonly snapshots: MemorySnapshots = {
     kind: "memory",
-    save: () => this.#state.save(),
+    save: () => this.#state.save(this.registry.save()),
     restore: async (chunks) => {
-      await this.#state.restore(chunks);
+      this.registry.restore(await this.#state.restore(chunks));
       this.#tell(this.#listeners, { kind: "restored" });
     },
   };
 
   constructor(definition: Definition, platform: Platform, pause: () => Promise<void>) {
+    this.registry = new TypedRegistry(definition.commands.keys());
     this.#definition = definition;
     this.#platform = platform;
     this.#state = new KeptState(pause);
@@ -115,9 +118,14 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
   #applyOne({ index, data }: Entry): Uint8Array {
     const { name, args, fields } = decodeTypedCommand(data);
     if (fields !== undefined) this.#introduce(fields);
-    if (name === undefined) return encodeReturned(undefined);
-    // This stops the replica: others may know the command, and to skip it would be to differ from them.
-    const run = this.#commandOf(name);
+    if (name === undefined) {
+      this.registry.add(args[0]);
+      return encodeReturned(undefined);
+    }
+    const run = this.#definition.commands.get(name);
+    // This stops the replica: others know the command, and to skip it would be to differ from them.
+    if (run === undefined) throw cannotApply(name, index);
+    this.registry.uses.set(name, index);
     const transaction = this.#state.begin();
     const { bytes, changes } = this.#attempt(run, transaction, args);
     if (changes === undefined) return bytes;
@@ -213,4 +221,12 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
       }
     }
   }
+}
+
+function cannotApply(name: string, index: LogIndex): RaftError {
+  return new RaftError(
+    "state_machine_failed",
+    `this version of the program has no command ${name}, which the group has used at entry ${index}: ` +
+      "start this node with a version that has it; its data is unharmed",
+  );
 }

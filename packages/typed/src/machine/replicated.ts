@@ -1,5 +1,11 @@
 import { type LogIndex, RaftError } from "@quorate/core";
-import { type Clock, exactlyOnce, type ReadOptions, type StateMachine } from "@quorate/runtime";
+import {
+  type Clock,
+  exactlyOnce,
+  type ReadOptions,
+  type StateMachine,
+  withRegistry,
+} from "@quorate/runtime";
 import type { StatePath } from "../drafts/transaction.ts";
 import { ownArguments } from "./arguments.ts";
 import { Caller, type ReplicatedReplica } from "./caller.ts";
@@ -99,7 +105,8 @@ export function replicatedOn<State extends object, Commands, Queries>(
     newStateMachine(clock) {
       const pause = (): Promise<void> =>
         new Promise((resolve) => (clock === undefined ? resolve() : clock.defer(resolve)));
-      return exactlyOnce(new TypedMachine(definition, platform, pause));
+      const machine = new TypedMachine(definition, platform, pause);
+      return withRegistry(exactlyOnce(machine), machine.registry);
     },
     on(replica, callOptions = {}) {
       const caller = callerOf(replica);

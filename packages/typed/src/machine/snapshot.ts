@@ -8,7 +8,10 @@ export type Image = readonly [known: Set<unknown>, state: object];
 
 const lengthBytes = 4;
 
-/** The chunks of a snapshot, from the blocks of an encoded `Image`. */
+/** What a snapshot holds: an `Image`, and what its replica knew about the commands of the members. */
+export type Saved = readonly [...Image, registry: unknown];
+
+/** The chunks of a snapshot, from the blocks of an encoded `Saved`. */
 export async function* snapshotChunks(
   blocks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -25,6 +28,14 @@ export async function* snapshotChunks(
 export async function readImage(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<Image> {
+  const [known, state] = await readSaved(chunks);
+  return [known, state];
+}
+
+/** The same, with the registry. */
+export async function readSaved(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<Saved> {
   const decoder = new DataDecoder();
   let part: "head" | "length" | "block" = "head";
   let lackCount = head.length;
@@ -45,7 +56,9 @@ export async function readImage(
   if (part !== "length" || lackCount < lengthBytes) {
     throw new RaftError("malformed", "the snapshot is cut short");
   }
-  const [known, state] = itemsOf(decoder.end());
-  if (known instanceof Set && isObject(state) && kindOf(state) === "object") return [known, state];
+  const [known, state, registry] = itemsOf(decoder.end());
+  if (known instanceof Set && isObject(state) && kindOf(state) === "object") {
+    return [known, state, registry];
+  }
   throw new RaftError("malformed", "the snapshot has no state");
 }

@@ -3,7 +3,7 @@ import { crc32c } from "@quorate/wire";
 import { DataEncoder } from "../values/encoder.ts";
 import { put, shallowCopyOf } from "../values/plain.ts";
 import { Transaction } from "../drafts/transaction.ts";
-import { type Image, readImage, snapshotChunks } from "./snapshot.ts";
+import { type Image, readSaved, type Saved, snapshotChunks } from "./snapshot.ts";
 
 /** How much is encoded before the event loop has its turn. */
 const blockBytes = 32 * 1024;
@@ -65,17 +65,20 @@ export class KeptState {
     this.#hasChanged = true;
   }
 
-  /** The state as it is now, which may be read while it changes, until the next call. */
-  save(): AsyncIterable<Uint8Array> {
+  /** The state as it is now, which may be read while it changes, until the next call; and `registry`. */
+  save(registry: unknown): AsyncIterable<Uint8Array> {
     this.#earlier = new WeakMap();
-    return snapshotChunks(this.#blocks(this.#image, this.#earlier));
+    return snapshotChunks(this.#blocks([...this.#image, registry], this.#earlier));
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  /** Resolves with the registry that was saved. */
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
     // There may not be memory for both.
     this.#image = [new Set(), {}];
-    this.#image = await readImage(chunks);
+    const [known, state, registry] = await readSaved(chunks);
+    this.#image = [known, state];
     await this.digest();
+    return registry;
   }
 
   /** Covers the order of keys too, which commands can see. The state must not change before it resolves. */
@@ -92,7 +95,10 @@ export class KeptState {
     return new Uint8Array(digest.buffer);
   }
 
-  async *#blocks(image: Image, earlier?: WeakMap<object, object>): AsyncGenerator<Uint8Array> {
+  async *#blocks(
+    image: Image | Saved,
+    earlier?: WeakMap<object, object>,
+  ): AsyncGenerator<Uint8Array> {
     const encoder = new DataEncoder(image, earlier);
     try {
       for (;;) {
@@ -104,7 +110,7 @@ export class KeptState {
         if (block.length < blockBytes) break;
         await this.#pause();
       }
-      if (image === this.#image) this.#memoryBytes = encoder.memoryBytes;
+      if (image[1] === this.#image[1]) this.#memoryBytes = encoder.memoryBytes;
     } finally {
       if (earlier === this.#earlier) this.#earlier = undefined;
     }

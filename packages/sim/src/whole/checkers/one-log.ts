@@ -1,5 +1,10 @@
 import { assert, at, type Entry, type LogIndex, type NodeId, type Term } from "@quorate/core";
-import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
+import {
+  type CommandRegistry,
+  type MemorySnapshots,
+  registryOf,
+  type StateMachine,
+} from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import type { App } from "../apps/app.ts";
 import { withoutPosition, withPosition } from "./position-header.ts";
@@ -41,6 +46,7 @@ export class OneLog<Query, Answer> {
   /** The machine in the last process of each node. */
   readonly #machines = new Map<NodeId, StateMachine<Query, Answer>>();
   readonly #strays = new Set<NodeId>();
+  #registry: CommandRegistry | undefined;
 
   /** `onBroken` is told of errors inside a replica, which the replica would take for its own. */
   constructor(app: App<Query, Answer>, onBroken: (error: unknown) => void) {
@@ -54,6 +60,11 @@ export class OneLog<Query, Answer> {
   /** All commands that were applied, in order. */
   get commands(): readonly Committed[] {
     return this.#commands;
+  }
+
+  /** Those of them that clients have proposed: replicas of typed state also report their commands. */
+  get clientCommands(): readonly Committed[] {
+    return this.#commands.filter(({ command }) => this.#registry?.isReports(command) !== true);
   }
 
   /** All nodes whose state was ever altered, or restored from an altered state. */
@@ -84,6 +95,7 @@ export class OneLog<Query, Answer> {
     machine: StateMachine<Query, Answer> = this.#app.stateMachine(),
   ): StateMachine<Query, Answer> {
     this.#machines.set(node, machine);
+    this.#registry ??= registryOf(machine);
     let count = 0;
     const check = (entries: readonly Entry[], results: readonly Uint8Array[]): void => {
       if (results.length !== entries.length) {

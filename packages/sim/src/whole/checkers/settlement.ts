@@ -27,7 +27,7 @@ const handedOver: readonly ErrorCode[] = [
 ];
 
 const codes: Readonly<Record<Request, readonly ErrorCode[]>> = {
-  write: [...handedOver, "too_large", "superseded"],
+  write: [...handedOver, "too_large", "superseded", "unsupported_version"],
   read: general,
   change: [
     ...handedOver,

@@ -1,4 +1,4 @@
-import type { StateMachine } from "@quorate/runtime";
+import { registryOf, type StateMachine, withRegistry } from "@quorate/runtime";
 import { slowed } from "../apps/slow-machine.ts";
 import { scatter } from "../ports/scatter.ts";
 import type { Life } from "../ports/timeline.ts";
@@ -30,4 +30,15 @@ export function asPlanned<Query, Answer>(
     delay: (number) => scatter(applyUsMax, seed, 78, life.node, number),
     broken: (error) => world.broken(error),
   });
+}
+
+/** Lets `wrapper` refuse the commands that a member lacks, if the machine in it is typed state. */
+export function withChecksOf<Query, Answer>(
+  machine: StateMachine<Query, Answer>,
+  wrapper: StateMachine<Query, Answer>,
+): StateMachine<Query, Answer> {
+  const registry = registryOf(machine);
+  if (registry === undefined) return wrapper;
+  const commandFlaw = (command: Uint8Array): string | undefined => machine.commandFlaw?.(command);
+  return withRegistry({ ...wrapper, commandFlaw }, registry);
 }

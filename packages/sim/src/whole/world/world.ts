@@ -8,7 +8,7 @@ import type { CallRecord } from "../apps/call.ts";
 import { Callers } from "./callers.ts";
 import { type Decision, formatDecision, type WorldEvent } from "../decisions/decision.ts";
 import { Decisions } from "../decisions/decisions.ts";
-import { asPlanned } from "../hosts/planned-machine.ts";
+import { asPlanned, withChecksOf } from "../hosts/planned-machine.ts";
 import type { Program } from "../hosts/process.ts";
 import { FrameChecker } from "../checkers/frame-checker.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
@@ -220,8 +220,9 @@ export class WholeWorld<Query, Answer> {
       this.trace.line(() => `${this.#clock()} n${node} applies ${entries.length}`);
     };
     const program = this.service?.open(life, clock);
-    const machine = log.machine(node, onApplied, program?.stateMachine);
-    return { ...program, stateMachine: asPlanned(this, machine, life, host.durable) };
+    const own = program?.stateMachine ?? this.app.stateMachine();
+    const machine = asPlanned(this, log.machine(node, onApplied, own), life, host.durable);
+    return { ...program, stateMachine: withChecksOf(own, machine) };
   }
 
   started(id: NodeId, status: ReplicaStatus): void {

@@ -1,0 +1,165 @@
+import {
+  type ConfState,
+  type LogIndex,
+  membersOf,
+  type NodeId,
+  none,
+  type RaftError,
+  type RaftNode,
+  type Term,
+} from "@quorate/core";
+import type { Call, CallResult, ForwardResult } from "@quorate/wire";
+import { decodeSessionCommand } from "../sessions/command.ts";
+import { type CommandRegistry, isReportedToLack } from "./registry.ts";
+import { Reporter, type ReporterHost } from "./reporter.ts";
+import { Survey, type SurveyHost } from "./survey.ts";
+import { lackRefusal } from "./words.ts";
+
+/** What the gate works with. */
+export interface GateHost extends SurveyHost, ReporterHost {
+  readonly node: RaftNode;
+  /** Commands that had to wait may pass now, or be refused. */
+  onChanged(): void;
+}
+
+/**
+ * Keeps a command out of the log while a member lacks it, since that member would stop at the entry. The
+ * caller's replica checks, and so does the leader: either may run a Quorate that does not.
+ */
+export class CommandGate {
+  readonly #registry: CommandRegistry;
+  readonly #host: GateHost;
+  readonly #survey: Survey;
+  readonly #reporter: Reporter;
+  /** The term of the last applied entry. */
+  #appliedTerm: Term = none;
+  /** The last term in which this replica has caught up, and acted on that. */
+  #reviewedTerm: Term = none;
+  /** What was committed when this replica first knew its leader's log. It has caught up at this entry. */
+  #startIndex: LogIndex | undefined;
+  /** While every member has all commands of this one, and so none is looked at: what that rests on. */
+  #open: { readonly reports: object; readonly confState: ConfState } | undefined;
+
+  constructor(registry: CommandRegistry, host: GateHost) {
+    this.#registry = registry;
+    this.#host = host;
+    this.#survey = new Survey(registry, host);
+    this.#reporter = new Reporter(registry, this.#survey, host);
+  }
+
+  /** Why `command` must not be handed over, or that it is too early to say; undefined if it may. */
+  check(command: Uint8Array): RaftError | "wait" | undefined {
+    // A new leader may have reports in its log that it has yet to apply.
+    if (this.#host.node.role === "leader" && !this.#isCurrent) return "wait";
+    if (this.#isOpen) return undefined;
+    const name = this.#nameOf(command);
+    if (name === undefined) return undefined;
+    const members = membersOf(this.#host.node.confState);
+    const verdicts = members.map((id) => this.#verdict(id, name));
+    if (verdicts.every((verdict) => verdict === "has")) return undefined;
+    return verdicts.includes("wait") || !this.#isCurrent ? "wait" : this.#refusal(name);
+  }
+
+  /** The refusal of `command`, if this replica itself lacks it. */
+  ownRefusalOf(command: Uint8Array): RaftError | undefined {
+    const name = this.#nameOf(command);
+    return name === undefined || this.#registry.names.has(name) ? undefined : this.#refusal(name);
+  }
+
+  /** An entry of `term` was applied, or a snapshot restored that ends with one. */
+  onApplied(term: Term): void {
+    this.#appliedTerm = term;
+  }
+
+  onTicks(): void {
+    this.#survey.onTicks();
+    this.#review();
+  }
+
+  /** The state machine has applied more. */
+  observe(): void {
+    const { term } = this.#host.node;
+    if (this.#reviewedTerm !== term && this.#isCurrent) this.#review();
+  }
+
+  onConnected(peer: NodeId): void {
+    this.#open = undefined;
+    this.#survey.onConnected(peer);
+  }
+
+  onDisconnected(peer: NodeId): void {
+    this.#open = undefined;
+    this.#survey.onDisconnected(peer);
+  }
+
+  /** A peer asks for the commands of this replica. */
+  onCall(from: NodeId, call: Call): void {
+    this.#survey.onCall(from, call);
+  }
+
+  /** The result of a call or a forwarded command has arrived, possibly for another part. */
+  onResult(from: NodeId, result: CallResult | ForwardResult): void {
+    if (!this.#survey.onResult(from, result)) return;
+    this.#open = undefined;
+    this.#review();
+  }
+
+  /** Whether this replica has applied all that earlier leaders have committed. */
+  get #isCurrent(): boolean {
+    const { term, leader } = this.#host.node;
+    return leader !== none && this.#appliedTerm === term;
+  }
+
+  get #isOpen(): boolean {
+    const open = this.#open;
+    return open?.reports === this.#registry.reports && open.confState === this.#host.node.confState;
+  }
+
+  #review(): void {
+    const { node } = this.#host;
+    if (!this.#isOpen) {
+      const { names, reports } = this.#registry;
+      const { confState } = node;
+      const hasAll = (id: NodeId): boolean =>
+        [...names].every((name) => this.#verdict(id, name) === "has");
+      this.#open = membersOf(confState).every(hasAll) ? { reports, confState } : undefined;
+    }
+    if (!this.#isCurrent) return;
+    this.#startIndex ??= node.commitIndex;
+    if (node.appliedIndex >= this.#startIndex) {
+      this.#reviewedTerm = node.term;
+      this.#reporter.run();
+    }
+    this.#host.onChanged();
+  }
+
+  /** What a member says itself counts; else what the log says. Without either, it holds up nothing. */
+  #verdict(id: NodeId, name: string): "has" | "lacks" | "wait" {
+    const { names, uses } = this.#registry;
+    if (id === this.#host.node.id) return names.has(name) ? "has" : "lacks";
+    const isReported = isReportedToLack(this.#registry, id, name);
+    const isInUse = uses.has(name) && !isReported;
+    const mayWait = this.#survey.isRecent(id);
+    const answer = this.#survey.answerOf(id);
+    if (answer === undefined) {
+      if (mayWait && !isInUse) return "wait";
+      return isReported ? "lacks" : "has";
+    }
+    if (answer.names.has(name) || (answer.isPartial && !names.has(name))) return "has";
+    // Most likely it is about to stop at an earlier use, and then the command goes on without it.
+    return isInUse && mayWait ? "wait" : "lacks";
+  }
+
+  #refusal(name: string): RaftError {
+    const { id: own, confState } = this.#host.node;
+    const ids = new Set([own, ...membersOf(confState)].sort((a, b) => a - b));
+    const lacking = [...ids].filter((id) => this.#verdict(id, name) === "lacks");
+    const absent = lacking.filter((id) => id !== own && !this.#survey.isConnected(id));
+    return lackRefusal(name, lacking, absent, this.#registry.uses.has(name));
+  }
+
+  #nameOf(bytes: Uint8Array): string | undefined {
+    const command = decodeSessionCommand(bytes);
+    return "command" in command ? this.#registry.nameOf(command.command) : undefined;
+  }
+}

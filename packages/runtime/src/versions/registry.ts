@@ -1,0 +1,66 @@
+import { type LogIndex, type NodeId, none, type RaftError } from "@quorate/core";
+
+/** The commands that a member had. */
+export interface CommandReport {
+  readonly names: ReadonlySet<string>;
+  /** How far it had applied the log with them; `none` if another member reports for it. */
+  readonly index: LogIndex;
+}
+
+/** New reports by member; undefined for one that has left the group. */
+export type CommandReports = ReadonlyMap<NodeId, CommandReport | undefined>;
+
+/**
+ * What a state machine whose commands have names knows about them. It decides what gets into the log, and
+ * never what an entry does. See docs/internals/upgrades.md.
+ */
+export interface CommandRegistry {
+  /** The commands of this version of the program. */
+  readonly names: ReadonlySet<string>;
+  /** The latest report of each member in the log. Replaced whenever it changes, and by every restore. */
+  readonly reports: ReadonlyMap<NodeId, CommandReport>;
+  /** The last entry of each command that the group has used. */
+  readonly uses: ReadonlyMap<string, LogIndex>;
+  /** Tells the user what cannot be rolled back. Undefined in a simulation. */
+  warn: ((warning: RaftError) => void) | undefined;
+  /** The name of the command that `bytes` call, if any. Never throws. */
+  nameOf(bytes: Uint8Array): string | undefined;
+  /** A call of `name`, at which `commandFlaw` shows whether a machine has that command. */
+  encodeCall(name: string): Uint8Array;
+  /** The entry that adds `reports`. It changes neither the state nor the digest, in any version. */
+  encodeReports(reports: CommandReports): Uint8Array;
+  /** Whether `bytes` are such an entry. */
+  isReports(bytes: Uint8Array): boolean;
+}
+
+/** The same in every copy of the library. */
+const key = Symbol.for("quorate.commandRegistry");
+
+/** Gives `machine` a registry. A wrapper does not inherit it, since it may expect other bytes. */
+export function withRegistry<Machine extends object>(
+  machine: Machine,
+  registry: CommandRegistry,
+): Machine {
+  return Object.defineProperty(machine, key, { value: registry });
+}
+
+/** What `withRegistry` has given to `machine`. */
+export function registryOf(machine: object): CommandRegistry | undefined {
+  const property: TypedPropertyDescriptor<CommandRegistry> | undefined =
+    Object.getOwnPropertyDescriptor(machine, key);
+  return property?.value;
+}
+
+/**
+ * Whether the log says that the member `id` lacks the command `name`. A later use overrules a report: the
+ * member has got the command since, or has stopped at that entry, and to refuse more would not help it.
+ */
+export function isReportedToLack(
+  { reports, uses }: CommandRegistry,
+  id: NodeId,
+  name: string,
+): boolean {
+  const report = reports.get(id);
+  if (report === undefined || report.names.has(name)) return false;
+  return (uses.get(name) ?? none) <= report.index;
+}

@@ -1,0 +1,146 @@
+import { type NodeId, none } from "@quorate/core";
+import {
+  type Call,
+  type CallResult,
+  encodeCall,
+  encodeFrame,
+  type ForwardResult,
+} from "@quorate/wire";
+import { encodeReply, methods } from "../calls/calls.ts";
+import type { Forwarding, RequestId } from "../calls/forwarding.ts";
+import { encodeSessionCommand } from "../sessions/command.ts";
+import { uint48Max } from "../sessions/uint48.ts";
+import { decodeCommandNames, encodeCommandNames } from "./codec.ts";
+import type { CommandRegistry } from "./registry.ts";
+
+/** How long commands may wait for a peer that has just connected, in milliseconds. */
+const waitMs = 2000;
+
+/** The longest pause between two attempts to ask a peer. */
+const pauseTicksMax = 64;
+
+/** What a survey works with. */
+export interface SurveyHost {
+  readonly forwarding: Forwarding;
+  readonly tickMs: number;
+  send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
+}
+
+/** What a peer has said. */
+export interface PeerAnswer {
+  readonly names: ReadonlySet<string>;
+  /** Whether it was asked only about the commands that this replica has. */
+  readonly isPartial: boolean;
+}
+
+/** A connected peer. */
+interface Peer {
+  /** For how long. Late ticks count once, so a process that was blocked has not waited meanwhile. */
+  ticks: number;
+  /** The questions under way: each about a command, or about all. */
+  readonly asked: Map<RequestId, string | undefined>;
+  /** If it cannot list its commands: whether it has each one, so far. */
+  probed: Map<string, boolean> | undefined;
+  answer: PeerAnswer | undefined;
+}
+
+/**
+ * Finds out which commands the connected peers have. Each is asked once for each connection, since another
+ * version of the program is another process.
+ *
+ * Quorate 0.2.0 cannot list them. But it checks a forwarded command before anything else, even whether it
+ * leads. So it is sent a call of each command, in a session that does not exist, where no call is run.
+ */
+export class Survey {
+  readonly #registry: CommandRegistry;
+  readonly #host: SurveyHost;
+  readonly #peers = new Map<NodeId, Peer>();
+
+  constructor(registry: CommandRegistry, host: SurveyHost) {
+    this.#registry = registry;
+    this.#host = host;
+  }
+
+  /** What `id` has said on its present connection. */
+  answerOf(id: NodeId): PeerAnswer | undefined {
+    return this.#peers.get(id)?.answer;
+  }
+
+  isConnected(id: NodeId): boolean {
+    return this.#peers.has(id);
+  }
+
+  /** Whether `id` has connected so recently that commands may wait for it. */
+  isRecent(id: NodeId): boolean {
+    const peer = this.#peers.get(id);
+    return peer !== undefined && peer.ticks * this.#host.tickMs < waitMs;
+  }
+
+  onConnected(id: NodeId): void {
+    const peer: Peer = { ticks: 0, asked: new Map(), probed: undefined, answer: undefined };
+    this.#peers.set(id, peer);
+    this.#ask(id, peer);
+  }
+
+  onDisconnected(id: NodeId): void {
+    this.#peers.delete(id);
+  }
+
+  /** Asks again, ever more rarely: an answer is lost while its sender has yet to connect back. */
+  onTicks(): void {
+    for (const [id, peer] of this.#peers) {
+      const ticks = ++peer.ticks;
+      if (peer.answer !== undefined) continue;
+      const isOverdue = ticks % pauseTicksMax === 0;
+      if (isOverdue) peer.asked.clear();
+      if (isOverdue || pauseTicksMax % ticks === 0) this.#ask(id, peer);
+    }
+  }
+
+  /** Answers the question of a peer. */
+  onCall(from: NodeId, { requestId }: Call): void {
+    this.#host.send(from, encodeReply(requestId, encodeCommandNames(this.#registry.names)));
+  }
+
+  /** Returns whether `result`, which may be for another part, completes an answer. Throws `malformed`. */
+  onResult(from: NodeId, result: CallResult | ForwardResult): boolean {
+    const peer = this.#peers.get(from);
+    if (peer === undefined || !peer.asked.has(result.requestId)) return false;
+    const name = peer.asked.get(result.requestId);
+    const code = result.ok ? undefined : result.code;
+    if (name !== undefined) peer.probed?.set(name, code !== "invalid_argument");
+    else if (result.ok) {
+      peer.answer = { names: decodeCommandNames(result.result), isPartial: false };
+    } else if (peer.probed === undefined && (code === "unknown_message" || code === "not_leader")) {
+      peer.probed = new Map();
+      this.#ask(from, peer);
+    }
+    if (peer.probed?.size === this.#registry.names.size) {
+      const names = [...peer.probed].filter(([, has]) => has).map(([each]) => each);
+      peer.answer ??= { names: new Set(names), isPartial: true };
+    }
+    if (peer.answer === undefined) return false;
+    peer.asked.clear();
+    return true;
+  }
+
+  #ask(id: NodeId, { asked, probed }: Peer): void {
+    const { forwarding } = this.#host;
+    if (probed === undefined) {
+      const requestId = forwarding.newRequestId();
+      const payload = new Uint8Array(0);
+      const call = { requestId, method: methods.listCommands, payload, timeoutMs: waitMs };
+      asked.set(requestId, undefined);
+      this.#host.send(id, encodeFrame("call", encodeCall(call)));
+      return;
+    }
+    for (const name of this.#registry.names) {
+      if (probed.has(name)) continue;
+      const place = { stamp: 0, session: uint48Max, sequence: 1, floor: 1 };
+      const command = this.#registry.encodeCall(name);
+      const probe = encodeSessionCommand({ kind: "command", ...place, command });
+      const requestId = forwarding.send(id, probe, waitMs);
+      if (requestId !== none) asked.set(requestId, name);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+import type { NodeId } from "@quorate/core";
+import { SeededRandom } from "@quorate/runtime/testing";
+import { expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
+import { endOf, Group, type Version } from "./group.ts";
+
+const ids = [1, 2, 3];
+const newNames = ["b", "c", "d"];
+const newest: Version = { commands: ["a", ...newNames] };
+
+/** Deploys, rollbacks, stops, partitions, lost and repeated frames, and calls at any member. */
+class Deploys {
+  readonly group: Group;
+  readonly ends: { readonly name: string; readonly end: Promise<string> }[] = [];
+  readonly #random: SeededRandom;
+  /** The commands that may rightly stop a member: it has gone back after their first use. */
+  readonly #excused = new Map<NodeId, Set<string>>(ids.map((id) => [id, new Set()]));
+
+  constructor(seed: number) {
+    this.group = new Group(seed);
+    this.#random = new SeededRandom(seed);
+  }
+
+  async step(): Promise<void> {
+    const { group } = this;
+    const id = 1 + this.#below(3);
+    const { version, replica } = group.at(id);
+    const kind = this.#below(12);
+    if (kind < 2) await this.#deploy(id);
+    else if (kind === 2) await group.stop(id);
+    else if (kind === 3) await group.start(id, version);
+    else if (kind === 4) group.hub.isolate(id);
+    else if (kind === 5) group.hub.meddle(() => [0, 2][this.#below(12)] ?? 1);
+    else if (kind === 6) void endOf(replica.snapshot());
+    else if (kind === 7) this.#heal();
+    else for (const name of version.commands) this.#call(id, name);
+    await group.run(25 * this.#below(16));
+    this.#check();
+  }
+
+  /** Heals the group, and lets all run the newest version. */
+  async finish(): Promise<void> {
+    this.#heal();
+    await this.group.run(1000);
+    this.#check();
+    for (const id of ids) await this.group.start(id, newest);
+  }
+
+  #check(): void {
+    for (const id of ids) {
+      const failure = this.group.failureOf(id);
+      if (failure === undefined) continue;
+      const name = /has no command (\w+)/.exec(failure)?.[1];
+      expect(this.#excused.get(id), `node ${id}: ${failure}`).toContain(name);
+    }
+  }
+
+  /** An upgrade happens amid all faults. A rollback is calm, and must be safe if the command is unused. */
+  async #deploy(id: NodeId): Promise<void> {
+    const { group } = this;
+    const had = group.at(id).version.commands;
+    const name = newNames[this.#below(newNames.length)] ?? "";
+    if (!had.includes(name)) return group.start(id, { commands: [...had, name] });
+    await this.calm();
+    const isUsed = (await group.done(group.at(id).counts()))[name] !== undefined;
+    await group.start(id, { commands: had.filter((each) => each !== name) });
+    await group.run(1500);
+    if (!isUsed) return;
+    if (group.failureOf(id) === undefined) this.#excused.get(id)?.add(name);
+    else await group.start(id, { commands: had });
+  }
+
+  /** Heals the group, starts what is down, and waits for all calls. */
+  async calm(): Promise<void> {
+    const { group } = this;
+    this.#heal();
+    for (const id of ids) {
+      const { version, replica } = group.at(id);
+      if (replica.status().state !== "running") await group.start(id, version);
+    }
+    await group.done(Promise.all(this.ends.map(({ end }) => end)));
+    await group.run(2000);
+    this.#check();
+  }
+
+  #call(id: NodeId, name: string): void {
+    this.ends.push({ name, end: endOf(this.group.at(id).call(name)) });
+  }
+
+  #heal(): void {
+    for (const id of ids) this.group.hub.rejoin(id);
+    this.group.hub.meddle(() => 1);
+  }
+
+  #below(bound: number): number {
+    return this.#random.uint32() % bound;
+  }
+}
+
+const seeds = Array.from({ length: sized(1, 20, 1000) }, (_, at) => at + 1);
+
+test.for(seeds)("deploys and rollbacks amid faults stop no member: seed %i", async (seed) => {
+  const deploys = new Deploys(seed);
+  const { group } = deploys;
+  for (const id of ids) await group.start(id, { commands: ["a", ...newNames.slice(id - 1)] });
+  await deploys.calm();
+  for (let step = 0; step < 60; step++) await deploys.step();
+  await deploys.finish();
+  for (const name of newest.commands) expect(await group.call(1, name)).toBe("done");
+  const counts = await group.done(group.at(2).counts());
+  for (const name of newest.commands) {
+    const calls = deploys.ends.filter((call) => call.name === name);
+    const ends = await group.done(Promise.all(calls.map(({ end }) => end)));
+    const count = (start: string): number => ends.filter((end) => end.startsWith(start)).length;
+    expect(counts[name]).toBeGreaterThanOrEqual(1 + count("done"));
+    expect(counts[name]).toBeLessThanOrEqual(1 + count("done") + count("unknown"));
+    // All versions have the first.
+    if (name === "a") expect(count("not-applied, unsupported_version")).toBe(0);
+  }
+});

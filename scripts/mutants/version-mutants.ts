@@ -1,0 +1,68 @@
+import type { Mutant, TestedMutant } from "./mutant.ts";
+
+const gate = "packages/runtime/src/versions/gate.ts";
+const registry = "packages/runtime/src/versions/registry.ts";
+const survey = "packages/runtime/src/versions/survey.ts";
+const machine = "packages/typed/src/machine/machine.ts";
+
+type Catchers = Pick<TestedMutant, "level" | "tests">;
+const drawn: Catchers = { level: "unit", tests: ["packages/typed/test/deploys.test.ts"] };
+const told: Catchers = { level: "unit", tests: ["packages/typed/test/versions.test.ts"] };
+
+/** Bugs in how versions of typed state run side by side. */
+export const versionMutants: readonly Mutant[] = [
+  {
+    id: "L15-only-own-commands-checked",
+    rows: ["L15"],
+    property: "CRASH",
+    ...drawn,
+    patches: [
+      { file: gate, find: "if (this.#isOpen) return undefined;", replace: "return undefined;" },
+    ],
+    why: "A command that the caller and the leader have is logged, and stops every older member.",
+  },
+  {
+    id: "L15-absent-member-forgotten",
+    rows: ["L15"],
+    property: "CRASH",
+    ...drawn,
+    patches: [
+      { file: gate, find: 'return isReported ? "lacks" : "has";', replace: 'return "has";' },
+    ],
+    why: "A new command is used while an older member restarts, which then cannot catch up.",
+  },
+  {
+    id: "L15-answer-not-awaited",
+    rows: ["L15"],
+    property: "CRASH",
+    ...told,
+    patches: [{ file: gate, find: 'if (mayWait && !isInUse) return "wait";', replace: "" }],
+    why: "A member that has just gone back is taken at its earlier report.",
+  },
+  {
+    id: "L15-reports-not-restored",
+    rows: ["L15"],
+    property: "CRASH",
+    ...told,
+    patches: [{ file: machine, find: "this.registry.save()", replace: "undefined" }],
+    why: "After a restart from a snapshot, nobody knows what a member lacks that is down.",
+  },
+  {
+    id: "L15-old-library-not-asked",
+    rows: ["L15"],
+    property: "CRASH",
+    ...told,
+    patches: [{ file: survey, find: 'code !== "invalid_argument"', replace: "true" }],
+    why: "A member with Quorate 0.2.0 is taken to have every command.",
+  },
+  {
+    id: "L16-stopped-member-blocks",
+    rows: ["L16"],
+    property: "AVAIL",
+    ...told,
+    patches: [
+      { file: registry, find: "(uses.get(name) ?? none) <= report.index", replace: "true" },
+    ],
+    why: "A member that has stopped at a command keeps the others from using it.",
+  },
+];
