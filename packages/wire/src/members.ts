@@ -1,4 +1,4 @@
-import { isSafe, type NodeId, none, RaftError } from "@quorate/core";
+import { isSafe, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import { addressBytesMax, addressFlaw } from "./address.ts";
 import { ChunkWriter } from "./chunk-writer.ts";
 import { incarnationBytes } from "./handshake.ts";
@@ -39,6 +39,8 @@ export interface MemberTable {
   readonly leaving: readonly Member[];
   /** Where the group began; undefined until its log says so. */
   readonly origin?: Origin | undefined;
+  /** The last entry that the group took over from another one, if a restore or a recovery made it. */
+  readonly restoredIndex?: LogIndex | undefined;
 }
 
 /** What changes in a member table. Lists are ascending; no id is in both. */
@@ -49,13 +51,16 @@ export interface MembersDelta {
   readonly removed: readonly NodeId[];
   /** Where the group began; undefined if that stays as it is. */
   readonly origin?: Origin | undefined;
+  /** As in `MemberTable`; undefined if that stays as it is. */
+  readonly restoredIndex?: LogIndex | undefined;
 }
 
 const tagMember = tagOf(1, wireBytes);
 const tagRemoved = tagOf(2, wireVarint);
 const tagLeaving = tagOf(3, wireBytes);
 const tagOrigin = tagOf(4, wireBytes);
-const tableFieldMax = 4;
+const tagRestored = tagOf(5, wireVarint);
+const tableFieldMax = 5;
 const memberFieldMax = 4;
 
 /** The bytes of `table`; none if it is empty. Throws `invalid_argument` if it breaks its type's rules. */
@@ -69,6 +74,8 @@ export function encodeMembers(table: MemberTable): Uint8Array {
   for (const id of table.removed) size += 1 + varintBytes(id);
   const origin = table.origin && encodeOrigin(table.origin);
   if (origin !== undefined) size += 1 + prefixedBytes(origin.length);
+  const { restoredIndex = none } = table;
+  if (restoredIndex !== none) size += 1 + varintBytes(restoredIndex);
   const writer = new ChunkWriter(size, Number.POSITIVE_INFINITY);
   for (const member of members) {
     writer.field(tagMember, member.length);
@@ -83,6 +90,7 @@ export function encodeMembers(table: MemberTable): Uint8Array {
     writer.field(tagOrigin, origin.length);
     writer.raw(origin);
   }
+  if (restoredIndex !== none) writer.field(tagRestored, restoredIndex);
   return writer.finish()[0] ?? new Uint8Array(0);
 }
 
@@ -93,6 +101,7 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
   const removed: NodeId[] = [];
   const leaving: Member[] = [];
   let origin: Origin | undefined;
+  let restoredIndex: LogIndex = none;
   while (reader.more) {
     const tag = reader.tag();
     if (tag === tagMember || tag === tagLeaving) {
@@ -103,11 +112,13 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
       removed.push(reader.number());
     } else if (tag === tagOrigin) {
       origin = readOrigin(reader);
+    } else if (tag === tagRestored) {
+      restoredIndex = reader.number();
     } else {
       reader.skipUnknown(tag, tableFieldMax);
     }
   }
-  const table = { members, removed, leaving, ...(origin && { origin }) };
+  const table = { members, removed, leaving, ...(origin && { origin }), ...(restoredIndex !== none && { restoredIndex }) };
   const problem = tableProblem(table);
   if (problem !== undefined) throw malformed(problem);
   return table;
@@ -118,14 +129,14 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
  * `invalid_argument` if it breaks the rules of its type.
  */
 export function encodeMembersDelta(delta: MembersDelta): Uint8Array {
-  const { set: members, removed, origin } = delta;
-  return encodeMembers({ members, removed, leaving: [], origin });
+  const { set: members, removed, origin, restoredIndex } = delta;
+  return encodeMembers({ members, removed, leaving: [], origin, restoredIndex });
 }
 
 /** The delta in `bytes`, which it does not alias: the caller may change them. Throws `malformed`. */
 export function decodeMembersDelta(bytes: Uint8Array): MembersDelta {
-  const { members, removed, origin } = decodeMembers(bytes);
-  return { set: members, removed, ...(origin && { origin }) };
+  const { members: set, leaving: _, ...rest } = decodeMembers(bytes);
+  return { set, ...rest };
 }
 
 function encodeMember({ id, address, incarnation, priority }: Member): Uint8Array {
@@ -166,7 +177,9 @@ function readMember(reader: ProtoReader): Member {
   return { id, address, incarnation, priority };
 }
 
-function tableProblem({ members, removed, leaving, origin }: MemberTable): string | undefined {
+function tableProblem(table: MemberTable): string | undefined {
+  const { members, removed, leaving, origin, restoredIndex = none } = table;
+  if (!isSafe(restoredIndex)) return `restoredIndex must be an index of the log: got ${restoredIndex}`;
   const ids = members.map(({ id }) => id);
   const leavingIds = leaving.map(({ id }) => id);
   if (![ids, removed, leavingIds].every(isAscending)) {

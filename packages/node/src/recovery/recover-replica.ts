@@ -56,7 +56,7 @@ const segmentBytes = { least: 64 * 1024, most: 64 * 1024 * 1024 };
  *
  * The new group has another name, so no node of the old group can talk to it. The old directories are only
  * read, and remain unchanged. Look at the answer of `planRecovery` first: it says what becomes of the
- * entries.
+ * entries. A store moves its revisions beyond those of the old group when the new one first runs.
  *
  * If the state machine keeps its own state, copy that state as well. It may have applied less than the new
  * log holds, but not more.
@@ -102,7 +102,7 @@ async function writeLog(directory: string, plan: RecoveryPlan, content: Content)
   const disk = await openNodeDisk(directory);
   const member = { id, address, incarnation: undefined, priority: 0 };
   const confState = confStateOf([id]);
-  const members = encodeMembersDelta({ set: [member], removed: [] });
+  const members = encodeMembersDelta({ set: [member], removed: [], restoredIndex: plan.lastIndex });
   const walOptions: WalOptions = {
     identity: { clusterId, nodeId: id },
     incarnation: newIncarnation(new NodeRandom(), [id]),

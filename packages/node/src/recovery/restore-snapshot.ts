@@ -41,7 +41,8 @@ export interface Restored {
 
 /**
  * Creates a data directory from a snapshot, for a new group that starts with its state: after a disaster
- * that has permanently taken a majority, or to copy a group. Log indexes continue from there.
+ * that has permanently taken a majority, or to copy a group. Log indexes continue from there. The state is
+ * copied as it is; a store moves its revisions beyond those of the old group when the new one first runs.
  *
  * Do this for every node of the new group, from the same snapshot; or for one node alone, and let others
  * join it. In the end, either the whole directory is there, or nothing.
@@ -67,7 +68,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     const snapshotId = digest(info.id, clusterId).subarray(0, info.id.length);
     await writeDataDir(
       { dataDir, isThere, id, clusterId, addresses },
-      { index, term, id: snapshotId, content: archive.content() },
+      { index, term, id: snapshotId, restoredIndex: index, content: archive.content() },
     );
     return { clusterId, index, term, contentBytes };
   } finally {

@@ -36,6 +36,8 @@ interface BaseSnapshot {
   readonly term: Term;
   readonly id: Uint8Array;
   readonly origin?: Origin;
+  /** Set if another group may have gone on from the same state. */
+  readonly restoredIndex?: LogIndex;
   readonly content: AsyncIterable<Uint8Array>;
 }
 
@@ -76,12 +78,12 @@ export async function seedDataDir(options: SeedOptions): Promise<string> {
 
 /** Makes a directory whose log begins after a snapshot: all of it, or nothing. */
 export function writeDataDir(place: SeedTarget, beginning: BaseSnapshot): Promise<void> {
-  const { index, term, id, origin, content } = beginning;
+  const { index, term, id, origin, restoredIndex, content } = beginning;
   const confState = confStateOf(place.addresses.keys());
   const set = Array.from(place.addresses, ([member, address]) => {
     return { id: member, address, incarnation: undefined, priority: 0 };
   }).sort((a, b) => a.id - b.id);
-  const members = encodeMembersDelta({ set, removed: [], origin });
+  const members = encodeMembersDelta({ set, removed: [], origin, restoredIndex });
   const metadata = { snapshot: { index, term, confState }, members, id, external: false };
   const identity = { clusterId: place.clusterId, nodeId: place.id };
   return makeInPlace(place, async (directory) => {

@@ -1,4 +1,4 @@
-import type { NodeId, RaftNode } from "@quorate/core";
+import type { LogIndex, NodeId, RaftNode } from "@quorate/core";
 import type { Replica } from "./replica.ts";
 
 /**
@@ -26,6 +26,8 @@ export interface CompanionHost<Query, Answer> {
   readonly node: Pick<RaftNode, "id" | "role" | "term" | "leader" | "confState" | "confIndex">;
   /** The disk space that is set aside for a snapshot on a full disk: see `ReplicaOptions`. */
   readonly reserveBytes: number;
+  /** The last entry that the group took over from another one, if a restore or a recovery made it. */
+  restoredIndex?(): LogIndex | undefined;
   /**
    * Asks the companion of the member `to`, once. Rejects at once with `unavailable` if that member is not
    * connected, and with `unknown_message` if it has no companion.

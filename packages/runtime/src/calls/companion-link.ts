@@ -1,7 +1,6 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { type Call, type CallResult, encodeCall, encodeFrame } from "@quorate/wire";
-import type { Companion } from "../api/companion.ts";
-import type { Replica } from "../api/replica.ts";
+import type { Companion, CompanionHost } from "../api/companion.ts";
 import type { CallReply } from "./call.ts";
 import { type CallsHost, encodeReply, methods } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
@@ -24,11 +23,10 @@ export class CompanionLink<Query, Answer> {
     this.#host = host;
   }
 
-  start(replica: Replica<Query, Answer>, reserveBytes: number): void {
+  start(given: Omit<CompanionHost<Query, Answer>, "node" | "ask">): void {
     this.#isRunning = true;
     this.#companion?.start({
-      replica,
-      reserveBytes,
+      ...given,
       node: this.#host.node,
       ask: (to, request, timeoutMs) =>
         new Promise((resolve, reject) => {

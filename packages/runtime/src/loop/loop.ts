@@ -112,7 +112,11 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     );
     this.#pumpIsDue = false;
     this.#parts.diskGuard.start();
-    this.#parts.companion.start(this, this.#options.reserveBytes);
+    this.#parts.companion.start({
+      replica: this,
+      reserveBytes: this.#options.reserveBytes,
+      restoredIndex: () => this.#parts.members.membership.table.restoredIndex,
+    });
     this.#wake();
   }
 

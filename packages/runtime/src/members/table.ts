@@ -85,6 +85,7 @@ export function applyMembersDelta(table: MemberTable, delta: MembersDelta): Memb
     removed,
     leaving: table.leaving.filter(({ id }) => !delta.removed.includes(id)),
     origin: delta.origin ?? table.origin,
+    restoredIndex: delta.restoredIndex ?? table.restoredIndex,
   };
 }
 
@@ -99,8 +100,8 @@ function afterLeaving(table: MemberTable, ids: readonly NodeId[]): MemberTable {
 
 /** The context for a change that makes the group know its members as in `table`. */
 export function contextOf(table: MemberTable): Uint8Array {
-  const { members: set, removed, origin } = table;
-  return encodeMembersDelta({ set, removed, origin });
+  const { members: set, removed, origin, restoredIndex } = table;
+  return encodeMembersDelta({ set, removed, origin, restoredIndex });
 }
 
 /**
