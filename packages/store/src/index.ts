@@ -4,6 +4,7 @@ export { decodeStoreCommand, encodeStoreCommand, type Step } from "./format/comm
 export {
   contentsOf,
   encodeContents,
+  indexFor,
   type KeyVersion,
   type StoreContents,
   type ViewContents,
@@ -33,7 +34,7 @@ export { codecOf, type ValueCodec, type ValueFormat } from "./front/codec.ts";
 export { Connection, type StoreWriteOptions } from "./front/connection.ts";
 export { Entries, entryOf, type StoreEntry, type Untyped } from "./front/entries.ts";
 export { keyOf, type KeySelection, rangeOf, type StoreKey } from "./front/keys.ts";
-export { holdLease, type Lease, type LeaseOptions } from "./front/lease.ts";
+export { holdLease, restoredError, type Lease, type LeaseOptions } from "./front/lease.ts";
 export {
   type Listing,
   PagedListing,
@@ -94,6 +95,7 @@ export {
   type User,
 } from "./model/admin.ts";
 export { byteArrayOf, type Bytes, type ByteString, byteStringOf } from "./model/bytes.ts";
+export { restoreOf } from "./admin/restore.ts";
 export { CompactedError } from "./model/compacted-error.ts";
 export {
   endOf,

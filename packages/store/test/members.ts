@@ -19,10 +19,15 @@ export interface Running {
 
 /** Three members of a store in one thread, on a clock that moves only when a test says so. */
 export class Members {
-  readonly clock: ManualClock = new ManualClock();
-  readonly hub: LoopbackHub = new LoopbackHub(this.clock);
+  readonly clock: ManualClock;
+  readonly hub: LoopbackHub;
   readonly #running = new Map<NodeId, Running>();
   #startCount = 0;
+
+  constructor(clock: ManualClock = new ManualClock()) {
+    this.clock = clock;
+    this.hub = new LoopbackHub(clock);
+  }
 
   static async ready(options: Options = {}, ids: readonly NodeId[] = [1, 2, 3]): Promise<Members> {
     const members = new Members();

@@ -118,7 +118,13 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
       reader.skipUnknown(tag, tableFieldMax);
     }
   }
-  const table = { members, removed, leaving, ...(origin && { origin }), ...(restoredIndex !== none && { restoredIndex }) };
+  const table = {
+    members,
+    removed,
+    leaving,
+    ...(origin && { origin }),
+    ...(restoredIndex !== none && { restoredIndex }),
+  };
   const problem = tableProblem(table);
   if (problem !== undefined) throw malformed(problem);
   return table;
@@ -179,7 +185,7 @@ function readMember(reader: ProtoReader): Member {
 
 function tableProblem(table: MemberTable): string | undefined {
   const { members, removed, leaving, origin, restoredIndex = none } = table;
-  if (!isSafe(restoredIndex)) return `restoredIndex must be an index of the log: got ${restoredIndex}`;
+  if (!isSafe(restoredIndex)) return "restoredIndex must be an index of the log";
   const ids = members.map(({ id }) => id);
   const leavingIds = leaving.map(({ id }) => id);
   if (![ids, removed, leavingIds].every(isAscending)) {

@@ -43,6 +43,8 @@ function describeStep(step: Step): string {
       return describeOperation(step.operation);
     case "compact":
       return `forget the history before revision ${step.revision}`;
+    case "bump":
+      return `bump the revision after the restore at index ${step.index}`;
     case "grant":
       return `grant lease ${step.id} for ${step.ttlMs} ms`;
     case "revoke":

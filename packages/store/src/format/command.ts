@@ -1,4 +1,4 @@
-import { RaftError, type Term } from "@quorate/core";
+import { type LogIndex, RaftError, type Term } from "@quorate/core";
 import { checkAdminChange, checkCallerFields } from "../admin/checks.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
@@ -28,6 +28,8 @@ type Action =
   | { readonly kind: "grant"; readonly id: LeaseId; readonly ttlMs: number }
   | { readonly kind: "revoke"; readonly id: LeaseId }
   | { readonly kind: "administer"; readonly change: AdminChange }
+  /** Moves the revision on after the restore at `index`, unless that is settled. */
+  | { readonly kind: "bump"; readonly index: LogIndex; readonly wallMs: number }
   /** Revokes the lease of the grant with this number, but only in an entry of `term`. */
   | { readonly kind: "expire"; readonly id: LeaseId; readonly serial: number; readonly term: Term }
   /** Records the age of that grant, likewise only in an entry of `term`. */
@@ -60,6 +62,7 @@ const kinds = [
   "checkpoint",
   "renewed",
   "unheld",
+  "bump",
 ] as const;
 /** The first of them that format 2 lacks. */
 const firstOfFormat3 = kinds.indexOf("checkpoint");
@@ -93,6 +96,10 @@ export function checkStep(step: Step): Step {
       break;
     case "compact":
       checkWhole("revision", step.revision);
+      break;
+    case "bump":
+      checkWhole("index", step.index, 1);
+      checkWhole("wallMs", step.wallMs);
       break;
     case "grant":
       checkLeaseId(step.id);
@@ -130,6 +137,9 @@ export function writeStep(writer: Writer, step: Step): void {
       break;
     case "compact":
       writer.number(step.revision);
+      break;
+    case "bump":
+      writer.number(step.index).number(step.wallMs);
       break;
     case "grant":
       writer.lease(step.id).number(step.ttlMs);
@@ -201,6 +211,8 @@ function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write">): Act
       return { kind, limits: limitsFrom(reader) };
     case "compact":
       return { kind, revision: reader.number() };
+    case "bump":
+      return { kind, index: reader.number(), wallMs: reader.number() };
     case "grant":
       return { kind, id: reader.lease(), ttlMs: reader.number() };
     case "revoke":

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { type LogIndex, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { adminBytes, isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { checkAdminChange } from "../admin/checks.ts";
@@ -89,10 +89,15 @@ function* oldKeys(view: View, slicer: TimeSlicer): Work<KeyValue[]> {
   return yield* sorted(old, (one, other) => one.modRevision - other.modRevision, slicer);
 }
 
+/** The log index that stands for a revision from elsewhere. An index has 48 bits, a bumped revision more. */
+export function indexFor(revision: Revision): LogIndex {
+  return Math.min(revision, 2 ** 47);
+}
+
 /**
- * A snapshot of a store with `contents`, whose keys, values and leases must be within the limits. Revisions
- * stand for log indexes in it, so its own index must not be below `contents.revision`. Rejects with
- * `too_large` or `invalid_argument` if the store could not have the users and roles.
+ * A snapshot of a store with `contents`, whose keys, values and leases must be within the limits. Its own
+ * index must not be below `indexFor(contents.revision)`. Rejects with `too_large` or `invalid_argument` if
+ * the store could not have the users and roles.
  */
 export async function* encodeContents(
   contents: StoreContents,
@@ -117,7 +122,8 @@ export async function* encodeContents(
   for await (const some of contents.versions()) {
     for (const { key, value, createRevision, modRevision, version, lease } of some) {
       writer.number(modRevision < compactedRevision ? tags.key : tags.change);
-      writer.entry({ key, value, createRevision, modRevision, version, lease, index: modRevision });
+      const index = indexFor(modRevision);
+      writer.entry({ key, value, createRevision, modRevision, version, lease, index });
       if (version > 0) keys.add(key);
       else keys.delete(key);
     }

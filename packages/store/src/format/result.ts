@@ -72,8 +72,8 @@ export function refusalOfPlain(result: Uint8Array): RaftError | undefined {
 }
 
 /** What the caller of a step is told. */
-export function errorOf({ code, revision }: StepFailure): RaftError {
-  if (code === "compacted") return new CompactedError(revision);
+export function errorOf({ code, revision }: StepFailure, restoredRevision?: Revision): RaftError {
+  if (code === "compacted") return new CompactedError(revision, revision === restoredRevision);
   if (isAccessErrorCode(code)) return new AccessError(code);
   const reasons = {
     future_revision: `the store is only at revision ${revision}`,

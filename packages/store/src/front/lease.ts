@@ -1,6 +1,7 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
 import { type CallOptions, type Clock, type Timer, whenAborted } from "@quorate/runtime";
-import { type LeaseId, noLease } from "../model/keys.ts";
+import { CompactedError } from "../model/compacted-error.ts";
+import { type LeaseId, noLease, type Revision } from "../model/keys.ts";
 import { isLeaseId, newLeaseId } from "../model/lease-id.ts";
 import { callFields, checkFields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
@@ -48,7 +49,7 @@ export async function holdLease(connection: Connection, options: LeaseOptions): 
   const steps = new Steps(platform, options);
   const id = newLeaseId(platform.random);
   let age = stopwatch(platform.clock);
-  await raw.grant(id, ttlMs, steps.next);
+  const { revision: granted } = await raw.grant(id, ttlMs, steps.next);
   if (age() > ttlMs * renewalShare) {
     // The grant may have waited for a leader, so that little of the lease is certain.
     age = stopwatch(platform.clock);
@@ -56,8 +57,15 @@ export async function holdLease(connection: Connection, options: LeaseOptions): 
       throw new RaftError("lease_not_found", `a lease of ${ttlMs} ms ran out at once: raise ttlMs`);
     }
   }
-  const lease = new HeldLease(connection, id, ttlMs, age);
+  const lease = new HeldLease(connection, { id, ttlMs, granted }, age);
   return disposable(lease, () => lease.revoke({ timeoutMs: partingMs }).catch(() => {}));
+}
+
+/** Why a lease, and whatever was held with it, is lost in a restore. */
+export function restoredError(cause: CompactedError): RaftError {
+  const message =
+    "the store was restored from a backup or recovered, which ends all leases: take a new one";
+  return new RaftError("lease_not_found", message, { cause });
 }
 
 /** Tells the milliseconds since this call. The monotonic clock may stand still in a suspended machine. */
@@ -66,9 +74,14 @@ function stopwatch(clock: Clock): () => number {
   return () => Math.max(clock.now() - now, clock.wall() - wall);
 }
 
+interface Grant extends Pick<Lease, "id" | "ttlMs"> {
+  readonly granted: Revision;
+}
+
 class HeldLease {
   readonly id: LeaseId;
   readonly ttlMs: number;
+  readonly #granted: Revision;
   readonly #connection: Connection;
   readonly #aborter: Aborter;
   readonly #leave: () => void;
@@ -79,7 +92,8 @@ class HeldLease {
   #isOver = false;
   #isRevoked = false;
 
-  constructor(connection: Connection, id: LeaseId, ttlMs: number, age: () => number) {
+  constructor(connection: Connection, { id, ttlMs, granted }: Grant, age: () => number) {
+    this.#granted = granted;
     this.id = id;
     this.ttlMs = ttlMs;
     this.#connection = connection;
@@ -142,7 +156,7 @@ class HeldLease {
     const age = stopwatch(platform.clock);
     const timeoutMs = Math.min(Math.ceil(this.ttlMs * renewalShare), 5000);
     try {
-      if ((await raw.renew(this.id, { timeoutMs })) === 0) {
+      if ((await raw.renew(this.id, { timeoutMs, granted: this.#granted })) === 0) {
         this.#end(new RaftError("lease_not_found", `lease ${this.id} has ended: take a new one`));
       } else if (this.#isHeld() && age() < this.#age()) {
         this.#age = age;
@@ -151,6 +165,7 @@ class HeldLease {
     } catch (error) {
       this.#failure = error;
       if (hasCode(error, "closed")) this.#end(error);
+      else if (error instanceof CompactedError) this.#end(restoredError(error));
     }
   }
 

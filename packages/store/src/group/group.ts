@@ -1,4 +1,4 @@
-import { type NodeId, none, quorum, RaftError, type Term } from "@quorate/core";
+import { type LogIndex, type NodeId, none, quorum, RaftError, type Term } from "@quorate/core";
 import type { Clock, CompanionHost, ReadOptions } from "@quorate/runtime";
 import { encodeStoreCommand, type Step } from "../format/command.ts";
 import { decodeNumbers, encodeQuestion, type Question } from "../format/question.ts";
@@ -36,6 +36,11 @@ export class Group {
   /** The term in which this member believes that it leads, or `none`. */
   get ledTerm(): Term {
     return this.end === undefined && this.node.role === "leader" ? this.node.term : none;
+  }
+
+  /** The last entry that a restore or a recovery took over from another group, or `none`. */
+  get restoredIndex(): LogIndex {
+    return this.#host.restoredIndex?.() ?? none;
   }
 
   /**

@@ -1,5 +1,6 @@
 import { type Entry, type LogIndex, none, RaftError } from "@quorate/core";
 import { changedAdmin } from "../admin/changes.ts";
+import { isSettled, withRestore } from "../admin/restore.ts";
 import { checkCaller, checkRoot } from "../admin/rights.ts";
 import { decodeStoreCommand, formatOf, mayGrow, type Step } from "../format/command.ts";
 import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
@@ -12,6 +13,7 @@ import {
 } from "../format/result.ts";
 import { Writer } from "../format/writer.ts";
 import type { Alarm, Caller } from "../model/admin.ts";
+import { bumpedRevision } from "../model/bump.ts";
 import { byteStringOf } from "../model/bytes.ts";
 import type { LeaseId } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
@@ -116,7 +118,8 @@ export class Applier {
   *#attempt(step: Step, entry: Entry): Work<StepOutcome> {
     const { state } = this;
     try {
-      if (step.kind !== "upgrade" && state.format < formatOf(step)) {
+      // What a bump leaves is a state of format 2, so a group that is held there can have one.
+      if (step.kind !== "upgrade" && state.format < (step.kind === "bump" ? 2 : formatOf(step))) {
         throw new RaftError("unsupported_version", "");
       }
       const { caller } = step;
@@ -147,6 +150,9 @@ export class Applier {
         if (step.revision === state.compactedRevision) throw new RaftError("compacted", "");
         checkRevision(state, step.revision);
         yield* state.compact(step.revision, this.#slicer);
+        break;
+      case "bump":
+        if (!isSettled(state.admin, step.index)) yield* this.#bump(step);
         break;
       case "limit-history":
         state.limits = step.limits;
@@ -205,6 +211,18 @@ export class Applier {
     state.revision = isEmpty ? 1 : index;
     state.compactedRevision = isEmpty ? 0 : index;
     this.#observer.onRevision(state.revision);
+  }
+
+  /** Skips all revisions that the group before a restore can have used, and forgets the history. */
+  *#bump({ index, wallMs }: Extract<Step, { kind: "bump" }>): Work {
+    const { state } = this;
+    const { revision: keptRevision, grantCount } = state;
+    const revision = bumpedRevision(keptRevision, wallMs);
+    this.#observer.onBumping();
+    state.revision = revision;
+    yield* state.compact(revision, this.#slicer);
+    state.setAdmin(withRestore(state.admin, { index, keptRevision, revision, grantCount }));
+    this.#observer.onRevision(revision);
   }
 
   *#write(operation: Operation, index: LogIndex): Work<OperationResult> {

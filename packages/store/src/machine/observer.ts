@@ -14,6 +14,8 @@ export interface MachineObserver {
   onEnded(lease: Lease): void;
   /** A snapshot replaces the state. Its leases and its revision will be reported, but not its changes. */
   onRestoring(): void;
+  /** The revision is about to skip ahead, after a restore or a recovery, and the history to be forgotten. */
+  onBumping(): void;
   /** The machine has a view again. */
   onSettled(): void;
 }
@@ -26,5 +28,6 @@ export const nobody: MachineObserver = {
   onAmended() {},
   onEnded() {},
   onRestoring() {},
+  onBumping() {},
   onSettled() {},
 };

@@ -25,6 +25,8 @@ import {
   checkWhole,
   onlyReads,
 } from "../model/rules.ts";
+import { restoreOf } from "../admin/restore.ts";
+import { CompactedError } from "../model/compacted-error.ts";
 import { checkCaller } from "../admin/rights.ts";
 import { inspect } from "../state/execution.ts";
 import { guardLease, guardOperation, guardRead } from "../state/guard.ts";
@@ -161,13 +163,23 @@ export class StoreCalls implements GuardedStore {
     return this.#submit({ kind: "revoke", id }, options);
   }
 
-  async renew(id: LeaseId, options: CallOptions = {}): Promise<number> {
+  async renew(id: LeaseId, options: Parameters<RawStore["renew"]>[1] = {}): Promise<number> {
     checkLeaseId(id);
     const { views, renewals } = this.#context.running;
+    const { machine } = this.#context;
     const deadline = views.deadlineOf(options);
-    if (this.#context.machine.format === 1) await views.reach(0, deadline);
+    if (!views.isOpen) await views.reach(0, deadline);
     if (this.#caller !== undefined) {
       await this.#guardLease(await views.fresh(deadline.left), "write", id);
+    }
+    const restore = restoreOf(machine.admin);
+    if (restore !== undefined) {
+      // Its keys may be ones that its holder has deleted since the backup, and would never delete again.
+      const view = machine.view ?? (await views.reach(0, deadline));
+      if ((options.granted ?? Infinity) < restore.revision) {
+        throw new CompactedError(view.compactedRevision, true);
+      }
+      if ((view.leases.get(id)?.serial ?? Infinity) <= restore.grantCount) return 0;
     }
     return (await renewals.ask("renew", id, deadline)) ?? 0;
   }

@@ -67,6 +67,11 @@ export class MemberContext {
         times.clear();
         watches.onRestoring();
       },
+      onBumping: () => {
+        watches.onRestoring();
+        // An earlier version stops at the entry, but can start from a snapshot that is taken after it.
+        if (this.machine.format === 2) void Promise.resolve().then(() => this.#takeSnapshot());
+      },
       onSettled: () => {
         watches.onSettled();
         this.parts?.views.onSettled();
@@ -81,16 +86,14 @@ export class MemberContext {
     if (admin === this.#admin) return;
     const isTurnedOn = admin.access.isEnabled && !this.#admin.access.isEnabled;
     this.#admin = admin;
+    // Without a snapshot, a restart would begin with a state that anybody may read, and stay there until a
+    // leader says what is committed.
+    if (isTurnedOn && !this.#isRestoring) void Promise.resolve().then(() => this.#takeSnapshot());
     // Not from within the state machine, which an exception would stop.
-    if (isTurnedOn && !this.#isRestoring) void Promise.resolve().then(() => this.#keepControl());
     for (const listener of this.adminListeners) void Promise.resolve(admin).then(listener);
   }
 
-  /**
-   * Without a snapshot, a restart would begin with a state that anybody may read, and stay there until a
-   * leader says what is committed.
-   */
-  async #keepControl(): Promise<void> {
+  async #takeSnapshot(): Promise<void> {
     await this.parts?.group.replica.snapshot().catch(expected);
   }
 }

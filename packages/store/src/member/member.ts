@@ -1,4 +1,5 @@
-import { type Companion, exactlyOnce, type StateMachine } from "@quorate/runtime";
+import { type CallOptions, type Companion, exactlyOnce, type StateMachine } from "@quorate/runtime";
+import { restoreOf } from "../admin/restore.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { Admin, Caller } from "../model/admin.ts";
 import type { Revision } from "../model/keys.ts";
@@ -55,6 +56,16 @@ export class StoreMember extends StoreCalls {
     return this.#context.running.views.fresh(options);
   }
 
+  /**
+   * Undefined, unless the group was restored and its revision is not bumped yet. The store's own calls wait
+   * for that by themselves; whoever reads or proposes through the replica awaits this first.
+   */
+  untilBumped(options: CallOptions = {}): Promise<void> | undefined {
+    const { parts } = this.#context;
+    if (parts?.bumper.isDue !== true) return undefined;
+    return parts.bumper.wait(parts.views.deadlineOf(options));
+  }
+
   /** Reads users, roles, alarms and notes. */
   async readAdmin(options?: StoreReadOptions): Promise<Admin> {
     return (await this.view(options)).admin;
@@ -73,7 +84,9 @@ export class StoreMember extends StoreCalls {
   status(): StoreStatus {
     const { parts, options, watches } = this.#context;
     const waitsFor = parts?.formats.waitsFor ?? [];
+    const restore = restoreOf(this.admin);
     return {
+      ...(restore && { restoredRevision: restore.revision }),
       format: { used: this.machine.format, newest: options.formatMax, waitsFor },
       ...this.machine.figures(),
       watchCount: watches.count,

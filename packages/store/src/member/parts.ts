@@ -6,6 +6,8 @@ import { Expiry } from "../leases/expiry.ts";
 import { Renewals } from "../leases/renewals.ts";
 import type { LeaseTimes } from "../leases/times.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
+import { storeFormat } from "../model/limits.ts";
+import { Bumper } from "./bumper.ts";
 import { FormatUpgrader } from "./format-upgrader.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import { OnceProposer } from "./proposer.ts";
@@ -23,6 +25,7 @@ const stirring = new Set<ReplicaEvent["kind"]>([
 export class MemberParts {
   readonly group: Group;
   readonly formats: FormatUpgrader;
+  readonly bumper: Bumper;
   readonly views: Views;
   readonly writes: Writes;
   readonly expiry: Expiry;
@@ -39,7 +42,8 @@ export class MemberParts {
     this.#formatMax = options.formatMax;
     this.group = new Group(host, options.clock, options.callTimeoutMs);
     this.formats = new FormatUpgrader(this.group, machine, options);
-    this.views = new Views(this.group, machine, this.formats);
+    this.bumper = new Bumper(this.group, machine, this.formats);
+    this.views = new Views(this.group, machine, this.formats, this.bumper);
     this.#proposer = new OnceProposer(this.group);
     this.writes = new Writes(this.views, this.#proposer, options);
     this.expiry = new Expiry(this.group, times);
@@ -55,7 +59,9 @@ export class MemberParts {
   async answer(request: Uint8Array): Promise<Uint8Array> {
     const question = decodeQuestion(request);
     const isOfFormat = question.kind === "format";
-    return encodeNumbers(isOfFormat ? [this.#formatMax] : await this.renewals.answer(question));
+    return encodeNumbers(
+      isOfFormat ? [this.#formatMax, storeFormat] : await this.renewals.answer(question),
+    );
   }
 
   /** The replica has ended. Returns the error that calls get from now on. */
@@ -78,6 +84,7 @@ export class MemberParts {
   #observe(): void {
     this.expiry.observe();
     this.formats.observe();
+    this.bumper.observe();
     this.group.wake();
   }
 }

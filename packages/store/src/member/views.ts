@@ -1,12 +1,15 @@
 import type { LogIndex, RaftError } from "@quorate/core";
 import { CallDeadline, checkCallOptions } from "@quorate/runtime";
+import { restoreOf } from "../admin/restore.ts";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import type { StoreMachine } from "../machine/machine.ts";
+import { CompactedError } from "../model/compacted-error.ts";
 import type { Revision } from "../model/keys.ts";
 import type { StoreReadOptions } from "../model/raw-store.ts";
 import { checkWhole } from "../model/rules.ts";
 import type { View } from "../state/view.ts";
+import type { Bumper } from "./bumper.ts";
 import type { FormatUpgrader } from "./format-upgrader.ts";
 
 /** Hands out views of the state that are fresh enough. Reading one holds up nobody, however long it takes. */
@@ -14,12 +17,24 @@ export class Views {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #formats: FormatUpgrader;
+  readonly #bumper: Bumper;
   readonly #waiters = new Waiters();
 
-  constructor(group: Group, machine: StoreMachine, formats: FormatUpgrader) {
+  constructor(group: Group, machine: StoreMachine, formats: FormatUpgrader, bumper: Bumper) {
     this.#group = group;
     this.#machine = machine;
     this.#formats = formats;
+    this.#bumper = bumper;
+  }
+
+  /** Whether the group has revisions, and they are not about to be bumped. */
+  get isOpen(): boolean {
+    return this.#machine.format > 1 && !this.#bumper.isDue;
+  }
+
+  /** Where the store went on after its last restore, if it had one. */
+  get restoredRevision(): Revision | undefined {
+    return restoreOf(this.#machine.admin)?.revision;
   }
 
   /** A view for a read with `options`, if there is one without waiting. Throws if they are invalid. */
@@ -28,7 +43,8 @@ export class Views {
     if (refusal !== undefined) throw refusal;
     const { atLeast = 0 } = options;
     checkWhole("atLeast", atLeast);
-    return isAnyAge(options) ? this.#find(atLeast) : undefined;
+    const view = isAnyAge(options) ? this.#find(atLeast) : undefined;
+    return view && checkKept(view, atLeast);
   }
 
   /** A view for a read with `options`. */
@@ -40,7 +56,7 @@ export class Views {
     if (!isAnyAge(options)) {
       await this.#group.catchUp({ consistency, stalenessMsMax, ...deadline.left });
     }
-    return this.reach(atLeast, deadline);
+    return checkKept(await this.reach(atLeast, deadline), atLeast);
   }
 
   /** A view that has revisions, and at least `revision`. */
@@ -75,6 +91,7 @@ export class Views {
   }
 
   onSettled(): void {
+    this.#bumper.observe();
     this.#waiters.look();
   }
 
@@ -84,8 +101,16 @@ export class Views {
 
   #find(revision: Revision): View | undefined {
     const { view } = this.#machine;
-    return view !== undefined && view.format > 1 && view.revision >= revision ? view : undefined;
+    return view !== undefined && this.isOpen && view.revision >= revision ? view : undefined;
   }
+}
+
+/** Returns `view`, unless `revision` is that of a write which a restore has undone. */
+function checkKept(view: View, revision: Revision): View {
+  const restore = revision === 0 ? undefined : restoreOf(view.admin);
+  const isLost = restore && revision > restore.keptRevision && revision < restore.revision;
+  if (isLost === true) throw new CompactedError(view.compactedRevision, true);
+  return view;
 }
 
 function isAnyAge({ consistency, stalenessMsMax }: StoreReadOptions): boolean {

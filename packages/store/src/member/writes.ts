@@ -38,8 +38,6 @@ export class Writes {
   readonly #options: CompleteMemberOptions;
   readonly #writer = new Writer();
   #batch: Batch | undefined;
-  /** Whether the group is known to use a format that has steps. */
-  #hasFormat = false;
 
   constructor(views: Views, proposer: OnceProposer, options: CompleteMemberOptions) {
     this.#views = views;
@@ -102,8 +100,7 @@ export class Writes {
   async #send(command: Uint8Array, batch: Batch): Promise<void> {
     const { options, deadline, callers } = batch;
     const { idempotency } = options;
-    if (!this.#hasFormat) await this.#views.reach(0, deadline);
-    this.#hasFormat = true;
+    if (!this.#views.isOpen) await this.#views.reach(0, deadline);
     const {
       index,
       isReplay,
@@ -118,7 +115,7 @@ export class Writes {
     callers.forEach((caller, place) => {
       const outcome = at(outcomes, place);
       const result = outcome.kind === "written" ? outcome.result : nothing;
-      if (outcome.kind === "failed") caller.reject(errorOf(outcome));
+      if (outcome.kind === "failed") caller.reject(errorOf(outcome, this.#views.restoredRevision));
       else caller.resolve({ revision: outcome.revision, index, isReplay, result });
     });
   }

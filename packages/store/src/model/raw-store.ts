@@ -138,8 +138,14 @@ export interface RawStore {
    * clocks of the members. Rejects with `lease_exists`.
    */
   grant(id: LeaseId, ttlMs: number, options?: RawWriteOptions): Promise<RawWritten>;
-  /** Makes a lease last for its `ttlMs` from the moment of the call, and returns that; 0 if it is over. */
-  renew(id: LeaseId, options?: CallOptions): Promise<number>;
+  /**
+   * Makes a lease last for its `ttlMs` from the moment of the call, and returns that; 0 if it is over, or
+   * from before a restore. Given the revision at which it was `granted`, a restore is a `CompactedError`.
+   */
+  renew(
+    id: LeaseId,
+    options?: CallOptions & { readonly granted?: Revision | undefined },
+  ): Promise<number>;
   /** Ends a lease, and deletes its keys at one revision. Rejects with `lease_not_found`. */
   revoke(id: LeaseId, options?: RawWriteOptions): Promise<RawWritten>;
   /** Looks at a lease; undefined if there is none. */

@@ -16,6 +16,8 @@ export interface StoreStatus {
   readonly format: FormatStatus;
   readonly revision: Revision;
   readonly compactedRevision: Revision;
+  /** The revision at which the store went on after its last restore or recovery, if it had one. */
+  readonly restoredRevision?: Revision | undefined;
   readonly keyCount: number;
   readonly leaseCount: number;
   /** The watches on this member. */

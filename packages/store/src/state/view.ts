@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { restoreOf } from "../admin/restore.ts";
 import type { Admin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
 import { CompactedError } from "../model/compacted-error.ts";
@@ -80,9 +81,15 @@ export function versionAt(
 
 /** Throws unless `revision` can be read. */
 export function checkRevision(view: View, revision: Revision): void {
-  if (revision < view.compactedRevision) throw new CompactedError(view.compactedRevision);
+  if (revision < view.compactedRevision) throw compactedError(view, revision);
   if (revision <= view.revision) return;
   throw new RaftError("future_revision", `the store is only at revision ${view.revision}`);
+}
+
+/** The error for `revision`, which is older than the history. */
+export function compactedError(view: View, revision: Revision): CompactedError {
+  const wasRestored = revision < (restoreOf(view.admin)?.revision ?? 0);
+  return new CompactedError(view.compactedRevision, wasRestored);
 }
 
 /** The position in the history of the first change at or after `revision`. */

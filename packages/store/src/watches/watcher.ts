@@ -1,9 +1,8 @@
 import { RaftError } from "@quorate/core";
-import { CompactedError } from "../model/compacted-error.ts";
 import { endOf, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
 import { type Change, live } from "../state/version.ts";
-import { positionOf, type View } from "../state/view.ts";
+import { compactedError, positionOf, type View } from "../state/view.ts";
 import type { Summary } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { Ranged } from "./range-index.ts";
@@ -200,7 +199,7 @@ export class Watcher implements RawWatch, Ranged {
   async #catchUp(view: View): Promise<WatchBatch | undefined> {
     this.#view = undefined;
     if (this.#told + 1 >= view.compactedRevision) return this.#host.pace.run(this.#search(view));
-    this.end(new CompactedError(view.compactedRevision));
+    this.end(compactedError(view, this.#told));
     return undefined;
   }
 

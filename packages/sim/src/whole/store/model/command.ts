@@ -46,6 +46,8 @@ function stateAfter(
       if (command.revision <= state.compactedRevision) throw new Refusal("compacted");
       if (command.revision > state.revision) throw new Refusal("future_revision");
       return { ...state, compactedRevision: command.revision };
+    case "bump":
+      throw new TypeError("no simulated group is restored");
     case "administer":
       throw new TypeError("the model has no users, alarms or notes, and no client changes them");
     case "limit-history":
