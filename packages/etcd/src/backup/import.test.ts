@@ -189,6 +189,22 @@ longTest(
   },
 );
 
+test("importEtcd takes revisions that are too large for log indexes", async () => {
+  const revision = 1_800_000_000_000_000;
+  const version = { key: "key", value: "", version: 1, lease: "" };
+  const contents: StoreContents = {
+    ...historyOf([]),
+    revision,
+    async *versions() {
+      yield [{ ...version, createRevision: 2, modRevision: revision }];
+    },
+  };
+  const store = await imported(await fileWith(await backupOf(contents)));
+  expect(await store.write({ kind: "delete", key: "key" })).toMatchObject({
+    revision: revision + 1,
+  });
+});
+
 test("importEtcd leaves a data directory with a log alone, and refuses one with other things", async () => {
   const options = await directoryOf("stopped");
   await expect(importEtcd({ ...options, dataDir: options.from })).rejects.toThrow(

@@ -3,7 +3,7 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { RaftError } from "@quorate/core";
 import { seedDataDir, type SeedOptions } from "@quorate/node";
-import type { Revision } from "@quorate/store";
+import { indexFor, type Revision } from "@quorate/store";
 import { withFile } from "../bolt/file.ts";
 import { damaged, readBuckets, type Source } from "../bolt/reader.ts";
 import { readDatabase, snapshotOfDatabase } from "./database.ts";
@@ -68,7 +68,7 @@ async function seedFrom({ from, signal, ...node }: ImportOptions): Promise<Impor
       yield* snapshotOfDatabase(database);
       await source.checkUnchanged();
     }
-    const origin = await seedDataDir({ ...node, index: revision, content });
+    const origin = await seedDataDir({ ...node, index: indexFor(revision), content });
     return { revision, compactedRevision, origin };
   });
 }

@@ -62,7 +62,10 @@ export class Feed {
       if (!this.isOpen) return;
       const why =
         error instanceof CompactedError
-          ? { compactRevision: BigInt(error.compactedRevision) }
+          ? {
+              compactRevision: BigInt(error.compactedRevision),
+              cancelReason: error.wasRestored ? error.reason : "",
+            }
           : { cancelReason: reasonOf(statusOf(error)) };
       this.close();
       // Without a revision, since the client has not had all events up to the current one.
