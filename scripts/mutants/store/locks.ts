@@ -3,6 +3,7 @@ import { simulated } from "./catchers.ts";
 
 const claim = "packages/coordinate/src/locks/claim.ts";
 const queues = "packages/coordinate/src/locks/queues.ts";
+const restored = { level: "unit", tests: ["packages/coordinate/test/restore.test.ts"] } as const;
 
 /** Bugs in locks and leaders. */
 export const lockMutants: readonly Mutant[] = [
@@ -24,6 +25,44 @@ export const lockMutants: readonly Mutant[] = [
     tests: ["packages/coordinate/test/locks.test.ts"],
     patches: [{ file: claim, find: "() => void shared.lease.signal", replace: "" }],
     why: "A holder that was paused believes in its lock until a timer has run.",
+  },
+  {
+    id: "K29-restore-ignores-the-time",
+    rows: ["K29"],
+    property: "LIN",
+    ...restored,
+    patches: [
+      {
+        file: "packages/store/src/machine/applier.ts",
+        find: "bumpedRevision(keptRevision, wallMs)",
+        replace: "bumpedRevision(keptRevision, 0 * wallMs)",
+      },
+    ],
+    why: "A restore adds a fixed step to the revision, so two restores of one backup give the same fences.",
+  },
+  {
+    id: "K29-served-before-the-bump",
+    rows: ["K29"],
+    property: "LIN",
+    ...restored,
+    patches: [
+      { file: "packages/store/src/member/views.ts", find: " && !this.#bumper.isDue", replace: "" },
+    ],
+    why: "A restored group serves calls before its revision is bumped.",
+  },
+  {
+    id: "K30-restored-lease-renewed",
+    rows: ["K30"],
+    property: "LIVE",
+    ...restored,
+    patches: [
+      {
+        file: "packages/store/src/member/calls.ts",
+        find: "(restore !== undefined)",
+        replace: "(false)",
+      },
+    ],
+    why: "A lock that a restore brings back stays on a lease that its process goes on renewing.",
   },
   {
     id: "K29-fence-counted-by-each-store",

@@ -46,8 +46,10 @@ export function storeLines(statuses: readonly Said[]): string[] {
 function figuresOf(store: StoreStatus): string {
   const { format, revision, compactedRevision, keyCount, leaseCount } = store;
   if (format.used === 1) return `store: format 1 (only put, get and delete), keys ${keyCount}`;
+  const { restoredRevision: since } = store;
+  const restored = since === undefined ? "" : `, restored at revision ${since}`;
   return (
     `store: format ${format.used}, revision ${revision}, history from ${Math.max(1, compactedRevision)}, ` +
-    `keys ${keyCount}, leases ${leaseCount}`
+    `keys ${keyCount}, leases ${leaseCount}${restored}`
   );
 }

@@ -89,6 +89,9 @@ Example: a group of one, which other nodes join later
 The new group has a name of its own, so that its nodes never talk to those of the old group. If you restore
 the same snapshot again for a group of several nodes, give that group another name with --cluster-id.
 
+Revisions and fences go on above those of the old group, with 16 digits. Watches, locks and leases from before
+end with an error.
+
 Exit status:
   0 done    1 the snapshot is damaged, or has no state    2 wrong usage, or the directory is not empty`;
 

@@ -43,6 +43,8 @@ export interface ApiErrorOptions {
   readonly cause?: unknown;
   /** With `compacted`: the oldest revision that the store has. */
   readonly compactedRevision?: number | undefined;
+  /** With `compacted`: the reason is a restore or a recovery. */
+  readonly wasRestored?: boolean | undefined;
   /** With `unauthenticated`: the store controls access, and the request names no user. */
   readonly needsLogin?: boolean | undefined;
 }
@@ -61,6 +63,8 @@ export class ApiError extends Error {
   readonly status: number;
   /** With `compacted`: the oldest revision that the store has. */
   declare readonly compactedRevision?: number;
+  /** With `compacted`: the reason is a restore or a recovery. */
+  declare readonly wasRestored?: true;
   /** With `unauthenticated`: the store controls access, and the request names no user. */
   declare readonly needsLogin?: true;
   readonly #code: ApiErrorCode;
@@ -72,17 +76,19 @@ export class ApiError extends Error {
     this.outcome = options.outcome ?? outcomeOf(code);
     this.status = options.status ?? statusOf(code, this.outcome);
     if (options.compactedRevision !== undefined) this.compactedRevision = options.compactedRevision;
+    if (options.wasRestored === true) this.wasRestored = true;
     if (options.needsLogin === true) this.needsLogin = true;
   }
 
   /** The same error with another outcome, because of `cause`. */
   withOutcome(outcome: Outcome, cause: unknown): ApiError {
-    const { message, status, compactedRevision, needsLogin } = this;
+    const { message, status, compactedRevision, wasRestored, needsLogin } = this;
     return new ApiError(this.#code, message, {
       outcome,
       status,
       cause,
       compactedRevision,
+      wasRestored,
       needsLogin,
     });
   }
@@ -90,8 +96,8 @@ export class ApiError extends Error {
 
 /** What an answer says about an error. */
 export function errorJson(error: ApiError): object {
-  const { code, message, outcome, compactedRevision, needsLogin } = error;
-  return { code, message, outcome, compactedRevision, needsLogin };
+  const { code, message, outcome, compactedRevision, wasRestored, needsLogin } = error;
+  return { code, message, outcome, compactedRevision, wasRestored, needsLogin };
 }
 
 /** The purpose of a call to the replica. A read changes nothing, whatever its outcome. */
@@ -110,6 +116,7 @@ export function apiErrorOf(thrown: unknown, call: CallKind): ApiError {
   return new ApiError(thrown.code, thrown.reason, {
     outcome: call === "read" ? "not-applied" : thrown.outcome,
     compactedRevision: "compactedRevision" in thrown ? Number(thrown.compactedRevision) : undefined,
+    wasRestored: "wasRestored" in thrown && thrown.wasRestored === true,
     needsLogin: isAnonymous(thrown),
     cause: thrown,
   });

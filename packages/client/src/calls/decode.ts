@@ -49,6 +49,7 @@ export function decodeRefusal(reply: Reply): ApiError {
     outcome,
     status: reply.status,
     compactedRevision,
+    wasRestored: body["wasRestored"] === true,
     needsLogin: body["needsLogin"] === true,
   });
 }

@@ -16,8 +16,8 @@ const verdicts = new Set(["future_revision", "key_not_found", "lease_not_found",
 /** The error that a member would have for an `ApiError`; anything else unchanged. */
 export function storeErrorOf(cause: unknown): unknown {
   if (!(cause instanceof ApiError)) return cause;
-  const { code, message, compactedRevision } = cause;
-  if (compactedRevision !== undefined) return new CompactedError(compactedRevision);
+  const { code, message, compactedRevision, wasRestored } = cause;
+  if (compactedRevision !== undefined) return new CompactedError(compactedRevision, wasRestored);
   const outcome = verdicts.has(code) ? "not-applied" : cause.outcome;
   if (code === "unknown_path") {
     const advice = `${message}: the node is too old to have a store, so upgrade it`;

@@ -115,11 +115,12 @@ class HttpRawStore implements RawStore {
     return this.#change({ method: "POST", path: "/v1/leases", body }, options);
   }
 
-  renew(id: LeaseId, options: CallOptions = {}): Promise<number> {
+  renew(id: LeaseId, options: Parameters<RawStore["renew"]>[1] = {}): Promise<number> {
     return this.#call(options, async () => {
       const request: ClientRequest = {
         method: "PUT",
         path: `/v1/leases/${checked(id)}/renewal`,
+        headers: { "x-quorate-granted": String(options.granted ?? "") },
         need: "ready",
         isRepeatable: true,
         // The lease runs out meanwhile: wait neither behind other calls, nor long for a node that is frozen.

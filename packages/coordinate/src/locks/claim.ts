@@ -1,14 +1,16 @@
 import { assert, hasCode, RaftError } from "@quorate/core";
-import type {
-  Aborter,
-  Bytes,
-  ByteString,
-  Comparison,
-  Connection,
-  Operation,
-  OperationResult,
-  PlatformSignal,
-  Revision,
+import {
+  type Aborter,
+  type Bytes,
+  type ByteString,
+  CompactedError,
+  type Comparison,
+  type Connection,
+  type Operation,
+  type OperationResult,
+  type PlatformSignal,
+  restoredError,
+  type Revision,
 } from "@quorate/store";
 import type { SharedLease } from "./shared-leases.ts";
 import {
@@ -137,7 +139,9 @@ export class Claim {
     for (;;) {
       const page = await persist(platform.clock, signal, () => raw.range({ key }, { signal }));
       if (page.entries.length === 0) throw deletedError();
-      await changed(this.#connection, signal, { key, from: page.revision + 1, only: "delete" });
+      const from = page.revision + 1;
+      const failure = await changed(this.#connection, signal, { key, from, only: "delete" });
+      if (failure instanceof CompactedError && failure.wasRestored) throw restoredError(failure);
     }
   }
 

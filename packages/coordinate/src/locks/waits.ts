@@ -80,17 +80,18 @@ export async function persist<T>(
   }
 }
 
-/** Waits for a change that `matters`, or until one may have been missed: the caller then reads again. */
+/**
+ * Waits for a change that `matters`, or until one may have been missed, and then returns why. Either way,
+ * the caller reads again.
+ */
 export async function changed(
   { raw, platform }: Connection,
   signal: AbortSignalLike,
   request: WatchRequest,
   matters: (change: RawChange) => boolean = () => true,
-): Promise<void> {
-  let isFirst = true;
-  await persist(platform.clock, signal, async () => {
-    if (!isFirst) return;
-    isFirst = false;
+): Promise<unknown> {
+  let failure: unknown;
+  const wait = async (): Promise<void> => {
     const watch = await raw.watch(request, { signal });
     const unlisten = onAbort(signal, () => watch.close());
     try {
@@ -100,6 +101,14 @@ export async function changed(
       unlisten();
       watch.close();
     }
+  };
+  await persist(platform.clock, signal, async () => {
+    if (failure !== undefined) return;
+    await wait().catch((error: unknown) => {
+      failure = error;
+      throw error;
+    });
   });
   checkSignal(signal);
+  return failure;
 }

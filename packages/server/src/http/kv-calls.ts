@@ -1,7 +1,13 @@
 import { ApiError } from "@quorate/client";
 import { type LogIndex, none } from "@quorate/core";
-import { type CallOptions, decodeSessionResult, type Replica } from "@quorate/runtime";
 import {
+  type CallOptions,
+  decodeSessionResult,
+  type ReadOptions,
+  type Replica,
+} from "@quorate/runtime";
+import {
+  CompactedError,
   decodePlainResult,
   encodePlainCommand,
   type KvAnswer,
@@ -10,7 +16,9 @@ import {
   type PlainCommand,
   type RawWriteOptions,
   refusalOfPlain,
+  restoreOf,
   type Revision,
+  type StoreMember,
 } from "@quorate/store";
 import { errorAnswer, jsonAnswer, marked, type WholeAnswer } from "./answer.ts";
 import { type Conditions, entityTagOf, isMet } from "./conditions.ts";
@@ -38,6 +46,23 @@ export interface KeyWritten {
 /** Resolves once this node has applied all that the group had committed. */
 export async function catchUp(replica: KvReplica, options: CallOptions): Promise<void> {
   await replica.read({ key: new Uint8Array(0) }, options);
+}
+
+/**
+ * Rejects with `compacted` if the store was restored, and its log does not reach `atLeast`. Such an index is
+ * of a write that was lost, and the read would wait for it in vain.
+ */
+export async function checkKept(
+  replica: KvReplica,
+  store: Pick<StoreMember, "admin" | "status">,
+  { atLeast = none, signal, timeoutMs }: ReadOptions,
+): Promise<void> {
+  if (atLeast <= (restoreOf(store.admin)?.index ?? Infinity)) return;
+  const query = { key: new Uint8Array(0) };
+  for (const consistency of ["local", "linearizable"] as const) {
+    if ((await replica.read(query, { consistency, signal, timeoutMs })).index >= atLeast) return;
+  }
+  throw new CompactedError(store.status().compactedRevision, true);
 }
 
 /** The answer to a `PUT`. */

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
+import type { IncomingHttpHeaders } from "node:http";
 import { ApiError } from "@quorate/client";
 import { bytesJson, JsonFields, pageMax, targetOf } from "@quorate/client/internal";
 import { type Idempotency, type LeaseId, newLeaseId, noLease } from "@quorate/store";
@@ -38,9 +39,12 @@ export async function grant({ store, query, body, options }: StoreCall): Promise
 export async function renew(
   { store, query, options }: StoreCall,
   id: LeaseId,
+  { "x-quorate-granted": given }: IncomingHttpHeaders,
 ): Promise<HttpAnswer> {
   query.finish();
-  const ttlMs = await store.renew(id, options);
+  // A header, since earlier versions refuse a parameter that they do not know.
+  const granted = /^\d{1,16}$/.test(String(given)) ? Number(given) : undefined;
+  const ttlMs = await store.renew(id, { ...options, granted });
   if (ttlMs === 0) throw leaseNotFound(id);
   return jsonAnswer(200, { id, ttlMs });
 }

@@ -4,49 +4,58 @@ import { ApiError } from "@quorate/client";
 import { idempotencyOf, sealHeader } from "@quorate/client/internal";
 import type { LogIndex } from "@quorate/core";
 import { encodeSessionCommand } from "@quorate/runtime";
-import type { AccessRules, Caller, Idempotency } from "@quorate/store";
+import { type Admin, type Caller, type Idempotency, restoreOf } from "@quorate/store";
 
 /** How long a key is remembered after its last use, in milliseconds: a day. */
 const onceTtlMs = 24 * 60 * 60 * 1000;
 
 // The group knows a repeated write by its name and a mere checksum, and answers with the first result. So no
-// user may use the names of another.
+// user may use the names of another, and no client a session whose number a restored group has given again.
 
-/** What shows that `caller` has opened `session`, whose number anybody can guess. */
-export function sealOf({ secret }: AccessRules, { user }: Caller, session: LogIndex): string {
-  const signer = createHmac("sha256", Buffer.from(secret, "latin1"));
-  return signer.update(`session ${session} ${user}`).digest("base64url").slice(0, 22);
+/** What shows that `caller` has opened `session` since the last restore; undefined if nothing is needed. */
+export function sealOf(admin: Admin, { user }: Caller, session: LogIndex): string | undefined {
+  const since = restoreOf(admin)?.revision;
+  if (user === "") return since?.toString(36);
+  const signer = createHmac("sha256", Buffer.from(admin.access.secret, "latin1"));
+  signer.update(`session ${since === undefined ? "" : `${since}/`}${session} ${user}`);
+  return signer.digest("base64url").slice(0, 22);
 }
 
-/** Throws unless `headers` show that `caller` has opened `session`. */
+/** Throws unless `headers` show that `caller` has opened `session`. Only a user must send a seal. */
 export function checkSeal(
-  access: AccessRules,
+  admin: Admin,
   caller: Caller,
   session: LogIndex,
   headers: IncomingHttpHeaders,
 ): void {
   const given = headers[sealHeader];
+  const seal = sealOf(admin, caller, session);
+  if (seal === undefined) return;
+  if (caller.user === "") {
+    if (given === undefined || given === seal) return;
+    const reason = "the store was restored or recovered since the session was opened: open another";
+    throw new ApiError("session_expired", reason);
+  }
   if (given === undefined) {
     const advice = `send the seal of the session in ${sealHeader}, or upgrade the client`;
     throw new ApiError("permission_denied", `the store controls access: ${advice}`);
   }
-  const [one, other] = [Buffer.from(String(given)), Buffer.from(sealOf(access, caller, session))];
-  if (access.secret !== "" && one.length === other.length && timingSafeEqual(one, other)) return;
-  throw new ApiError("session_expired", "the session is not one of this user: open another");
+  const [one, other] = [Buffer.from(String(given)), Buffer.from(seal)];
+  const isSame = one.length === other.length && timingSafeEqual(one, other);
+  if (admin.access.secret !== "" && isSame) return;
+  const or = restoreOf(admin) === undefined ? "" : ", or is from before the store was restored";
+  throw new ApiError("session_expired", `the session is not one of this user${or}: open another`);
 }
 
 /** Like `idempotencyOf`, but each user has idempotency keys and sessions of its own. */
 export function ownIdempotencyOf(
-  access: AccessRules,
+  admin: Admin,
   caller: Caller,
   headers: IncomingHttpHeaders,
 ): Idempotency | undefined {
   const idempotency = idempotencyOf(headers);
-  if (idempotency === undefined || caller.user === "") return idempotency;
-  if (idempotency.kind === "command") {
-    checkSeal(access, caller, idempotency.session, headers);
-    return idempotency;
-  }
+  if (idempotency?.kind === "command") checkSeal(admin, caller, idempotency.session, headers);
+  if (idempotency?.kind !== "once" || caller.user === "") return idempotency;
   const hash = createHash("sha256").update(JSON.stringify([caller.user, idempotency.key]));
   return { kind: "once", key: hash.digest().toString("latin1") };
 }

@@ -14,8 +14,8 @@ const ttlMsDefault = 3_600_000;
 const ttlMsMax = 7 * 24 * 60 * 60 * 1000;
 
 /**
- * Opens a session, and answers with `{session, ttlMs}`, and for a user with its `seal`. It is harmless to
- * repeat: that opens another one.
+ * Opens a session, and answers with `{session, ttlMs}`, and for a user or after a restore with its `seal`.
+ * It is harmless to repeat: that opens another one.
  */
 export async function openSession(
   replica: KvReplica,
@@ -30,10 +30,10 @@ export async function openSession(
     throw new ApiError("invalid_argument", `ttlMs must be at most ${ttlMsMax}`);
   }
   const { caller, left } = await users.latest(request, options, checkCaller);
-  const rules = await users.rulesToSeal(caller, left);
+  const access = (await users.rulesToSeal(caller, left)) ?? users.access;
   const command = encodeSessionCommand({ kind: "open", stamp: stampNow(), ttlMs });
   const index = await propose(replica, command, left);
-  const seal = rules && sealOf(rules, caller, index);
+  const seal = sealOf({ ...users.admin, access }, caller, index);
   return jsonAnswer(200, { session: index, ttlMs, seal }, index);
 }
 
@@ -45,7 +45,7 @@ export async function closeSession(
   { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const { caller, left } = await users.latest(request, options, checkCaller);
-  if (caller.user !== "") checkSeal(users.access, caller, session, request.headers);
+  checkSeal(users.admin, caller, session, request.headers);
   const command = encodeSessionCommand({ kind: "close", stamp: stampNow(), session });
   return jsonAnswer(200, { session }, await propose(replica, command, left));
 }

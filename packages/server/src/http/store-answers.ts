@@ -22,6 +22,7 @@ import type { HttpAnswer, WholeAnswer } from "./answer.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
 import { putWithTtl, writeIf } from "./key-transactions.ts";
 import {
+  checkKept,
   deleteAnswer,
   type KeyWritten,
   type KvReplica,
@@ -74,6 +75,8 @@ export async function answerAboutStore(
   resource: StoreResource,
   asked: StoreRequest,
 ): Promise<HttpAnswer> {
+  const bumping = parts.store?.untilBumped?.(asked.options);
+  if (bumping !== undefined) await bumping;
   if (resource.kind === "key") return answerAboutKey(parts, decodeKey(resource.key), asked);
   const { request, response, caller } = asked;
   const { budget, users } = parts;
@@ -135,7 +138,7 @@ async function serve(
     case "lease":
       return method === "GET" ? getLease(call, resource.id) : revoke(call, resource.id);
     case "renewal":
-      return renew(call, resource.id);
+      return renew(call, resource.id, response.req.headers);
     case "history":
       if (method === "GET") return getHistory(call);
       return method === "PUT" ? limitHistory(call) : compact(call);
@@ -160,7 +163,9 @@ async function get(
 ): Promise<WholeAnswer> {
   const conditions = conditionsOf(request.headers);
   if (!/(^|&)(revision|atLeastRevision)=/.test(query)) {
-    const { index, answer } = await replica.read({ key }, { ...options, ...readOptionsOf(query) });
+    const read = { ...options, ...readOptionsOf(query) };
+    if (store !== undefined && read.atLeast !== undefined) await checkKept(replica, store, read);
+    const { index, answer } = await replica.read({ key }, read);
     // Only now: the rules are then at least as new as the value.
     if (users.access.isEnabled) guardRead(users.access, caller, { key: byteStringOf(key) });
     return valueAnswer(answer, index, conditions);
@@ -218,10 +223,10 @@ async function put(
 }
 
 function writeOptionsOf(
-  { access }: HttpUsers,
+  { admin }: HttpUsers,
   { request, caller, options: { signal, timeoutMs } }: StoreRequest,
 ): RawWriteOptions & RequestOptions {
-  return { signal, timeoutMs, idempotency: ownIdempotencyOf(access, caller, request.headers) };
+  return { signal, timeoutMs, idempotency: ownIdempotencyOf(admin, caller, request.headers) };
 }
 
 function mayRead({ access }: HttpUsers, caller: Caller, key: Uint8Array): boolean {

@@ -6,6 +6,7 @@ import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
 import {
   AccessError,
   type AccessRules,
+  type Admin,
   anonymous,
   blankAdmin,
   type Caller,
@@ -54,9 +55,13 @@ export class HttpUsers {
     this.#hasTokens = hasTokens;
   }
 
-  /** The rules as they have been applied here. */
+  /** The rules and notes as they have been applied here. */
+  get admin(): Admin {
+    return this.#store?.admin ?? blankAdmin;
+  }
+
   get access(): AccessRules {
-    return (this.#store?.admin ?? blankAdmin).access;
+    return this.admin.access;
   }
 
   /** The caller. Rejects if access is controlled and it is no user. */
@@ -87,6 +92,7 @@ export class HttpUsers {
   ): Promise<{ readonly caller: Caller; readonly left: CallOptions }> {
     if (this.#store === undefined) return { caller: anonymous, left: options };
     const beganAt = performance.now();
+    await this.#store.untilBumped?.(options);
     await this.catchUp(options);
     const caller = await this.#admit(request, options, check);
     const { signal, timeoutMs } = options;

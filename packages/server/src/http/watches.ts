@@ -85,8 +85,10 @@ export class HttpWatches {
       // A node that is cut off would call the watch current.
       await catchUp(this.#replica, options);
       checkRead(request);
-      const { compactedRevision } = status();
-      if (request.from < compactedRevision) throw new CompactedError(compactedRevision);
+      const { compactedRevision, restoredRevision = 0 } = status();
+      if (request.from < compactedRevision) {
+        throw new CompactedError(compactedRevision, request.from < restoredRevision);
+      }
     }
     const watch = await store.watch(request, options);
     this.#caughtUpAt = performance.now();
