@@ -68,7 +68,7 @@ export class MemberContext {
         watches.onRestoring();
       },
       onBumping: () => {
-        watches.onRestoring();
+        watches.onBumping();
         // An earlier version stops at the entry, but can start from a snapshot that is taken after it.
         if (this.machine.format === 2) void Promise.resolve().then(() => this.#takeSnapshot());
       },

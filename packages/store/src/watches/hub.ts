@@ -89,6 +89,11 @@ export class WatchHub implements WatcherHost {
     for (const watcher of this.#all) watcher.stopListening();
   }
 
+  /** As after a snapshot, each watch looks into the history, and so finds that it is gone. */
+  onBumping(): void {
+    this.onRestoring();
+  }
+
   onSettled(): void {
     for (const watcher of this.#joining) this.listen(watcher);
   }
