@@ -121,7 +121,7 @@ export const formatMutants: readonly Mutant[] = [
     rows: ["K25"],
     property: "CRASH",
     ...simulated,
-    patches: [{ file: parts, find: "[this.#formatMax]", replace: "[3]" }],
+    patches: [{ file: parts, find: "[this.#formatMax,", replace: "[3," }],
     why: "A member agrees to more than its `formatMax`.",
   },
   {

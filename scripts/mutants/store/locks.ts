@@ -44,7 +44,8 @@ export const lockMutants: readonly Mutant[] = [
     id: "K29-served-before-the-bump",
     rows: ["K29"],
     property: "LIN",
-    ...restored,
+    level: "unit",
+    tests: ["packages/store/test/bump.test.ts"],
     patches: [
       { file: "packages/store/src/member/views.ts", find: " && !this.#bumper.isDue", replace: "" },
     ],

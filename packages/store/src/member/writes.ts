@@ -38,6 +38,8 @@ export class Writes {
   readonly #options: CompleteMemberOptions;
   readonly #writer = new Writer();
   #batch: Batch | undefined;
+  /** Whether the group is known to use a format that has steps, and to owe no bump. */
+  #hasFormat = false;
 
   constructor(views: Views, proposer: OnceProposer, options: CompleteMemberOptions) {
     this.#views = views;
@@ -100,7 +102,8 @@ export class Writes {
   async #send(command: Uint8Array, batch: Batch): Promise<void> {
     const { options, deadline, callers } = batch;
     const { idempotency } = options;
-    if (!this.#views.isOpen) await this.#views.reach(0, deadline);
+    if (!this.#hasFormat) await this.#views.reach(0, deadline);
+    this.#hasFormat = true;
     const {
       index,
       isReplay,
@@ -112,10 +115,11 @@ export class Writes {
       await this.#views.untilApplied(index, deadline);
     }
     const outcomes = decodeStoreResult(bytes);
+    const { restoredRevision } = this.#views;
     callers.forEach((caller, place) => {
       const outcome = at(outcomes, place);
       const result = outcome.kind === "written" ? outcome.result : nothing;
-      if (outcome.kind === "failed") caller.reject(errorOf(outcome, this.#views.restoredRevision));
+      if (outcome.kind === "failed") caller.reject(errorOf(outcome, restoredRevision));
       else caller.resolve({ revision: outcome.revision, index, isReplay, result });
     });
   }
