@@ -119,7 +119,8 @@ export class Applier {
     const { state } = this;
     try {
       // What a bump leaves is a state of format 2, so a group that is held there can have one.
-      if (step.kind !== "upgrade" && state.format < (step.kind === "bump" ? 2 : formatOf(step))) {
+      const isExempt = step.kind === "upgrade" || (step.kind === "bump" && state.format === 2);
+      if (!isExempt && state.format < formatOf(step)) {
         throw new RaftError("unsupported_version", "");
       }
       const { caller } = step;
