@@ -1,0 +1,74 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { freePorts } from "@quorate/node";
+import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
+import { until } from "../../node/test/until.ts";
+
+const root = fileURLToPath(new URL("../../..", import.meta.url));
+const ids = [1, 2, 3];
+/** How many instances are replaced. With `THOROUGH=1`, each of the three is, a hundred times. */
+const replacementCount = sized(100, 100, 300);
+
+/** The program of the guide, with a job of one second, and a line that stands for a probe of readiness. */
+async function program(): Promise<string> {
+  const guide = await readFile(join(root, "docs/guides/deploy.md"), "utf8");
+  const code = /## Graceful shutdown[^]*?```ts\n([^]*?)```/.exec(guide)?.[1];
+  expect(code).toContain('schedule("* * * * * *"');
+  const probe = 'await (await defaultStore()).get("probe", { timeoutMs: 60_000 });';
+  return `${code}\n${probe}\nconsole.log("ready");`;
+}
+
+test("a hundred rolling deploys miss no slot, and repeat none", async () => {
+  const code = await program();
+  const directory = await mkdtemp(join(tmpdir(), "quorate-deploys-"));
+  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
+  const cluster = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
+  const env = { ...process.env, QUORATE_CLUSTER: cluster, QUORATE_DATA_DIR: directory };
+  const all: { output: string }[] = [];
+  onTestFailed(() => void process.stderr.write(all.map(({ output }) => output).join("\n")));
+  const start = (id: number) => {
+    const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
+      cwd: root,
+      env: { ...env, QUORATE_ID: String(id) },
+    });
+    const started = { id, child, output: "", closed: once(child, "close") };
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on("data", (bytes: Buffer) => (started.output += bytes.toString()));
+    }
+    onTestFinished(async () => {
+      child.kill("SIGKILL");
+      await started.closed;
+    });
+    all.push(started);
+    return started;
+  };
+  const slots = (): number[] =>
+    all
+      .flatMap(({ output }) => [...output.matchAll(/^report (\d+)\n/gm)])
+      .map((match) => Number(match[1]))
+      .toSorted((one, other) => one - other);
+
+  const running = ids.map(start);
+  await until("all are ready", () => running.every(({ output }) => output.includes("ready\n")));
+  await until("a slot runs", () => slots().length > 0);
+  for (const { id, child, closed } of running) {
+    if (all.length === ids.length + replacementCount) break;
+    child.kill("SIGTERM");
+    await until("it ends", () => (child.exitCode ?? child.signalCode) !== null);
+    expect(await closed).toEqual([0, null]);
+    const next = start(id);
+    running.push(next);
+    await until("its successor is ready", () => next.output.includes("ready\n"));
+  }
+  const endMs = Date.now();
+  await until("the job goes on", () => slots().some((slot) => slot > endMs));
+  const ran = slots().filter((slot) => slot <= endMs);
+  const [first = 0] = ran;
+  const count = Math.floor((endMs - first) / 1000) + 1;
+  expect(ran).toEqual(Array.from({ length: count }, (_, place) => first + 1000 * place));
+});
