@@ -70,6 +70,8 @@ export const floorPlan: FloorPlan = {
     "whole/store/checkers/",
     "whole/store/clients/",
     "whole/store/",
+    "whole/deploys/checkers/",
+    "whole/deploys/",
     "whole/",
   ],
   node: [

@@ -13,6 +13,8 @@ export { unitsPerTick } from "./plan/plan.ts";
 export { isWholeScenario } from "./scenarios/parse.ts";
 export { nameFailure } from "./scenarios/shrink.ts";
 export { describeStep } from "./stage/step.ts";
+export { deployCoverageKinds } from "./whole/deploys/context.ts";
+export { simulateDeploys } from "./whole/deploys/simulate.ts";
 export { nameWholeFailure } from "./whole/failure.ts";
 export { storeCoverageKinds } from "./whole/plan/coverage.ts";
 export { wholeServiceOf } from "./whole/simulate-whole.ts";

@@ -69,10 +69,8 @@ export class FailureList {
 
 /** Whether two failures are of the same run. */
 export function isSameRun(one: Failure, other: Failure): boolean {
-  const isStore = one.service === "store";
-  return (
-    one.level === other.level && one.seed === other.seed && isStore === (other.service === "store")
-  );
+  const isSameService = (one.service ?? "registers") === (other.service ?? "registers");
+  return one.level === other.level && one.seed === other.seed && isSameService;
 }
 
 function parseFailure(line: string): Failure | undefined {

@@ -31,8 +31,9 @@ export class FailureReport {
     const isFull = this.#toldCount <= fullCountMax;
     const level =
       failure.service === undefined ? "" : ` --level whole --service ${failure.service}`;
-    const look = `to see it in a browser: quorate sim --seed ${seed}${level} --open`;
-    this.#print(isFull ? `${message}\ncommit ${failure.commit}\n${look}` : what);
+    const look = `\nto see it in a browser: quorate sim --seed ${seed}${level} --open`;
+    const full = `${message}\ncommit ${failure.commit}${failure.service === "deploys" ? "" : look}`;
+    this.#print(isFull ? full : what);
     this.#list.add(failure);
   }
 

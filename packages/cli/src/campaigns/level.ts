@@ -1,5 +1,6 @@
 import {
   coverageKinds,
+  deployCoverageKinds,
   isWholeScenario,
   nameFailure,
   type Observer,
@@ -10,6 +11,7 @@ import {
   shrink,
   shrinkWhole,
   simulate,
+  simulateDeploys,
   simulateWhole,
   storeCoverageKinds,
   wholeCoverageKinds,
@@ -63,6 +65,7 @@ export async function runSeed(
 ): Promise<RunReport> {
   const { writer, files } = viewer;
   const { level, service } = subjectOf(subject, seed);
+  if (service === "deploys") return simulateDeploys(seed, { writer });
   if (level === "whole") return simulateWhole(seed, { writer, service });
   const observe = files && (({ options }: Plan): readonly Observer[] => files.observers(options));
   try {
@@ -76,6 +79,8 @@ export async function runSeed(
 /** The smallest scenario in which a failed seed still fails, as text; undefined if none was found. */
 export async function shrinkSeed(subject: Subject, seed: number): Promise<string | undefined> {
   const { level, service } = subjectOf(subject, seed);
+  // Its runs have at most three episodes.
+  if (service === "deploys") return undefined;
   return level === "core" ? (await shrink(seed))?.text : shrinkWhole(seed, undefined, service);
 }
 
@@ -107,5 +112,6 @@ export async function playText(text: string, viewer: Viewer = {}): Promise<Scena
 export function kindsOf({ level, service }: Subject): readonly string[] {
   if (level === "core") return coverageKinds;
   if (service === undefined) return [...new Set([...wholeCoverageKinds, ...storeCoverageKinds])];
+  if (service === "deploys") return deployCoverageKinds;
   return service === "store" ? storeCoverageKinds : wholeCoverageKinds;
 }

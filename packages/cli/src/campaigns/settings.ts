@@ -4,8 +4,8 @@ export const levels = ["core", "whole"] as const;
 /** One level of simulation. */
 export type Level = (typeof levels)[number];
 
-/** What whole replicas can run. */
-export const services = ["registers", "store"] as const;
+/** What whole replicas can run. With `deploys`, they are the stores of an application that is deployed. */
+export const services = ["registers", "store", "deploys"] as const;
 
 /** What is simulated. */
 export interface Subject {

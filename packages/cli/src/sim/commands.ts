@@ -18,7 +18,10 @@ export function addSim(program: Command, done: Done): void {
     .description("search for bugs in Quorate itself, in simulated clusters drawn from seeds")
     .addOption(new Option("--level <level>", "what to simulate").choices(levels).default("core"))
     .addOption(
-      new Option("--service <name>", "what whole replicas run; by default the seed decides")
+      new Option(
+        "--service <name>",
+        "what whole replicas run; by default the seed picks one of the first two",
+      )
         .choices(services)
         .conflicts("replay"),
     )

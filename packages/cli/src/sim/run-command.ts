@@ -54,6 +54,9 @@ export async function simCommand(settings: SimSettings): Promise<number> {
 /** Leads to the dashboard, which runs a seed by itself. A scenario is tried first. */
 async function show(settings: SimSettings, scenario: string | undefined): Promise<number> {
   const { seed, level, service, replay: path = "" } = settings;
+  if (service === "deploys") {
+    throw new CommandError("the dashboard does not show deploys: use --print", exitStatus.usage);
+  }
   if (scenario === undefined) return showPage({ open: true, view: { seed, level, service } });
   await replayScenario(path, scenario, {});
   return showPage({ open: true, file: { path, bytes: Buffer.from(scenario) } });

@@ -35,6 +35,20 @@ export type WholeStall =
   | "errand-not-finished"
   /** A lease lasts much longer than its time to live. */
   | "lease-not-ended"
+  /** A process loses a lease, a lock or the lead, although nothing worse than the ordinary has happened. */
+  | "lease-lost"
+  /** A name has candidates, and no leader. */
+  | "nobody-leads"
+  /** A lock is free, and a process waits for it. */
+  | "lock-not-given"
+  /** A job is due, and no slot starts. */
+  | "job-stalled"
+  /** A slot never starts, although nothing was in its way. */
+  | "slot-missed"
+  /** Something makes no progress, and nobody is told. */
+  | "not-reported"
+  /** A process was told to stop, and does not end. */
+  | "not-stopped"
   /** A damaged disk was neither repaired nor refused. */
   | "rot-not-settled";
 

@@ -15,7 +15,8 @@ export function platformOf(clock: Clock, draw: Draw): StorePlatform {
 
 type Aborter = ReturnType<StorePlatform["newAbortController"]>;
 
-function newAbortController(refresh?: () => void): Aborter {
+/** The simulator has no `AbortController`. */
+export function newAbortController(refresh?: () => void): Aborter {
   const listeners = new Set<() => void>();
   let end: { readonly reason: unknown } | undefined;
   const signal: unknown = {

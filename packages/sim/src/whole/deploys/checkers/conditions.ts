@@ -1,0 +1,110 @@
+/** The end of a process that may have left leases behind. */
+export interface Death {
+  readonly process: string;
+  readonly atMs: number;
+  /** When another process had long enough had proof of it; `Infinity` until then. */
+  provenMs: number;
+}
+
+interface Span {
+  readonly fromMs: number;
+  /** `Infinity` while it lasts. */
+  untilMs: number;
+}
+
+/** How long a group may take to elect a leader, and its users to repeat the calls that were lost. */
+export const recoveryMs = 7000;
+
+/**
+ * What the world has done to a service, and so what can be asked of it. Deploys and short blocks of the
+ * event loop are ordinary: they excuse nothing, and are not noted. All times are the world's.
+ */
+export class Conditions {
+  readonly now: () => number;
+  readonly deaths: Death[] = [];
+  /** The versions that may be in force: two while a deploy replaces one by the other. */
+  versions: readonly number[] = [1];
+  /** About how long a write takes, if the world is slow; otherwise 0. */
+  callMs = 0;
+  readonly #outages: Span[] = [];
+  readonly #slowSpans: Span[] = [];
+  readonly #wrongTimes: Span[] = [];
+  /** When the last outage ended that a process lived through, and in which it may have lost leases. */
+  #survivedMs = -Infinity;
+
+  constructor(now: () => number) {
+    this.now = now;
+  }
+
+  /** Until the returned function is called, some process cannot count on a majority, or on its clock. */
+  beginOutage(): (hasSurvivors: boolean) => void {
+    const end = this.#begin(this.#outages);
+    return (hasSurvivors) => {
+      end();
+      if (hasSurvivors) this.#survivedMs = this.now();
+    };
+  }
+
+  /** Until the returned function is called, writes take about `callMs`. */
+  beginSlowness(callMs: number): () => void {
+    const end = this.#begin(this.#slowSpans);
+    this.callMs = callMs;
+    return () => {
+      end();
+      this.callMs = 0;
+    };
+  }
+
+  /** Until the returned function is called, no majority of the members has the right time of day. */
+  beginWrongTime(): () => void {
+    return this.#begin(this.#wrongTimes);
+  }
+
+  /** When the last outage ended; `Infinity` during one. */
+  get outageEndMs(): number {
+    return Math.max(0, ...this.#outages.map(({ untilMs }) => untilMs));
+  }
+
+  hadOutage(fromMs: number, untilMs: number = this.now()): boolean {
+    return overlaps(this.#outages, fromMs, untilMs);
+  }
+
+  wasSlow(fromMs: number, untilMs: number = this.now()): boolean {
+    return overlaps(this.#slowSpans, fromMs, untilMs);
+  }
+
+  hadWrongTime(fromMs: number, untilMs: number = this.now()): boolean {
+    return overlaps(this.#wrongTimes, fromMs, untilMs);
+  }
+
+  hadDeath(fromMs: number, untilMs: number = this.now()): boolean {
+    return this.deaths.some(({ atMs }) => atMs >= fromMs && atMs <= untilMs);
+  }
+
+  /** From when the group works, and the leases of `ttlMs` are over that `deaths` or an outage have left. */
+  clearFromMs(ttlMs: number, deaths: readonly Death[] = this.deaths): number {
+    const ends = deaths.map(({ atMs, provenMs }) => Math.min(provenMs, this.#endOf(atMs, ttlMs)));
+    return Math.max(this.outageEndMs + recoveryMs, this.#survivedMs + recoveryMs + ttlMs, ...ends);
+  }
+
+  /** When a lease is over that was last renewed at `renewedMs`, if every outage gives it its whole time. */
+  #endOf(renewedMs: number, ttlMs: number): number {
+    let endMs = renewedMs + ttlMs;
+    for (const { fromMs, untilMs } of this.#outages) {
+      if (fromMs <= endMs + recoveryMs) endMs = Math.max(endMs, untilMs + recoveryMs + ttlMs);
+    }
+    return endMs;
+  }
+
+  #begin(spans: Span[]): () => void {
+    const span = { fromMs: this.now(), untilMs: Infinity };
+    spans.push(span);
+    return () => {
+      span.untilMs = this.now();
+    };
+  }
+}
+
+function overlaps(spans: readonly Span[], fromMs: number, untilMs: number): boolean {
+  return spans.some((span) => span.fromMs <= untilMs && span.untilMs >= fromMs);
+}

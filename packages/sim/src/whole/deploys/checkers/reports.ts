@@ -1,0 +1,57 @@
+import { RaftError } from "@quorate/core";
+import { Violation } from "../../../checking/checker.ts";
+import { WholeLivenessFailure } from "../../checks/liveness.ts";
+import { type Conditions, recoveryMs } from "./conditions.ts";
+
+/** How often a process may say the same thing within `windowMs`. */
+const repeatCountMax = 4;
+const windowMs = 60_000;
+/** For how long after its end trouble may still be reported: a lease of it may have to run out first. */
+const aftermathMs = 120_000 + 2 * recoveryMs;
+
+interface Report {
+  readonly process: string;
+  /** Without numbers and ids, so that it is the same for the same trouble. */
+  readonly text: string;
+  readonly atMs: number;
+}
+
+/** L8: a process that is stuck says so, but not again and again, and not while all is well. */
+export class ReportChecker {
+  readonly #conditions: Conditions;
+  readonly #reports: Report[] = [];
+
+  constructor(conditions: Conditions) {
+    this.#conditions = conditions;
+  }
+
+  /** The library has told a process of trouble, through `warn` or `onError`. */
+  heard(process: string, error: unknown): void {
+    if (!(error instanceof RaftError)) {
+      throw new Violation("contract", `${process} is told of ${String(error)}`);
+    }
+    const conditions = this.#conditions;
+    const atMs = conditions.now();
+    const text = error.message.replaceAll(/\w*\d\w*/g, "");
+    this.#reports.push({ process, text, atMs });
+    const same = this.#reports.filter(
+      (other) => other.process === process && other.text === text && other.atMs > atMs - windowMs,
+    );
+    // Each run that is lost is news.
+    const deathCount = conditions.deaths.filter((one) => one.atMs > atMs - aftermathMs).length;
+    if (same.length > repeatCountMax + deathCount) {
+      throw new Violation("contract", `${process} is told ${same.length} times: ${error.message}`);
+    }
+    const fromMs = Math.max(recoveryMs, atMs - aftermathMs);
+    if (deathCount > 0 || conditions.hadOutage(fromMs) || conditions.wasSlow(fromMs)) return;
+    throw new Violation("contract", `${process} is told while all is well: ${error.message}`);
+  }
+
+  /** A process has been stuck since `fromMs`, for long enough to know. */
+  demand(process: string, fromMs: number, what: string): void {
+    const isTold = this.#reports.some(
+      (report) => report.process === process && report.atMs >= fromMs - windowMs,
+    );
+    if (!isTold) throw new WholeLivenessFailure("not-reported", `${process} is not told ${what}`);
+  }
+}

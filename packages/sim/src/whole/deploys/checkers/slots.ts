@@ -1,0 +1,109 @@
+import { byteStringOf } from "@quorate/store";
+import { WholeLivenessFailure } from "../../checks/liveness.ts";
+import { JobChecker, type Start } from "../../store/checkers/jobs.ts";
+import type { State } from "../../store/model/state.ts";
+import { type JobPlan, periodOf } from "../../plan/deploy-plan.ts";
+import { type Conditions, recoveryMs } from "./conditions.ts";
+
+/** How many calls may come between two starts, one after the other. */
+const callCount = 16;
+/** How many must fit into `lateMsMax` for any slot to start. */
+const startCallCount = 8;
+/** For how long a report stands for trouble of its kind that goes on, in milliseconds. */
+const reportMs = 60_000;
+
+/**
+ * L7: slots start while nothing is in their way; one that never does is reported, and had a reason. Also
+ * checks I23. Slots are given in the world's time.
+ */
+export class SlotChecker {
+  readonly #conditions: Conditions;
+  readonly #job: JobPlan;
+  readonly #once: JobChecker;
+  /** The slots that every version in force had, and that have not started. */
+  readonly #owed = new Set<number>();
+  readonly #started = new Set<number>();
+  readonly #reportsMs: number[] = [];
+  /** All slots up to this time have been looked at. */
+  #seenMs = 0;
+  /** When a run last began, or ended, or something else was in the way of the next. */
+  #busyMs = 0;
+  #callMs = 0;
+  /** The processes that the state of the job has a run of. */
+  #claimants: readonly string[] = [];
+  #stateRevision = 0;
+
+  constructor(conditions: Conditions, job: JobPlan) {
+    this.#conditions = conditions;
+    this.#job = job;
+    this.#once = new JobChecker(job.retries);
+  }
+
+  started(start: Start): void {
+    this.#once.started(start, 0);
+    this.#started.add(start.slot);
+    this.#owed.delete(start.slot);
+    this.#busyMs = this.#conditions.now() + this.#job.runMs;
+    this.#callMs = 0;
+  }
+
+  reported(): void {
+    this.#reportsMs.push(this.#conditions.now());
+  }
+
+  /** Call this at each new state of the store, and often in between. */
+  check(state: State): void {
+    const conditions = this.#conditions;
+    const { name, ttlMs, lateMsMax } = this.#job;
+    const nowMs = conditions.now();
+    const periodMs = Math.max(...conditions.versions.map((each) => periodOf(this.#job, each)));
+    const after = (ms: number): number => ms - (ms % periodMs) + periodMs;
+    for (let slot = after(this.#seenMs); slot <= nowMs; slot += periodMs) {
+      if (this.#started.size > 0 && !this.#started.has(slot)) this.#owed.add(slot);
+    }
+    this.#seenMs = nowMs;
+    this.#read(state);
+    // Only a run holds up the others: a dead process that had none is in nobody's way.
+    const deaths = conditions.deaths.filter(({ process }) => this.#claimants.includes(process));
+    const isHopeless = startCallCount * conditions.callMs > lateMsMax;
+    if (isHopeless || conditions.clearFromMs(ttlMs, deaths) > nowMs) {
+      this.#busyMs = Math.max(this.#busyMs, nowMs);
+    }
+    this.#callMs = Math.max(this.#callMs, conditions.callMs);
+    const lateMs = nowMs - after(this.#busyMs);
+    if (lateMs <= recoveryMs + callCount * this.#callMs) return;
+    const what = `job ${name} has been due for ${Math.round(lateMs)} ms with nothing in its way`;
+    throw new WholeLivenessFailure("job-stalled", what);
+  }
+
+  /** The run is over. Slots before the last one that started will never start. */
+  finish(): void {
+    const conditions = this.#conditions;
+    const { name, lateMsMax, ttlMs, runMs } = this.#job;
+    const last = Math.max(...[...this.#started].filter((slot) => slot <= conditions.now()));
+    for (const slot of this.#owed) {
+      if (slot > last) continue;
+      const [fromMs, untilMs] = [slot - ttlMs - runMs - 2 * recoveryMs, slot + lateMsMax];
+      if (conditions.hadWrongTime(fromMs, untilMs)) continue;
+      const hasReason =
+        conditions.hadOutage(fromMs, untilMs) ||
+        conditions.hadDeath(fromMs, untilMs) ||
+        conditions.wasSlow(fromMs, untilMs);
+      if (!hasReason) {
+        throw new WholeLivenessFailure("slot-missed", `job ${name} has left out slot ${slot}`);
+      }
+      if (this.#reportsMs.some((ms) => ms >= slot - reportMs)) continue;
+      const what = `job ${name} has left out slot ${slot} without a word`;
+      throw new WholeLivenessFailure("not-reported", what);
+    }
+  }
+
+  #read({ keys }: State): void {
+    const key = keys.find((each) => each.key === `_quorate/jobs/${this.#job.name}/`);
+    if (key === undefined || key.modRevision === this.#stateRevision) return;
+    this.#stateRevision = key.modRevision;
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- released schedulers fix this format
+    const { open } = JSON.parse(byteStringOf(key.value)) as { open: { process: string }[] };
+    this.#claimants = open.map(({ process }) => process);
+  }
+}

@@ -1,0 +1,59 @@
+import { WholeLivenessFailure, type WholeStall } from "../../checks/liveness.ts";
+import { type Holder, LockChecker } from "../../store/checkers/locks.ts";
+import type { Conditions } from "./conditions.ts";
+
+/** The default time to live of locks and leaders is no longer than this, in milliseconds. */
+export const defaultTtlMs = 10_000;
+/** How long it may take to pass on what is free, with an election of the group in between. */
+const handOverMs = 4000;
+/** How many calls that may take, one after the other. */
+const callCount = 10;
+
+/** A process, as far as a checker knows it. */
+interface Waiter {
+  readonly isAlive: boolean;
+}
+
+/** L6: a lock or the lead does not stay free while a process waits for it. Also checks I22. */
+export class TurnChecker {
+  readonly #conditions: Conditions;
+  readonly #stall: WholeStall;
+  readonly #exclusion = new LockChecker(1);
+  readonly #waiters = new Set<Waiter>();
+  #holder: Holder | undefined;
+  /** When it was last seen held, or not wanted. */
+  #servedMs = 0;
+  /** The longest that a call has taken since. */
+  #callMs = 0;
+
+  constructor(conditions: Conditions, stall: WholeStall) {
+    this.#conditions = conditions;
+    this.#stall = stall;
+  }
+
+  /** A process waits, until it dies or the returned function is called. */
+  waits(waiter: Waiter): () => void {
+    this.#waiters.add(waiter);
+    return () => void this.#waiters.delete(waiter);
+  }
+
+  admitted(holder: Holder): void {
+    this.#exclusion.admitted(holder);
+    this.#holder = holder;
+    this.check();
+  }
+
+  check(): void {
+    const conditions = this.#conditions;
+    const nowMs = conditions.now();
+    if (this.#holder?.believes() === true || ![...this.#waiters].some(({ isAlive }) => isAlive)) {
+      this.#servedMs = nowMs;
+      this.#callMs = 0;
+    }
+    this.#callMs = Math.max(this.#callMs, conditions.callMs);
+    const freeMs = nowMs - Math.max(this.#servedMs, conditions.clearFromMs(defaultTtlMs));
+    if (freeMs <= handOverMs + callCount * this.#callMs) return;
+    const what = `a process has waited for ${Math.round(freeMs)} ms with nothing in its way`;
+    throw new WholeLivenessFailure(this.#stall, what);
+  }
+}

@@ -1,0 +1,212 @@
+import { RaftError } from "@quorate/core";
+import { CallDeadline, type CallOptions, type Clock } from "@quorate/runtime";
+import type {
+  RawPage,
+  RawStore,
+  RawWatch,
+  RawWriteOptions,
+  ScanRequest,
+  StoreReadOptions,
+  WatchBatch,
+  WatchRequest,
+} from "@quorate/store";
+import type { Life, Timeline } from "../ports/timeline.ts";
+import type { Conditions } from "./checkers/conditions.ts";
+import type { ExpiryChecker } from "./checkers/expiry.ts";
+
+/** A member that takes calls. */
+export interface Server {
+  readonly life: Life;
+  readonly raw: RawStore;
+  /** Each is called when its process ends. */
+  readonly endings: Set<() => void>;
+}
+
+/** What a relay needs of its world. */
+export interface RelayWorld {
+  readonly timeline: Timeline;
+  readonly conditions: Conditions;
+  readonly expiry: ExpiryChecker;
+  /** How long each call is under way, there and back together. */
+  readonly answerMs: number;
+  /** A member for a client; undefined if none runs. */
+  anyServer(): Server | undefined;
+}
+
+/** The process that a relay serves. */
+interface Caller {
+  readonly name: string;
+  readonly life: Life;
+  readonly clock: Clock;
+  /** Its own member, unless it is a client. */
+  readonly own: Server | undefined;
+}
+
+type Method<Name extends keyof RawStore> = RawStore[Name];
+
+/** How long a client waits before it turns to another member, in milliseconds. */
+const retryMs = 100;
+const gone = Symbol("the member is gone");
+
+/**
+ * The way from a process to its store, which may be slow. That of a client leads to any member, and to
+ * another if that one ends; writes then take effect once, and watches go on where they were.
+ */
+export class Relay implements RawStore {
+  readonly #world: RelayWorld;
+  readonly #caller: Caller;
+  readonly #watches = new Set<RawWatch>();
+  #server: Server | undefined;
+  #writeCount = 0;
+  #isClosed = false;
+
+  constructor(world: RelayWorld, caller: Caller) {
+    this.#world = world;
+    this.#caller = caller;
+  }
+
+  readonly range: Method<"range"> = (request, options) =>
+    this.#call(options, (raw, left) => raw.range(request, left));
+  readonly lease: Method<"lease"> = (id, options) =>
+    this.#call(options, (raw, left) => raw.lease(id, left));
+  readonly leases: Method<"leases"> = (after, limit, options) =>
+    this.#call(options, (raw, left) => raw.leases(after, limit, left));
+  readonly write: Method<"write"> = (operation, options) =>
+    this.#call(this.#once(options), (raw, left) => raw.write(operation, left));
+  readonly compact: Method<"compact"> = (revision, options) =>
+    this.#call(this.#once(options), (raw, left) => raw.compact(revision, left));
+  readonly limitHistory: Method<"limitHistory"> = (limits, options) =>
+    this.#call(this.#once(options), (raw, left) => raw.limitHistory(limits, left));
+  readonly grant: Method<"grant"> = (id, ttlMs, options) =>
+    this.#call(this.#once(options), (raw, left) => raw.grant(id, ttlMs, left));
+  readonly revoke: Method<"revoke"> = (id, options) =>
+    this.#call(this.#once(options), (raw, left) => raw.revoke(id, left));
+
+  readonly renew: Method<"renew"> = (id, options) =>
+    this.#call(options, async (raw, left) => {
+      const { conditions, expiry } = this.#world;
+      const calledMs = conditions.now();
+      const ttlMs = await raw.renew(id, left).finally(() => expiry.heard(id));
+      if (ttlMs > 0) expiry.promised(id, calledMs + ttlMs);
+      return ttlMs;
+    });
+
+  async *scan(request: ScanRequest, options?: StoreReadOptions): AsyncIterable<RawPage> {
+    yield* await this.#call(options, async (raw, left) => {
+      const pages: RawPage[] = [];
+      for await (const page of raw.scan(request, left)) pages.push(page);
+      return pages;
+    });
+  }
+
+  async watch(request: WatchRequest, options?: CallOptions): Promise<RawWatch> {
+    const begin = (from: number | undefined, given?: CallOptions) =>
+      this.#call(given, async (raw, left, server) => {
+        return { server, inner: await raw.watch({ ...request, from }, left) };
+      });
+    let { server, inner } = await begin(request.from, options);
+    let { revision } = inner;
+    let isWaiting = false;
+    const next = async (): Promise<WatchBatch | undefined> => {
+      while (this.#watches.has(watch)) {
+        const batch = await this.#ask(server, () => inner.next());
+        if (batch !== gone) return this.#travel().then(() => batch);
+        ({ server, inner } = await begin(revision + 1, { timeoutMs: 2 ** 31 - 1 }));
+      }
+      inner.close();
+      return undefined;
+    };
+    const watch: RawWatch = {
+      get revision() {
+        return isWaiting ? revision : inner.revision;
+      },
+      next: async () => {
+        ({ revision } = inner);
+        isWaiting = true;
+        const batch = await next();
+        isWaiting = false;
+        return this.#watches.has(watch) ? batch : undefined;
+      },
+      close: () => {
+        this.#watches.delete(watch);
+        inner.close();
+      },
+    };
+    this.#watches.add(watch);
+    return watch;
+  }
+
+  async close(): Promise<void> {
+    await this.#caller.own?.raw.close();
+    this.#isClosed = true;
+    for (const watch of this.#watches) watch.close();
+  }
+
+  #once(options: RawWriteOptions | undefined): RawWriteOptions | undefined {
+    const { own, name } = this.#caller;
+    if (own !== undefined || options?.idempotency !== undefined) return options;
+    return { ...options, idempotency: { kind: "once", key: `${name}/${++this.#writeCount}` } };
+  }
+
+  async #call<Options extends CallOptions, T>(
+    options: Options | undefined,
+    make: (raw: RawStore, left: Options | undefined, server: Server) => Promise<T>,
+  ): Promise<T> {
+    const { own, clock } = this.#caller;
+    if (own !== undefined && this.#world.answerMs === 0) return make(own.raw, options, own);
+    const deadline = new CallDeadline(clock, options ?? {});
+    let outcome: "not-applied" | "unknown" = "not-applied";
+    const wait = <Step>(step: Promise<Step>): Promise<Step> =>
+      deadline.wait("an answer", step).catch((error: unknown) => {
+        if (!(error instanceof RaftError)) throw error;
+        const { code, reason } = error;
+        const isLate = code === "unavailable" && outcome === "unknown";
+        throw new RaftError(isLate ? "deadline_exceeded" : code, reason, { outcome });
+      });
+    for (await wait(this.#travel()); !this.#isClosed; await wait(this.#sleep(retryMs))) {
+      if (this.#server === undefined) this.#server = own ?? this.#world.anyServer();
+      const server = this.#server;
+      if (server === undefined) continue;
+      outcome = "unknown";
+      const left = Object.assign({}, options, deadline.left);
+      const answer = this.#ask(server, () => make(server.raw, left, server));
+      await wait(Promise.allSettled([answer]).then(() => this.#travel()));
+      const told = await answer;
+      if (told !== gone) return told;
+    }
+    throw new RaftError("closed", "the store is closed", { outcome });
+  }
+
+  /** Calls `make` in the process of `server`, and settles in that of the caller. */
+  #ask<T>(server: Server, make: () => Promise<T>): Promise<T | typeof gone> {
+    const { timeline } = this.#world;
+    if (server === this.#caller.own) return make();
+    return new Promise((resolve, reject) => {
+      const answer = (tell: () => void): void => {
+        if (server.endings.delete(lose)) timeline.add(100, "call", tell, this.#caller.life);
+      };
+      const lose = (): void => {
+        if (this.#server === server) this.#server = undefined;
+        answer(() => resolve(gone));
+      };
+      const fail = (error: unknown): void => {
+        if (error instanceof RaftError && error.code === "closed") lose();
+        else answer(() => reject(error instanceof Error ? error : new Error(String(error))));
+      };
+      const ask = (): void => void make().then((told) => answer(() => resolve(told)), fail);
+      server.endings.add(lose);
+      if (server.life.isAlive) timeline.add(100, "call", ask, server.life);
+      else lose();
+    });
+  }
+
+  #travel(): Promise<void> {
+    const { answerMs } = this.#world;
+    return answerMs === 0 ? Promise.resolve() : this.#sleep(answerMs / 2);
+  }
+
+  #sleep(ms: number): Promise<void> {
+    const { life } = this.#caller;
+    return new Promise((resolve) => this.#world.timeline.add(1000 * ms, "call", resolve, life));
+  }
+}
