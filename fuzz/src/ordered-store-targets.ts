@@ -15,9 +15,13 @@ import { join, type Target, target } from "./target.ts";
 const id = "00000000000000aa";
 const all = { key: "", end: "\u0100" };
 const limits = { countMax: 2, bytesMax: 9999 };
+const checkpoint = { ageMs: 1, wallMs: 2 ** 41, boot: 7, uptimeMs: 300 };
 const start = encodeStoreCommand([
-  { kind: "upgrade", limits },
+  { kind: "upgrade", limits, format: 3 },
   { kind: "grant", id, ttlMs: 1000 },
+  { kind: "renewed", id },
+  { kind: "unheld", id },
+  { kind: "checkpoint", id, serial: 1, term: 1, checkpoint },
   { kind: "write", operation: { kind: "put", key: "a", value: "1", lease: id } },
   { kind: "write", operation: { kind: "put", key: "b", value: new Uint8Array(220) } },
   { kind: "write", operation: { kind: "delete", key: "b", previous: true } },

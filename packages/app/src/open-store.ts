@@ -3,6 +3,7 @@ import { type NodeId, RaftError, shown } from "@quorate/core";
 import {
   heapBytesMax,
   memberProcesses,
+  machineUptime,
   NodeClock,
   type StartOptions,
   startReplica,
@@ -86,7 +87,13 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
   const { id = 1, cluster, dataDir, history, formatMax, callTimeoutMs, isMemoryFull } = options;
   const warn = warnThrough(options.onError);
-  const member = new StoreMember({ clock: new NodeClock(), history, formatMax, callTimeoutMs });
+  const member = new StoreMember({
+    clock: new NodeClock(),
+    uptime: machineUptime(),
+    history,
+    formatMax,
+    callTimeoutMs,
+  });
   const objectBytesMax = heapBytesMax() * heapShare;
   const stopping = new AbortController();
   const stop = (): void => {

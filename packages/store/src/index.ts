@@ -76,6 +76,7 @@ export {
   type StorePutOptions,
   Writes,
 } from "./front/writes.ts";
+export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
 export { StoreMember } from "./member/member.ts";
@@ -128,6 +129,7 @@ export type {
 } from "./model/operations.ts";
 export type {
   Idempotency,
+  GrantOptions,
   LeaseState,
   RawChange,
   RawPage,

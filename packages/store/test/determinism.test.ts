@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
-import { type Step, writeStep } from "../src/format/command.ts";
+import { formatOf, type Step, writeStep } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { Writer } from "../src/format/writer.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
@@ -75,12 +75,17 @@ const founding: AdminChange[] = [
   { kind: "add-role", role: "reader" },
 ];
 const caller = fc.record({ user: of("", "root", "ann"), since: fc.nat(9) });
+const time = of(0, 200, 2 ** 53 - 1);
+const checkpoint = fc.record({ ageMs: time, wallMs: time, boot: time, uptimeMs: time });
 const step: fc.Arbitrary<Step> = fc.oneof(
   { arbitrary: fc.record({ kind: of("administer"), change }), weight: 4 },
   { arbitrary: fc.record({ kind: of("write"), operation, caller }), weight: 2 },
   { arbitrary: fc.record({ kind: of("write"), operation }), weight: 10 },
   { arbitrary: fc.record({ kind: of("grant", "revoke"), id, ttlMs: of(5) }), weight: 3 },
   fc.record({ kind: of("expire"), id, serial: fc.nat(3), term: of(1) }),
+  fc.record({ kind: of("checkpoint"), id, serial: fc.nat(3), term: of(1), checkpoint }),
+  fc.record({ kind: of("renewed", "unheld"), id }),
+  fc.record({ kind: of("upgrade"), limits, format: of(3) }),
   fc.record({ kind: of("compact"), revision }),
   fc.record({ kind: of("limit-history", "upgrade"), limits }),
 );
@@ -91,13 +96,13 @@ const steps = fc.array(step, { minLength: 1, maxLength: 3 }).map(unchecked);
 const logs = fc
   .tuple(
     fc.array(plain, { maxLength: 3 }),
-    fc.tuple(limits, of([], founding)),
+    fc.tuple(limits, of([], founding), of(2, 3, 3)),
     fc.array(fc.oneof(plain, { arbitrary: steps, weight: 6 }), { maxLength: 30, size: "max" }),
   )
-  .map(([old, [first, changes], rest]) => [
+  .map(([old, [first, changes, format], rest]) => [
     ...old,
     unchecked([
-      { kind: "upgrade", limits: first },
+      { kind: "upgrade", limits: first, format },
       ...changes.map((one): Step => ({ kind: "administer", change: one })),
     ]),
     ...rest,
@@ -105,7 +110,7 @@ const logs = fc
 
 /** A command that may break the rules. */
 function unchecked(some: Step[]): Uint8Array {
-  const writer = new Writer();
+  const writer = new Writer().number(Math.max(2, ...some.map(formatOf)));
   for (const one of some) writeStep(writer, one);
   return writer.take();
 }

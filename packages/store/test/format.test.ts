@@ -46,3 +46,16 @@ test("a put of format 2 has the command, result and snapshot of FORMAT.md", asyn
     ),
   );
 });
+
+test("a lease of format 3 has the steps and the snapshot of FORMAT.md", async () => {
+  const machine = new StoreMachine();
+  const lease = `10 ${"31".repeat(16)}`;
+  apply(machine, 4, bytesOf("03 03 01 8008"));
+  apply(machine, 5, bytesOf(`02 07 ${lease} 64`));
+  apply(machine, 6, bytesOf(`03 0e ${lease} 0c ${lease} 01 01 05 06 07 08`));
+  const snapshot = (time: string) => bytesOf(`03 01 00 01 01 8008 01 ${lease} 64 01 ${time} 04 00`);
+  expect(await snapshotOf(machine)).toEqual(snapshot("01 01 05 06 07 08"));
+  apply(machine, 7, bytesOf(`03 0d ${lease}`));
+  expect(await snapshotOf(machine)).toEqual(snapshot("01 00"));
+  expect(() => apply(machine, 8, bytesOf(`02 0d ${lease}`))).toThrow("upgrade this node");
+});

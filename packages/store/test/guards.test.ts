@@ -42,7 +42,7 @@ class Stage {
   /** What happens while the member makes sure that its state is current. */
   onRead: () => void = () => {};
   /** What happens before a proposal is applied. */
-  onPropose: () => void = () => {};
+  onPropose: (bytes: Uint8Array) => Promise<void> | void = () => {};
   #listener: (event: { kind: string }) => void = () => {};
   #index = 0;
 
@@ -57,7 +57,7 @@ class Stage {
       members: { list: () => ({ index: node.confIndex, members: members() }) },
       read: async () => this.onRead(),
       propose: async (bytes: Uint8Array) => {
-        this.onPropose();
+        await this.onPropose(bytes);
         const command = decodeStoreCommand(bytes);
         if (command.kind === "steps") this.proposed.push(...command.steps.map(({ kind }) => kind));
         this.apply(bytes);
@@ -229,6 +229,51 @@ test("an expiry counts only for its own grant, in its own term", () => {
   expect(stage.member.status().leaseCount).toBe(1);
   stage.apply({ kind: "expire", id, serial: 2, term: 2 });
   expect(stage.member.status().leaseCount).toBe(0);
+});
+
+describe("a checkpoint", () => {
+  const checkpoint = { ageMs: 0, wallMs: 0, boot: 0, uptimeMs: 0 };
+  const checkpointIn = (stage: Stage) => stage.member.machine.view?.leases.get(id)?.checkpoint;
+
+  test("counts only for its own grant, in its own term", () => {
+    const stage = new Stage(upgrade, grant, { kind: "revoke", id }, grant);
+    stage.apply(
+      { kind: "checkpoint", id, serial: 1, term: 1, checkpoint },
+      { kind: "checkpoint", id, serial: 2, term: 2, checkpoint },
+    );
+    expect(checkpointIn(stage)).toBeUndefined();
+    stage.apply({ kind: "checkpoint", id, serial: 2, term: 1, checkpoint });
+    expect(checkpointIn(stage)).toEqual(checkpoint);
+  });
+
+  test("that is on its way is cleared before a renewal is acknowledged", async () => {
+    const stage = new Stage(upgrade);
+    stage.answer = () => 0;
+    stage.become(leading);
+    stage.onPropose = () => {
+      stage.onPropose = () => {};
+      return new Promise((resolve) => void stage.clock.setTimer(200, resolve));
+    };
+    stage.apply({ kind: "grant", id, ttlMs: 5000 });
+    await stage.pass(100);
+    const renewal = stage.asked("renew").then(() => [...stage.proposed]);
+    await stage.pass(200);
+    expect(await renewal).toEqual(["checkpoint", "renewed"]);
+  });
+
+  test("that cannot be cleared keeps a renewal from being acknowledged", async () => {
+    const stage = new Stage(upgrade, grant, {
+      kind: "checkpoint",
+      id,
+      serial: 1,
+      term: 1,
+      checkpoint,
+    });
+    stage.answer = () => 0;
+    stage.become(leading);
+    stage.onPropose = timeOut;
+    expect(await stage.asked("renew")).toEqual([]);
+  });
 });
 
 test("a time to live has a limit", () => {

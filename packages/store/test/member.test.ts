@@ -139,13 +139,15 @@ test("a watch misses nothing when its member catches up by a snapshot", async ()
   expect(behind.store.machine.digest()).toEqual(leader.store.machine.digest());
 });
 
-test("a lease is renewed without an entry, and a leader that missed this ends it on time", async () => {
+test("a lease is renewed again without an entry, and a leader that missed this ends it on time", async () => {
   const group = await Members.ready();
   const { leader } = group;
   const [told, untold] = group.followers;
   await group.done(told.store.grant(lease, 20_000));
-  const { index } = await group.done(told.store.write(put("a", lease)));
+  await group.done(told.store.write(put("a", lease)));
+  await group.done(told.store.renew(lease));
   await group.run(5000);
+  const index = leader.replica.status().commitIndex;
   group.hub.isolate(untold.id);
   const renewedAt = group.clock.now();
   expect(await group.done(told.store.renew(lease))).toBe(20_000);

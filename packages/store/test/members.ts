@@ -7,7 +7,7 @@ import type { KvAnswer, KvQuery } from "../src/machine/machine.ts";
 import { StoreMember } from "../src/member/member.ts";
 import type { StoreMemberOptions } from "../src/member/options.ts";
 
-type Options = Omit<StoreMemberOptions, "clock">;
+type Options = Partial<StoreMemberOptions>;
 
 /** One member, as it runs. */
 export interface Running {

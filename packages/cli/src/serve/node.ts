@@ -4,6 +4,7 @@ import {
   type Address,
   formatAddress,
   heapBytesMax,
+  machineUptime,
   NodeClock,
   openSnapshotArchive,
   type RefusedConnection,
@@ -74,7 +75,7 @@ const heapShare = 0.8;
  */
 export async function operateNode(plan: NodePlan, self: NodeProcess): Promise<number> {
   const { log, stop } = self;
-  const store = new StoreMember({ ...plan.store, clock: new NodeClock() });
+  const store = new StoreMember({ ...plan.store, clock: new NodeClock(), uptime: machineUptime() });
   const parts = { store, overview: new GroupOverview(), metrics: new NodeMetrics(), log };
   const tracer = await registeredTracer();
   const started = await start(plan, parts, self.signal);

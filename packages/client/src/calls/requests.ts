@@ -163,14 +163,14 @@ export class ClientRequests {
    * headers in `name`, or else by its number in a session of this client.
    */
   async write(
-    write: Omit<ClientRequest, "need" | "headers">,
+    write: Omit<ClientRequest, "need">,
     options: AttemptOptions,
     name: ClientRequest["headers"],
   ): Promise<Reply> {
     const request = { ...write, need: "ready", isRepeatable: true } as const;
     return name === undefined
       ? this.#session.write(request, options, this.countdown(options))
-      : this.call({ ...request, headers: name }, options);
+      : this.call({ ...request, headers: { ...write.headers, ...name } }, options);
   }
 
   /** Tries until there is an answer, an error for which trying again is no use, or no time is left. */

@@ -75,6 +75,7 @@ export class ClientSession {
     options: AttemptOptions,
   ): Promise<Reply> {
     const headers = {
+      ...request.headers,
       "x-quorate-session": sessionHeader(session, sequence, window.floor),
       [sealHeader]: seal,
     };

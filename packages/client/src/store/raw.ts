@@ -3,6 +3,7 @@ import { RaftError } from "@quorate/core";
 import { storeWith, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
+  type GrantOptions,
   type HistoryLimits,
   isLeaseId,
   type KeyValue,
@@ -110,9 +111,11 @@ class HttpRawStore implements RawStore {
     );
   }
 
-  async grant(id: LeaseId, ttlMs: number, options: RawWriteOptions = {}): Promise<RawWritten> {
+  async grant(id: LeaseId, ttlMs: number, options: GrantOptions = {}): Promise<RawWritten> {
     const body = jsonBody({ id: checked(id), ttlMs });
-    return this.#change({ method: "POST", path: "/v1/leases", body }, options);
+    // Not a field of the body, which a server of 0.2.0 would refuse.
+    const headers = options.isHeld === false ? { "x-quorate-lease": "unheld" } : {};
+    return this.#change({ method: "POST", path: "/v1/leases", body, headers }, options);
   }
 
   renew(id: LeaseId, options: Parameters<RawStore["renew"]>[1] = {}): Promise<number> {

@@ -62,6 +62,17 @@ test("a lease counts from when its renewal was sent, less the drift of two clock
   expect(clock.timerCount).toBe(0);
 });
 
+test.each([1100, 1900])("a lease of 4 s holds while every answer takes %i ms", async (slowMs) => {
+  const { raw, store, pass, after } = scripted();
+  const { signal } = await store.lease({ ttlMs: 4000 });
+  raw.renew.mockImplementation(async (_id, { timeoutMs = 0 } = {}) => {
+    if (await after(Math.min(slowMs, timeoutMs), timeoutMs >= slowMs)) return 4000;
+    throw new RaftError("deadline_exceeded", "");
+  });
+  await pass(12_000);
+  expect(signal.aborted).toBe(false);
+});
+
 test("a lease outlasts renewals that hang or fail, until the group says that it is over", async () => {
   const { raw, store, pass } = scripted();
   const { signal } = await store.lease({ ttlMs: 1000 });

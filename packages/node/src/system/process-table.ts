@@ -69,7 +69,8 @@ function statOf(pid: number | "self"): { start: number; isZombie: boolean } | un
   return { start, isZombie: state === "Z" && threadCount === 1 };
 }
 
-function contentOf(path: string): string {
+/** The text of a file of the system; empty if there is none. */
+export function contentOf(path: string): string {
   try {
     return readFileSync(path, "latin1");
   } catch {

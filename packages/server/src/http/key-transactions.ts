@@ -65,7 +65,7 @@ export async function putWithTtl(
   const lease = leaseIdFor(options.idempotency, `put ${ttlMs} ${put.key}`);
   let isGranted = true;
   try {
-    await store.grant(lease, ttlMs, left());
+    await store.grant(lease, ttlMs, { ...left(), isHeld: false });
   } catch (error) {
     // Whatever became of the lease, the key is untouched.
     if (!(error instanceof RaftError && error.code === "lease_exists")) {

@@ -26,13 +26,17 @@ export function leaseIdFor(idempotency: Idempotency | undefined, purpose: string
 }
 
 /** Creates a lease, and answers with its `id`. */
-export async function grant({ store, query, body, options }: StoreCall): Promise<HttpAnswer> {
+export async function grant(
+  { store, query, body, options }: StoreCall,
+  headers: IncomingHttpHeaders,
+): Promise<HttpAnswer> {
   query.finish();
   const fields = JsonFields.parse(body);
   const ttlMs = fields.require("ttlMs", fields.integer("ttlMs", 1));
   const id = fields.text("id") ?? leaseIdFor(options.idempotency, "grant");
   fields.finish();
-  return writtenAnswer(await store.grant(id, ttlMs, options), { id, ttlMs });
+  const isHeld = headers["x-quorate-lease"] !== "unheld";
+  return writtenAnswer(await store.grant(id, ttlMs, { ...options, isHeld }), { id, ttlMs });
 }
 
 /** Lets a lease begin its time to live again. */

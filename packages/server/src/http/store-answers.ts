@@ -134,7 +134,7 @@ async function serve(
     case "watch":
       return watches.answer(call, response);
     case "leases":
-      return method === "GET" ? listLeases(call) : grant(call);
+      return method === "GET" ? listLeases(call) : grant(call, response.req.headers);
     case "lease":
       return method === "GET" ? getLease(call, resource.id) : revoke(call, resource.id);
     case "renewal":

@@ -28,8 +28,11 @@ export interface Lease extends Disposes {
 
 /** The share of a lease that is certain, if this clock is slow by 0.1 and the leader's is fast by 0.1. */
 const certainShare = 0.9 / 1.1;
-/** The share after which it is renewed, and for which one attempt at that is awaited. */
+/** The share after which it is renewed. */
 const renewalShare = 0.25;
+/** The longest wait for an answer to a renewal, and between two attempts at it, in milliseconds. */
+const answerMsMax = 30_000;
+const attemptGapMsMax = 5000;
 /** How long `close` and `await using` try to revoke a lease, before they leave it to run out. */
 const partingMs = 1000;
 
@@ -88,6 +91,8 @@ class HeldLease {
   /** The time since the newest request was sent that the group has confirmed. */
   #age: () => number;
   #timer: Timer | undefined;
+  /** When a renewal was last sent. */
+  #triedAt = -Infinity;
   #failure: unknown;
   #isOver = false;
   #isRevoked = false;
@@ -147,14 +152,17 @@ class HeldLease {
     this.#timer = this.#connection.platform.clock.setTimer(Math.max(delayMs, 0.001), () =>
       this.#tick(),
     );
-    // Attempts overlap, so that one that hangs delays no other.
     if (ageMs >= this.ttlMs * renewalShare) void this.#renew();
   }
 
+  /** Attempts overlap: one that hangs delays no other, and a slow answer counts if the lease still holds. */
   async #renew(): Promise<void> {
     const { raw, platform } = this.#connection;
+    const now = platform.clock.now();
+    if (now < this.#triedAt + Math.min(this.ttlMs / 20, attemptGapMsMax)) return;
+    this.#triedAt = now;
     const age = stopwatch(platform.clock);
-    const timeoutMs = Math.min(Math.ceil(this.ttlMs * renewalShare), 5000);
+    const timeoutMs = Math.min(Math.ceil(this.ttlMs * certainShare), answerMsMax);
     try {
       if ((await raw.renew(this.id, { timeoutMs, granted: this.#granted })) === 0) {
         this.#end(new RaftError("lease_not_found", `lease ${this.id} has ended: take a new one`));

@@ -39,8 +39,8 @@ export interface StorePlatform {
 }
 
 /**
- * Why a process must go on. It is `waiting` for the group: for an answer, a change, a lock or a slot. Or it is
- * `working`: code of the user's runs under a lease, which a majority must stay for.
+ * Why a process must go on. It is `waiting` for the group: for an answer, a change, a lock or a slot. Or it
+ * is `working`: code of the user's runs under a lease, which a majority must stay for.
  */
 export type Activity = "waiting" | "working";
 

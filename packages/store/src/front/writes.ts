@@ -170,7 +170,7 @@ export class Writes {
       ? leaseIdFor(JSON.stringify([idempotency.key, put.key, ttlMs]))
       : newLeaseId(platform.random);
     try {
-      await raw.grant(lease, ttlMs, steps.next).catch((error: unknown) => {
+      await raw.grant(lease, ttlMs, { ...steps.next, isHeld: false }).catch((error: unknown) => {
         if (!isNamed || !hasCode(error, "lease_exists")) throw error;
         return raw.renew(lease, steps.next);
       });

@@ -1,7 +1,7 @@
 import { type LogIndex, none, type Term } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
 import { type Answers, expected, type Group } from "../group/group.ts";
-import type { LeaseTimes, Timing } from "./times.ts";
+import { lastRenewedAt, type LeaseTimes, provenAt, type Timing } from "./times.ts";
 
 /** How many leases are looked at together, and end in one entry. */
 const batchCount = 256;
@@ -77,8 +77,10 @@ export class Expiry {
 
   async #expire(due: readonly Timing[], term: Term): Promise<void> {
     const now = this.#group.clock.now();
-    const isOver = (timing: Timing): boolean => timing.heardAt + timing.ttlMs <= now;
-    const doubtful = due.filter((one) => isOver(one) && this.#ledSince + one.ttlMs > now);
+    const isOver = (timing: Timing): boolean => lastRenewedAt(timing) + timing.ttlMs <= now;
+    const doubtful = due.filter(
+      (one) => isOver(one) && Math.min(this.#ledSince, provenAt(one)) + one.ttlMs > now,
+    );
     if (doubtful.length > 0) await this.#inquire(doubtful);
     if (this.#group.ledTerm !== term) return;
     // From here on, this leader renews none of them.

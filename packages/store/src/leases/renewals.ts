@@ -3,7 +3,8 @@ import type { CallDeadline } from "@quorate/runtime";
 import { type Question, questionLeaseCountMax } from "../format/question.ts";
 import { expected, type Group } from "../group/group.ts";
 import type { LeaseId } from "../model/keys.ts";
-import type { LeaseTimes } from "./times.ts";
+import type { Checkpoints } from "./checkpoints.ts";
+import { lastRenewedAt, type LeaseTimes } from "./times.ts";
 
 /** What the leader says about a lease: one of these, or a number of milliseconds plus `lasts`. */
 const verdicts = { over: 0, askAgain: 1, lasts: 2 } as const;
@@ -20,10 +21,11 @@ interface Round {
   readonly answer: Promise<readonly number[]>;
 }
 
-/** Renews leases and looks at their time, without the log: both the asking side and the answering one. */
+/** Renews leases and looks at their time, mostly without the log: asks, and answers. */
 export class Renewals {
   readonly #group: Group;
   readonly #times: LeaseTimes;
+  readonly #checkpoints: Checkpoints;
   readonly #open = new Map<Kind, Round>();
   /** Ends the wait of each round that is on its way. */
   readonly #asked = new Set<(answer: readonly number[]) => void>();
@@ -31,9 +33,10 @@ export class Renewals {
   readonly #unsent = new Set<(answer: readonly number[]) => void>();
   #pendingCount = 0;
 
-  constructor(group: Group, times: LeaseTimes) {
+  constructor(group: Group, times: LeaseTimes, checkpoints: Checkpoints) {
     this.#group = group;
     this.#times = times;
+    this.#checkpoints = checkpoints;
   }
 
   /** How many milliseconds the lease has left, according to the leader; undefined if it is over. */
@@ -81,12 +84,13 @@ export class Renewals {
     if (kind === "renew") await group.poll({ kind: "note", ids }, () => true);
     // Only now: it shows that any later leader is elected after a majority has its notes.
     await group.catchUp();
+    if (kind === "renew" && group.ledTerm === ledTerm) await this.#checkpoints.clear(ids, now);
     if (group.ledTerm !== ledTerm || group.node.confIndex !== confIndex) return [];
     return ids.map((id) => {
       const timing = times.get(id);
       if (timing === undefined) return verdicts.over;
       if (timing.doomedIn === ledTerm) return verdicts.askAgain;
-      const ageMs = kind === "renew" ? 0 : times.ageOf(id, group.clock.now());
+      const ageMs = kind === "renew" ? 0 : Math.floor(group.clock.now() - lastRenewedAt(timing));
       return verdicts.lasts + Math.max(0, timing.ttlMs - ageMs);
     });
   }

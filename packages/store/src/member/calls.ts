@@ -6,6 +6,7 @@ import { endOfKeys, type KeyRange, type LeaseId, type Revision } from "../model/
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Operation, OperationResult, RangeRequest } from "../model/operations.ts";
 import type {
+  GrantOptions,
   LeaseState,
   RawPage,
   RawStore,
@@ -155,8 +156,10 @@ export class StoreCalls implements GuardedStore {
     return this.#submit({ kind: "administer", change }, options);
   }
 
-  grant(id: LeaseId, ttlMs: number, options?: RawWriteOptions): Promise<RawWritten> {
-    return this.#submit({ kind: "grant", id, ttlMs }, options);
+  async grant(id: LeaseId, ttlMs: number, options?: GrantOptions): Promise<RawWritten> {
+    const written = await this.#submit({ kind: "grant", id, ttlMs }, options);
+    if (options?.isHeld === false) this.#context.parts?.checkpoints.markUnheld(id);
+    return written;
   }
 
   revoke(id: LeaseId, options?: RawWriteOptions): Promise<RawWritten> {

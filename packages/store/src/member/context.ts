@@ -5,6 +5,7 @@ import { LeaseTimes } from "../leases/times.ts";
 import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { MachineObserver } from "../machine/observer.ts";
 import { type Admin, blankAdmin } from "../model/admin.ts";
+import type { Lease } from "../state/view.ts";
 import { TimeSlicer } from "../tree/work.ts";
 import { WatchHub } from "../watches/hub.ts";
 import type { CompleteMemberOptions } from "./options.ts";
@@ -23,6 +24,7 @@ export class MemberContext {
   parts: MemberParts | undefined;
   /** What the listeners have last heard. */
   #admin = blankAdmin;
+  #format = 1;
   #isRestoring = false;
 
   constructor(options: CompleteMemberOptions) {
@@ -53,14 +55,20 @@ export class MemberContext {
 
   #observer(times: LeaseTimes): MachineObserver {
     const { watches } = this;
+    const { clock } = this.options;
+    const onAmended = (lease: Lease): void => {
+      times.amend(lease, clock.now(), clock.wall());
+      this.parts?.expiry.observe();
+      this.parts?.checkpoints.onLease(lease.key);
+    };
     return {
       onChange: (change) => watches.onChange(change),
       onRevision: (revision) => watches.onRevision(revision),
       onGranted: (lease) => {
-        times.add(lease, this.options.clock.now());
-        this.parts?.expiry.observe();
+        times.add(lease, clock.now());
+        onAmended(lease);
       },
-      onAmended() {},
+      onAmended,
       onEnded: (lease) => times.remove(lease.key),
       onRestoring: () => {
         this.#isRestoring = true;
@@ -76,6 +84,8 @@ export class MemberContext {
         watches.onSettled();
         this.parts?.views.onSettled();
         this.#tellAdmin();
+        if (this.machine.format !== this.#format) this.parts?.checkpoints.observe();
+        this.#format = this.machine.format;
         this.#isRestoring = false;
       },
     };

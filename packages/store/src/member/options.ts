@@ -1,6 +1,7 @@
 import { RaftError, shown } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { expected } from "../group/group.ts";
+import type { Uptime } from "../leases/clocks.ts";
 import { type HistoryLimits, storeFormat } from "../model/limits.ts";
 import { checkWhole } from "../model/rules.ts";
 
@@ -19,6 +20,8 @@ export interface StoreTuning {
 /** Options of a member of a store. */
 export interface StoreMemberOptions {
   readonly clock: Clock;
+  /** Without it, the time in which the whole group is down counts only for leases that nobody holds. */
+  readonly uptime?: Uptime | undefined;
   /**
    * The newest format that this member agrees to begin using. An older one keeps the way back to the
    * previous version open. It has no effect once the group uses a newer one.
@@ -40,6 +43,7 @@ export interface StoreMemberOptions {
 /** The same with their defaults. */
 export interface CompleteMemberOptions extends StoreTuning {
   readonly clock: Clock;
+  readonly uptime: Uptime | undefined;
   readonly formatMax: number;
   readonly history: NonNullable<StoreMemberOptions["history"]>;
   readonly callTimeoutMs: number;
@@ -47,7 +51,7 @@ export interface CompleteMemberOptions extends StoreTuning {
 
 /** Fills in the defaults. Throws `invalid_options`. */
 export function completeOptions(options: StoreMemberOptions): CompleteMemberOptions {
-  const { clock, formatMax = storeFormat, history = {}, callTimeoutMs = 5000 } = options;
+  const { clock, uptime, formatMax = storeFormat, history = {}, callTimeoutMs = 5000 } = options;
   if (typeof history !== "object" || history === null) {
     const message = `history must be an object, such as { countMax: 1000 }: got ${shown(history)}`;
     throw new RaftError("invalid_options", message);
@@ -68,5 +72,5 @@ export function completeOptions(options: StoreMemberOptions): CompleteMemberOpti
   } catch (error) {
     throw new RaftError("invalid_options", expected(error).reason);
   }
-  return { clock, formatMax, history, callTimeoutMs, ...tuning };
+  return { clock, uptime, formatMax, history, callTimeoutMs, ...tuning };
 }

@@ -2,6 +2,8 @@ import { RaftError } from "@quorate/core";
 import type { CompanionHost, ReplicaEvent } from "@quorate/runtime";
 import { decodeQuestion, encodeNumbers } from "../format/question.ts";
 import { Group } from "../group/group.ts";
+import { Checkpoints } from "../leases/checkpoints.ts";
+import { Clocks } from "../leases/clocks.ts";
 import { Expiry } from "../leases/expiry.ts";
 import { Renewals } from "../leases/renewals.ts";
 import type { LeaseTimes } from "../leases/times.ts";
@@ -30,6 +32,8 @@ export class MemberParts {
   readonly writes: Writes;
   readonly expiry: Expiry;
   readonly renewals: Renewals;
+  readonly checkpoints: Checkpoints;
+  readonly #clocks: Clocks;
   readonly #proposer: OnceProposer;
   readonly #formatMax: number;
 
@@ -43,11 +47,19 @@ export class MemberParts {
     this.group = new Group(host, options.clock, options.callTimeoutMs);
     this.formats = new FormatUpgrader(this.group, machine, options);
     this.bumper = new Bumper(this.group, machine, this.formats);
-    this.views = new Views(this.group, machine, this.formats, this.bumper);
+    this.expiry = new Expiry(this.group, times);
+    this.#clocks = new Clocks(this.group, options.uptime);
+    this.checkpoints = new Checkpoints({
+      group: this.group,
+      machine,
+      times,
+      clocks: this.#clocks,
+      onDated: () => this.expiry.observe(),
+    });
+    this.views = new Views(this.group, machine, this.formats, this.bumper, this.checkpoints);
     this.#proposer = new OnceProposer(this.group);
     this.writes = new Writes(this.views, this.#proposer, options);
-    this.expiry = new Expiry(this.group, times);
-    this.renewals = new Renewals(this.group, times);
+    this.renewals = new Renewals(this.group, times, this.checkpoints);
     host.replica.subscribe(({ kind }) => {
       if (kind === "leader-changed") this.renewals.onLeaderChanged();
       if (stirring.has(kind)) this.#observe();
@@ -58,6 +70,7 @@ export class MemberParts {
   /** Answers a question of a member. */
   async answer(request: Uint8Array): Promise<Uint8Array> {
     const question = decodeQuestion(request);
+    if (question.kind === "clocks") return encodeNumbers(this.#clocks.own());
     const isOfFormat = question.kind === "format";
     return encodeNumbers(
       isOfFormat ? [this.#formatMax, storeFormat] : await this.renewals.answer(question),
@@ -83,6 +96,7 @@ export class MemberParts {
 
   #observe(): void {
     this.expiry.observe();
+    this.checkpoints.observe();
     this.formats.observe();
     this.bumper.observe();
     this.group.wake();

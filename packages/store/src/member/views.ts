@@ -3,6 +3,7 @@ import { CallDeadline, checkCallOptions } from "@quorate/runtime";
 import { restoreOf } from "../admin/restore.ts";
 import { expected, type Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
+import type { Checkpoints } from "../leases/checkpoints.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import type { Revision } from "../model/keys.ts";
@@ -18,13 +19,21 @@ export class Views {
   readonly #machine: StoreMachine;
   readonly #formats: FormatUpgrader;
   readonly #bumper: Bumper;
+  readonly #checkpoints: Checkpoints;
   readonly #waiters = new Waiters();
 
-  constructor(group: Group, machine: StoreMachine, formats: FormatUpgrader, bumper: Bumper) {
+  constructor(
+    group: Group,
+    machine: StoreMachine,
+    formats: FormatUpgrader,
+    bumper: Bumper,
+    checkpoints: Checkpoints,
+  ) {
     this.#group = group;
     this.#machine = machine;
     this.#formats = formats;
     this.#bumper = bumper;
+    this.#checkpoints = checkpoints;
   }
 
   /** Whether the group has revisions, and they are not about to be bumped. */
@@ -55,6 +64,7 @@ export class Views {
     const { consistency, stalenessMsMax, atLeast = 0 } = options;
     if (!isAnyAge(options)) {
       await this.#group.catchUp({ consistency, stalenessMsMax, ...deadline.left });
+      if (this.#checkpoints.mayBeOverdue) await this.#checkpoints.untilCurrent(deadline);
     }
     return checkKept(await this.reach(atLeast, deadline), atLeast);
   }

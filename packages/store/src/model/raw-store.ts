@@ -34,6 +34,15 @@ export interface RawWriteOptions extends CallOptions {
   readonly idempotency?: Idempotency | undefined;
 }
 
+/** Options of a grant. */
+export interface GrantOptions extends RawWriteOptions {
+  /**
+   * Whether somebody relies on the lease by a clock of their own. If not, as for a key with `ttlMs`, the time
+   * of day of a majority tells how long the group was down. @default true
+   */
+  readonly isHeld?: boolean | undefined;
+}
+
 /** A write that was applied. */
 export interface RawWritten {
   /** The revision of the store after it. */
@@ -137,7 +146,7 @@ export interface RawStore {
    * Creates a lease. Unless it is revoked, it lasts for at least `ttlMs` from the moment of the call, by the
    * clocks of the members. Rejects with `lease_exists`.
    */
-  grant(id: LeaseId, ttlMs: number, options?: RawWriteOptions): Promise<RawWritten>;
+  grant(id: LeaseId, ttlMs: number, options?: GrantOptions): Promise<RawWritten>;
   /**
    * Makes a lease last for its `ttlMs` from the moment of the call, and returns that; 0 if it is over, or
    * from before a restore. Given the revision at which it was `granted`, a restore is a `CompactedError`.

@@ -21,7 +21,7 @@ export interface Lease {
   readonly checkpoint?: Checkpoint | undefined;
 }
 
-/** How old a lease was at a moment that outlasts processes. A renewal clears it. Times are in milliseconds. */
+/** How old a lease was at a moment that outlasts processes. A renewal clears it. */
 export interface Checkpoint {
   /** At least so long ago, the lease was granted or last renewed. */
   readonly ageMs: number;
