@@ -68,7 +68,7 @@ longTest("lead ends its command when stopped or killed, and runs it again", asyn
   expect(await leader.status).toBeNull();
 });
 
-test("clients share locks and presence, and only withLock within itself is refused", async () => {
+test("clients share locks and presence, which are not re-entrant", async () => {
   const { url } = await served();
   const [a, b] = [await connected([url]), await connected([url])];
   const name = "größe/1";
@@ -79,7 +79,7 @@ test("clients share locks and presence, and only withLock within itself is refus
   expect((await b.get("count"))?.value).toBe(5);
   const me = await a.join("api", { name });
   await a.withLock(name, async ({ key }) => {
-    await expect(a.withLock("inner", () => a.as("text").lock(name))).rejects.toThrow("re-entrant");
+    expect(await a.withLock("inner", () => a.as("text").tryLock(name))).toBeUndefined();
     expect(await b.tryLock(name)).toBeUndefined();
     expect((await b.get(key))?.value).toEqual({ holders: 1 });
   });

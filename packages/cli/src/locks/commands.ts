@@ -74,8 +74,10 @@ class Wrapper {
       throw new CommandError(`this needs process groups: on Windows, use store.${this.#kind}`);
     }
     if (process.env[this.#variable] === this.#name) {
-      throw new CommandError(
-        `this runs within "${this.#kind} ${this.#name}", which is not re-entrant`,
+      // What the holder has started in the background inherits the variable, and may well wait its turn.
+      process.stderr.write(
+        `quorate: this was started within "${this.#kind} ${this.#name}", which is not re-entrant: ` +
+          "if that waits for this, neither goes on\n",
       );
     }
     const pass = (signal: NodeJS.Signals): void => this.#kept?.pass(signal);

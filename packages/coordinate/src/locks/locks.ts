@@ -1,4 +1,5 @@
-import { assert, shown } from "@quorate/core";
+import { assert, RaftError, shown } from "@quorate/core";
+import type { Timer } from "@quorate/runtime";
 import {
   callFields,
   checkFields,
@@ -13,6 +14,10 @@ import { Queues } from "./queues.ts";
 import { checkSignal } from "./waits.ts";
 
 const holdersMax = 1000;
+/** How long a call waits behind the `withLock` that it descends from before the user is told. */
+const reentryMs = 2000;
+/** About how many names that is said, once each. */
+const suspectsMax = 16;
 const lockFields: Fields = { holders: "positive", ttlMs: "other", ...callFields };
 
 /** The locks and semaphores of one store. */
@@ -21,6 +26,7 @@ export class Locks {
   readonly #queues: Queues;
   /** The calls of `withLock` from whose work the running code descends. */
   readonly #flow: Flow<readonly { name: string; isRunning: boolean }[]> | undefined;
+  readonly #suspects = new Set<string>();
 
   constructor(claims: Claims) {
     this.#claims = claims;
@@ -65,16 +71,32 @@ export class Locks {
     if (holders > holdersMax) {
       throw invalid(`holders must be at most ${holdersMax}: got ${holders}`);
     }
-    if (this.#flow?.current()?.some((call) => call.isRunning && call.name === name) === true) {
-      throw invalid(
-        `this code runs within withLock(${shown(name)}), and locks are not re-entrant: ` +
-          "pass on the lock that it has",
-      );
-    }
     const request = { name, prefix, holders, ttlMs, waits, value: JSON.stringify({ holders }) };
-    const claim = await this.#queues.take(request, { signal, timeoutMs });
+    const suspicion = waits ? this.#suspectReentry(name) : undefined;
+    const claim = await this.#queues
+      .take(request, { signal, timeoutMs })
+      .finally(() => suspicion?.cancel());
     if (claim === undefined) return undefined;
     const release = (): Promise<void> => claim.release();
     return disposable({ ...this.#queues.tenureOf(claim), release }, release);
+  }
+
+  /**
+   * Code that descends from a holder may be awaited by it, and then waits in vain. But it may as well have
+   * been queued, or started and left alone. Nobody can tell, so it waits like any other, with a warning.
+   */
+  #suspectReentry(name: string): Timer | undefined {
+    const holder = this.#flow?.current()?.find((call) => call.isRunning && call.name === name);
+    if (holder === undefined) return undefined;
+    const { platform } = this.#claims.connection;
+    return platform.clock.setTimer(reentryMs, () => {
+      const suspects = this.#suspects;
+      if (!holder.isRunning || suspects.has(name) || suspects.size >= suspectsMax) return;
+      suspects.add(name);
+      const message =
+        `code that was started within withLock(${shown(name)}) waits for the same lock. Locks are not ` +
+        "re-entrant: if the holder awaits that code, pass on the lock that it has";
+      platform.warn?.(new RaftError("unavailable", message));
+    });
   }
 }

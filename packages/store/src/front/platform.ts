@@ -24,7 +24,7 @@ export interface StorePlatform {
   decodeText(bytes: Bytes): string;
   /** If it can, the signal calls `refresh` before it says whether it is aborted. */
   newAbortController(refresh?: () => void): Aborter;
-  /** Without this, the re-entry of a lock is noticed only at its deadline. */
+  /** Without this, the re-entry of a lock is explained only at its deadline. */
   newFlow?<Value>(): Flow<Value>;
   /** Without this, no job can be scheduled. */
   readonly jobs?: JobPlatform;
