@@ -1,35 +1,29 @@
 import { hostname, networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectStore } from "@quorate/client";
-import type { JobTrouble, Store } from "@quorate/coordinate";
+import type { Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
-import { parseAddress, printWarning, warnThrough } from "@quorate/node";
+import { parseAddress, warnThrough } from "@quorate/node";
 import { parseTokens } from "@quorate/server/internal";
 import { contentOf, type MemberConfig, planOf, type StorePlan } from "./environment.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
+import { onError, shared } from "./shared.ts";
 import { misconfigured } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
-const claimWaitMs = 30_000;
-
-let opening: Promise<Store> | undefined;
-let warn = printWarning;
-
-/** Tells the `onError` that `defaultStore` was last given, or prints. */
-export function onError(error: unknown, job?: JobTrouble): void {
-  warn(error, job);
-}
+export const claimWaitMs = 30_000;
 
 /**
  * The store that the environment names: a member with `QUORATE_CLUSTER`, otherwise a client with
- * `QUORATE_ENDPOINTS`. All calls return the same one, until it is closed. Rejects as `openStore` does: with
- * `invalid_options` if neither is set, and with `locked` if other processes are all this machine's members.
+ * `QUORATE_ENDPOINTS`. All calls return the same one until it is closed, in every copy of this library.
+ * Rejects as `openStore` does: with `invalid_options` if neither is set, and with `locked` if other processes
+ * are all this machine's members.
  */
 export function defaultStore(): Promise<Store>;
-/** The same. `onError` takes over the warnings of this store and of `schedule`, also if it is open already. */
+/** The same. `onError` takes over the warnings of this store and of `schedule`, whenever it is given. */
 export function defaultStore(options: Pick<OpenStoreOptions, "onError">): Promise<Store>;
 export async function defaultStore(options?: Pick<OpenStoreOptions, "onError">): Promise<Store> {
-  if (options?.onError !== undefined) warn = warnThrough(options.onError);
+  if (options?.onError !== undefined) shared.warn = warnThrough(options.onError);
   for (const endMs = performance.now() + claimWaitMs; ; await sleep(250)) {
     try {
       return await tryDefaultStore();
@@ -41,7 +35,7 @@ export async function defaultStore(options?: Pick<OpenStoreOptions, "onError">):
 
 /** The same without waiting for a directory. If the variables are wrong, it throws instead of rejecting. */
 export function tryDefaultStore(): Promise<Store> {
-  if (opening !== undefined) return opening;
+  if (shared.opening !== undefined) return shared.opening;
   const here = {
     variables: process.env,
     hostname: hostname(),
@@ -51,14 +45,21 @@ export function tryDefaultStore(): Promise<Store> {
       );
     },
   };
-  opening = open(planOf(here)).then(
-    (store) => beforeClose(store, () => (opening = undefined)),
+  shared.opening = open(planOf(here)).then(
+    (store) => beforeClose(store, forget),
     (error: unknown) => {
-      opening = undefined;
+      shared.opening = undefined;
       throw error;
     },
   );
-  return opening;
+  return shared.opening;
+}
+
+function forget(): void {
+  shared.opening = undefined;
+  shared.standsBy = false;
+  // One that has not begun would open the store again.
+  for (const job of shared.jobs.values()) void job.stop();
 }
 
 async function open(plan: StorePlan): Promise<Store> {

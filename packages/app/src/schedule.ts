@@ -1,15 +1,24 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Job, type JobOptions, jobSettingsOf, type JobWork } from "@quorate/coordinate";
+import {
+  type Job,
+  type JobOptions,
+  jobSettingsOf,
+  type JobWork,
+  type Store,
+} from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import { jobPlatform } from "@quorate/node";
-import { onError, tryDefaultStore } from "./default-store.ts";
+import { claimWaitMs, tryDefaultStore } from "./default-store.ts";
+import { onError, type ScheduledJob, shared } from "./shared.ts";
 
-const names = new Set<string>();
+const thisCopy = {};
 
 /**
  * Runs `work` at the times of `cron`, in one of all the processes that schedule `name`: `schedule` of the
  * `defaultStore`. Throws `invalid_argument`, and `invalid_options` unless the environment names a group. If
  * the store cannot be opened, that goes to `onError`, and it is tried again.
+ *
+ * A module that is evaluated twice replaces its job. Another job needs another name.
  *
  * @example
  * ```ts
@@ -19,40 +28,74 @@ const names = new Set<string>();
  * ```
  */
 export function schedule(cron: string, name: string, work: JobWork, options: JobOptions = {}): Job {
-  const { report } = jobSettingsOf({ ...jobPlatform(), print: onError }, [
-    cron,
-    name,
-    work,
-    options,
-  ]);
-  if (names.has(name)) {
-    throw new RaftError("invalid_argument", `job "${name}" is scheduled already: use another name`);
-  }
+  const platform = { ...jobPlatform(), print: onError };
+  const { report } = jobSettingsOf(platform, [cron, name, work, options]);
+  const text = `${cron}\n${String(work)}`;
+  const earlier = shared.jobs.get(name);
+  if (earlier?.copy === thisCopy) checkRepetition(name, earlier.text === text);
   tryDefaultStore().catch(() => {});
-  names.add(name);
   const stopping = new AbortController();
-  const { signal } = stopping;
   const begin = async (): Promise<Job | undefined> => {
-    for (let reported = ""; !signal.aborted;) {
-      try {
-        const store = await tryDefaultStore();
-        return signal.aborted ? undefined : store.schedule(cron, name, work, options);
-      } catch (error) {
-        if (error instanceof RaftError && error.code === "closed") break;
-        // A process too many stands by, which is in order.
-        if (!hasCode(error, "locked") && String(error) !== reported) report(error);
-        reported = String(error);
-        await sleep(hasCode(error, "locked") ? 500 : 5000, undefined, { signal }).catch(() => {});
-      }
-    }
-    return undefined;
+    await earlier?.stop();
+    return onceOpen((store) => store.schedule(cron, name, work, options), report, stopping.signal);
   };
-  // From then on, the store knows the name.
-  const beginning = begin().finally(() => signal.aborted || names.delete(name));
   const stop = async (): Promise<void> => {
-    if (!signal.aborted) names.delete(name);
+    if (shared.jobs.get(name) === scheduled) shared.jobs.delete(name);
     stopping.abort();
     await (await beginning)?.stop();
   };
+  const scheduled: ScheduledJob = { copy: thisCopy, text: undefined, stop };
+  shared.jobs.set(name, scheduled);
+  queueMicrotask(() => (scheduled.text = text));
+  const beginning = begin();
   return { name, stop, [Symbol.asyncDispose]: stop };
+}
+
+/** The names whose repetition was told. */
+const repeated = new Set<string>();
+
+/**
+ * The same text at a later time comes from a module that was loaded again, or from a slow loop that means
+ * several jobs: so it is allowed, but told. Throws `invalid_argument`.
+ */
+function checkRepetition(name: string, isSame: boolean): void {
+  if (!isSame) {
+    const remedy = "use another name, or stop that job first";
+    throw new RaftError("invalid_argument", `job "${name}" is scheduled already: ${remedy}`);
+  }
+  if (repeated.has(name)) return;
+  repeated.add(name);
+  const message =
+    `job "${name}" was scheduled again, and replaces the earlier one: ` +
+    "unless its module was reloaded, give each job a name of its own";
+  onError(new RaftError("invalid_argument", message));
+}
+
+/** Calls `start` with the default store, however long that takes to open. Undefined if it is too late. */
+async function onceOpen(
+  start: (store: Store) => Job,
+  report: (error: unknown) => void,
+  signal: AbortSignal,
+): Promise<Job | undefined> {
+  const quietUntil = performance.now() + claimWaitMs;
+  for (let reported = ""; !signal.aborted;) {
+    try {
+      const store = await tryDefaultStore();
+      return signal.aborted ? undefined : start(store);
+    } catch (error) {
+      if (hasCode(error, "closed")) break;
+      const isLocked = error instanceof RaftError && error.code === "locked";
+      if (isLocked && performance.now() > quietUntil) standBy(error);
+      if (!isLocked && String(error) !== reported) report(error);
+      reported = String(error);
+      await sleep(isLocked ? 500 : 5000, undefined, { signal }).catch(() => {});
+    }
+  }
+  return undefined;
+}
+
+function standBy({ reason }: RaftError): void {
+  if (shared.standsBy === true) return;
+  shared.standsBy = true;
+  onError(new RaftError("locked", `this process stands by, and runs no jobs, because ${reason}`));
 }

@@ -1,3 +1,4 @@
+import { recognizeCopies } from "./copies.ts";
 import { type NodeId, none } from "./ids.ts";
 
 /** What a failed call left behind: nothing, or an entry that may yet commit. */
@@ -198,6 +199,10 @@ export interface RaftErrorOptions {
 
 /** An expected failure. `message` is for people; programs read `code` and `outcome`. */
 export class RaftError extends Error {
+  static {
+    recognizeCopies(this, "RaftError");
+  }
+
   override readonly name = "RaftError";
   readonly code: ErrorCode;
   /** The node that leads, as far as the thrower knew; `none` if it did not. */

@@ -6,6 +6,7 @@ export { hexOf, joinChunks, sameBytes, viewOf } from "./bytes.ts";
 export { completeOptions } from "./complete-options.ts";
 export { ascending } from "./conf-state.ts";
 export { entryMemoryBytes, idOf, isUpToDate } from "./entry.ts";
+export { processWide, recognizeCopies } from "./copies.ts";
 export { hasCode, isDiskFull, messageOf, shown } from "./errors.ts";
 export { isSafe } from "./ids.ts";
 export { committedIndex, voteResult, type VoteResult, quorum } from "./quorum.ts";

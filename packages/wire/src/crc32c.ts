@@ -1,4 +1,4 @@
-import { assert } from "@quorate/core";
+import { assert, processWide } from "@quorate/core";
 import { viewOf } from "./protobuf.ts";
 
 /** The Castagnoli polynomial, with its bits reversed. */
@@ -35,7 +35,7 @@ export type Crc32c = (bytes: Uint8Array, seed: number) => number;
 const nativeBytesMin = 512;
 
 /** Computes the checksums of long inputs; undefined if there is nothing faster. */
-let native: Crc32c | undefined;
+const chosen = processWide<{ native: Crc32c | undefined }>("crc32c", () => ({ native: undefined }));
 
 /**
  * From now on, leaves the checksums of 512 bytes and more to `faster`, in the whole program. An
@@ -48,7 +48,7 @@ export function useCrc32c(faster: Crc32c | undefined): boolean {
   const seed = checksum(sample, 0, 3, 0);
   const wanted = checksum(sample, 0, sample.length, seed);
   if (faster !== undefined && faster(sample, seed) !== wanted) return false;
-  native = faster;
+  chosen.native = faster;
   return true;
 }
 
@@ -59,15 +59,17 @@ export function useCrc32c(faster: Crc32c | undefined): boolean {
  * is the checksum of both in a row. The first seed is 0, which is also the checksum of no bytes.
  */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  if (native !== undefined && bytes.length >= nativeBytesMin) return native(bytes, seed);
+  if (bytes.length >= nativeBytesMin && chosen.native !== undefined) {
+    return chosen.native(bytes, seed);
+  }
   return checksum(bytes, 0, bytes.length, seed);
 }
 
 /** The CRC-32C of the bytes from `start` up to but not including `end`; of few, without a view of them. */
 export function crc32cBetween(bytes: Uint8Array, start: number, end: number): number {
   assert(start >= 0 && start <= end && end <= bytes.length, "a part lies within the whole");
-  if (native !== undefined && end - start >= nativeBytesMin) {
-    return native(viewOf(bytes, start, end), 0);
+  if (end - start >= nativeBytesMin && chosen.native !== undefined) {
+    return chosen.native(viewOf(bytes, start, end), 0);
   }
   return checksum(bytes, start, end, 0);
 }

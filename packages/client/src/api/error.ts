@@ -1,4 +1,4 @@
-import { type ErrorCode, type Outcome, RaftError } from "@quorate/core";
+import { type ErrorCode, type Outcome, RaftError, recognizeCopies } from "@quorate/core";
 
 /** All error codes of the HTTP interface: those of the replica, and these. */
 export type ApiErrorCode =
@@ -54,6 +54,10 @@ export interface ApiErrorOptions {
  * it. `message` is for people; programs read `code` and `outcome`.
  */
 export class ApiError extends Error {
+  static {
+    recognizeCopies(this, "ApiError");
+  }
+
   override readonly name = "ApiError";
   /** One of `ApiErrorCode`, or one that only a later version of the server knows. */
   readonly code: string;

@@ -32,7 +32,7 @@ import net from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RaftError } from "@quorate/core";
+import { processWide, RaftError } from "@quorate/core";
 import { type AbortSignalLike, checkWanted } from "@quorate/runtime";
 import { storageError, systemCode } from "../system/storage-error.ts";
 
@@ -48,6 +48,9 @@ const attemptCountMax = 12;
 const greetingTimeoutMs = 100;
 /** The shortest limit for the path of a socket on any system that Node.js supports (macOS). */
 const socketPathBytesMax = 103;
+
+/** The directories that this process has locked. Its id would not tell: containers have the same ones. */
+const heldHere = processWide("lockedDirectories", () => new Set<string>());
 
 const pendingPrefix = ".locking-";
 const publishedName = /^\.lock-(\d+)-[0-9a-f]{16}$/;
@@ -119,7 +122,7 @@ async function lockBySocket(
       checkWanted(signal);
       const holder = others.find((other) => other.holds) ?? others[0];
       if (holder !== undefined && (holder.holds || attempt >= attemptCountMax)) {
-        throw new RaftError("locked", `${directory} is in use by process ${holder.pid}`);
+        throw inUse(directory, `process ${holder.pid}`);
       }
       if (attempt >= attemptCountMax) throw new RaftError("locked", `${directory} is in use`);
       await sleep(Math.random() * 5 * attempt);
@@ -129,6 +132,13 @@ async function lockBySocket(
   } finally {
     await nearby.close();
   }
+}
+
+function inUse(directory: string, user: string, options?: { cause: unknown }): RaftError {
+  const by = heldHere.has(directory)
+    ? `process ${process.pid}, which is this very one: share what it has opened there, or close that first`
+    : user;
+  return new RaftError("locked", `${directory} is in use by ${by}`, options);
 }
 
 /** A published socket of this process: at first an attempt, and after `hold` the lock. */
@@ -166,6 +176,7 @@ async function publish(directory: string, nearby: string): Promise<Claim | undef
   });
   await listen(server, join(nearby, pending));
   const release = async (): Promise<void> => {
+    if (holds && server.listening) heldHere.delete(directory);
     await new Promise<void>((done) => {
       server.close(() => done());
     });
@@ -173,6 +184,7 @@ async function publish(directory: string, nearby: string): Promise<Claim | undef
   };
   const hold = async (): Promise<void> => {
     holds = true;
+    heldHere.add(directory);
     // Removes the pending name of any process that crashed before publishing. A live one loses its attempt.
     const names = await fs.readdir(directory);
     const left = names.filter((found) => found.startsWith(pendingPrefix));
@@ -276,11 +288,13 @@ async function lockByPipe(directory: string): Promise<DirectoryLock> {
   } catch (error) {
     const code = systemCode(error);
     if (code !== "EADDRINUSE" && code !== "EACCES") throw storageError(`lock ${directory}`, error);
-    throw new RaftError("locked", `${directory} is in use by another process`, { cause: error });
+    throw inUse(directory, "another process", { cause: error });
   }
+  heldHere.add(directory);
   return {
     release: () =>
       new Promise((done) => {
+        if (server.listening) heldHere.delete(directory);
         server.close(() => done());
       }),
   };

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
-import { messageOf, RaftError } from "@quorate/core";
+import { messageOf, processWide, RaftError } from "@quorate/core";
 
 /** A value that is read from files which may change while the process runs. */
 export interface WatchedFilesOptions<Value> {
@@ -29,7 +29,7 @@ export interface WatchedFilesOptions<Value> {
 const fileBytesMax = 1024 * 1024;
 
 /** All values that are being watched. */
-const watched = new Set<{ reload(): Promise<void> }>();
+const watched = processWide("watchedFiles", () => new Set<{ reload(): Promise<void> }>());
 
 /**
  * Reads all certificate and token files of this process at once, instead of at their next check: this is what

@@ -1,4 +1,4 @@
-import { type Entry, newEntry, RaftError } from "@quorate/core";
+import { type Entry, newEntry, RaftError, recognizeCopies } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { checked, type Given, inTurn } from "../state/results.ts";
 import { type CommandOfSession, type CommandOnce, decodeSessionCommand } from "./command.ts";
@@ -43,11 +43,12 @@ export function exactlyOnce<Query, Answer>(
   return new ExactlyOnce(inner, snapshots);
 }
 
-/** The state machines inside of others. */
-const inside = new WeakSet<object>();
-
 /** A state machine that `exactlyOnce` has wrapped. */
 export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
+  static {
+    recognizeCopies(this, "ExactlyOnce");
+  }
+
   readonly snapshots: MemorySnapshots | undefined;
   /** Present if the inner machine has one. */
   digest?: () => Uint8Array | Promise<Uint8Array>;
@@ -60,7 +61,7 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
 
   constructor(inner: StateMachine<Query, Answer>, snapshots: MemorySnapshots | undefined) {
     this.#inner = inner;
-    inside.add(inner);
+    sessionTraces.wrapped.add(inner);
     this.snapshots = snapshots === undefined ? undefined : this.#with(snapshots);
     if (inner.digest !== undefined) this.digest = () => this.#digest(inner.digest?.() ?? nothing);
     if (inner.memoryBytes !== undefined) {
@@ -71,7 +72,7 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
 
   /** Whether `machine` was wrapped, and so gets no commands of sessions unless it is used by itself. */
   static isInside(machine: object): boolean {
-    return inside.has(machine);
+    return sessionTraces.wrapped.has(machine);
   }
 
   /** A replica has this machine itself, so its table belongs to no other. */

@@ -1,3 +1,5 @@
+import { processWide } from "@quorate/core";
+
 /**
  * What state machines that know sessions leave behind in this process, whoever wrote them: nothing else
  * about them shows it.
@@ -7,4 +9,10 @@ export const sessionTraces: {
   strayTableCount: number;
   /** How many commands of sessions were decoded. */
   decodedCount: number;
-} = { strayTableCount: 0, decodedCount: 0 };
+  /** The machines that `exactlyOnce` has wrapped. */
+  readonly wrapped: WeakSet<object>;
+} = processWide("sessionTraces", () => ({
+  strayTableCount: 0,
+  decodedCount: 0,
+  wrapped: new WeakSet(),
+}));

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, recognizeCopies } from "@quorate/core";
 
 /** What is wrong with a history in text form. The codes are stable: programs may rely on them. */
 export type HistoryProblem =
@@ -21,6 +21,10 @@ export type HistoryProblem =
 
 /** An unusable history in text form. Its code is `too_large` if it exceeds a limit, otherwise `malformed`. */
 export class HistoryError extends RaftError {
+  static {
+    recognizeCopies(this, "HistoryError");
+  }
+
   readonly problem: HistoryProblem;
   /** The line, counted from 1, or 0 if the error concerns the whole history. */
   readonly line: number;

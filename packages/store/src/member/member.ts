@@ -1,3 +1,4 @@
+import { recognizeCopies } from "@quorate/core";
 import { type CallOptions, type Companion, exactlyOnce, type StateMachine } from "@quorate/runtime";
 import { restoreOf } from "../admin/restore.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
@@ -15,6 +16,10 @@ import { completeOptions, type StoreMemberOptions } from "./options.ts";
  * calls are not subject to access control, since its process has all the data anyway: others get `as`.
  */
 export class StoreMember extends StoreCalls {
+  static {
+    recognizeCopies(this, "StoreMember");
+  }
+
   readonly machine: StoreMachine;
   /** The same, with sessions. */
   readonly stateMachine: StateMachine<KvQuery, KvAnswer>;

@@ -1,4 +1,4 @@
-import { type ErrorCode, RaftError } from "@quorate/core";
+import { type ErrorCode, RaftError, recognizeCopies } from "@quorate/core";
 
 /** Why the rules can refuse a call, or a change of them. Results have the places in this list. */
 export const accessErrorCodes = [
@@ -36,6 +36,10 @@ const meanings: Record<AccessErrorCode, readonly [ErrorCode, string]> = {
 
 /** A refusal by the rules, with the code `unauthenticated`, `permission_denied` or `invalid_change`. */
 export class AccessError extends RaftError {
+  static {
+    recognizeCopies(this, "AccessError");
+  }
+
   readonly flaw: AccessErrorCode;
 
   constructor(code: AccessErrorCode) {

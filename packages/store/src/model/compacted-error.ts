@@ -1,8 +1,12 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, recognizeCopies } from "@quorate/core";
 import type { Revision } from "./keys.ts";
 
 /** The error with the code `compacted`: the store no longer has a revision that was asked for. */
 export class CompactedError extends RaftError {
+  static {
+    recognizeCopies(this, "CompactedError");
+  }
+
   /** The oldest revision that can be read or watched. */
   readonly compactedRevision: Revision;
   /** Whether the store was restored or recovered since that revision, so that writes may have been undone. */

@@ -1,0 +1,28 @@
+import type { JobTrouble, Store } from "@quorate/coordinate";
+import { processWide } from "@quorate/core";
+import { printWarning, type Warn } from "@quorate/node";
+
+/** A job of `schedule` that has not been stopped. */
+export interface ScheduledJob {
+  /** Stands for the copy of the library that has scheduled it. */
+  readonly copy: object;
+  /** Its expression and the source of its work; undefined until the code that scheduled it has yielded. */
+  text: string | undefined;
+  stop(): Promise<void>;
+}
+
+/** What all copies of the library in this process have in common. */
+export const shared: {
+  /** The default store, from when it begins to open until it closes. */
+  opening?: Promise<Store> | undefined;
+  /** What `defaultStore` was last given as `onError`. */
+  warn?: Warn | undefined;
+  /** Whether it was said that the store waits for a directory. */
+  standsBy?: boolean | undefined;
+  readonly jobs: Map<string, ScheduledJob>;
+} = processWide("defaultStore", () => ({ jobs: new Map() }));
+
+/** Where the warnings of the default store go. */
+export function onError(error: unknown, job?: JobTrouble): void {
+  (shared.warn ?? printWarning)(error, job);
+}

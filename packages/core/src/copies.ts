@@ -1,0 +1,37 @@
+// A process may have several copies of this library, of different versions: it was bundled twice, or a
+// development server has loaded it again. They find each other under names that are for ever.
+
+/**
+ * The one value of `name` in this process, which the first copy to ask makes. Its shape may only gain
+ * optional fields.
+ */
+export function processWide<Value extends object>(name: string, make: () => Value): Value {
+  const key = Symbol.for(`quorate.${name}`);
+  // oxlint-disable-next-line no-restricted-globals -- all that copies have in common
+  const global: Partial<Record<symbol, Value>> & object = globalThis;
+  const value = global[key] ?? make();
+  Reflect.defineProperty(global, key, { value });
+  return value;
+}
+
+type Class = abstract new (...args: never[]) => object;
+
+/**
+ * Makes `instanceof type` true also for the instances of the class `name` of other copies. A check for a
+ * subclass stays exact. As long as there is one copy, `instanceof` is the engine's own.
+ */
+export function recognizeCopies(type: Class, name: string): void {
+  const mark = Symbol.for(`quorate.${name}`);
+  Object.defineProperty(type.prototype, mark, { value: true });
+  const first = processWide(name, () => type);
+  if (first === type) return;
+  for (const each of [first, type]) {
+    if (Object.hasOwn(each, Symbol.hasInstance)) continue;
+    Object.defineProperty(each, Symbol.hasInstance, {
+      value(this: Class, value: unknown): boolean {
+        if (this !== each) return Function.prototype[Symbol.hasInstance].call(this, value);
+        return typeof value === "object" && value !== null && mark in value;
+      },
+    });
+  }
+}
