@@ -10,9 +10,9 @@ export const jobMutants: readonly Mutant[] = [
     explored: false,
     patches: [
       {
-        file: "packages/coordinate/src/jobs/scheduler.ts",
-        find: '[{ key, target: "modRevision", is: "=", operand: revision }]',
-        replace: "[]",
+        file: "packages/coordinate/src/jobs/writes.ts",
+        find: 'inner.comparisons.push(isAt(key, "modRevision", revision))',
+        replace: "void 0",
       },
     ],
     why: "A claim overwrites whatever was written since its read: two processes run the slot.",

@@ -43,9 +43,9 @@ import {
   Writes,
 } from "@quorate/store";
 import type { Job, JobStatus } from "../jobs/job.ts";
-import { listJobs } from "../jobs/records.ts";
 import { scheduleJob } from "../jobs/scheduler.ts";
 import type { JobDefinition } from "../jobs/settings.ts";
+import { listJobs } from "../jobs/status.ts";
 import type { Coordination } from "../locks/coordination.ts";
 import { coordinationOn } from "../locks/coordinator.ts";
 import type { Store } from "./store.ts";
@@ -158,7 +158,7 @@ class StoreView {
 
   async jobs(options: CallOptions = noOptions): Promise<JobStatus[]> {
     checkFields("the options of jobs", options, callFields);
-    return listJobs(this.raw, options);
+    return listJobs(this.#connection, options);
   }
 
   async compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {

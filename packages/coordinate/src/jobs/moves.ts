@@ -1,11 +1,23 @@
 import { RaftError } from "@quorate/core";
 import type { LeaseId } from "@quorate/store";
 import { type Claim, type Heartbeat, type JobState, never, type Schedule } from "./records.ts";
+import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
 import { agreedTime, freeSlotAfter, newestSlot, spend } from "./slots.ts";
 
 /** How many slots may run at once with `overlap: "allow"`. Further ones wait. */
 const openCountMax = 64;
+/** A slot that is no older than this does not wait for a clock that could only be nearer to it. */
+const promptMs = 1000;
+/** A clock that is no further ahead of the agreed time is right: that time is old when it is known. */
+const lagMsMax = 5000;
+
+/** The other processes that have a say. */
+export interface Votes {
+  readonly present: readonly Heartbeat[];
+  /** These may be dead, or have any time. A move must be right in each case. */
+  readonly awaited: readonly Heartbeat[];
+}
 
 /** What one process knows when it decides. */
 export interface SchedulerView {
@@ -13,7 +25,11 @@ export interface SchedulerView {
   readonly lease: LeaseId;
   /** Its wall clock. */
   readonly time: number;
-  readonly heartbeats: ReadonlyMap<LeaseId, Heartbeat>;
+  /** If its expression takes over, it runs the slots after this time. */
+  readonly since: number;
+  /** The leases of the processes that are not known to be lost. */
+  readonly living: ReadonlySet<LeaseId>;
+  readonly votes: Votes;
   /** The failed attempts whose delay is over. */
   readonly rested: readonly Claim[];
 }
@@ -21,7 +37,7 @@ export interface SchedulerView {
 /** A change of a job's state, and what the process that makes it reports. */
 export interface Move {
   readonly state: JobState;
-  readonly trouble?: { readonly error: RaftError; readonly slot: number };
+  readonly trouble?: Trouble | undefined;
 }
 
 /** Names an attempt. */
@@ -32,6 +48,11 @@ export function idOf({ slot, attempt, lease }: Claim): string {
 /** Whether two run at the same times. */
 export function isSameSchedule(one: Schedule, other: Schedule): boolean {
   return one.cron === other.cron && one.timezone === other.timezone;
+}
+
+/** The state of a job that is new at `time`. */
+export function firstState({ cron, timezone, slotAfter }: JobSettings, time: number): JobState {
+  return { cron, timezone, nextSlot: slotAfter(time) ?? never, spent: [], open: [] };
 }
 
 /** Records how an attempt has ended, also if it was taken for lost; undefined if that is no news. */
@@ -45,34 +66,42 @@ export function ending(job: JobSettings, state: JobState, ended: Claim): JobStat
 }
 
 /** What to do next, if anything. */
-export function nextMove(state: JobState | undefined, here: SchedulerView): Move | undefined {
-  const { job, heartbeats, time } = here;
-  const { cron, timezone, slotAfter } = job;
-  if (state === undefined) {
-    return { state: { cron, timezone, nextSlot: slotAfter(time) ?? never, spent: [], open: [] } };
-  }
+export function nextMove(state: JobState, here: SchedulerView): Move | undefined {
   const recovery = recover(state, here);
   if (recovery !== undefined) return recovery;
-  const timesOf = (schedule: Schedule): number[] =>
-    [...heartbeats.values()].filter((one) => isSameSchedule(one, schedule)).map((one) => one.time);
-  if (isSameSchedule(state, job)) {
-    return advance(state, here, agreedTime(timesOf(job), state.nextSlot));
-  }
-  if (timesOf(job).length <= timesOf(state).length) return undefined;
-  const nextSlot = freeSlotAfter(slotAfter, state.spent, Math.min(time, state.nextSlot - 1));
-  return { state: { ...state, cron, timezone, nextSlot } };
+  if (!isSameSchedule(state, here.job)) return takeOver(state, here);
+  return here.time < state.nextSlot ? turnBack(state, here) : advance(state, here);
+}
+
+/** The time of the job, if the clocks that are awaited show `assumed`. */
+export function jobTime(
+  { nextSlot }: JobState,
+  { job, time, votes }: SchedulerView,
+  assumed: number,
+): number {
+  const times = alike(votes.present, job).map((one) => one.time);
+  const unknown = alike(votes.awaited, job).map(() => assumed);
+  return agreedTime([time, ...times, ...unknown], nextSlot);
+}
+
+/** Whether it is too late for `slot` at `time`. */
+export function isMissed(job: JobSettings, slot: number, time: number): boolean {
+  return time - slot >= job.lateMsMax && !(job.catchUp && (job.slotAfter(slot) ?? never) > time);
+}
+
+function alike(heartbeats: readonly Heartbeat[], schedule: Schedule): readonly Heartbeat[] {
+  return heartbeats.filter((one) => isSameSchedule(one, schedule));
 }
 
 function recover(state: JobState, here: SchedulerView): Move | undefined {
-  const lost = state.open.find(
-    (one) => one.outcome === "running" && !here.heartbeats.has(one.lease),
-  );
+  const lost = state.open.find((one) => one.outcome === "running" && !here.living.has(one.lease));
   if (lost !== undefined) {
-    const message = `process ${lost.process} was lost during its run, which may be unfinished`;
+    const remedy = here.job.retries > 0 ? "" : ": with the option retries, it would start again";
+    const message = `process ${lost.process} was lost during its run, which may be unfinished${remedy}`;
     const error = new RaftError("lease_not_found", message, { outcome: "unknown" });
     return {
       state: ending(here.job, state, { ...lost, outcome: "lost" }) ?? state,
-      trouble: { error, slot: lost.slot },
+      trouble: { kind: "lost", error, slot: lost.slot },
     };
   }
   const [failed] = here.rested;
@@ -81,41 +110,62 @@ function recover(state: JobState, here: SchedulerView): Move | undefined {
   return { state: { ...state, open: state.open.map((one) => (one === failed ? again : one)) } };
 }
 
-/** Each step needs both this process's clock, which may be wrong, and the agreed time, which may be old. */
-function advance(state: JobState, here: SchedulerView, agreed: number): Move | undefined {
-  const { slotAfter, overlap } = here.job;
-  const slot = state.nextSlot;
-  const reached = Math.min(agreed, here.time);
-  if (reached < slot) {
-    // A clock that was ahead may have left the job in the future.
-    const nextSlot = freeSlotAfter(slotAfter, state.spent, Math.max(agreed, here.time));
-    return nextSlot < slot ? { state: { ...state, nextSlot } } : undefined;
-  }
-  if (isMissed(here.job, slot, reached)) return miss(state, here.job, reached);
-  if (isMissed(here.job, slot, here.time)) return undefined;
-  const spent = spend(slotAfter, state.spent, slot);
-  const passed = { ...state, spent, nextSlot: freeSlotAfter(slotAfter, spent, slot) };
-  if (state.open.length < (overlap === "allow" ? openCountMax : 1)) {
-    return { state: { ...passed, open: [...state.open, claimOf(here, slot, 1)] } };
-  }
-  return overlap === "skip" ? { state: passed } : undefined;
+function takeOver(state: JobState, { job, votes, since }: SchedulerView): Move | undefined {
+  const against = alike(votes.present, state).length + alike(votes.awaited, state).length;
+  if (1 + alike(votes.present, job).length <= against) return undefined;
+  const { cron, timezone, slotAfter } = job;
+  const nextSlot = freeSlotAfter(slotAfter, state.spent, Math.min(since, state.nextSlot - 1));
+  return { state: { ...state, cron, timezone, nextSlot } };
 }
 
-/** Whether it is too late for `slot` at `time`. */
-export function isMissed(job: JobSettings, slot: number, time: number): boolean {
-  return time - slot >= job.lateMsMax && !(job.catchUp && (job.slotAfter(slot) ?? never) > time);
+/** A clock that was ahead may have left the job in the future. */
+function turnBack(state: JobState, here: SchedulerView): Move | undefined {
+  const slot = state.nextSlot;
+  const time = Math.max(jobTime(state, here, slot), here.time);
+  const nextSlot = time < slot ? freeSlotAfter(here.job.slotAfter, state.spent, time) : slot;
+  return nextSlot < slot ? { state: { ...state, nextSlot } } : undefined;
 }
+
+/** Each step needs both this process's clock, which may be wrong, and the agreed time, which may be old. */
+function advance(state: JobState, here: SchedulerView): Move | undefined {
+  const slot = state.nextSlot;
+  const reached = Math.min(jobTime(state, here, slot - promptMs), here.time);
+  if (!isMissed(here.job, slot, reached)) return start(state, here, reached);
+  // The oldest slot that is left is about to be missed too: a second write would come too late for it.
+  const missed = miss(state, here.job, here.time - reached <= lagMsMax ? here.time : reached);
+  return { ...missed, state: start(missed.state, here, reached)?.state ?? missed.state };
+}
+
+function start(state: JobState, here: SchedulerView, reached: number): Move | undefined {
+  const { slotAfter, overlap } = here.job;
+  const slot = state.nextSlot;
+  if (reached < slot || isMissed(here.job, slot, here.time)) return undefined;
+  const isFree = state.open.length < (overlap === "allow" ? openCountMax : 1);
+  if (!isFree && overlap !== "skip") return undefined;
+  const spent = spend(slotAfter, state.spent, slot);
+  const passed = { ...state, spent, nextSlot: freeSlotAfter(slotAfter, spent, slot) };
+  if (isFree) return { state: { ...passed, open: [...state.open, claimOf(here, slot, 1)] } };
+  const error = new RaftError("busy", `slots are skipped, since ${overlapping}`);
+  return { state: passed, trouble: { kind: "skipped", error, slot } };
+}
+
+const overlapping = "an earlier run has not ended: see the options overlap and timeoutMs";
 
 function miss(state: JobState, job: JobSettings, time: number): Move {
   const { slotAfter, lateMsMax } = job;
   const kept = job.catchUp ? newestSlot(slotAfter, state.nextSlot, time) : never;
   const nextSlot = freeSlotAfter(slotAfter, state.spent, Math.min(time - lateMsMax, kept - 1));
+  const { open, last } = state;
+  const wasRunning = last !== undefined && last.startedAt + (last.durationMs ?? 0) > state.nextSlot;
   const why =
-    state.open.length > 0
-      ? "an earlier run has not ended: see the options overlap and timeoutMs"
+    open.length > 0 || wasRunning
+      ? overlapping
       : "no process could start them: see the options lateMsMax and catchUp";
   const error = new RaftError("unavailable", `slots from this one on were missed, since ${why}`);
-  return { state: { ...state, nextSlot }, trouble: { error, slot: state.nextSlot } };
+  return {
+    state: { ...state, nextSlot },
+    trouble: { kind: "missed", error, slot: state.nextSlot },
+  };
 }
 
 function claimOf({ job, lease, time }: SchedulerView, slot: number, attempt: number): Claim {

@@ -1,17 +1,16 @@
 import { RaftError, shown } from "@quorate/core";
 import {
+  type Bytes,
   type ByteString,
   byteStringOf,
   type KeyValue,
   type LeaseId,
-  prefixRange,
-  type RawStore,
   type Revision,
-  type StoreReadOptions,
 } from "@quorate/store";
-import type { JobAttempt, JobStatus } from "./job.ts";
+import type { JobAttempt } from "./job.ts";
 
-const jobsPrefix = "_quorate/jobs/";
+/** With this, the keys of all jobs begin. */
+export const jobsPrefix = "_quorate/jobs/";
 
 /** Later than every slot. JSON has no infinity. */
 export const never: number = Number.MAX_SAFE_INTEGER;
@@ -45,19 +44,83 @@ export interface Heartbeat extends Schedule {
   readonly process: string;
   /** A time that its clock has shown. */
   readonly time: number;
+  /**
+   * Asks all whose heartbeat is no newer than this revision to write it again. A process of 0.2.0 lacks this
+   * and what follows, and does not answer.
+   */
+  readonly asks?: Revision | undefined;
+  /** How long its calls take, and so its answers. */
+  readonly callMs?: number | undefined;
+  /** Its name for `isGone`. */
+  readonly self?: string | undefined;
+  /** It only finishes its runs, and has no say. */
+  readonly isLeaving?: boolean | undefined;
+  /** Attempts whose end it could not record, since others were faster. Anybody may. */
+  readonly ended?: readonly Claim[] | undefined;
 }
 
-/** All keys of a job, at one revision. */
-export interface JobRecords {
-  readonly state: JobState | undefined;
+/** A heartbeat as it was read. */
+export interface SeenHeartbeat extends Heartbeat {
+  readonly lease: LeaseId;
+  readonly createRevision: Revision;
+  readonly modRevision: Revision;
+  /** When it was read, by the monotonic clock of the reader. */
+  readonly seenAt: number;
+}
+
+/** What the keys of one job say. */
+export class JobRecords {
+  state: JobState | undefined;
   /** That of `state`, or 0. */
-  readonly revision: Revision;
-  readonly heartbeats: ReadonlyMap<LeaseId, Heartbeat>;
+  revision: Revision = 0;
+  readonly heartbeats: Map<LeaseId, SeenHeartbeat> = new Map();
+  #malformed: readonly ByteString[] = [];
+
+  get isEmpty(): boolean {
+    return this.state === undefined && this.heartbeats.size + this.#malformed.length === 0;
+  }
+
+  /** Why the rest cannot be trusted, if that is so. */
+  get problem(): RaftError | undefined {
+    const [key] = this.#malformed;
+    if (key === undefined) return undefined;
+    return new RaftError("malformed", `${shown(key)} was not written by a job: delete it`);
+  }
+
+  put({ key, value, createRevision, modRevision }: KeyValue, seenAt: number): void {
+    this.delete(key);
+    const lease = leaseIn(key);
+    const found = parsed(value);
+    if (lease === "" && isState(found)) [this.state, this.revision] = [found, modRevision];
+    else if (lease !== "" && isHeartbeat(found)) {
+      this.heartbeats.set(lease, { ...found, lease, createRevision, modRevision, seenAt });
+    } else this.#malformed = [...this.#malformed, key];
+  }
+
+  delete(key: ByteString): void {
+    const lease = leaseIn(key);
+    if (lease === "") [this.state, this.revision] = [undefined, 0];
+    else this.heartbeats.delete(lease);
+    if (this.#malformed.length > 0) this.#malformed = this.#malformed.filter((one) => one !== key);
+  }
 }
 
 /** The key of the state of a job, and the prefix of its other keys. */
 export function jobKey(name: string): ByteString {
   return `${jobsPrefix}${encodeURIComponent(name)}/`;
+}
+
+/** The `jobKey` with which `key` begins; empty if there is none. */
+export function jobKeyOf(key: ByteString): ByteString {
+  return key.slice(0, key.indexOf("/", jobsPrefix.length) + 1);
+}
+
+/** The records of the job that `key` belongs to. They are added if `all` lacks them. */
+export function recordsIn(all: Map<ByteString, JobRecords>, key: ByteString): JobRecords {
+  const job = jobKeyOf(key);
+  const records = all.get(job) ?? new JobRecords();
+  all.set(job, records);
+  return records;
 }
 
 /** JSON in ASCII, which is its own UTF-8. */
@@ -68,58 +131,16 @@ export function jsonOf(value: JobState | Heartbeat): ByteString {
   );
 }
 
-/** What the keys of one job say. Throws `malformed`. */
-export function recordsOf(entries: readonly KeyValue[]): JobRecords {
-  const own = entries.find(({ key }) => key.endsWith("/"));
-  const others = entries.filter((entry) => entry !== own);
-  return {
-    state: own && valueOf(own, isState),
-    revision: own?.modRevision ?? 0,
-    heartbeats: new Map(others.map((entry) => [entry.lease, valueOf(entry, isHeartbeat)])),
-  };
+function leaseIn(key: ByteString): LeaseId {
+  return key.slice(jobKeyOf(key).length);
 }
 
-/** All jobs that were ever scheduled, in the order of their keys. */
-export async function listJobs(raw: RawStore, options: StoreReadOptions): Promise<JobStatus[]> {
-  const byName = new Map<string, KeyValue[]>();
-  for await (const page of raw.scan(prefixRange(jobsPrefix), options)) {
-    for (const entry of page.entries) {
-      const name = entry.key.split("/")[2] ?? "";
-      byName.set(name, [...(byName.get(name) ?? []), entry]);
-    }
-  }
-  return [...byName].flatMap(([name, entries]) => {
-    const { state, heartbeats } = recordsOf(entries);
-    if (state === undefined) return [];
-    const running = state.open.filter(({ outcome }) => outcome === "running");
-    // If no process is left, nobody has recorded this.
-    const lost = running.findLast(({ lease }) => !heartbeats.has(lease));
-    const last: Claim | undefined = lost ? { ...lost, outcome: "lost" } : state.last;
-    return {
-      name: decodeURIComponent(name),
-      cron: state.cron,
-      timezone: state.timezone,
-      nextSlot: state.nextSlot === never ? undefined : state.nextSlot,
-      running: running.filter(({ lease }) => heartbeats.has(lease)).map(attemptOf),
-      last: last && attemptOf(last),
-      processes: [...heartbeats.values()].map((heartbeat) => heartbeat.process).toSorted(),
-    };
-  });
-}
-
-function attemptOf({ lease: _lease, ...attempt }: Claim): JobAttempt {
-  return attempt;
-}
-
-function valueOf<T>({ key, value }: KeyValue, fits: (value: unknown) => value is T): T {
-  let cause: unknown;
+function parsed(value: Bytes): unknown {
   try {
-    const found: unknown = JSON.parse(byteStringOf(value));
-    if (fits(found)) return found;
-  } catch (error) {
-    cause = error;
+    return JSON.parse(byteStringOf(value));
+  } catch {
+    return undefined;
   }
-  throw new RaftError("malformed", `${shown(key)} was not written by a job: delete it`, { cause });
 }
 
 function has(
@@ -136,7 +157,13 @@ function has(
 }
 
 function isHeartbeat(value: unknown): value is Heartbeat {
-  return has(value, ["cron", "timezone", "process"], ["time"]);
+  if (!has(value, ["cron", "timezone", "process"], ["time"])) return false;
+  const { asks = 0, callMs = 0, self = "", ended = [] } = value;
+  return (
+    has({ asks, callMs, self }, ["self"], ["asks", "callMs"]) &&
+    Array.isArray(ended) &&
+    ended.every(isClaim)
+  );
 }
 
 function isClaim(value: unknown): boolean {

@@ -1,7 +1,8 @@
-import { RaftError, shown } from "@quorate/core";
+import { hasCode, RaftError, shown } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import type { Aborter, Lease, StorePlatform } from "@quorate/store";
 import type { Claim } from "./records.ts";
+import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
 
 const recordedLengthMax = 1024;
@@ -10,11 +11,15 @@ const recordedLengthMax = 1024;
 export class Run {
   /** What to record, once the work has returned or its time is up. */
   ended: Claim | undefined;
+  /** Whether an attempt to record that has lost against another write. */
+  isOvertaken = false;
   readonly aborter: Aborter;
+  readonly #claim: Claim;
   readonly #platform: StorePlatform;
   readonly #lease: Lease;
 
-  constructor(platform: StorePlatform, lease: Lease) {
+  constructor(platform: StorePlatform, lease: Lease, claim: Claim) {
+    this.#claim = claim;
     this.#platform = platform;
     this.#lease = lease;
     // A look at the signal of a lease makes it check its time.
@@ -22,7 +27,11 @@ export class Run {
   }
 
   /** Never rejects. */
-  async perform({ work, timeoutMs, report }: JobSettings, claim: Claim): Promise<void> {
+  async perform(
+    { work, timeoutMs }: JobSettings,
+    report: (trouble: Trouble) => void,
+  ): Promise<void> {
+    const claim = this.#claim;
     const { clock } = this.#platform;
     const { slot, attempt } = claim;
     const held = this.#lease.signal;
@@ -43,7 +52,7 @@ export class Run {
           endings.push(
             whenAborted(this.aborter.signal, () => {
               const { reason } = this.aborter.signal;
-              if (reason instanceof RaftError && reason.code === "closed") timer.cancel();
+              if (hasCode(reason, "closed")) timer.cancel();
             }),
           );
         }
@@ -52,11 +61,22 @@ export class Run {
       how = { outcome: "succeeded", result: recordable(result) };
     } catch (error) {
       how = { outcome: "failed", error: messageOf(error).slice(0, recordedLengthMax) };
-      report(error, slot);
+      report({ kind: "failed", error, slot });
     }
     for (const end of endings) end();
     this.ended = { ...claim, ...how, durationMs: Math.round(clock.now() - startMs) };
+    const { aborted, reason } = this.#lease.signal;
+    if (aborted && !hasCode(this.aborter.signal.reason, "closed")) {
+      report({ kind: "lease", error: leaseLost(this.#lease, reason), slot });
+    }
   }
+}
+
+function leaseLost({ ttlMs }: Lease, cause: unknown): RaftError {
+  const message =
+    `the run lost its lease of ${ttlMs} ms, and others may take it for lost: raise ttlMs if the event ` +
+    "loop was blocked, and otherwise see that a majority of the group can be reached";
+  return new RaftError("lease_not_found", message, { cause });
 }
 
 function recordable(result: unknown): unknown {

@@ -1,217 +1,294 @@
-import { RaftError, shown } from "@quorate/core";
-import { CallDeadline, type Clock } from "@quorate/runtime";
+import { hasCode, RaftError, shown } from "@quorate/core";
+import { CallDeadline, type Timer } from "@quorate/runtime";
 import {
   type ByteString,
   Connection,
   disposable,
-  holdLease,
   invalid,
-  type KeyValue,
-  type Lease,
-  prefixRange,
-  type Revision,
+  type LeaseId,
+  type Operation,
+  type StorePlatform,
 } from "@quorate/store";
 import type { Job } from "./job.ts";
-import { ending, idOf, isMissed, isSameSchedule, type Move, nextMove } from "./moves.ts";
-import {
-  type Claim,
-  type Heartbeat,
-  jobKey,
-  type JobState,
-  jsonOf,
-  never,
-  recordsOf,
-} from "./records.ts";
-import { Run } from "./run.ts";
+import { Mirror } from "./mirror.ts";
+import { type Host, Participant } from "./participant.ts";
+import { jobKey, type SeenHeartbeat } from "./records.ts";
+import { refusal, Reports } from "./reports.ts";
 import { type JobDefinition, type JobSettings, jobSettingsOf } from "./settings.ts";
+import { partingMs, revoke, StandingLease } from "./standing-lease.ts";
+import { doneOf, type JobWrite, operationOf, transaction } from "./writes.ts";
 
-/** How long a store that closes waits for aborted runs to end and be recorded. */
-const partingMs = 1000;
-/** How often it is reported that the store fails. */
-const reportGapMs = 60_000;
+/** How many jobs, or bytes, share one turn of the event loop and one transaction. */
+const batchCountMax = 64;
+const batchBytesMax = 256 * 1024;
+/** How many transactions may be on their way. */
+const flyingCountMax = 8;
+/** How often the time of day and the life of other processes are looked at, which takes no call. */
+const tickMs = 1000;
+/** A time of day that jumps by more has been set. */
+const stepMsMin = 250;
+const revokedCountMax = 1024;
 
-const namesInUse = new WeakMap<Connection, Set<string>>();
+const schedulers = new WeakMap<Connection, Scheduler>();
 
 /** Takes part in a job, until it is stopped or the store is closed. Throws `invalid_argument` or `closed`. */
 export function scheduleJob(connection: Connection, definition: JobDefinition): Job {
   const { jobs } = connection.platform;
   if (jobs === undefined) throw invalid("the platform of this store cannot schedule jobs");
   const settings = jobSettingsOf(jobs, definition);
-  const { name } = settings;
-  const names = namesInUse.get(connection) ?? new Set();
-  if (names.has(name)) throw invalid(`job ${shown(name)} is scheduled already: use another name`);
-  const scheduler = new Scheduler(connection, settings);
-  namesInUse.set(connection, names.add(name));
-  let stopping: Promise<void> | undefined;
-  const stop = (): Promise<void> => {
-    if (stopping === undefined) names.delete(name);
-    return (stopping ??= scheduler.stop());
-  };
-  return disposable({ name, stop }, stop);
+  const scheduler = schedulers.get(connection) ?? new Scheduler(connection);
+  schedulers.set(connection, scheduler);
+  return scheduler.schedule(settings);
 }
 
-/**
- * Reads the keys of a job, makes at most one write, and reads again. It acts only on what it has read, so a
- * write with an unknown outcome needs no care: a claim that went through is found, and then run.
- */
-class Scheduler {
-  /** Not the store's own, whose closing would revoke the lease before the last runs are recorded. */
+/** The jobs that have one lease. */
+interface Group {
+  readonly name: string;
+  readonly lease: StandingLease;
+  readonly participants: Set<Participant>;
+  /** What to call when each has stopped. With the last, the group ends. */
+  readonly endings: Map<Participant, (over: Promise<void> | undefined) => void>;
+}
+
+interface Planned {
+  readonly participant: Participant;
+  readonly write: JobWrite;
+  readonly operation: Operation;
+}
+
+/** All jobs of a store. They share a watch, a timer, their transactions, and a lease for each `ttlMs`. */
+class Scheduler implements Host {
+  readonly platform: StorePlatform;
+  readonly mirror: Mirror;
+  readonly reports: Reports;
+  readonly #store: Connection;
+  /** Not the store's own, whose closing would revoke the leases before the last runs are recorded. */
   readonly #connection: Connection;
-  readonly #clock: Clock;
-  readonly #job: JobSettings;
-  readonly #key: ByteString;
-  /** How often to look while something is due or runs. */
-  readonly #pollMs: number;
-  /** The runs here whose end is not known to be recorded. */
-  readonly #runs = new Map<string, Run>();
-  readonly #over: Promise<void>;
-  /** When each attempt that waits for a retry was first seen. */
-  #failedAt = new Map<string, number>();
-  #lease: Lease | undefined;
-  #phase: "active" | "stopping" | "closed" = "active";
-  #reportedAt = -Infinity;
-  #hasNews = false;
-  #endRest: (() => void) | undefined;
+  readonly #names = new Set<string>();
+  readonly #groups = new Map<string, Group>();
+  /** A job has several while one that was stopped still leaves. */
+  readonly #byKey = new Map<ByteString, readonly Participant[]>();
+  readonly #groupOf = new Map<Participant, Group>();
+  readonly #woken = new Set<Participant>();
+  /** Whether the processes of leases are gone, as found in this turn of the event loop. */
+  readonly #gone = new Map<LeaseId, boolean>();
+  /** The leases of such processes, which the mirror may show for a moment longer. */
+  readonly #revoked = new Set<LeaseId>();
+  #isDeferred = false;
+  #flyingCount = 0;
+  #timer: { readonly at: number; readonly timer: Timer } | undefined;
+  /** How far the time of day was ahead of the monotonic clock. */
+  #wallAheadMs: number | undefined;
 
-  constructor(connection: Connection, job: JobSettings) {
-    this.#connection = new Connection(connection.raw, connection.platform);
-    this.#clock = connection.platform.clock;
-    this.#job = job;
-    this.#key = jobKey(job.name);
-    this.#pollMs = Math.min(job.ttlMs / 10, 1000);
-    const leave = connection.onClose(() => this.#close());
-    this.#over = this.#loop().finally(leave);
+  constructor(store: Connection) {
+    this.#store = store;
+    this.#connection = new Connection(store.raw, store.platform);
+    this.platform = store.platform;
+    this.reports = new Reports(store.platform);
+    this.mirror = new Mirror(this.#connection, {
+      onLoaded: () => this.#resetAll(),
+      onChanged: (key) => this.#wakeAll(this.#byKey.get(key) ?? []),
+      onFailure: (error) => tellAll(this.#groupOf.keys(), error),
+    });
   }
 
-  stop(): Promise<void> {
-    if (this.#phase === "active") this.#phase = "stopping";
-    this.#wake();
-    return this.#over;
-  }
-
-  async #close(): Promise<void> {
-    const reason = new RaftError("closed", "the store of this job was closed");
-    for (const run of this.#runs.values()) run.aborter.abort(reason);
-    await new CallDeadline(this.#clock, {}, partingMs).wait("runs", this.stop()).catch(() => {});
-    this.#phase = "closed";
-    this.#wake();
-  }
-
-  async #loop(): Promise<void> {
-    while (this.#phase !== "closed") {
-      let restMs = this.#pollMs;
-      this.#hasNews = false;
-      try {
-        restMs = await this.#step();
-        if (restMs > 0 && this.#phase !== "active" && this.#runs.size === 0) break;
-      } catch (error) {
-        if (this.#givesUp(error)) break;
-      }
-      if (restMs > 0) await this.#rest(restMs);
+  schedule(job: JobSettings): Job {
+    const { name } = job;
+    if (this.#names.has(name)) {
+      throw invalid(`job ${shown(name)} is scheduled already: use another name`);
     }
-    await this.#lease?.revoke({ timeoutMs: partingMs }).catch(() => {});
-  }
-
-  #givesUp(error: unknown): boolean {
-    if (this.#phase !== "active") return [...this.#runs.values()].every((run) => run.ended);
-    if (this.#clock.now() - this.#reportedAt >= reportGapMs) {
-      this.#reportedAt = this.#clock.now();
-      this.#job.report(error);
-    }
-    return false;
-  }
-
-  /** Returns how long to rest: 0 after a write. */
-  async #step(): Promise<number> {
-    const job = this.#job;
-    if (this.#phase === "active" && this.#lease?.signal.aborted !== false) {
-      this.#lease = await holdLease(this.#connection, { ttlMs: job.ttlMs });
-    }
-    const entries: KeyValue[] = [];
-    for await (const page of this.#connection.raw.scan(prefixRange(this.#key))) {
-      entries.push(...page.entries);
-    }
-    const { state, revision, heartbeats } = recordsOf(entries);
-    for (const claim of state?.open ?? []) this.#begin(claim);
-    for (const [id, { ended }] of this.#runs) {
-      if (ended === undefined) continue;
-      const recorded = state && ending(job, state, ended);
-      if (recorded !== undefined) return this.#make({ state: recorded }, revision);
-      this.#runs.delete(id);
-    }
-    if (this.#lease?.signal.aborted !== false) return this.#pollMs;
-    const lease = this.#lease.id;
-    const time = Math.floor(this.#clock.wall());
-    if (this.#isOutdated(heartbeats.get(lease), state, time)) {
-      const value = jsonOf({ cron: job.cron, timezone: job.timezone, process: job.process, time });
-      await this.#connection.raw.write({ kind: "put", key: this.#key + lease, value, lease });
-      return 0;
-    }
-    if (this.#phase !== "active") return this.#pollMs;
-    const move = nextMove(state, { job, lease, time, heartbeats, rested: this.#rested(state) });
-    if (move !== undefined) return this.#make(move, revision);
-    const isQuiet = state?.open.length === 0 && state.nextSlot > time;
-    return Math.min(
-      isQuiet ? 10 * this.#pollMs : this.#pollMs,
-      (job.slotAfter(time) ?? never) - time,
+    const unlisten = this.#store.onClose(() => close());
+    const endWait = this.platform.hold?.("waiting");
+    const group = this.#groupFor(job);
+    const participant = new Participant(this, job, group.lease);
+    const over = new Promise<void>((resolve) => void group.endings.set(participant, resolve)).then(
+      () => {
+        unlisten();
+        endWait?.();
+      },
     );
+    let isScheduled = true;
+    const stop = (): Promise<void> => {
+      if (isScheduled) this.#names.delete(name);
+      isScheduled = false;
+      participant.stop();
+      return over;
+    };
+    const close = async (): Promise<void> => {
+      participant.abortRuns(new RaftError("closed", "the store of this job was closed"));
+      const deadline = new CallDeadline(this.platform.clock, {}, partingMs);
+      await deadline.wait("runs", stop()).catch(() => participant.giveUp());
+      await over;
+    };
+    const { key } = participant;
+    this.#names.add(name);
+    group.participants.add(participant);
+    this.#groupOf.set(participant, group);
+    this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), participant]);
+    this.mirror.cover(key);
+    this.wake(participant);
+    return disposable({ name, stop }, stop);
   }
 
-  /** Whether the others would decide differently if they knew what this clock shows now. */
-  #isOutdated(said: Heartbeat | undefined, state: JobState | undefined, time: number): boolean {
-    if (said === undefined || time < said.time) return true;
-    const job = this.#job;
-    if (state === undefined || !isSameSchedule(state, job)) return false;
-    const slot = state.nextSlot;
-    if (isMissed(job, slot, time) !== isMissed(job, slot, said.time)) return true;
-    // With a backlog, a process that spoke at every slot might never get to anything else.
-    return said.time < slot && Math.min(slot, job.slotAfter(said.time) ?? never) <= time;
+  isGone({ lease, self }: SeenHeartbeat): boolean {
+    const { processes } = this.platform;
+    if (processes === undefined || self === undefined) return false;
+    let isGone = this.#gone.get(lease);
+    if (isGone === undefined) this.#gone.set(lease, (isGone = processes.isGone(self)));
+    if (isGone && !this.#revoked.has(lease)) void this.#revoke(lease);
+    return isGone;
   }
 
-  #begin(claim: Claim): void {
-    const lease = this.#lease;
-    if (claim.outcome !== "running" || claim.lease !== lease?.id) return;
-    if (this.#runs.has(idOf(claim)) || lease.signal.aborted || this.#phase === "closed") return;
-    const run = new Run(this.#connection.platform, lease);
-    this.#runs.set(idOf(claim), run);
-    void run.perform(this.#job, claim).then(() => this.#wake());
+  wake(participant: Participant): void {
+    if (this.#groupOf.has(participant)) this.#woken.add(participant);
+    this.#defer();
   }
 
-  #rested(state: JobState | undefined): readonly Claim[] {
-    const now = this.#clock.now();
-    const failed = state?.open.filter(({ outcome }) => outcome !== "running") ?? [];
-    const since = (claim: Claim): number => this.#failedAt.get(idOf(claim)) ?? now;
-    this.#failedAt = new Map(failed.map((claim) => [idOf(claim), since(claim)]));
-    return failed.filter((claim) => now - since(claim) >= this.#job.retryDelayMs);
+  onStopped(participant: Participant): void {
+    const group = this.#groupOf.get(participant);
+    const end = group?.endings.get(participant);
+    if (group === undefined || end === undefined) return;
+    group.endings.delete(participant);
+    if (group.endings.size > 0) return end(undefined);
+    this.#groups.delete(group.name);
+    for (const other of group.participants) this.onLeft(other);
+    if (this.#groups.size === 0) {
+      this.mirror.stop();
+      this.#timer?.timer.cancel();
+      this.#timer = undefined;
+    }
+    end(group.lease.end());
   }
 
-  async #make({ state, trouble }: Move, revision: Revision): Promise<0> {
-    const key = this.#key;
-    const { result } = await this.#connection.raw.write({
-      kind: "transaction",
-      comparisons: [{ key, target: "modRevision", is: "=", operand: revision }],
-      success: [{ kind: "put", key, value: jsonOf(state) }],
-      failure: [],
+  onLeft(participant: Participant): void {
+    this.#groupOf.get(participant)?.participants.delete(participant);
+    this.#groupOf.delete(participant);
+    this.#woken.delete(participant);
+    const rest = this.#byKey.get(participant.key)?.filter((one) => one !== participant) ?? [];
+    if (rest.length > 0) this.#byKey.set(participant.key, rest);
+    else this.#byKey.delete(participant.key);
+  }
+
+  /** A lease names a participant, so a job that is scheduled again while it leaves needs another. */
+  #groupFor({ name: job, ttlMs }: JobSettings): Group {
+    const taken = this.#byKey.get(jobKey(job))?.map((one) => this.#groupOf.get(one)?.name);
+    let name = String(ttlMs);
+    while (taken?.includes(name)) name += "+";
+    let group = this.#groups.get(name);
+    if (group === undefined) {
+      const participants = new Set<Participant>();
+      const lease = new StandingLease(this.#connection, ttlMs, {
+        onGranted: () => this.#wakeAll(participants),
+        onFailure: (error) => tellAll(participants, error),
+      });
+      this.#groups.set(name, (group = { name, lease, participants, endings: new Map() }));
+    }
+    return group;
+  }
+
+  /** Then it is gone for processes on other machines too. If this fails, it runs out. */
+  async #revoke(lease: LeaseId): Promise<void> {
+    if (this.#revoked.size >= revokedCountMax) this.#revoked.clear();
+    this.#revoked.add(lease);
+    await this.#connection.raw.revoke(lease, { timeoutMs: partingMs }).catch(() => {});
+  }
+
+  #wakeAll(participants: Iterable<Participant>): void {
+    for (const participant of participants) this.wake(participant);
+  }
+
+  #resetAll(): void {
+    for (const participant of this.#groupOf.keys()) participant.reset();
+    this.#wakeAll(this.#groupOf.keys());
+  }
+
+  #defer(): void {
+    if (this.#isDeferred || this.#woken.size === 0 || this.#flyingCount >= flyingCountMax) return;
+    this.#isDeferred = true;
+    this.platform.clock.defer(() => {
+      this.#isDeferred = false;
+      this.#stepSome();
+      this.#defer();
     });
-    if (result.kind !== "transaction" || !result.succeeded) return 0;
-    if (trouble !== undefined) this.#job.report(trouble.error, trouble.slot);
-    for (const claim of state.open) this.#begin(claim);
-    return 0;
   }
 
-  #rest(ms: number): Promise<void> {
-    if (this.#hasNews) return Promise.resolve();
-    return new Promise((resolve) => {
-      const timer = this.#clock.setTimer(ms, resolve);
-      this.#endRest = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
+  /** Writes are planned only when they can be sent, so none waits in a queue and grows old. */
+  #stepSome(): void {
+    const batches = new Map<StandingLease, Planned[]>();
+    let [count, batchBytes] = [0, 0];
+    this.#gone.clear();
+    for (const participant of this.#woken) {
+      if (++count > batchCountMax || batchBytes >= batchBytesMax) break;
+      this.#woken.delete(participant);
+      const write = participant.step();
+      this.#tickBy(this.#wakeAtOf(participant));
+      if (write === undefined) continue;
+      const { operation, bytes } = operationOf(write);
+      const batch = batches.get(participant.lease) ?? [];
+      batch.push({ participant, write, operation });
+      batches.set(participant.lease, batch);
+      batchBytes += bytes;
+    }
+    for (const [lease, batch] of batches) void this.#send(lease, batch);
   }
 
-  #wake(): void {
-    this.#hasNews = true;
-    this.#endRest?.();
+  async #send(lease: StandingLease, batch: readonly Planned[]): Promise<void> {
+    const { clock } = this.platform;
+    const startMs = clock.now();
+    const whole = { ...transaction(), success: batch.map(({ operation }) => operation) };
+    this.#flyingCount += 1;
+    const write = async () => this.#connection.raw.write(whole);
+    const outcome = await write().catch((error: unknown) => ({ error }));
+    this.#flyingCount -= 1;
+    if ("error" in outcome) {
+      // Its next renewal would find that out too, but perhaps in minutes.
+      const used = batch.find((one) => one.write.own !== undefined)?.write.own?.lease;
+      if (hasCode(outcome.error, "lease_not_found")) void revoke(used);
+      for (const { participant } of batch) participant.onUnwritten(outcome.error);
+    } else {
+      lease.callMs = clock.now() - startMs;
+      const results = outcome.result.kind === "transaction" ? outcome.result.results : [];
+      for (const [place, one] of batch.entries()) {
+        one.participant.onWritten(doneOf(one.write, results[place]), outcome.revision);
+      }
+    }
+    for (const { participant } of batch) this.wake(participant);
   }
+
+  #wakeAtOf({ wakeAt, wakeTime }: Participant): number {
+    const { clock } = this.platform;
+    return Math.min(wakeAt, clock.now() + wakeTime - clock.wall());
+  }
+
+  #tickBy(latest: number): void {
+    const { clock } = this.platform;
+    const now = clock.now();
+    const at = Math.min(latest, now + tickMs);
+    if (this.#groups.size === 0 || (this.#timer !== undefined && this.#timer.at <= at)) return;
+    this.#wallAheadMs ??= clock.wall() - now;
+    this.#timer?.timer.cancel();
+    this.#timer = { at, timer: clock.setTimer(Math.max(at - now, 1), () => this.#tick()) };
+  }
+
+  #tick(): void {
+    const { clock } = this.platform;
+    const [now, time] = [clock.now(), clock.wall()];
+    if (Math.abs(time - now - (this.#wallAheadMs ?? 0)) > stepMsMin) this.#resetAll();
+    this.#wallAheadMs = time - now;
+    this.#timer = undefined;
+    this.#gone.clear();
+    let leftMsMin = Infinity;
+    for (const participant of this.#groupOf.keys()) {
+      const leftMs = Math.min(participant.wakeAt - now, participant.wakeTime - time);
+      const isDue = leftMs <= 0 || participant.watched.some((one) => this.isGone(one));
+      if (isDue) this.wake(participant);
+      else leftMsMin = Math.min(leftMsMin, leftMs);
+    }
+    this.#tickBy(now + leftMsMin);
+  }
+}
+
+function tellAll(participants: Iterable<Participant>, error: unknown): void {
+  const trouble = refusal(error);
+  for (const participant of participants) participant.onFailure(trouble);
 }

@@ -24,6 +24,8 @@ export interface JobSettings {
   readonly catchUp: boolean;
   readonly timeoutMs: number | undefined;
   readonly ttlMs: number;
+  /** Whether `report` goes to an `onError` of this job. */
+  readonly hasOnError: boolean;
   /** Never throws. */
   readonly report: (error: unknown, slot?: number) => void;
 }
@@ -81,6 +83,7 @@ export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition):
     catchUp: options.catchUp ?? false,
     timeoutMs: options.timeoutMs,
     ttlMs,
+    hasOnError: options.onError !== undefined,
     report: (error, slot) => void report(error, slot),
   };
 }

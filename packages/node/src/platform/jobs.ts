@@ -1,18 +1,46 @@
 import { hostname } from "node:os";
 import { messageOf, RaftError, shown } from "@quorate/core";
 import { Cron } from "croner";
-import type { JobPlatform } from "@quorate/store";
+import type { JobPlatform, SlotAfter } from "@quorate/store";
 import { printWarning } from "../system/warnings.ts";
 
 const longNames =
   /\b(january|february|march|april|june|july|august|september|october|november|december|[a-z]{3,6}day)\b/gi;
+
+const knownCountMax = 4;
+/** Croner keeps 80 KB for an expression, so only the last few stay parsed. */
+const recentCountMax = 8;
+
+let recent: readonly { cron: string; timezone: string; slots: Cron }[] = [];
 
 /** What jobs need of this process. */
 export function jobPlatform(): JobPlatform {
   return { process: `${hostname()}:${process.pid}`, slotsOf, print: printWarning };
 }
 
-function slotsOf(cron: string, timezone: string): ReturnType<JobPlatform["slotsOf"]> {
+function slotsOf(cron: string, timezone: string): SlotAfter {
+  // Throws now what it would throw later.
+  parsed(cron, timezone);
+  // A job asks about the same few slots again and again, and a time zone makes each answer slow.
+  let known: readonly { from: number; slot: number | undefined }[] = [];
+  return (time) => {
+    const found = known.find(({ from, slot = Infinity }) => from <= time && time < slot);
+    if (found !== undefined) return found.slot;
+    const slot = parsed(cron, timezone).nextRun(new Date(time))?.getTime();
+    known = [{ from: time, slot }, ...known.slice(0, knownCountMax - 1)];
+    return slot;
+  };
+}
+
+function parsed(cron: string, timezone: string): Cron {
+  const found = recent.find((one) => one.cron === cron && one.timezone === timezone);
+  if (found !== undefined) return found.slots;
+  const slots = parse(cron, timezone);
+  recent = [{ cron, timezone, slots }, ...recent.slice(0, recentCountMax - 1)];
+  return slots;
+}
+
+function parse(cron: string, timezone: string): Cron {
   try {
     if (typeof timezone !== "string" || timezone === "") throw new Error("the zone has no name");
     // Croner would take it for a date.
@@ -21,7 +49,7 @@ function slotsOf(cron: string, timezone: string): ReturnType<JobPlatform["slotsO
     const zone = timezone === "UTC" ? { utcOffset: 0 } : { timezone };
     const slots = new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard", sloppyRanges: true });
     if (slots.nextRun(new Date(0)) === null) throw new Error("there is no such day");
-    return (time) => slots.nextRun(new Date(time))?.getTime();
+    return slots;
   } catch (cause) {
     const reason = messageOf(cause);
     const message = `cannot schedule ${shown(cron)} in the time zone ${shown(timezone)}: ${reason}`;

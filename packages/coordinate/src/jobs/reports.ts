@@ -1,0 +1,88 @@
+import { RaftError } from "@quorate/core";
+import type { StorePlatform } from "@quorate/store";
+import type { JobSettings } from "./settings.ts";
+
+type Kind =
+  | "failed"
+  | "lost"
+  | "missed"
+  | "skipped"
+  | "lease"
+  | "expression"
+  | "malformed"
+  | "clock"
+  | "refused";
+
+/** Something that has gone wrong with a job. */
+export interface Trouble {
+  readonly kind: Kind;
+  readonly error: unknown;
+  readonly slot?: number | undefined;
+}
+
+const minuteMs = 60_000;
+
+/** An `onError` of the job hears of each of these. */
+const ofSlots: ReadonlySet<Kind> = new Set(["failed", "lost", "missed"]);
+/** These are the same for all jobs of a store. */
+const ofStores: ReadonlySet<Kind> = new Set(["clock", "refused"]);
+
+/** Of how many jobs one kind of trouble is printed in a minute. */
+const printCountMax = 5;
+
+type LastTimes = Map<Kind, number>;
+
+/** Says what goes wrong with the jobs of a store: each thing once. */
+export class Reports {
+  readonly #platform: StorePlatform;
+  readonly #ofJobs = new WeakMap<JobSettings, LastTimes>();
+  readonly #ofStore: LastTimes = new Map();
+  readonly #printed = new Map<Kind, { since: number; count: number }>();
+
+  constructor(platform: StorePlatform) {
+    this.#platform = platform;
+  }
+
+  /** Call this whenever a trouble shows: it is news once none of its kind has for a while. Never throws. */
+  tell(job: JobSettings, { kind, error, slot }: Trouble): void {
+    const quietMs = kind === "refused" ? minuteMs : 10 * minuteMs;
+    const now = this.#platform.clock.now();
+    const times = ofStores.has(kind) && !job.hasOnError ? this.#ofStore : this.#timesOf(job);
+    const isNews = now - (times.get(kind) ?? -Infinity) >= quietMs;
+    times.set(kind, now);
+    if (job.hasOnError) {
+      if (isNews || ofSlots.has(kind)) job.report(error, slot);
+      return;
+    }
+    if (!isNews) return;
+    let printed = this.#printed.get(kind);
+    if (printed === undefined || now - printed.since >= minuteMs) {
+      this.#printed.set(kind, (printed = { since: now, count: 0 }));
+    }
+    printed.count += 1;
+    if (printed.count <= printCountMax) job.report(error, slot);
+    else if (printed.count === printCountMax + 1) {
+      const message =
+        `more than ${printCountMax} jobs have such trouble (${kind}), and the others are not shown: ` +
+        "see store.jobs(), or give each an onError";
+      job.report(new RaftError("busy", message, { cause: error }), slot);
+    }
+  }
+
+  #timesOf(job: JobSettings): LastTimes {
+    const times = this.#ofJobs.get(job) ?? new Map();
+    this.#ofJobs.set(job, times);
+    return times;
+  }
+}
+
+/** The trouble that a call to the group has failed. */
+export function refusal(error: unknown): Trouble {
+  const isSilence =
+    error instanceof RaftError &&
+    (error.code === "unavailable" || error.code === "deadline_exceeded");
+  if (!isSilence) return { kind: "refused", error };
+  const message = `${error.message}. Jobs go on once a majority of the group runs and can be reached`;
+  const { code, outcome } = error;
+  return { kind: "refused", error: new RaftError(code, message, { outcome, cause: error }) };
+}

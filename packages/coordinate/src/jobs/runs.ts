@@ -1,0 +1,68 @@
+import type { Lease, StorePlatform } from "@quorate/store";
+import { ending, idOf } from "./moves.ts";
+import type { Claim, JobState } from "./records.ts";
+import type { Trouble } from "./reports.ts";
+import { Run } from "./run.ts";
+import type { JobSettings } from "./settings.ts";
+
+/** The runs of a job in this process, from their claim until their end is known to be recorded. */
+export class Runs {
+  readonly #platform: StorePlatform;
+  readonly #job: JobSettings;
+  readonly #runs = new Map<string, Run>();
+  readonly #claimed: Run[] = [];
+  #onClaimed: (() => void) | undefined;
+
+  constructor(
+    platform: StorePlatform,
+    job: JobSettings,
+    report: (trouble: Trouble) => void,
+    onEnded: () => void,
+  ) {
+    this.#platform = platform;
+    this.#job = job;
+    void this.#perform(report, onEnded);
+  }
+
+  get count(): number {
+    return this.#runs.size;
+  }
+
+  get all(): readonly Run[] {
+    return [...this.#runs.values()];
+  }
+
+  /** Starts what `state` has claimed under `lease`. */
+  begin(state: JobState | undefined, lease: Lease): void {
+    for (const claim of state?.open ?? []) {
+      if (claim.outcome !== "running" || claim.lease !== lease.id) continue;
+      if (this.#runs.has(idOf(claim))) continue;
+      const run = new Run(this.#platform, lease, claim);
+      this.#runs.set(idOf(claim), run);
+      this.#claimed.push(run);
+      this.#onClaimed?.();
+    }
+  }
+
+  /** Forgets those whose end is no news to `state`. */
+  forgetRecorded(state: JobState | undefined): void {
+    for (const [id, { ended }] of this.#runs) {
+      if (ended !== undefined && (state && ending(this.#job, state, ended)) === undefined) {
+        this.#runs.delete(id);
+      }
+    }
+  }
+
+  /** What there is to record of those that fit. */
+  ended(fits: (run: Run) => boolean = () => true): readonly Claim[] {
+    return this.all.filter(fits).flatMap(({ ended }) => ended ?? []);
+  }
+
+  /** From here, work has the asynchronous context of its own `schedule`, and not that of another job. */
+  async #perform(report: (trouble: Trouble) => void, onEnded: () => void): Promise<never> {
+    for (;;) {
+      await new Promise<void>((resolve) => void (this.#onClaimed = resolve));
+      for (const run of this.#claimed.splice(0)) void run.perform(this.#job, report).then(onEnded);
+    }
+  }
+}

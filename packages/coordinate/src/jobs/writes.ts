@@ -1,0 +1,75 @@
+import type {
+  ByteString,
+  Comparison,
+  Lease,
+  Operation,
+  OperationResult,
+  Revision,
+  TransactionOperation,
+} from "@quorate/store";
+import { type Heartbeat, type JobState, jsonOf, type SeenHeartbeat } from "./records.ts";
+
+/** What one process changes in one job, at one revision. */
+export interface JobWrite {
+  readonly key: ByteString;
+  /**
+   * Nothing is done unless the heartbeat under this lease was created at this revision, or is missing if
+   * that is 0. The lease outlasts a job that is stopped, for which a late write must claim nothing.
+   */
+  readonly own?: { readonly lease: Lease; readonly createRevision: Revision } | undefined;
+  readonly heartbeat?: Heartbeat | undefined;
+  /** What follows is done only if the state has this revision, unless it is undefined. */
+  readonly revision?: Revision | undefined;
+  readonly state?: JobState | undefined;
+  /** A heartbeat to delete, if it has not changed. */
+  readonly removed?: SeenHeartbeat | undefined;
+}
+
+/** How much of a write was done. `all` and `heartbeat` have changed a key. */
+export type Done = "all" | "heartbeat" | "nothing";
+
+/** The transaction for `write`, and about how many bytes it has. */
+export function operationOf(write: JobWrite): { operation: Operation; bytes: number } {
+  const { key, own, heartbeat, revision, state, removed } = write;
+  const [outer, inner] = [transaction(), transaction()];
+  const [said, stated] = [heartbeat && jsonOf(heartbeat), state && jsonOf(state)];
+  outer.success.push(inner);
+  if (own !== undefined) {
+    const lease = own.lease.id;
+    outer.comparisons.push(isAt(key + lease, "createRevision", own.createRevision));
+    if (said !== undefined) {
+      outer.success.push({ kind: "put", key: key + lease, value: said, lease });
+    }
+  }
+  if (revision !== undefined) inner.comparisons.push(isAt(key, "modRevision", revision));
+  if (stated !== undefined) inner.success.push({ kind: "put", key, value: stated });
+  if (removed !== undefined) {
+    inner.comparisons.push(isAt(key + removed.lease, "modRevision", removed.modRevision));
+    inner.success.push({ kind: "delete", key: key + removed.lease });
+  }
+  return { operation: outer, bytes: 4 * key.length + (said?.length ?? 0) + (stated?.length ?? 0) };
+}
+
+/** What the `result` of the transaction for `write` means. */
+export function doneOf(write: JobWrite, result: OperationResult | undefined): Done {
+  if (result?.kind !== "transaction" || !result.succeeded) return "nothing";
+  const [inner] = result.results;
+  if (inner?.kind === "transaction" && inner.succeeded) return "all";
+  return write.heartbeat === undefined ? "nothing" : "heartbeat";
+}
+
+/** A transaction that does nothing yet. */
+export function transaction(): TransactionOperation & {
+  comparisons: Comparison[];
+  success: Operation[];
+} {
+  return { kind: "transaction", comparisons: [], success: [], failure: [] };
+}
+
+function isAt(
+  key: ByteString,
+  target: "createRevision" | "modRevision",
+  operand: Revision,
+): Comparison {
+  return { key, target, is: "=", operand };
+}
