@@ -46,18 +46,23 @@ test("a transaction that fails does so on every member", async () => {
   }
 });
 
-test("a follower has the leader renew a lease and tell its time, without an entry", async () => {
+test("a follower has the leader renew a lease again and tell its time, without an entry", async () => {
   const [leader, follower] = await cast();
   const leases = follower.client(Lease);
   const { ID } = await leader.client(Lease).leaseGrant({ TTL: 600n });
-  const before = leader.store.replica.status();
   const renewals = leases.leaseKeepAlive();
+  // The first renewal removes the checkpoint of the grant.
+  renewals.send({ ID });
+  await renewals.next();
+  const before = leader.store.replica.status();
   renewals.send({ ID });
   expect(await renewals.next()).toMatchObject({ ID, TTL: 600n });
   expect(await leases.leaseTimeToLive({ ID })).toMatchObject({ grantedTTL: 600n });
   const after = leader.store.replica.status();
-  // An election may come between, with an entry of its own.
-  expect(after.commitIndex - before.commitIndex).toBeLessThanOrEqual(after.term - before.term);
+  // An election may come between, with an entry of its own, a checkpoint and its removal.
+  expect(after.commitIndex - before.commitIndex).toBeLessThanOrEqual(
+    3 * (after.term - before.term),
+  );
   renewals.cancel();
 });
 

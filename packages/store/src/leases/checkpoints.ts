@@ -71,8 +71,7 @@ export class Checkpoints {
   onLease(id: LeaseId): void {
     const timing = this.#term === none ? undefined : this.#parts.times.get(id);
     if (timing === undefined) return;
-    const isNew = timing.proof === undefined && (timing.isUnheld || timing.notedAt === -Infinity);
-    if (isNew && isWorthIt(timing) && this.#new.size < newCountMax) this.#new.add(timing);
+    if (awaitsFirst(timing) && this.#new.size < newCountMax) this.#new.add(timing);
     if (this.#timer === undefined || this.#new.size > 0) this.#plan();
   }
 
@@ -138,7 +137,7 @@ export class Checkpoints {
   }
 
   async #work(): Promise<void> {
-    const { group } = this.#parts;
+    const { group, clocks } = this.#parts;
     this.#isWorking = true;
     // Not from within the state machine, or an event of the replica.
     await Promise.resolve();
@@ -147,7 +146,8 @@ export class Checkpoints {
       // Afterwards the checkpoints here are those of the log, and no snapshot is about to replace them.
       if (this.#caughtUpIn !== term) await group.catchUp();
       this.#caughtUpIn = term;
-      const timings = [...this.#new].filter(({ proof }) => proof === undefined);
+      if (this.#new.size > 0 && !clocks.isFresh) await clocks.read();
+      const timings = [...this.#new].filter(awaitsFirst);
       this.#new.clear();
       await this.#record(timings, term);
       if (this.#sweepAt <= group.clock.now()) await this.#sweep(term);
@@ -234,4 +234,9 @@ export class Checkpoints {
 
 function isWorthIt({ isUnheld, ttlMs }: Timing): boolean {
   return isUnheld || ttlMs >= heldTtlMsMin;
+}
+
+function awaitsFirst(timing: Timing): boolean {
+  const { proof, isUnheld, notedAt } = timing;
+  return proof === undefined && (isUnheld || notedAt === -Infinity) && isWorthIt(timing);
 }
