@@ -23,7 +23,7 @@ export const exceptions: Exceptions = {
     "ReplicaFigures",
     "ReplicaStatus",
   ],
-  // All of these changed in 0.2.0, whose programs need them as they are. The changelog names them.
+  // Those of 0.1.0 changed in 0.2.0, whose programs need them as they are. The changelog names them.
   breaks: {
     "0.1.0": [
       // They also take strings. Implementations for bytes alone still compile: see programs/0.1.0.
@@ -41,5 +41,7 @@ export const exceptions: Exceptions = {
       "parseWholeScenario",
       "resourceOf",
     ],
+    // Their results have gained the steps and the question of format 3.
+    "0.2.0": ["decodeQuestion", "decodeStoreCommand"],
   },
 };

@@ -79,7 +79,7 @@ export {
 export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
-export { StoreMember } from "./member/member.ts";
+export { StoreMember, untilBumped } from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {

@@ -4,6 +4,7 @@ import { restoreOf } from "../src/admin/restore.ts";
 import { encodeStoreCommand } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { encodeNumbers } from "../src/format/question.ts";
+import { untilBumped } from "../src/member/member.ts";
 import { MemberParts } from "../src/member/parts.ts";
 import { bumpedRevision } from "../src/model/bump.ts";
 import { backUp, restore, restoredDisk } from "./backups.ts";
@@ -46,7 +47,7 @@ test("a restored group serves nothing before its bump, and its members agree aft
   const { store } = at(members.all, 0);
   const local = { consistency: "local", timeoutMs: 60_000 } as const;
   const calls = [store.range({ key: "kept" }, local), store.write(put("new"), local)] as const;
-  await expect(members.done(store.untilBumped() ?? Promise.resolve())).rejects.toThrow(
+  await expect(members.done(untilBumped(store, {}) ?? Promise.resolve())).rejects.toThrow(
     "is a majority of it running?",
   );
   for (const id of [2, 3]) await members.start(id, {}, await restoredDisk(id, backup));
@@ -143,7 +144,7 @@ test("a group that is held at format 1 serves, and is bumped when it gets revisi
   });
   await old.done(old.leader.replica.propose(command));
   const members = await restore(old, await backUp(old), { formatMax: 1 });
-  expect(at(members.all, 0).store.untilBumped()).toBeUndefined();
+  expect(untilBumped(at(members.all, 0).store, {})).toBeUndefined();
   await members.run(4000);
   const began = members.clock.wall();
   for (const id of [1, 2, 3]) await members.start(id);

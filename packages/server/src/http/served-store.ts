@@ -6,8 +6,7 @@ import type { KvReplica } from "./kv-calls.ts";
 export interface ServedStore
   extends
     RawStore,
-    Pick<StoreMember, "status" | "as" | "admin" | "readAdmin" | "administer" | "onAdmin">,
-    Partial<Pick<StoreMember, "untilBumped">> {}
+    Pick<StoreMember, "status" | "as" | "admin" | "readAdmin" | "administer" | "onAdmin"> {}
 
 /**
  * `store`, for more than a plain put, get or delete. Throws `not_implemented` if there is none, and

@@ -17,6 +17,7 @@ import {
   checkCaller,
   guardRead,
   type RawWriteOptions,
+  untilBumped,
 } from "@quorate/store";
 import type { HttpAnswer, WholeAnswer } from "./answer.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
@@ -75,7 +76,7 @@ export async function answerAboutStore(
   resource: StoreResource,
   asked: StoreRequest,
 ): Promise<HttpAnswer> {
-  const bumping = parts.store?.untilBumped?.(asked.options);
+  const bumping = parts.store && untilBumped(parts.store, asked.options);
   if (bumping !== undefined) await bumping;
   if (resource.kind === "key") return answerAboutKey(parts, decodeKey(resource.key), asked);
   const { request, response, caller } = asked;

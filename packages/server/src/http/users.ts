@@ -12,6 +12,7 @@ import {
   type Caller,
   checkCaller,
   checkRoot,
+  untilBumped,
 } from "@quorate/store";
 import { type Login, loginOf } from "./admission/login.ts";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
@@ -92,7 +93,7 @@ export class HttpUsers {
   ): Promise<{ readonly caller: Caller; readonly left: CallOptions }> {
     if (this.#store === undefined) return { caller: anonymous, left: options };
     const beganAt = performance.now();
-    await this.#store.untilBumped?.(options);
+    await untilBumped(this.#store, options);
     await this.catchUp(options);
     const caller = await this.#admit(request, options, check);
     const { signal, timeoutMs } = options;

@@ -201,7 +201,7 @@ export class Applier {
     const amended = { ...lease, ...fields };
     this.state.removeLease(lease);
     this.state.addLease(amended);
-    this.#observer.onAmended(amended);
+    this.#observer.onAmended?.(amended);
   }
 
   /** Existing keys have their indexes as revisions, so the store continues above all of them. */
@@ -219,7 +219,7 @@ export class Applier {
     const { state } = this;
     const { revision: keptRevision, grantCount } = state;
     const revision = bumpedRevision(keptRevision, wallMs);
-    this.#observer.onBumping();
+    this.#observer.onBumping?.();
     state.revision = revision;
     yield* state.compact(revision, this.#slicer);
     state.setAdmin(withRestore(state.admin, { index, keptRevision, revision, grantCount }));

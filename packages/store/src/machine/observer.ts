@@ -10,12 +10,12 @@ export interface MachineObserver {
   onRevision(revision: Revision): void;
   onGranted(lease: Lease): void;
   /** A lease has another checkpoint or none, or has become unheld. */
-  onAmended(lease: Lease): void;
+  onAmended?(lease: Lease): void;
   onEnded(lease: Lease): void;
   /** A snapshot replaces the state. Its leases and its revision will be reported, but not its changes. */
   onRestoring(): void;
   /** The revision is about to skip ahead, after a restore or a recovery, and the history to be forgotten. */
-  onBumping(): void;
+  onBumping?(): void;
   /** The machine has a view again. */
   onSettled(): void;
 }
@@ -25,9 +25,7 @@ export const nobody: MachineObserver = {
   onChange: () => 0,
   onRevision() {},
   onGranted() {},
-  onAmended() {},
   onEnded() {},
   onRestoring() {},
-  onBumping() {},
   onSettled() {},
 };

@@ -11,6 +11,8 @@ import { type GuardedStore, StoreCalls } from "./calls.ts";
 import { MemberContext } from "./context.ts";
 import { completeOptions, type StoreMemberOptions } from "./options.ts";
 
+const contexts = new WeakMap<object, MemberContext>();
+
 /**
  * The store of a member of its group. Start one replica with its `stateMachine` and its `companion`. Its own
  * calls are not subject to access control, since its process has all the data anyway: others get `as`.
@@ -31,6 +33,7 @@ export class StoreMember extends StoreCalls {
     const context = new MemberContext(completeOptions(options));
     super(context, undefined);
     this.#context = context;
+    contexts.set(this, context);
     this.machine = context.machine;
     this.stateMachine = exactlyOnce(context.machine);
     this.companion = context.companion;
@@ -61,16 +64,6 @@ export class StoreMember extends StoreCalls {
     return this.#context.running.views.fresh(options);
   }
 
-  /**
-   * Undefined, unless the group was restored and its revision is not bumped yet. The store's own calls wait
-   * for that by themselves; whoever reads or proposes through the replica awaits this first.
-   */
-  untilBumped(options: CallOptions = {}): Promise<void> | undefined {
-    const { parts } = this.#context;
-    if (parts?.bumper.isDue !== true) return undefined;
-    return parts.bumper.wait(parts.views.deadlineOf(options));
-  }
-
   /** Reads users, roles, alarms and notes. */
   async readAdmin(options?: StoreReadOptions): Promise<Admin> {
     return (await this.view(options)).admin;
@@ -97,4 +90,15 @@ export class StoreMember extends StoreCalls {
       watchCount: watches.count,
     };
   }
+}
+
+/**
+ * Undefined, unless `store` is a member of a restored group whose revision is not bumped yet. Its own calls
+ * wait for that by themselves; whoever reads or proposes through its replica awaits this first.
+ */
+export function untilBumped(store: object, options: CallOptions): Promise<void> | undefined {
+  const parts = contexts.get(store)?.parts;
+  return parts?.bumper.isDue === true
+    ? parts.bumper.wait(parts.views.deadlineOf(options))
+    : undefined;
 }
