@@ -10,6 +10,8 @@ import { type LeaseTimes, provenAt, type Timing } from "./times.ts";
 
 /** A shorter lease gets no checkpoint if somebody holds it: a renewal could not wait for the log. */
 const heldTtlMsMin = 2000;
+/** So long after a renewal, a lease gets a checkpoint at the latest, in milliseconds. */
+const unrenewedMs = 60_000;
 /** How often all leases are looked at, in milliseconds; less often if there are very many. */
 const sweepMs = 1000;
 /** How many checkpoints share an entry. */
@@ -200,11 +202,12 @@ export class Checkpoints {
       if (proof === undefined) return now;
       if (clocks.byWall(proof.checkpoint) < now + 2 * sweepMs) return Infinity;
     }
-    // A short lease that is renewed in time never gets that old, and so its renewals need no entries.
-    const gapMsMax = Math.min(ttlMs / 2, Math.max(60_000, ttlMs / 20));
     const lastAt = Math.max(this.#ledSince, notedAt, proof?.appliedAt ?? timing.heardAt);
-    const isDated = proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity;
-    if (isDated || notedAt >= lastAt) return lastAt + gapMsMax;
+    // A short lease that is renewed in time never gets that old, and so its renewals need no entries.
+    if (notedAt >= lastAt) return lastAt + Math.min(ttlMs / 2, unrenewedMs);
+    const gapMsMax = Math.min(ttlMs / 2, Math.max(unrenewedMs, ttlMs / 20));
+    if (proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity)
+      return lastAt + gapMsMax;
     // A leader that may not last long, as in a crash loop, still records half of its time.
     return lastAt + Math.min(gapMsMax, Math.max(sweepMs, lastAt - this.#ledSince));
   }
