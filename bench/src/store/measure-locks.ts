@@ -65,7 +65,7 @@ async function timeMove(first: Member, next: Member, end: () => Promise<unknown>
   await first.ask("campaign");
   await first.ask("leading");
   await next.ask("campaign");
-  // Any moment between two renewals.
+  // Any moment between two looks of the candidate.
   await delay(250 + 250 * Math.random());
   const startMs = performance.now();
   await Promise.all([end(), next.ask("leading")]);

@@ -68,6 +68,24 @@ longTest("lead ends its command when stopped or killed, and runs it again", asyn
   expect(await leader.status).toBeNull();
 });
 
+longTest("after a kill, the next leads when the command has ended, and not before", async () => {
+  const { url } = await served();
+  const store = await connected([url]);
+  // No lease runs out, and the command has all the time it needs.
+  const line = "lead x --ttl-ms 3600000";
+  const script =
+    'trap "echo hello" HUP; trap "sleep 1; exit" TERM; echo $$; while :; do sleep 0.1; done';
+  const first = run(url, line, script);
+  await first.printed();
+  const second = run(url, line, `kill -0 ${String(first.lines[0])} || echo alone`);
+  await until("it waits", async () => (await store.count("_quorate/leaders/")) === 2);
+  // By the time this has been passed on, the process group of the command is known.
+  first.child.kill("SIGHUP");
+  await first.printed(2);
+  first.child.kill("SIGKILL");
+  expect([await second.status, second.lines]).toEqual([0, ["alone"]]);
+});
+
 test("clients share locks and presence, which are not re-entrant", async () => {
   const { url } = await served();
   const [a, b] = [await connected([url]), await connected([url])];
@@ -81,7 +99,7 @@ test("clients share locks and presence, which are not re-entrant", async () => {
   await a.withLock(name, async ({ key }) => {
     expect(await a.withLock("inner", () => a.as("text").tryLock(name))).toBeUndefined();
     expect(await b.tryLock(name)).toBeUndefined();
-    expect((await b.get(key))?.value).toEqual({ holders: 1 });
+    expect((await b.get(key))?.value).toMatchObject({ holders: 1 });
   });
   expect(await b.members("api")).toEqual([{ id: me.id, value: { name } }]);
   await a.close();

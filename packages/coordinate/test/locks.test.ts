@@ -207,7 +207,7 @@ test("lead campaigns again after a loss, but not before its work has ended", asy
   const { members, a, done } = await group();
   const { runs, by, order } = works();
   const heal = cutOff(a);
-  const leading = a.lead("x", by("a"));
+  const leading = a.lead("x", by("a"), { ttlMs: 800 });
   await members.run(1000);
   heal();
   await members.run(1000);

@@ -61,6 +61,7 @@ export {
 export { Troubles } from "./replica/troubles.ts";
 export { NodeClock } from "./system/clock.ts";
 export { machineUptime } from "./system/uptime.ts";
+export { localProcesses } from "./system/local-processes.ts";
 export { heapBytesMax } from "./system/process-memory.ts";
 export { NodeRandom } from "./system/random.ts";
 export { printWarning, type Warn, warnThrough } from "./system/warnings.ts";

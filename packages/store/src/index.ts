@@ -31,7 +31,7 @@ export {
   writeFields,
 } from "./front/checks.ts";
 export { codecOf, type ValueCodec, type ValueFormat } from "./front/codec.ts";
-export { Connection, type StoreWriteOptions } from "./front/connection.ts";
+export { Connection, Steps, type StoreWriteOptions } from "./front/connection.ts";
 export { Entries, entryOf, type StoreEntry, type Untyped } from "./front/entries.ts";
 export { keyOf, type KeySelection, rangeOf, type StoreKey } from "./front/keys.ts";
 export { holdLease, restoredError, type Lease, type LeaseOptions } from "./front/lease.ts";

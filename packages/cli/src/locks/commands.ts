@@ -8,7 +8,7 @@ import { addClientOptions, integer } from "../shell/options.ts";
 import { runGuarded, type GuardedCommand, statusAfter } from "./watchdog.ts";
 
 interface Settings extends ClientSettings {
-  readonly ttlMs: number;
+  readonly ttlMs?: number;
   readonly holders?: number;
   readonly waitMs?: number;
   readonly priority?: number;
@@ -17,6 +17,8 @@ interface Settings extends ClientSettings {
 const endingSignals = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
 const otherSignals = ["SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"] as const;
 const dayMs = 86_400_000;
+/** As in the library, to which only a time that was asked for is passed: that one outlasts a process. */
+const ttlMsDefault = { lock: 10_000, lead: 5000 };
 
 const help = `
 The command finds its fence in QUORATE_FENCE. Signals and its exit status are passed on.
@@ -24,7 +26,7 @@ If the lock is lost, it and its children get SIGTERM, and SIGKILL a tenth of --t
 
 /** Adds the commands that run another one in only one place. */
 export function addLockCommands(program: Command, done: Done): void {
-  const add = (kind: "lock" | "lead", ttlMs: number): Command =>
+  const add = (kind: "lock" | "lead"): Command =>
     addClientOptions(
       program.command(`${kind} <name> <command...>`).addHelpText("after", help),
       callTimeoutMs,
@@ -32,18 +34,17 @@ export function addLockCommands(program: Command, done: Done): void {
       .usage("[options] <name> -- <command...>")
       .option(
         "--ttl-ms <ms>",
-        "how long others wait if this process dies",
+        `how long others wait if this process falls silent (default: ${ttlMsDefault[kind]})`,
         integer(100, dayMs),
-        ttlMs,
       )
       .action(async (name: string, argv: string[], settings: Settings) => {
         done(await new Wrapper(kind, name, argv, settings).run());
       });
-  add("lock", 10_000)
+  add("lock")
     .description("run a command while holding a lock")
     .option("--holders <count>", "how many may hold it at once (default: 1)", integer(1, 1000))
     .option("--wait-ms <ms>", "give up after so long, with status 6; may be 0", integer(0, dayMs));
-  add("lead", 800)
+  add("lead")
     .description("keep a command running in one place of several")
     .option("--priority <number>", "take over from lower ones (default: 0)", integer(0, 1e9));
 }
@@ -138,7 +139,8 @@ class Wrapper {
 
   async #execute({ signal, fence }: Tenure): Promise<number | undefined> {
     const env = { ...process.env, QUORATE_FENCE: String(fence), [this.#variable]: this.#name };
-    this.#kept = runGuarded(this.#argv, env, signal, this.#settings.ttlMs);
+    const { ttlMs = ttlMsDefault[this.#kind] } = this.#settings;
+    this.#kept = runGuarded(this.#argv, env, signal, ttlMs);
     try {
       return await this.#kept.ended;
     } finally {

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
+import { localProcesses } from "@quorate/node";
 import { CommandError } from "../shell/exit-status.ts";
 
 /**
@@ -61,13 +62,17 @@ export function statusAfter(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
-/** Runs `argv` until `held` aborts, which is the signal of a lock with `ttlMs`. */
+/**
+ * Runs `argv` until `held` aborts, which is the signal of a lock with `ttlMs`. If this process is killed,
+ * others take it for gone only once the process group of the command has ended too.
+ */
 export function runGuarded(
   argv: readonly string[],
   env: NodeJS.ProcessEnv,
   held: AbortSignal,
   ttlMs: number,
 ): GuardedCommand {
+  const processes = localProcesses();
   const watchdog = spawn(process.execPath, ["-e", watchdogSource], {
     detached: true,
     env: { ...process.env, NODE_OPTIONS: "" },
@@ -83,16 +88,21 @@ export function runGuarded(
   send({ argv, env, graceMs: 0.1 * ttlMs, silenceMs: 0.5 * ttlMs });
   watchdog.on("message", (told: Report) => {
     report = { ...report, ...told };
+    if (told.pid !== undefined) processes.outlivedBy(told.pid);
     if (told.isReady !== true) return;
     // The watchdog may have taken long to start.
-    if (held.aborted) watchdog.kill("SIGKILL");
-    else for (const order of ["start", ...early]) send(order);
+    if (held.aborted) return void watchdog.kill("SIGKILL");
+    processes.outlivedBy("unknown");
+    for (const order of ["start", ...early]) send(order);
   });
   const ended = new Promise(
     (resolve, reject) => void watchdog.on("close", resolve).on("error", reject),
   )
     .then(() => statusOf(report, argv))
-    .finally(() => clearInterval(timer));
+    .finally(() => {
+      clearInterval(timer);
+      processes.outlivedBy("nothing");
+    });
   return {
     ended,
     pass: (signal) => (report.isReady === true ? send(signal) : void early.push(signal)),

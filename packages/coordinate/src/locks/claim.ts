@@ -1,6 +1,7 @@
-import { assert, hasCode, RaftError } from "@quorate/core";
+import { assert, at, hasCode, RaftError } from "@quorate/core";
 import {
   type Aborter,
+  type Activity,
   type Bytes,
   type ByteString,
   CompactedError,
@@ -44,18 +45,21 @@ export class Claim {
   readonly #unuse: () => void;
   /** What to undo when the signal aborts. */
   readonly #endings: (() => void)[] = [];
+  /** What a release deletes. */
+  readonly #keys: ByteString[];
   #state: "absent" | "unknown" | "present" = "absent";
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
 
-  constructor(connection: Connection, shared: SharedLease, key: ByteString) {
+  constructor(connection: Connection, shared: SharedLease, key: ByteString, subject: string) {
     this.key = key;
+    this.#keys = [key];
     this.#connection = connection;
     this.#shared = shared;
     this.#gate = `_quorate/gates/${shared.lease.id}`;
     // Asking a lease for its signal makes it look at the clock.
     this.#aborter = connection.platform.newAbortController(() => void shared.lease.signal);
-    this.#unuse = shared.use();
+    this.#unuse = shared.use(subject);
     this.endWith(shared.lease.signal);
   }
 
@@ -76,6 +80,12 @@ export class Claim {
     return unlisten;
   }
 
+  /** Tells the platform of `activity` until the signal aborts. */
+  hold(activity: Activity): void {
+    const end = this.signal.aborted ? undefined : this.#connection.platform.hold?.(activity);
+    if (end !== undefined) this.#endings.push(end);
+  }
+
   /** Puts the key, and returns the results of `reads` after that; undefined unless `comparisons` hold. */
   put(
     value: Bytes,
@@ -88,6 +98,19 @@ export class Claim {
     return unlessAborted(this.signal, putting);
   }
 
+  /** Puts a second key, which goes with the first, unless this user may not write it. */
+  async annotate(key: ByteString, value: Bytes): Promise<void> {
+    const putting = this.#pass(
+      transaction([], [{ kind: "put", key, value, lease: this.#shared.lease.id }]),
+    );
+    this.#putting = putting;
+    this.#keys.push(key);
+    await unlessAborted(this.signal, putting).catch((error: unknown) => {
+      if (!hasCode(error, "permission_denied")) throw error;
+      this.#keys.pop();
+    });
+  }
+
   /** From now on, aborts if somebody else deletes the key. */
   guard(): void {
     const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
@@ -98,8 +121,14 @@ export class Claim {
 
   /** Aborts the signal, and deletes the key. Never rejects, and goes on by itself if that takes long. */
   release(): Promise<void> {
+    if (this.#releasing !== undefined) return this.#releasing;
+    const { platform } = this.#connection;
+    // The end of the work: a majority should stay to hear of it.
+    const end = platform.hold?.("working");
     this.#end(new RaftError("aborted", "it was released", { outcome: "not-applied" }));
-    return (this.#releasing ??= atMost(this.#connection.platform.clock, partingMs, this.#remove()));
+    this.#releasing ??= atMost(platform.clock, partingMs, this.#remove());
+    if (end !== undefined) void this.#releasing.then(end);
+    return this.#releasing;
   }
 
   #end(reason: unknown): void {
@@ -146,27 +175,34 @@ export class Claim {
   }
 
   async #remove(): Promise<void> {
-    const connection = this.#connection;
-    const { lease } = this.#shared;
+    const { clock } = this.#connection.platform;
     try {
       await this.#putting?.catch(() => {});
       if (this.#state === "absent") return;
-      const remove: Operation = { kind: "delete", key: this.key };
-      const shut: Operation = { kind: "put", key: this.#gate, value: "null", lease: lease.id };
-      const operation = this.#state === "present" ? remove : transaction([], [shut, remove]);
-      await persist(connection.platform.clock, lease.signal, () =>
-        connection.write(operation, {}).catch(async (cause: unknown) => {
-          // A group without memory refuses the gate, but still deletes.
-          if (operation !== remove && hasCode(cause, "busy")) {
-            await connection.write(remove, {}).catch(() => {});
-          }
-          // Whatever the reason: while the lease is renewed, the key would keep everybody out.
-          throw new RaftError("unavailable", "the key is not deleted yet", { cause });
-        }),
-      );
+      await persist(clock, this.#shared.lease.signal, () => this.#delete());
     } finally {
       this.#unuse();
       this.onGone?.();
+    }
+  }
+
+  async #delete(): Promise<void> {
+    const connection = this.#connection;
+    const { lease } = this.#shared;
+    const deletes = this.#keys.map((key): Operation => ({ kind: "delete", key }));
+    const remove = deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
+    const shut: Operation = { kind: "put", key: this.#gate, value: "null", lease: lease.id };
+    const operation = this.#state === "present" ? remove : transaction([], [shut, remove]);
+    try {
+      await connection.write(operation, {});
+    } catch (cause) {
+      if (hasCode(cause, "permission_denied")) this.#keys.splice(1);
+      // A group without memory refuses the gate, but still deletes.
+      if (operation !== remove && hasCode(cause, "busy")) {
+        await connection.write(remove, {}).catch(() => {});
+      }
+      // Whatever the reason: while the lease is renewed, the key would keep everybody out.
+      throw new RaftError("unavailable", "the key is not deleted yet", { cause });
     }
   }
 }

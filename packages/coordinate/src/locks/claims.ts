@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import { type CallOptions, checkCallOptions } from "@quorate/runtime";
+import { type CallOptions, checkCallOptions, type Timer } from "@quorate/runtime";
 import {
   type ByteString,
   checkInteger,
@@ -10,24 +10,28 @@ import {
   type PlatformSignal,
 } from "@quorate/store";
 import { Claim } from "./claim.ts";
+import { Reaper } from "./reaper.ts";
 import { SharedLeases } from "./shared-leases.ts";
 import { atMost, checkSignal, onAbort, persist, unlessAborted } from "./waits.ts";
+import { type Progress, Warnings } from "./warnings.ts";
 
 const nameBytesMax = 256;
 const ttlMsMin = 100;
 /** How many calls of one store may wait. */
 const waitingCountMax = 10_000;
-/** How long a closing store waits for work whose signal it has aborted, in milliseconds. */
+/** How long work may take to end once its signal has aborted, in ms. A closing store waits so long. */
 const windDownMs = 5000;
 
 /** How to make a claim. */
 export interface Attempt {
+  /** What is claimed, for people: `the lock "x"`. */
+  readonly subject: string;
   readonly ttlMs: number;
   keyFor(lease: LeaseId): ByteString;
   /** Puts the key, and waits for whatever else it takes. False gives the claim up. */
   establish(claim: Claim): Promise<boolean>;
-  /** What was waited for, when the time is over. */
-  awaited(): string;
+  /** What is in the way when the time is over, to follow the subject. */
+  obstacle(): string;
 }
 
 /** What the locks, leaders and presences of one store share. */
@@ -35,6 +39,8 @@ export class Claims {
   readonly connection: Connection;
   /** Aborts when the store begins to close. */
   readonly closing: PlatformSignal;
+  readonly reaper: Reaper;
+  readonly warnings: Warnings;
   readonly #leases: SharedLeases;
   readonly #working = new Set<Promise<unknown>>();
   #waitingCount = 0;
@@ -43,12 +49,15 @@ export class Claims {
     const closer = connection.platform.newAbortController();
     this.connection = connection;
     this.closing = closer.signal;
-    this.#leases = new SharedLeases(connection, closer.signal);
+    this.reaper = new Reaper(connection);
+    this.warnings = new Warnings(connection.platform);
+    this.#leases = new SharedLeases(connection, closer.signal, this.warnings);
     connection.onClose(async () => {
       closer.abort(new RaftError("closed", "the store is closed"));
       await atMost(connection.platform.clock, windDownMs, Promise.allSettled(this.#working));
       await this.#leases.revokeAll();
     });
+    void this.reaper.sweepEarlierRuns(closer.signal);
   }
 
   /** What the keys of `name`, and of no other name, begin with. Throws `invalid_argument`. */
@@ -60,14 +69,30 @@ export class Claims {
     return `_quorate/${kind}/${bytes.replaceAll("%", "%25").replaceAll("/", "%2F")}/`;
   }
 
-  /** Runs `work`, and lets a closing store wait for it. */
-  async run<T>(work: () => T | PromiseLike<T>): Promise<T> {
+  /** Runs `work`, which should end once `signal` aborts, and lets a closing store wait for it. */
+  async run<T>(
+    subject: string,
+    signal: PlatformSignal,
+    work: () => T | PromiseLike<T>,
+  ): Promise<T> {
+    const { platform } = this.connection;
     const working = Promise.resolve(work());
     this.#working.add(working);
+    let endHold: (() => void) | undefined;
+    let timer: Timer | undefined;
+    const unlisten = onAbort(signal, () => {
+      endHold = platform.hold?.("working");
+      timer = platform.clock.setTimer(windDownMs, () =>
+        this.warnings.onSignalIgnored(subject, windDownMs),
+      );
+    });
     try {
       return await working;
     } finally {
       this.#working.delete(working);
+      unlisten();
+      timer?.cancel();
+      endHold?.();
     }
   }
 
@@ -82,34 +107,52 @@ export class Claims {
       throw new RaftError("busy", `${waitingCountMax} calls wait for locks: try again later`);
     }
     const wait = platform.newAbortController();
-    let failure: unknown;
+    const progress: Progress = { claim: undefined, failure: undefined };
     const giveUp = (code: "unavailable" | "aborted", how: string, cause: unknown): void => {
       const options = { outcome: "not-applied", cause } as const;
-      wait.abort(new RaftError(code, `${how} for ${attempt.awaited()}`, options));
+      wait.abort(
+        new RaftError(code, `${how} for ${attempt.subject}${attempt.obstacle()}`, options),
+      );
     };
-    const expire = (): void => giveUp("unavailable", `waited ${shown(limitMs)} ms`, failure);
-    const timer = limitMs === undefined ? undefined : platform.clock.setTimer(limitMs, expire);
+    const expire = (): void =>
+      giveUp("unavailable", `waited ${shown(limitMs)} ms`, progress.failure);
+    const timer =
+      limitMs === undefined
+        ? this.warnings.unlessPlaced(attempt.subject, progress)
+        : platform.clock.setTimer(limitMs, expire);
+    const endHold = platform.hold?.("waiting");
     const unlisten = onAbort(signal, (cause) => giveUp("aborted", "aborted while waiting", cause));
     const leave = onAbort(this.closing, (reason) => wait.abort(reason));
     this.#waitingCount += 1;
     try {
       return await persist(platform.clock, wait.signal, () =>
-        this.#try(attempt, wait.signal).catch((error: unknown) => {
-          failure = error;
+        this.#try(attempt, wait.signal, progress).catch((error: unknown) => {
+          progress.failure = error;
           throw error;
         }),
       );
     } finally {
       this.#waitingCount -= 1;
-      timer?.cancel();
+      timer.cancel();
+      endHold?.();
       unlisten();
       leave();
     }
   }
 
-  async #try(attempt: Attempt, signal: PlatformSignal): Promise<Claim | undefined> {
+  async #try(
+    attempt: Attempt,
+    signal: PlatformSignal,
+    progress: Progress,
+  ): Promise<Claim | undefined> {
     const shared = await unlessAborted(signal, this.#leases.get(attempt.ttlMs));
-    const claim = new Claim(this.connection, shared, attempt.keyFor(shared.lease.id));
+    const claim = new Claim(
+      this.connection,
+      shared,
+      attempt.keyFor(shared.lease.id),
+      attempt.subject,
+    );
+    progress.claim = claim;
     const unlisten = claim.endWith(signal);
     try {
       if (!(await attempt.establish(claim))) {
@@ -124,6 +167,8 @@ export class Claims {
     unlisten();
     claim.endWith(this.closing);
     claim.guard();
+    claim.hold("waiting");
+    this.warnings.onPlaced();
     return claim;
   }
 }

@@ -27,7 +27,11 @@ export interface Lock extends Tenure, Disposes {
 export interface LockOptions {
   /** How many may hold it at once, up to 1000. Give all callers the same number. @default 1 */
   readonly holders?: number | undefined;
-  /** How long the lock outlasts a process that has died, in milliseconds; at least 100. @default 10000 */
+  /**
+   * How long the lock outlasts a process that has died, in milliseconds; at least 100.
+   *
+   * @default 10000, and less where the process is proved to be gone
+   */
   readonly ttlMs?: number | undefined;
   /** How long to wait, in milliseconds, or `Infinity`. @default 60000, and 5000 for `tryLock` */
   readonly timeoutMs?: number | undefined;
@@ -40,10 +44,10 @@ export interface LeadOptions {
   /** A leader hands over, once its work has ended, to a process with a higher number. @default 0 */
   readonly priority?: number | undefined;
   /**
-   * How long nobody leads after the leader has died, in milliseconds; at least 100. A process that stalls for
-   * about half as long loses the lead.
+   * How long nobody leads after the leader has fallen silent, in milliseconds; at least 100. A process that
+   * stalls for about half as long loses the lead. One that is proved to be gone is replaced at once.
    *
-   * @default 800
+   * @default 5000
    */
   readonly ttlMs?: number | undefined;
   /** Ends the campaign, and aborts the signal of the work. */
@@ -52,7 +56,11 @@ export interface LeadOptions {
 
 /** Options of `join`. The signal and the timeout apply until the process is listed. */
 export interface JoinOptions extends CallOptions {
-  /** How long a process that has died stays listed, in milliseconds; at least 100. @default 5000 */
+  /**
+   * How long a process that has died stays listed, in milliseconds; at least 100.
+   *
+   * @default 5000, and less where the process is proved to be gone
+   */
   readonly ttlMs?: number | undefined;
 }
 

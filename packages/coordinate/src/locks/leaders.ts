@@ -1,22 +1,16 @@
 import { assert, RaftError, shown } from "@quorate/core";
 import { isSignal } from "@quorate/runtime";
-import {
-  byteStringOf,
-  checkFields,
-  type Fields,
-  invalid,
-  type KeyRange,
-  type KeyValue,
-  prefixRange,
-  type Revision,
-} from "@quorate/store";
+import { checkFields, type Fields, invalid, prefixRange, type Revision } from "@quorate/store";
+import { Challengers } from "./challengers.ts";
 import type { Claim } from "./claim.ts";
 import type { Claims } from "./claims.ts";
 import type { LeadOptions, Work } from "./coordination.ts";
-import { Queues } from "./queues.ts";
-import { changed, checkSignal, onAbort, persist } from "./waits.ts";
+import { type QueueRequest, Queues } from "./queues.ts";
+import { changed, checkSignal, onAbort, persist, sleep } from "./waits.ts";
 
 const leadFields: Fields = { priority: "whole", ttlMs: "other", signal: "other" };
+/** How many challengers in a row must have been replaced for a warning. */
+const crashLoopCount = 3;
 
 /** The campaigns of one store. The first of a queue leads, but goes to its end if another outranks it. */
 export class Leaders {
@@ -29,17 +23,19 @@ export class Leaders {
   }
 
   async lead<T>(name: string, work: Work<T>, options: LeadOptions): Promise<T | undefined> {
-    const { closing } = this.#claims;
+    const { closing, reaper } = this.#claims;
     const prefix = this.#claims.prefixOf("leaders", name);
     if (typeof work !== "function") {
       throw invalid(`lead takes a name, a function, and then options: got ${shown(work)}`);
     }
     checkFields("the options of lead", options, leadFields);
-    const { priority = 0, ttlMs = 800, signal } = options;
+    const { priority = 0, ttlMs = 5000, signal } = options;
     if (signal !== undefined && !isSignal(signal)) throw invalid("signal must be an AbortSignal");
     checkSignal(closing);
-    const value = JSON.stringify({ priority });
-    const request = { name, prefix, holders: 1, ttlMs, waits: true, value };
+    const value = JSON.stringify({ priority, process: reaper.self });
+    const subject = `the lead of ${shown(name)}`;
+    const request = { subject, prefix, holders: 1, ttlMs, waits: true, value };
+    const challengers = new Challengers(priority);
     for (;;) {
       let claim: Claim | undefined;
       try {
@@ -51,7 +47,12 @@ export class Leaders {
       assert(claim !== undefined, "who waits is not turned away");
       const unlisten = onAbort(signal, (reason) => claim.abort(reason));
       try {
-        return await this.#serve(claim, prefixRange(prefix), priority, work);
+        await this.#giveWay(claim, request, challengers);
+        checkSignal(claim.signal);
+        const tenure = this.#queues.tenureOf(claim);
+        const result = await this.#claims.run(subject, claim.signal, () => work(tenure));
+        checkSignal(claim.signal);
+        return result;
       } catch (error) {
         if (!claim.signal.aborted) throw error;
       } finally {
@@ -61,34 +62,34 @@ export class Leaders {
     }
   }
 
-  async #serve<T>(claim: Claim, queue: KeyRange, priority: number, work: Work<T>): Promise<T> {
-    const { connection } = this.#claims;
+  /** Aborts `claim` when it is a challenger's turn. Resolves after the first look at the queue. */
+  async #giveWay(claim: Claim, request: QueueRequest, challengers: Challengers): Promise<void> {
+    const { connection, reaper, warnings } = this.#claims;
+    const { clock } = connection.platform;
     const { signal } = claim;
-    const outranks = (entry: KeyValue): boolean => priorityOf(entry) > priority;
-    const look = async (): Promise<Revision> => {
-      const page = await persist(connection.platform.clock, signal, () =>
-        connection.raw.range(queue, { signal }),
-      );
-      if (page.entries.some(outranks)) {
+    const queue = prefixRange(request.prefix);
+    const look = async (): Promise<{ waitMs: number; from: Revision }> => {
+      const page = await persist(clock, signal, () => connection.raw.range(queue, { signal }));
+      // They would hold up a successor who cannot see that they are gone.
+      reaper.reap(page.entries, signal).catch(() => {});
+      const alive = page.entries.filter((entry) => !reaper.isGone(entry));
+      const waitMs = challengers.waitMs(alive, clock.now());
+      if (challengers.restartCount >= crashLoopCount) warnings.onCrashLoop(request.subject);
+      if (waitMs === 0) {
         claim.abort(new RaftError("transferring", "a process with a higher priority takes over"));
       }
-      return page.revision + 1;
+      return { waitMs, from: page.revision + 1 };
     };
-    const watch = async (first: Revision): Promise<never> => {
-      for (let from = first; ; from = await look()) {
-        await changed(connection, signal, { ...queue, from }, ({ entry }) => outranks(entry));
+    const first = await look();
+    const watch = async (): Promise<never> => {
+      for (let { waitMs, from } = first; ; { waitMs, from } = await look()) {
+        await (waitMs === Infinity
+          ? changed(connection, signal, { ...queue, from }, ({ entry }) =>
+              challengers.includes(entry),
+            )
+          : sleep(clock, waitMs, signal));
       }
     };
-    const from = await look();
-    checkSignal(signal);
-    watch(from).catch((error: unknown) => claim.abort(error));
-    const result = await this.#claims.run(() => work(this.#queues.tenureOf(claim)));
-    checkSignal(signal);
-    return result;
+    watch().catch((error: unknown) => claim.abort(error));
   }
-}
-
-/** 0 for a value that somebody else has written. */
-function priorityOf({ value }: KeyValue): number {
-  return Number(/"priority":(\d+)/.exec(byteStringOf(value))?.[1] ?? 0);
 }

@@ -51,7 +51,7 @@ export class Locks {
     const lock = await this.lock(name, options);
     const call = { name, isRunning: true };
     const outer = this.#flow?.current()?.filter(({ isRunning }) => isRunning) ?? [];
-    const run = (): Promise<T> => this.#claims.run(() => work(lock));
+    const run = (): Promise<T> => this.#claims.run(subjectOf(name), lock.signal, () => work(lock));
     try {
       checkSignal(lock.signal);
       const result = await (this.#flow?.run([...outer, call], run) ?? run());
@@ -71,12 +71,16 @@ export class Locks {
     if (holders > holdersMax) {
       throw invalid(`holders must be at most ${holdersMax}: got ${holders}`);
     }
-    const request = { name, prefix, holders, ttlMs, waits, value: JSON.stringify({ holders }) };
+    // A time to live that was asked for outlasts the process.
+    const process = options.ttlMs === undefined ? this.#claims.reaper.self : undefined;
+    const value = JSON.stringify({ holders, process });
+    const request = { subject: subjectOf(name), prefix, holders, ttlMs, waits, value };
     const suspicion = waits ? this.#suspectReentry(name) : undefined;
     const claim = await this.#queues
       .take(request, { signal, timeoutMs })
       .finally(() => suspicion?.cancel());
     if (claim === undefined) return undefined;
+    claim.hold("working");
     const release = (): Promise<void> => claim.release();
     return disposable({ ...this.#queues.tenureOf(claim), release }, release);
   }
@@ -99,4 +103,8 @@ export class Locks {
       platform.warn?.(new RaftError("unavailable", message));
     });
   }
+}
+
+function subjectOf(name: string): string {
+  return `the lock ${shown(name)}`;
 }

@@ -1,4 +1,4 @@
-import { assert, shown } from "@quorate/core";
+import { assert, hasCode, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
   callFields,
@@ -11,10 +11,12 @@ import {
   newLeaseId,
   prefixRange,
   type Revision,
+  Steps,
 } from "@quorate/store";
 import type { Claim } from "./claim.ts";
 import type { Attempt, Claims } from "./claims.ts";
 import type { JoinOptions, Participant, Participants, Presence } from "./coordination.ts";
+import { processKeyOf } from "./reaper.ts";
 import { changed, onAbort, persist } from "./waits.ts";
 
 /** Who is alive: one key for each, which is put again whenever it is lost. */
@@ -32,15 +34,26 @@ export class Presences {
     const claims = this.#claims;
     const { platform } = claims.connection;
     const id = newLeaseId(platform.random);
-    const key = claims.prefixOf("members", name) + id;
+    const prefix = claims.prefixOf("members", name);
+    const key = prefix + id;
     checkFields("the options of join", options, { ttlMs: "other", ...callFields });
     const { ttlMs = 5000, timeoutMs = 60_000, signal } = options;
     const bytes = this.#entries.encode(key, value);
+    // A time to live that was asked for outlasts the process.
+    const process = options.ttlMs === undefined ? claims.reaper.self : undefined;
     const attempt: Attempt = {
+      subject: `a place in ${shown(name)}`,
       ttlMs,
       keyFor: () => key,
-      establish: (claim) => claim.put(bytes).then(() => true),
-      awaited: () => `a place in ${shown(name)}: is a majority of the group running?`,
+      establish: async (claim) => {
+        // First, so that whoever sees the presence finds its process.
+        if (process !== undefined) {
+          await claim.annotate(processKeyOf(key), JSON.stringify({ process }));
+        }
+        await claim.put(bytes);
+        return true;
+      },
+      obstacle: () => ": is a majority of the group running?",
     };
     const leaving = platform.newAbortController();
     const stay = async (first: Claim | undefined): Promise<never> => {
@@ -48,12 +61,20 @@ export class Presences {
         assert(claim !== undefined, "nobody is turned away");
         const lost = claim.signal;
         claim.endWith(leaving.signal);
+        // This may be a restart, and those who read the list may be on other machines.
+        void claims.reaper.sweep(processKeyOf(prefix), lost);
         await new Promise((resolve) => void onAbort(lost, resolve));
         await claim.release();
       }
     };
     // It ends by leaving, or with a store that can no longer be used.
-    const staying = stay(await claims.make(attempt, { signal, timeoutMs })).catch(() => {});
+    const staying = stay(await claims.make(attempt, { signal, timeoutMs })).catch(
+      (error: unknown) => {
+        if (!leaving.signal.aborted && !hasCode(error, "closed")) {
+          claims.warnings.onGivenUp(attempt.subject, error);
+        }
+      },
+    );
     const leave = (): Promise<void> => {
       leaving.abort(undefined);
       return staying;
@@ -75,7 +96,7 @@ export class Presences {
   }
 
   async *#watch(range: KeyRange, options: CallOptions): AsyncGenerator<Participant[], undefined> {
-    const { connection, closing } = this.#claims;
+    const { connection, closing, reaper } = this.#claims;
     const ending = connection.platform.newAbortController();
     const { signal } = ending;
     const endings = [options.signal, closing].map((one) =>
@@ -83,13 +104,16 @@ export class Presences {
     );
     try {
       for (let told: string | undefined; ;) {
-        const { entries, revision } = await persist(connection.platform.clock, signal, () =>
-          this.#look(range, { ...options, signal }),
+        const { entries, processes, revision } = await persist(
+          connection.platform.clock,
+          signal,
+          () => this.#look(range, { ...options, signal }),
         );
         const state = entries.map(({ modRevision }) => modRevision).join();
         if (state !== told) yield this.#listOf(range, entries);
         told = state;
-        await changed(connection, signal, { ...range, from: revision + 1 });
+        const change = changed(connection, signal, { ...range, from: revision + 1 });
+        await reaper.during(change, () => Promise.resolve(processes));
       }
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -103,7 +127,28 @@ export class Presences {
     return prefixRange(this.#claims.prefixOf("members", name));
   }
 
+  /** Those in `range` that are not proved to be gone, and the keys that name the processes of all. */
   async #look(
+    range: KeyRange,
+    options: CallOptions,
+  ): Promise<{ entries: KeyValue[]; processes: KeyValue[]; revision: Revision }> {
+    const { connection, reaper } = this.#claims;
+    const steps = new Steps(connection.platform, options);
+    const { entries, revision } = await this.#scan(range, steps.next);
+    if (entries.length === 0 || !reaper.isAble) return { entries, processes: [], revision };
+    const processes = await this.#scan(prefixRange(processKeyOf(range.key)), steps.next).then(
+      (found) => found.entries,
+      (error: unknown) => {
+        if (hasCode(error, "permission_denied")) return [];
+        throw error;
+      },
+    );
+    const gone = new Set(processes.filter((entry) => reaper.isGone(entry)).map(({ key }) => key));
+    const alive = entries.filter(({ key }) => !gone.has(processKeyOf(key)));
+    return { entries: alive, processes, revision };
+  }
+
+  async #scan(
     range: KeyRange,
     options: CallOptions,
   ): Promise<{ entries: KeyValue[]; revision: Revision }> {

@@ -1,8 +1,9 @@
-import { assert, at, shown } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
+import { assert, at, RaftError } from "@quorate/core";
+import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
 import {
   type ByteString,
   type Comparison,
+  type KeyValue,
   type LeaseId,
   prefixRange,
   type RangeRequest,
@@ -12,9 +13,13 @@ import type { Claims } from "./claims.ts";
 import type { Tenure } from "./coordination.ts";
 import { changed, persist, unlessAborted } from "./waits.ts";
 
+/** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
+const headCount = 16;
+
 /** A request to be among the first `holders` of the keys with `prefix`. */
 export interface QueueRequest {
-  readonly name: string;
+  /** What is asked for, for people. */
+  readonly subject: string;
   readonly prefix: ByteString;
   readonly holders: number;
   readonly ttlMs: number;
@@ -48,8 +53,9 @@ export class Queues {
     const keyFor = (lease: LeaseId): ByteString =>
       `${request.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
     const establish = (claim: Claim): Promise<boolean> => this.#enter(request, claim);
-    const awaited = (): string => `the lock ${shown(request.name)}${this.#obstacle(request)}`;
-    return this.#claims.make({ ttlMs: request.ttlMs, keyFor, establish, awaited }, options);
+    const obstacle = (): string => this.#obstacle(request);
+    const { subject, ttlMs } = request;
+    return this.#claims.make({ subject, ttlMs, keyFor, establish, obstacle }, options);
   }
 
   tenureOf({ signal, revision, key }: Claim): Tenure {
@@ -72,11 +78,11 @@ export class Queues {
       request.waits || request.holders > 1 ? [] : [isEmpty],
       [{ kind: "range", ...all, descending: true, limit: 1, keysOnly: true, count: "also" }],
     );
-    if (results === undefined) return false;
+    if (results === undefined) return this.#retry(request, claim);
     const [found] = results;
     assert(found?.kind === "range" && found.count !== undefined, "the queue was counted");
     const isFree = found.count <= request.holders;
-    if (!isFree && !request.waits) return false;
+    if (!isFree && !request.waits) return this.#retry(request, claim);
     const place: QueuePosition = { claim, isHeld: false };
     const turn = this.#lineUp(request, place);
     if (!isFree) {
@@ -85,6 +91,23 @@ export class Queues {
     }
     place.isHeld = true;
     return true;
+  }
+
+  /** Turns a request away that does not wait, unless some of those in its way are gone. */
+  async #retry(request: QueueRequest, { signal }: Claim): Promise<false> {
+    const { reaper } = this.#claims;
+    if (!reaper.isAble) return false;
+    const gone = await reaper.reap(await this.#headOf(request, signal), signal);
+    if (gone.length === 0) return false;
+    throw new RaftError("superseded", "a process that was in the way is gone");
+  }
+
+  async #headOf(
+    { prefix, holders }: QueueRequest,
+    signal: AbortSignalLike,
+  ): Promise<readonly KeyValue[]> {
+    const request = { ...prefixRange(prefix), limit: holders + headCount };
+    return (await this.#claims.connection.raw.range(request, { signal })).entries;
   }
 
   /** Resolves when the places of this store no longer suffice to keep `place` out. */
@@ -109,8 +132,9 @@ export class Queues {
   }
 
   /** Waits until fewer than `holders` keys are older than that of `claim`. None of them is after `last`. */
-  async #advance({ prefix, holders }: QueueRequest, claim: Claim, last: ByteString): Promise<void> {
-    const { connection } = this.#claims;
+  async #advance(queue: QueueRequest, claim: Claim, last: ByteString): Promise<void> {
+    const { connection, reaper } = this.#claims;
+    const { prefix, holders } = queue;
     const { signal } = claim;
     const request: RangeRequest = {
       key: prefix,
@@ -119,7 +143,6 @@ export class Queues {
       sortBy: "createRevision",
       descending: true,
       limit: holders + 1,
-      keysOnly: true,
     };
     for (;;) {
       const { entries, revision } = await persist(connection.platform.clock, signal, () =>
@@ -129,9 +152,17 @@ export class Queues {
       if (entries.length <= holders) return;
       const keys = entries.map(({ key }) => key).toSorted();
       const span = { key: at(keys, 0), end: `${at(keys, holders)}\0` };
-      await changed(connection, signal, { ...span, from: revision + 1, only: "delete" }, (change) =>
-        keys.includes(change.entry.key),
+      const moved = changed(
+        connection,
+        signal,
+        { ...span, from: revision + 1, only: "delete" },
+        (change) => keys.includes(change.entry.key),
       );
+      // Those at the head too: the ones in between may be on other machines.
+      await reaper.during(moved, async (until) => [
+        ...entries,
+        ...(await this.#headOf(queue, until)),
+      ]);
     }
   }
 }

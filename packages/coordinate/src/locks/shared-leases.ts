@@ -1,4 +1,5 @@
-import type { Timer } from "@quorate/runtime";
+import { hasCode } from "@quorate/core";
+import type { Clock, Timer } from "@quorate/runtime";
 import {
   Connection,
   holdLease,
@@ -7,29 +8,34 @@ import {
   type Revision,
 } from "@quorate/store";
 import { checkSignal, onAbort, partingMs } from "./waits.ts";
+import type { Warnings } from "./warnings.ts";
 
 /** How long a lease that nobody uses is kept for the next one, in milliseconds. */
 const idleMs = 5000;
+/** How often in a time to live the lateness of a timer is measured. */
+const samplesPerTtl = 8;
 
 /** A lease for all claims of a store that have its time to live. */
 export interface SharedLease {
   readonly lease: Lease;
   /** The latest revision at which its gate may have been written, as far as is known. See `Claim`. */
   gateRevision: Revision;
-  /** Keeps the lease until the returned function is called, once. */
-  use(): () => void;
+  /** Keeps the lease for `subject` until the returned function is called, once. */
+  use(subject: string): () => void;
 }
 
 /** The shared leases of a store. */
 export class SharedLeases {
   readonly #connection: Connection;
   readonly #closing: PlatformSignal;
+  readonly #warnings: Warnings;
   readonly #byTtl = new Map<number, Promise<SharedLease>>();
 
-  constructor({ raw, platform }: Connection, closing: PlatformSignal) {
+  constructor({ raw, platform }: Connection, closing: PlatformSignal, warnings: Warnings) {
     // One that is never closed: these leases must outlast the work that a closing store waits for.
     this.#connection = new Connection(raw, platform);
     this.#closing = closing;
+    this.#warnings = warnings;
   }
 
   get(ttlMs: number): Promise<SharedLease> {
@@ -49,24 +55,73 @@ export class SharedLeases {
 
   async #grant(ttlMs: number): Promise<SharedLease> {
     const lease = await holdLease(this.#connection, { ttlMs, signal: this.#closing });
-    let useCount = 0;
+    const { clock } = this.#connection.platform;
+    const uses = new Set<{ readonly subject: string }>();
+    const stalls = new StallMeter(clock, ttlMs);
     let timer: Timer | undefined;
-    const count = (change: number): void => {
-      useCount += change;
+    const review = (): void => {
       timer?.cancel();
-      if (useCount > 0 || lease.signal.aborted) return;
-      timer = this.#connection.platform.clock.setTimer(idleMs, () => void end(lease));
+      if (lease.signal.aborted) return;
+      if (uses.size > 0) return stalls.start();
+      stalls.stop();
+      timer = clock.setTimer(idleMs, () => void end(lease));
     };
-    count(0);
-    onAbort(lease.signal, () => {
+    review();
+    onAbort(lease.signal, (reason) => {
       timer?.cancel();
       this.#byTtl.delete(ttlMs);
+      const blockedMs = stalls.stop();
+      if (uses.size === 0 || !hasCode(reason, "unavailable")) return;
+      const subjects = [...new Set([...uses].map(({ subject }) => subject))];
+      this.#warnings.onLost({ ttlMs, subjects, blockedMs });
     });
-    const use = (): (() => void) => {
-      count(1);
-      return () => count(-1);
+    const use = (subject: string): (() => void) => {
+      const one = { subject };
+      uses.add(one);
+      review();
+      return () => {
+        uses.delete(one);
+        review();
+      };
     };
     return { lease, gateRevision: 0, use };
+  }
+}
+
+/** Finds out how late timers are, which tells a process that was blocked from a group that was slow. */
+class StallMeter {
+  readonly #clock: Clock;
+  readonly #periodMs: number;
+  /** How late each of the timers of the last time to live was, in milliseconds. */
+  readonly #latenesses: number[] = [];
+  #dueMs = 0;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, ttlMs: number) {
+    this.#clock = clock;
+    this.#periodMs = ttlMs / samplesPerTtl;
+  }
+
+  start(): void {
+    if (this.#timer === undefined) this.#wait();
+  }
+
+  /** Returns about how many milliseconds the longest recent stall took. */
+  stop(): number {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    return (
+      Math.max(...this.#latenesses.splice(0), this.#clock.now() - this.#dueMs) + this.#periodMs / 2
+    );
+  }
+
+  #wait(): void {
+    this.#dueMs = this.#clock.now() + this.#periodMs;
+    this.#timer = this.#clock.setTimer(this.#periodMs, () => {
+      this.#latenesses.push(this.#clock.now() - this.#dueMs);
+      if (this.#latenesses.length > samplesPerTtl) this.#latenesses.shift();
+      this.#wait();
+    });
   }
 }
 

@@ -60,6 +60,14 @@ export function atMost(clock: Clock, ms: number, step: Promise<unknown>): Promis
   });
 }
 
+/** Waits for `ms`. Throws the reason of `signal` as soon as it aborts. */
+export async function sleep(clock: Clock, ms: number, signal: AbortSignalLike): Promise<void> {
+  let unlisten: (() => void) | undefined;
+  await atMost(clock, ms, new Promise((wake) => void (unlisten = onAbort(signal, wake))));
+  unlisten?.();
+  checkSignal(signal);
+}
+
 /** Repeats `attempt` while it fails for a passing reason. Once `signal` has aborted, throws its reason. */
 export async function persist<T>(
   clock: Clock,
@@ -73,10 +81,7 @@ export async function persist<T>(
       checkSignal(signal);
       if (!isPassing(error)) throw error;
     }
-    let unlisten: (() => void) | undefined;
-    await atMost(clock, delayMs, new Promise((wake) => void (unlisten = onAbort(signal, wake))));
-    unlisten?.();
-    checkSignal(signal);
+    await sleep(clock, delayMs, signal);
   }
 }
 
