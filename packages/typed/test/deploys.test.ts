@@ -13,8 +13,6 @@ class Deploys {
   readonly group: Group;
   readonly ends: { readonly name: string; readonly end: Promise<string> }[] = [];
   readonly #random: SeededRandom;
-  /** The commands that may rightly stop a member: it has gone back after their first use. */
-  readonly #excused = new Map<NodeId, Set<string>>(ids.map((id) => [id, new Set()]));
 
   constructor(seed: number) {
     this.group = new Group(seed);
@@ -47,12 +45,7 @@ class Deploys {
   }
 
   #check(): void {
-    for (const id of ids) {
-      const failure = this.group.failureOf(id);
-      if (failure === undefined) continue;
-      const name = /has no command (\w+)/.exec(failure)?.[1];
-      expect(this.#excused.get(id), `node ${id}: ${failure}`).toContain(name);
-    }
+    for (const id of ids) expect(this.group.failureOf(id), `node ${id}`).toBeUndefined();
   }
 
   /** An upgrade happens amid all faults. A rollback is calm, and must be safe if the command is unused. */
@@ -65,9 +58,8 @@ class Deploys {
     const isUsed = (await group.done(group.at(id).counts()))[name] !== undefined;
     await group.start(id, { commands: had.filter((each) => each !== name) });
     await group.run(1500);
-    if (!isUsed) return;
-    if (group.failureOf(id) === undefined) this.#excused.get(id)?.add(name);
-    else await group.start(id, { commands: had });
+    // Unless a snapshot covers every use, the way back is closed.
+    if (isUsed && group.failureOf(id) !== undefined) await group.start(id, { commands: had });
   }
 
   /** Heals the group, starts what is down, and waits for all calls. */
@@ -88,7 +80,8 @@ class Deploys {
   }
 
   #heal(): void {
-    for (const id of ids) this.group.hub.rejoin(id);
+    // Not `rejoin`, which leaves out the nodes that are down.
+    for (const id of ids) this.group.hub.join(id, 1 + (id % 3));
     this.group.hub.meddle(() => 1);
   }
 
