@@ -145,6 +145,17 @@ test("a command that a version has removed is refused to those that still call i
   expect(await group.call(2, "reset")).toContain(`${refused}node 3 lacks`);
 });
 
+test("a member reports in an idle group, where it has nothing to apply after its snapshot", async () => {
+  const group = await Group.of(young, young, young);
+  await group.elect(1);
+  await group.call(1, "reset");
+  await group.compact(3);
+  await group.start(3, old);
+  await group.run(500);
+  await group.stop(3);
+  expect(await group.call(1, "reset")).toContain(`${refused}node 3 lacks`);
+});
+
 test("a learner that joins with old code counts, and is warned of the snapshot that it gets", async () => {
   const newest = { commands: [...young.commands, "undo"] };
   const group = await Group.of(newest, newest, newest);

@@ -32,7 +32,7 @@ export class CommandGate {
   readonly #survey: Survey;
   readonly #reporter: Reporter;
   /** The term of the last applied entry. */
-  #appliedTerm: Term = none;
+  #appliedTerm: Term;
   /** The last term in which this replica has caught up, and acted on that. */
   #reviewedTerm: Term = none;
   /** What was committed when this replica first knew its leader's log. It has caught up at this entry. */
@@ -41,6 +41,12 @@ export class CommandGate {
   #open: { readonly reports: object; readonly confState: ConfState } | undefined;
 
   constructor(registry: CommandRegistry, host: GateHost) {
+    const { node } = host;
+    const { appliedIndex, snapshot } = node;
+    // In an idle group, nothing more is applied.
+    const [last = snapshot] =
+      appliedIndex > (snapshot?.index ?? none) ? node.entries(appliedIndex, appliedIndex) : [];
+    this.#appliedTerm = last?.term ?? none;
     this.#registry = registry;
     this.#host = host;
     this.#survey = new Survey(registry, host);
