@@ -123,6 +123,17 @@ test("a lease from before a restore cannot be renewed, and keeps its keys until 
   expect(await members.done(store.renew(lease, { granted }))).toBe(500);
 });
 
+test("after a restore, a held lease lasts its whole time, and an unheld one the rest", async () => {
+  const old = await Members.ready();
+  const { store } = old.leader;
+  await old.done(store.grant(lease, 8000));
+  await old.done(store.grant("00000000000000b2", 8000, { isHeld: false }));
+  await old.run(7000);
+  const members = await restore(old, await backUp(old));
+  await members.run(7500);
+  expect(await members.done(members.leader.store.leases("", 10))).toEqual([lease]);
+});
+
 test("a group that is held at format 2 is bumped, and has a snapshot for the earlier version", async () => {
   const { old, backup, lost } = await lostGroup({ formatMax: 2 });
   const members = await restore(old, backup, { formatMax: 2 });

@@ -27,6 +27,8 @@ export interface CheckpointParts {
   readonly machine: Pick<StoreMachine, "format">;
   readonly times: LeaseTimes;
   readonly clocks: Clocks;
+  /** In a restored group, resolves once the checkpoints that may be out of date are gone. */
+  readonly untilBumped: () => Promise<void>;
   /** Leases may be due earlier than they were. */
   readonly onDated: () => void;
 }
@@ -145,6 +147,7 @@ export class Checkpoints {
     await Promise.resolve();
     const term = this.#term;
     try {
+      if (this.#caughtUpIn !== term) await this.#parts.untilBumped();
       // Afterwards the checkpoints here are those of the log, and no snapshot is about to replace them.
       if (this.#caughtUpIn !== term) await group.catchUp();
       this.#caughtUpIn = term;

@@ -14,6 +14,7 @@ const delayMsMax = 3_600_000;
 export class Expiry {
   readonly #group: Group;
   readonly #times: LeaseTimes;
+  readonly #untilBumped: () => Promise<void>;
   /** The term that this member leads, or `none`. No earlier leader renewed anything after `#ledSince`. */
   #term: Term = none;
   #ledSince = 0;
@@ -26,7 +27,8 @@ export class Expiry {
   #timerAt = Infinity;
   #isWorking = false;
 
-  constructor(group: Group, times: LeaseTimes) {
+  constructor(group: Group, times: LeaseTimes, untilBumped: () => Promise<void>) {
+    this.#untilBumped = untilBumped;
     this.#group = group;
     this.#times = times;
   }
@@ -71,6 +73,7 @@ export class Expiry {
    */
   async #catchUp(term: Term): Promise<void> {
     const group = this.#group;
+    await this.#untilBumped();
     await group.catchUp();
     this.#caughtUpIn = term;
   }

@@ -15,7 +15,7 @@ import { Writer } from "../format/writer.ts";
 import type { Alarm, Caller } from "../model/admin.ts";
 import { bumpedRevision } from "../model/bump.ts";
 import { byteStringOf } from "../model/bytes.ts";
-import type { LeaseId } from "../model/keys.ts";
+import { endOfKeys, type LeaseId } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import { Execution } from "../state/execution.ts";
@@ -222,6 +222,14 @@ export class Applier {
     this.#observer.onBumping?.();
     state.revision = revision;
     yield* state.compact(revision, this.#slicer);
+    for (const some of state.leases.copy().walk({ from: "", to: endOfKeys })) {
+      // Their holders may have renewed them in the lost time.
+      const dated = some.filter(
+        (lease) => lease.checkpoint !== undefined && lease.isUnheld !== true,
+      );
+      for (const { key } of dated) this.#amend({ id: key }, { checkpoint: undefined });
+      if (this.#slicer.spend(some.length / 4 + 8 * dated.length)) yield;
+    }
     state.setAdmin(withRestore(state.admin, { index, keptRevision, revision, grantCount }));
     this.#observer.onRevision(revision);
   }

@@ -1,5 +1,5 @@
 import { type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
-import type { CallDeadline } from "@quorate/runtime";
+import { CallDeadline, type CallOptions } from "@quorate/runtime";
 import { isSettled, skipOf } from "../admin/restore.ts";
 import { expected, type Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
@@ -40,7 +40,8 @@ export class Bumper {
   }
 
   /** Resolves once the bump is no longer due. */
-  async wait(deadline: CallDeadline): Promise<void> {
+  async wait(options: CallOptions): Promise<void> {
+    const deadline = new CallDeadline(this.#group.clock, options, this.#group.timeoutMs);
     while (this.isDue) {
       if (this.#group.end !== undefined) throw this.#group.end;
       await deadline.wait(awaited, this.#group.sleep(retryMs)).catch((error: unknown) => {

@@ -98,7 +98,5 @@ export class StoreMember extends StoreCalls {
  */
 export function untilBumped(store: object, options: CallOptions): Promise<void> | undefined {
   const parts = contexts.get(store)?.parts;
-  return parts?.bumper.isDue === true
-    ? parts.bumper.wait(parts.views.deadlineOf(options))
-    : undefined;
+  return parts?.bumper.isDue === true ? parts.bumper.wait(options) : undefined;
 }

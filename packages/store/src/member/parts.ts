@@ -47,13 +47,15 @@ export class MemberParts {
     this.group = new Group(host, options.clock, options.callTimeoutMs);
     this.formats = new FormatUpgrader(this.group, machine, options);
     this.bumper = new Bumper(this.group, machine, this.formats);
-    this.expiry = new Expiry(this.group, times);
+    const untilBumped = (): Promise<void> => this.bumper.wait({});
+    this.expiry = new Expiry(this.group, times, untilBumped);
     this.#clocks = new Clocks(this.group, options.uptime);
     this.checkpoints = new Checkpoints({
       group: this.group,
       machine,
       times,
       clocks: this.#clocks,
+      untilBumped,
       onDated: () => this.expiry.observe(),
     });
     this.views = new Views(this.group, machine, this.formats, this.bumper, this.checkpoints);
