@@ -31,6 +31,34 @@ export const operationTarget: Target = target(
   },
 );
 
+/** What several watches, requests and answers share. */
+export const sharedTargets: Record<
+  "decodeWatchList" | "decodeBatch" | "decodeBatchedAnswer",
+  Target
+> = {
+  decodeWatchList: target(
+    client.decodeWatchList,
+    [
+      '{"watches":[{"key":"a","lastEventId":"8.2","orLater":true},{"prefix":{"base64":"/w=="}}]}',
+      '{"watches":[{"from":"a","to":"b","fromRevision":7,"only":"put"}]}',
+    ].map((text) => Buffer.from(text)),
+    { ...ofRequests, encode: client.encodeWatchList },
+  ),
+  decodeBatch: target(
+    client.decodeBatch,
+    [
+      '{"requests":[{"method":"GET","path":"/v1/kv?key=a"}]}',
+      '{"requests":[{"method":"POST","path":"/v1/leases","headers":{"idempotency-key":"a"},"body":"{}"}]}',
+    ].map((text) => Buffer.from(text)),
+    { ...ofRequests, encode: client.encodeBatch },
+  ),
+  decodeBatchedAnswer: target(
+    client.decodeBatchedAnswer,
+    [Buffer.from('{"request":3,"status":200,"isReplay":true,"body":{"revision":8,"index":9}}')],
+    ofRequests,
+  ),
+};
+
 /** The queries of lists and watches, and streams of events. */
 export const httpStoreTargets: readonly Target[] = [
   target(
@@ -61,6 +89,7 @@ export const httpStoreTargets: readonly Target[] = [
     [
       `id: 8.1\ndata: ${JSON.stringify({ kind: "put", ...entry })}\n\n`,
       'event: progress\r\nid: 8\r\ndata: {"isCurrent":true}\r\n\r\n: hello\n\nevent: end\ndata: {}\n\n',
+      'event: end\ndata: {"watch":2,"code":"compacted","message":"","outcome":"not-applied"}\n\n',
     ],
     { ...ofRequests, name: "EventReader" },
   ),

@@ -2,7 +2,12 @@ import { decodeCommand, decodeResult, encodeCommand, encodeResult } from "@quora
 import * as client from "@quorate/client/internal";
 import * as etcd from "@quorate/etcd/internal";
 import * as server from "@quorate/server/internal";
-import { httpStoreTargets, operationTarget, storeAnswers } from "./http-store-targets.ts";
+import {
+  httpStoreTargets,
+  operationTarget,
+  sharedTargets,
+  storeAnswers,
+} from "./http-store-targets.ts";
 import { reportQuestionTarget, reportTarget } from "./overview-targets.ts";
 import { type DecoderOf, type Target, target, textTarget } from "./target.ts";
 
@@ -116,6 +121,7 @@ const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof s
   decodeStoreWritten: replyTarget(client.decodeStoreWritten),
   decodeTransacted: replyTarget(client.decodeTransacted),
   decodeOperation: operationTarget,
+  ...sharedTargets,
   decodeReport: reportTarget,
   decodeReportQuestion: reportQuestionTarget,
   parseEventId: textTarget(client.parseEventId, ["7", "8.2"], ofRequests),

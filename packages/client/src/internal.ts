@@ -6,12 +6,20 @@ export {
   type PlanAnswer,
   type StepAnswer,
 } from "./api/admin-answer.ts";
+export {
+  answerEvent,
+  type BatchedRequest,
+  batchPath,
+  decodeBatch,
+  decodeBatchedAnswer,
+  encodeBatch,
+} from "./api/batch.ts";
 export { apiErrorOf, errorJson } from "./api/error.ts";
 export { givenBytes } from "./api/given-bytes.ts";
 export { idempotencyOf, sealHeader } from "./api/idempotency.ts";
 export { JsonFields } from "./api/json-fields.ts";
 export { decodeKey, encodeKey } from "./api/key-path.ts";
-export { keyBytesMax, valueBytesMax } from "./api/limits.ts";
+export { jsonBytesMax, keyBytesMax, valueBytesMax } from "./api/limits.ts";
 export { isLoopback } from "./api/loopback.ts";
 export {
   adminTimeoutMsMax,
@@ -20,6 +28,7 @@ export {
   consistencyOf,
   methodOf,
   methods,
+  onlyReads,
   readOptionsOf,
   refuseQuery,
   type Resource,
@@ -35,6 +44,7 @@ export {
   choiceIn,
   freshnessIn,
   keyRangeIn,
+  listIdleMsMax,
   pageMax,
   pageTarget,
   rangeRequestIn,
@@ -55,8 +65,15 @@ export {
   eventStreamType,
   parseEventId,
   progressEvent,
+  watchEndEvent,
   type WatchPosition,
 } from "./api/store/watch-events.ts";
+export {
+  decodeWatchList,
+  encodeWatchList,
+  type ListedWatch,
+  watchIn,
+} from "./api/store/watch-list.ts";
 export { decodeText, encodingOf } from "./api/text.ts";
 export { userIn } from "./api/user.ts";
 export type { ClientReadOptions } from "./calls/client.ts";

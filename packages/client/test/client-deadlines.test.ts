@@ -84,7 +84,7 @@ test("ClientRequests gets an answer that takes longer than the first attempt may
   const url = await stranger((_request, response) => {
     setTimeout(() => response.end("{}"), 300);
   });
-  const requests = new ClientRequests({ endpoints: [url], timeoutMs: 20_000 }, 100);
+  const requests = new ClientRequests({ endpoints: [url], timeoutMs: 20_000 }, { attemptMs: 100 });
   atEnd(() => requests.close());
   const reply = await requests.call({ method: "GET", path: "/", need: "ready" }, {});
   expect(reply.status).toBe(200);

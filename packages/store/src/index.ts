@@ -1,6 +1,6 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
 export { checkCaller, checkRoot } from "./admin/rights.ts";
-export { decodeStoreCommand, encodeStoreCommand, type Step } from "./format/command.ts";
+export { checkStep, decodeStoreCommand, encodeStoreCommand, type Step } from "./format/command.ts";
 export {
   contentsOf,
   encodeContents,
@@ -142,7 +142,14 @@ export type {
   WatchBatch,
   WatchRequest,
 } from "./model/raw-store.ts";
-export { checkChoice, checkOperation, checkWhole } from "./model/rules.ts";
+export {
+  checkChoice,
+  checkLeaseId,
+  checkOperation,
+  checkRange,
+  checkRangeRequest,
+  checkWhole,
+} from "./model/rules.ts";
 export type { FormatStatus, StoreStatus } from "./model/status.ts";
 export { guardRead } from "./state/guard.ts";
 export type { View } from "./state/view.ts";

@@ -77,6 +77,18 @@ export class JsonFields {
     return value === undefined ? undefined : JsonFields.of(value, `${this.#path}${name}`);
   }
 
+  /** The object in field `name`, as JSON again. */
+  json(name: string): string | undefined {
+    const value = this.#take(name, "an object", (found): found is object => {
+      return typeof found === "object";
+    });
+    try {
+      return value && JSON.stringify(value);
+    } catch {
+      throw this.invalid(name, "is nested too deeply");
+    }
+  }
+
   /** The items of the list in field `name`, each with its position. */
   list(name: string): readonly { readonly value: unknown; readonly path: string }[] | undefined {
     const list = this.#take(name, "a list", (value): value is unknown[] => Array.isArray(value));

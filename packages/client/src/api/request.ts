@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { LogIndex } from "@quorate/core";
 import type { ReadOptions } from "@quorate/runtime";
+import { batchPath } from "./batch.ts";
 import { ApiError } from "./error.ts";
 
 /** A part of the store. */
@@ -49,7 +50,7 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
   key: ["GET", "HEAD", "PUT", "DELETE"],
   keys: ["GET", "HEAD", "DELETE"],
   transaction: ["POST"],
-  watch: ["GET", "HEAD"],
+  watch: ["GET", "HEAD", "POST"],
   leases: ["GET", "HEAD", "POST"],
   lease: ["GET", "HEAD", "DELETE"],
   renewal: ["PUT"],
@@ -73,8 +74,15 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
  * The method of `request`. `HEAD` counts as `GET`: it has the same answer, whose body is not sent (RFC 9110,
  * 9.3.2).
  */
-export function methodOf({ method = "" }: IncomingMessage): string {
+export function methodOf({ method = "" }: Pick<IncomingMessage, "method">): string {
   return method === "HEAD" ? "GET" : method;
+}
+
+/** Whether `request` itself changes nothing. Each request of a batch is looked at by itself. */
+export function onlyReads(request: IncomingMessage): boolean {
+  const method = methodOf(request);
+  if (method !== "POST") return method === "GET";
+  return [batchPath, "/v1/watch"].includes(splitTarget(request.url ?? "").path);
 }
 
 /** The path and the query of a request target, which may be in absolute form (RFC 9112, 3.2.2). */
@@ -212,7 +220,10 @@ function refuseParameters(parameters: URLSearchParams): void {
  * The timeout of the request, in milliseconds: the value of `x-quorate-timeout-ms`, 1 to `mostMs`, or
  * undefined if there is none. Throws `invalid_argument` for anything else.
  */
-export function timeoutMsOf(request: IncomingMessage, mostMs: number): number | undefined {
+export function timeoutMsOf(
+  request: Pick<IncomingMessage, "headers">,
+  mostMs: number,
+): number | undefined {
   const text = request.headers["x-quorate-timeout-ms"];
   if (text === undefined) return undefined;
   const timeoutMs = typeof text === "string" && /^\d{1,9}$/.test(text) ? Number(text) : 0;

@@ -10,10 +10,11 @@ import { newLookup } from "@quorate/node";
 import { checkToken, type ClientCredentials, loginHeader, UsableTls } from "./credentials.ts";
 
 /**
- * Requests wait for a connection only behind those of their own lane. A `stream` has a connection to itself,
- * and its answer has no end.
+ * Requests wait for a connection only behind those of their own lane. A `hedge` repeats a request that is
+ * overdue, and a `probe` asks whether a node can serve. A `stream` has a connection to itself, and its answer
+ * may have no end.
  */
-export type Lane = "ordinary" | "urgent" | "stream";
+export type Lane = "ordinary" | "urgent" | "hedge" | "probe" | "stream";
 
 /** A request, without its body. */
 export interface RequestHead {
@@ -22,7 +23,7 @@ export interface RequestHead {
   /** The path and the query, percent-encoded; sent unchanged. */
   readonly path: string;
   readonly headers: OutgoingHttpHeaders;
-  readonly lane?: Lane;
+  readonly lane?: Lane | undefined;
 }
 
 /** The host of an endpoint. The brackets of an IPv6 address belong only in the URL. */
@@ -58,6 +59,8 @@ export class ClientConnections {
     this.#agents = {
       ordinary: agents({ keepAlive: true, maxSockets: 64, timeout: idleMs }),
       urgent: agents({ keepAlive: true, maxSockets: 32, timeout: idleMs }),
+      hedge: agents({ keepAlive: true, maxSockets: 32, timeout: idleMs }),
+      probe: agents({ keepAlive: true, timeout: idleMs }),
       stream: agents({}),
     };
     this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` };

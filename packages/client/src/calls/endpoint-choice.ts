@@ -18,6 +18,8 @@ const searchMs = 1_000;
 const probeTimeoutMs = 5_000;
 /** How long that may take in total, in milliseconds, if the name of the node is slow to look up. */
 const probeWholeMs = 20_000;
+/** How much longer than the others a node that is overdue is awaited in a search, in milliseconds. */
+const overdueProbeMs = 100;
 
 const probePaths: Record<Need, string> = { ready: "/readyz", alive: "/healthz" };
 
@@ -69,17 +71,41 @@ export class EndpointChoice {
     return choice ?? { endpoint: undefined, reason: "no node reported in time that it can serve" };
   }
 
+  /**
+   * An endpoint for a hedge, while the node at `overdue` has yet to answer. That one is returned if no other
+   * can serve but it says that it can, and if it is the only one: it may be a load balancer. Never rejects.
+   */
+  async findBeside(
+    overdue: URL,
+    need: Need,
+    { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: CallOptions["signal"] },
+  ): Promise<Choice> {
+    if (this.#endpoints.length === 1) return { endpoint: overdue };
+    if (this.#current !== undefined && this.#current !== overdue) {
+      return { endpoint: this.#current };
+    }
+    const probe = this.#probe(overdue, probePaths[need]);
+    const choice = await resultWithin(this.#search(need, overdue), timeoutMs, signal);
+    if (choice?.endpoint !== undefined) return choice;
+    if ((await resultWithin(probe, overdueProbeMs, signal)) === "serves") {
+      return { endpoint: overdue };
+    }
+    const others = choice === undefined ? "" : `, and ${choice.reason}`;
+    return { endpoint: undefined, reason: `${overdue.origin} does not answer${others}` };
+  }
+
+  /** `endpoint` has served a call that another node has not: the next calls go there. */
+  prefer(endpoint: URL): void {
+    this.#current = endpoint;
+  }
+
   /** Asks all nodes except `avoid`. All calls with the same needs share one search, however many they are. */
   #search(need: Need, avoid: URL | undefined): Promise<Choice> {
     const name = `${need} ${avoid?.origin ?? ""}`;
     const known = this.#searches.get(name);
     if (known !== undefined) return known;
     const others = this.#endpoints.filter((endpoint) => endpoint !== avoid);
-    const search = this.#first(others, probePaths[need]).then((choice) => {
-      this.#searches.delete(name);
-      if (need === "ready") this.#current ??= choice.endpoint;
-      return choice;
-    });
+    const search = this.#first(others, probePaths[need]).finally(() => this.#searches.delete(name));
     this.#searches.set(name, search);
     return search;
   }
@@ -121,9 +147,12 @@ export class EndpointChoice {
   async #ask(endpoint: URL, path: string): Promise<Verdict> {
     try {
       const times = { timeoutMs: probeTimeoutMs, wholeMs: probeWholeMs };
-      const call = { endpoint, method: "GET", path, ...times } as const;
+      const call = { endpoint, method: "GET", path, lane: "probe", ...times } as const;
       const { status } = await exchange(this.#connections, call);
-      return status === 200 ? "serves" : { reason: `answered ${status}` };
+      if (status !== 200) return { reason: `answered ${status}` };
+      // Also if no search waits for it any longer.
+      if (path === probePaths.ready) this.#current ??= endpoint;
+      return "serves";
     } catch (error) {
       if (error instanceof ExchangeError) return { reason: error.message };
       throw error;

@@ -3,6 +3,7 @@ import { isIP } from "node:net";
 import { connectionFailure } from "@quorate/node";
 import { type CallOptions, whenAborted } from "@quorate/runtime";
 import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
+import { Timeout } from "./timeout.ts";
 
 /** One request to one endpoint. */
 export interface Exchange {
@@ -13,7 +14,9 @@ export interface Exchange {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
   /** @default "ordinary" */
-  readonly lane?: Lane;
+  readonly lane?: Lane | undefined;
+  /** Whether an answer with status 200 is handed out as a `stream`. @default only in the lane `stream` */
+  readonly isStreamed?: boolean;
   /** The longest response, in bytes. @default enough for a value or a status */
   readonly replyBytesMax?: number;
   /** How long the exchange may take once it has a socket and an address, in milliseconds. */
@@ -24,6 +27,8 @@ export interface Exchange {
    * @default `timeoutMs`
    */
   readonly wholeMs?: number | undefined;
+  /** If given, it is called after `timeoutMs`, and the exchange goes on until `wholeMs`. */
+  readonly onOverdue?: (() => void) | undefined;
   readonly signal?: CallOptions["signal"];
 }
 
@@ -34,7 +39,7 @@ export interface Reply {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
-  /** In the lane `stream`, with status 200: the body, which the caller must read or destroy. */
+  /** If it is streamed: the body, which the caller must read or destroy. */
   readonly stream?: IncomingMessage;
 }
 
@@ -61,19 +66,20 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
     let sent = false;
     const headers = { ...call.headers, "content-length": String(call.body?.length ?? 0) };
     const request = connections.start({ ...call, headers });
-    const { timeoutMs, wholeMs = timeoutMs } = call;
-    const giveUp = (ms: number): void => breakOff(request, `no answer within ${ms} ms`);
-    const timers = [setTimeout(giveUp, wholeMs, wholeMs)];
+    const { timeoutMs, wholeMs = timeoutMs, isStreamed = call.lane === "stream" } = call;
+    const giveUp = (ms: number) => () => breakOff(request, `no answer within ${ms} ms`);
+    const timeouts = [new Timeout(wholeMs, giveUp(wholeMs))];
     const abort = (): void => breakOff(request, "aborted by the caller");
     const settle = (): void => {
-      for (const timer of timers) clearTimeout(timer);
+      for (const timeout of timeouts) timeout.cancel();
       unlisten?.();
     };
     const unlisten = call.signal && whenAborted(call.signal, abort);
 
     request.on("socket", (socket) => {
       const begin = (): void => {
-        if (timeoutMs < wholeMs) timers.push(setTimeout(giveUp, timeoutMs, timeoutMs));
+        if (timeoutMs >= wholeMs || request.destroyed) return;
+        timeouts.push(new Timeout(timeoutMs, call.onOverdue ?? giveUp(timeoutMs)));
       };
       if (socket.connecting && isIP(hostOf(call.endpoint)) === 0) socket.once("lookup", begin);
       else begin();
@@ -92,7 +98,7 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
         status: response.statusCode ?? 0,
         headers: response.headers,
       };
-      if (call.lane === "stream" && head.status === 200) {
+      if (isStreamed && head.status === 200) {
         settle();
         resolve({ ...head, body: Buffer.alloc(0), stream: response });
         return;
@@ -159,9 +165,9 @@ export async function download(
   const { method, headers = {}, body } = options.request ?? { method: "GET" };
   const request = connections.start({ endpoint: url, method, path: url.pathname, headers });
   let taking = false;
-  const timer = setTimeout(() => {
+  const timer = new Timeout(stallMs, () => {
     if (!taking) breakOff(request, `nothing was received for ${stallMs} ms`);
-  }, stallMs);
+  });
   const abort = (): void => breakOff(request, "aborted by the caller");
   const unlisten = signal && whenAborted(signal, abort);
   // Why the request was broken off: the response only says that it was.
@@ -188,7 +194,7 @@ export async function download(
     const cause = reason ?? error;
     throw new ExchangeError(cause instanceof Error ? describe(cause) : String(cause), true);
   } finally {
-    clearTimeout(timer);
+    timer.cancel();
     unlisten?.();
     request.destroy();
   }

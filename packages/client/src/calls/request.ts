@@ -16,12 +16,55 @@ export interface ClientRequest extends Pick<
    * @default false
    */
   readonly isRepeatable?: boolean;
+  /** Whether it changes nothing. @default if it is a `GET` */
+  readonly isRead?: boolean;
+  /** Whether it may be one of the requests of a batch. @default false */
+  readonly isBatchable?: boolean;
+}
+
+/** Whether `request` changes nothing. */
+export function isRead(request: ClientRequest): boolean {
+  return request.isRead ?? request.method === "GET";
+}
+
+/** Whether `request` may be sent again while an earlier attempt may still have an effect. */
+export function isRepeatable(request: ClientRequest): boolean {
+  return request.isRepeatable === true || isRead(request);
+}
+
+/** Enough for the largest page or result, if every byte takes six in JSON. */
+export const resultBytesMax: number = 64 * 1024 * 1024;
+
+/** How many bytes are put together in one request, at most. Proxies often refuse more than 1 MiB. */
+export const bodyBytesUsual: number = 512 * 1024;
+
+/**
+ * Whether `status` is how a server of 0.2.0 refuses a `POST` that is newer than it: with 403 if the token may
+ * only read.
+ */
+export function lacksResource(status: number): boolean {
+  return status === 403 || status === 404 || status === 405;
+}
+
+/** Remembers for a while that a server has lacked a resource. It may be upgraded at any time. */
+export class OldServers {
+  #knownUntil = -Infinity;
+
+  get areKnown(): boolean {
+    return performance.now() < this.#knownUntil;
+  }
+
+  note(): void {
+    this.#knownUntil = performance.now() + 10_000;
+  }
 }
 
 /** Options for one call. */
 export interface AttemptOptions {
   readonly signal?: CallOptions["signal"];
   readonly timeoutMs?: number | undefined;
+  /** Hears of every attempt that fails or is overdue. */
+  readonly onFailure?: (reason: string) => void;
 }
 
 /** A response, and the node that it is from. */

@@ -1,7 +1,9 @@
-import { setTimeout as delay } from "node:timers/promises";
+import type { RaftError } from "@quorate/core";
 import { isSignal } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
+import { Attempts } from "./attempts.ts";
+import { Batches } from "./batches.ts";
 import { ClientConnections } from "./connections.ts";
 import { Countdown } from "./countdown.ts";
 import type { ClientCredentials } from "./credentials.ts";
@@ -15,7 +17,14 @@ import {
   ExchangeError,
   type Reply,
 } from "./exchange.ts";
-import type { AttemptOptions, ClientRequest, Served } from "./request.ts";
+import { Outage } from "./outage.ts";
+import {
+  type AttemptOptions,
+  type ClientRequest,
+  isRead,
+  isRepeatable,
+  type Served,
+} from "./request.ts";
 import { ClientSession } from "./session.ts";
 
 /** The options of a client that concern its requests. */
@@ -25,16 +34,21 @@ export interface ClientRequestsOptions extends ClientCredentials {
   readonly onRetry?: ((reason: string, leftMs: number) => void) | undefined;
 }
 
+/** How the requests of one kind of client differ from those of another. */
+export interface RequestPolicy {
+  /** How long a node has to answer a repeatable request before another is asked as well. @default 3000 */
+  readonly attemptMs?: number;
+  /** Whether a proxy's answer that it reaches no node counts as no answer, and is retried. @default false */
+  readonly retriesGateways?: boolean;
+  /** Told once when the group has served no call for some seconds. @default nobody is told */
+  readonly warn?: (error: RaftError) => void;
+}
+
 /**
  * How long to keep a connection for the next call, in milliseconds. This is less than the time that a
  * stopping node waits for another request, so that no write is sent to a node that no longer listens.
  */
 const idleMs = 1_000;
-/**
- * The pause between attempts doubles from the minimum to the maximum, in milliseconds, with random jitter.
- */
-const pauseMsMin = 25;
-const pauseMsMax = 500;
 /** Three weeks. Timers of Node.js that are much longer end at once. */
 const timerMsMax = 21 * 24 * 60 * 60 * 1000;
 
@@ -47,16 +61,16 @@ export class ClientRequests {
   readonly #timeoutMs: number;
   readonly #attemptMs: number;
   readonly #onRetry: (reason: string, leftMs: number) => void;
+  readonly #retriesGateways: boolean;
+  readonly #outage: Outage;
+  readonly #batches: Batches;
   readonly #connections: ClientConnections;
   readonly #choice: EndpointChoice;
   readonly #session = new ClientSession((request, options) => this.call(request, options));
 
-  /**
-   * A node has `attemptMs` to answer a repeatable request before another one is asked. Further attempts get
-   * more time if the first was too short. Throws `invalid_argument` for unusable endpoints or credentials.
-   * Makes no connection yet.
-   */
-  constructor(options: ClientRequestsOptions, attemptMs = 3_000) {
+  /** Throws `invalid_argument` for unusable endpoints or credentials. Makes no connection yet. */
+  constructor(options: ClientRequestsOptions, policy: RequestPolicy = {}) {
+    const { attemptMs = 3_000, retriesGateways = false, warn = () => {} } = policy;
     const { endpoints, timeoutMs = 10_000, onRetry = () => {} } = options;
     if (!Array.isArray(endpoints)) {
       throw new ApiError("invalid_argument", "endpoints must be a list of URLs");
@@ -66,6 +80,9 @@ export class ClientRequests {
     this.#timeoutMs = timeoutMs;
     this.#attemptMs = attemptMs;
     this.#onRetry = onRetry;
+    this.#retriesGateways = retriesGateways;
+    this.#outage = new Outage(warn);
+    this.#batches = new Batches(this.#connections);
   }
 
   /**
@@ -156,6 +173,7 @@ export class ClientRequests {
   /** Closes all connections. Calls in progress fail. */
   close(): void {
     this.#connections.close();
+    this.#outage.end();
   }
 
   /**
@@ -175,100 +193,63 @@ export class ClientRequests {
 
   /** Tries until there is an answer, an error for which trying again is no use, or no time is left. */
   async call(request: ClientRequest, options: AttemptOptions): Promise<Served> {
-    const { signal } = options;
-    const countdown = this.countdown(options);
-    let failed: Failure | undefined;
-    /** The error of the last attempt that may have had an effect. */
-    let unknown: ApiError | undefined;
-    let isTold = false;
-    let attemptMs = request.attemptMs ?? this.#attemptMs;
-    for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
-      const choice = await this.#choice.find(request.need, {
-        timeoutMs: countdown.leftMs,
-        avoid: failed?.endpoint,
-        isLeaving: failed?.isLeaving ?? false,
-        signal,
-      });
-      // If one node refuses, the next may serve the call at once.
-      const isNews = !isTold && (choice.endpoint === undefined || failed !== undefined);
-      if (choice.endpoint === undefined) {
-        failed = { endpoint: undefined, reason: choice.reason, isLeaving: false };
-      } else {
-        const { endpoint } = choice;
-        const beganAt = performance.now();
-        const call = { ...request, endpoint, timeoutMs: countdown.leftMs, signal };
-        const reply = await this.#attempt(call, attemptMs);
-        // Otherwise, what takes longer than one attempt would never succeed.
-        attemptMs = Math.max(attemptMs, Math.ceil(2 * (performance.now() - beganAt)));
-        if (!(reply instanceof ApiError)) return { ...reply, endpoint };
-        this.#choice.forget(endpoint);
-        if (!mayRepeat(reply, request)) {
-          throw unknown === undefined ? reply : reply.withOutcome("unknown", unknown);
-        }
-        if (reply.outcome === "unknown") unknown = reply;
-        // A request to a stopping node may be cut off, and then its outcome is unknown.
-        const isLeaving = reply.code === "closed" || reply.code === "removed";
-        const isNamed = reply.message.startsWith(endpoint.origin);
-        const reason = isNamed ? reply.message : `${endpoint.origin}: ${reply.message}`;
-        failed = { endpoint, reason, isLeaving };
-      }
-      if (signal?.aborted === true) throw unknown ?? unavailable("aborted by the caller");
-      if (this.#connections.isClosed) throw unknown ?? unavailable("the client was closed");
-      if (countdown.isOver(pauseMs)) throw unknown ?? unavailable(failed.reason);
-      if (isNews) {
-        this.#onRetry(failed.reason, countdown.leftMs);
-        isTold = true;
-      }
-      await delay(pauseMs * (0.5 + Math.random() / 2));
-    }
+    const needsGroup = request.need === "ready";
+    const host = {
+      choice: this.#choice,
+      send: (call: ClientRequest & Exchange, attemptMs: number) => this.#attempt(call, attemptMs),
+      isClosed: () => this.isClosed,
+      onFailure: (reason: string) => {
+        if (needsGroup) this.#outage.note(reason);
+        options.onFailure?.(reason);
+      },
+      onRetry: this.#onRetry,
+    };
+    const { attemptMs = this.#attemptMs } = request;
+    const attempts = new Attempts(host, request, this.countdown(options), attemptMs);
+    const served = attempts.run(options.signal);
+    return needsGroup ? this.#outage.during(served) : served;
   }
 
   /**
-   * One attempt at one endpoint: the answer, or the error if there was none. A repeatable request takes at
-   * most `attemptMs`.
+   * One attempt at one endpoint: the answer, or the error if there was none. A repeatable request is overdue
+   * after `attemptMs`, and ends then unless the call has `onOverdue`.
    */
   async #attempt(call: ClientRequest & Exchange, attemptMs: number): Promise<Reply | ApiError> {
-    const isRead = call.method === "GET";
-    const isRepeatable = isRead || call.isRepeatable === true;
-    const timeoutMs = isRepeatable ? Math.min(call.timeoutMs, attemptMs) : call.timeoutMs;
+    const wholeMs = call.timeoutMs;
+    const timeoutMs = isRepeatable(call) ? Math.min(wholeMs, attemptMs) : wholeMs;
     const isPost = call.method === "POST";
-    const mostMs = isPost && !isRepeatable ? adminTimeoutMsMax : timeoutMsMax;
+    const mostMs = isPost && !isRepeatable(call) ? adminTimeoutMsMax : timeoutMsMax;
+    const serverMs = serverTimeoutMs(call.onOverdue === undefined ? timeoutMs : wholeMs, mostMs);
     const headers = {
       ...call.headers,
-      "x-quorate-timeout-ms": String(serverTimeoutMs(timeoutMs, mostMs)),
+      "x-quorate-timeout-ms": String(serverMs),
       ...(isPost ? { "content-type": "application/json" } : {}),
     };
     try {
-      const wholeMs = call.timeoutMs;
-      const reply = await exchange(this.#connections, { ...call, timeoutMs, wholeMs, headers });
-      if (reply.status === 200) return reply;
+      const sent = { ...call, timeoutMs, wholeMs, headers };
+      const reply = await (call.isBatchable === true
+        ? this.#batches.exchange(sent)
+        : exchange(this.#connections, sent));
+      const { status } = reply;
+      if (status < 429 && call.need === "ready") this.#outage.end();
+      if (status === 200) return reply;
       const refusal = decodeRefusal(reply);
+      if (
+        refusal.code === "bad_answer" &&
+        this.#retriesGateways &&
+        status >= 502 &&
+        status <= 504
+      ) {
+        throw new ExchangeError(`a proxy answered ${status}`, true);
+      }
       return refusal.code === "not_found" ? reply : refusal;
     } catch (error) {
       if (!(error instanceof ExchangeError)) throw error;
-      const outcome = error.sent && !isRead ? "unknown" : "not-applied";
+      const outcome = error.sent && !isRead(call) ? "unknown" : "not-applied";
       const message = `${call.endpoint.origin}: ${error.message}`;
       return new ApiError("no_answer", message, { outcome });
     }
   }
-}
-
-/** Whether a call that failed with `error` may be repeated, and may succeed then. */
-function mayRepeat(error: ApiError, { isRepeatable = false }: ClientRequest): boolean {
-  if (error.outcome === "unknown") {
-    return isRepeatable && error.status === 504;
-  }
-  return mayPass.has(error.status) && error.code !== "compacted" && error.code !== "quota_exceeded";
-}
-
-/** Another node may have room on its disk, or still be a member where this one was removed. */
-const mayPass: ReadonlySet<number> = new Set([410, 429, 503, 507]);
-
-interface Failure {
-  readonly endpoint: URL | undefined;
-  readonly reason: string;
-  /** Whether the node there is about to stop. */
-  readonly isLeaving: boolean;
 }
 
 /** Slightly less than the client waits, so that the server's own verdict still arrives. */

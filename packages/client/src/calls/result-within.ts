@@ -1,4 +1,5 @@
 import { type CallOptions, whenAborted } from "@quorate/runtime";
+import { Timeout } from "./timeout.ts";
 
 /**
  * Resolves with the result of `work`, or with undefined if it fails, takes longer than `timeoutMs`
@@ -11,12 +12,12 @@ export function resultWithin<T>(
 ): Promise<T | undefined> {
   return new Promise((resolve) => {
     const finish = (result?: T): void => {
-      clearTimeout(timer);
+      timeout.cancel();
       unlisten?.();
       resolve(result);
     };
     const giveUp = (): void => finish();
-    const timer = setTimeout(giveUp, timeoutMs);
+    const timeout = new Timeout(timeoutMs, giveUp);
     const unlisten = signal && whenAborted(signal, giveUp);
     work.then(finish, giveUp);
     if (signal?.aborted === true) giveUp();

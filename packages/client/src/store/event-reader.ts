@@ -1,62 +1,50 @@
 import type { RawChange } from "@quorate/store";
-import { ApiError } from "../api/error.ts";
+import type { ApiError } from "../api/error.ts";
+import { EventParser, type ServerEvent } from "../api/event-parser.ts";
 import { JsonFields } from "../api/json-fields.ts";
 import { choiceIn } from "../api/store/key-range.ts";
 import { entryIn, previousIn } from "../api/store/result-json.ts";
 import { parseEventId, type WatchPosition } from "../api/store/watch-events.ts";
+import { decodeRefusal } from "../calls/decode.ts";
 
-/** A change, or only progress. */
+/** A change, only progress, or the end of one of several watches. */
 export interface WatchEvent {
   readonly position: WatchPosition;
   readonly change: RawChange | undefined;
   readonly isCurrent: boolean;
+  /** The place of its watch in the request; undefined if it concerns all watches of the stream. */
+  readonly watch?: number | undefined;
+  /** Why that watch has ended. */
+  readonly error?: ApiError;
 }
 
 /** Enough for a value and its previous one, if every byte takes six in JSON. */
-const eventBytesMax = 16 * 1024 * 1024;
+const eventBytesMax = 20 * 1024 * 1024;
 
-/** Finds the events of a watch in the pieces of one response, wherever these are cut. */
+/** Finds the events of watches in the pieces of one response, wherever these are cut. */
 export class EventReader {
-  /** The line and the event that are not complete yet. */
-  #line = "";
-  readonly #fields = new Map<string, string>();
-  #bytes = 0;
+  readonly #parser = new EventParser(eventBytesMax);
 
   /** The events that `piece` completes, which has one character per byte. Throws `invalid_argument`. */
   push(piece: string): readonly WatchEvent[] {
-    const events: WatchEvent[] = [];
-    for (const [at, part] of piece.split("\n").entries()) {
-      const event = at > 0 ? this.#endLine() : undefined;
-      if (event !== undefined) events.push(event);
-      this.#line += part;
-      this.#bytes += part.length;
-      if (this.#bytes > eventBytesMax) {
-        throw new ApiError("invalid_argument", "an event is too long");
-      }
-    }
-    return events;
-  }
-
-  #endLine(): WatchEvent | undefined {
-    const line = this.#line.endsWith("\r") ? this.#line.slice(0, -1) : this.#line;
-    this.#line = "";
-    const [head, name] = /^(event|id|data): ?/.exec(line) ?? [];
-    if (head !== undefined && name !== undefined) this.#fields.set(name, line.slice(head.length));
-    if (line !== "") return undefined;
-    const event = eventOf(this.#fields);
-    this.#fields.clear();
-    this.#bytes = 0;
-    return event;
+    return this.#parser.push(piece).flatMap((event) => watchEventOf(event) ?? []);
   }
 }
 
-/** `end` is skipped like any unknown event: if its reason lasts, the next request is refused with it. */
-function eventOf(lines: ReadonlyMap<string, string>): WatchEvent | undefined {
-  const [name = "message", id = "", data] = ["event", "id", "data"].map((each) => lines.get(each));
-  if (data === undefined || (name !== "message" && name !== "progress")) return undefined;
-  const fields = JsonFields.parse(Buffer.from(data, "latin1"));
-  const change = name === "message" ? changeIn(fields) : undefined;
-  return { position: parseEventId(id), change, isCurrent: fields.boolean("isCurrent") === true };
+function watchEventOf({ name, id, data }: ServerEvent): WatchEvent | undefined {
+  if (name !== "message" && name !== "progress" && name !== "end") return undefined;
+  const body = Buffer.from(data, "latin1");
+  const fields = JsonFields.parse(body);
+  const watch = fields.integer("watch", 0);
+  if (name !== "end") {
+    const change = name === "message" ? changeIn(fields) : undefined;
+    const isCurrent = fields.boolean("isCurrent") === true;
+    return { position: parseEventId(id), change, isCurrent, watch };
+  }
+  // If the reason for the end of a whole stream lasts, the next request is refused with it.
+  if (watch === undefined) return undefined;
+  const error = decodeRefusal({ method: "GET", status: 200, headers: {}, body });
+  return { position: { revision: 0, count: 0 }, change: undefined, isCurrent: false, watch, error };
 }
 
 function changeIn(fields: JsonFields): RawChange {

@@ -3,9 +3,15 @@ import { RaftError } from "@quorate/core";
 import { storeWith, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
+  checkChoice,
+  checkLeaseId,
+  checkOperation,
+  checkRange,
+  checkRangeRequest,
+  checkStep,
+  checkWhole,
   type GrantOptions,
   type HistoryLimits,
-  isLeaseId,
   type KeyValue,
   type LeaseId,
   type LeaseState,
@@ -23,32 +29,29 @@ import {
 } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import { sessionHeader } from "../api/idempotency.ts";
-import { pageTarget, restOf } from "../api/store/key-range.ts";
+import { jsonBytesMax } from "../api/limits.ts";
 import { operationJson } from "../api/store/operation-json.ts";
 import { targetOf } from "../api/store/query-fields.ts";
 import type { Reply } from "../calls/exchange.ts";
-import { type ClientRequest, jsonBody } from "../calls/request.ts";
+import { type ClientRequest, jsonBody, resultBytesMax } from "../calls/request.ts";
 import { ClientRequests } from "../calls/requests.ts";
-import {
-  decodeLease,
-  decodeLeases,
-  decodePage,
-  decodeStoreWritten,
-  decodeTransacted,
-} from "./decode.ts";
+import { decodeLease, decodeLeases, decodeStoreWritten, decodeTransacted } from "./decode.ts";
 import { closedError, storeErrorOf } from "./errors.ts";
 import { checkConnectOptions, type ConnectStoreOptions } from "./options.ts";
-import { HttpWatch } from "./watch.ts";
+import { Pages, type Step } from "./pages.ts";
+import { ClientWatches } from "./watches.ts";
 
-/** Enough for the largest page or result, if every byte takes six in JSON. */
-const replyBytesMax = 64 * 1024 * 1024;
+/** What the requests of a store have in common. */
+const usual = { replyBytesMax: resultBytesMax, isBatchable: true };
 
 /** The store of the group at some endpoints. Throws `invalid_options`. Makes no connection yet. */
 export function httpStore(options: ConnectStoreOptions): Store {
   checkConnectOptions(options);
   try {
-    const raw = new HttpRawStore(new ClientRequests(options), options.silenceMs ?? 3_000);
-    return storeWith(raw, { warn: warnThrough(options.onError) });
+    const warn = warnThrough(options.onError);
+    const requests = new ClientRequests(options, { retriesGateways: true, warn });
+    const raw = new HttpRawStore(requests, options.silenceMs ?? 3_000);
+    return storeWith(raw, { warn });
   } catch (cause) {
     throw cause instanceof ApiError
       ? new RaftError("invalid_options", cause.message, { cause })
@@ -58,19 +61,23 @@ export function httpStore(options: ConnectStoreOptions): Store {
 
 class HttpRawStore implements RawStore {
   readonly #requests: ClientRequests;
-  readonly #silenceMs: number;
+  readonly #watches: ClientWatches;
+  readonly #pages: Pages;
 
   constructor(requests: ClientRequests, silenceMs: number) {
     this.#requests = requests;
-    this.#silenceMs = silenceMs;
+    this.#watches = new ClientWatches(requests, silenceMs);
+    this.#pages = new Pages(requests, silenceMs);
   }
 
   range(request: RangeRequest, options: StoreReadOptions = {}): Promise<RawPage> {
     return this.#call(options, async () => {
+      checkRead(request, options);
       const countdown = this.#requests.countdown(options);
+      const step: Step = (work) => work(countdown.rest(options));
       const entries: KeyValue[] = [];
       let whole: RawPage = { entries, more: false, count: undefined, revision: 0 };
-      for await (const page of this.#pages(request, () => countdown.rest(options))) {
+      for await (const page of this.#pages.read(request, step)) {
         for (const entry of page.entries) entries.push(entry);
         whole = { ...page, entries, count: whole.count ?? page.count };
       }
@@ -78,13 +85,24 @@ class HttpRawStore implements RawStore {
     });
   }
 
-  scan(request: ScanRequest, options: StoreReadOptions = {}): AsyncIterable<RawPage> {
-    return this.#pages(request, () => options);
+  async *scan(request: ScanRequest, options: StoreReadOptions = {}): AsyncIterable<RawPage> {
+    const step: Step = (work) => this.#call(options, () => work(options));
+    await step(async () => checkRead(request, options));
+    const { key, end, revision, limit, descending, keysOnly } = request;
+    yield* this.#pages.read({ key, end, revision, limit, descending, keysOnly }, step);
   }
 
   write(operation: Operation, options: RawWriteOptions = {}): ReturnType<RawStore["write"]> {
     return this.#call(options, async () => {
+      checkOperation(operation);
       const body = jsonBody(operationJson(operation));
+      // The server would hang up on it, which leaves the outcome unknown.
+      if (body.length > jsonBytesMax) {
+        throw new RaftError(
+          "too_large",
+          `the write has more than ${jsonBytesMax} bytes as JSON: divide it`,
+        );
+      }
       return decodeTransacted(
         await this.#once({ method: "POST", path: "/v1/transaction", body }, options),
       );
@@ -92,19 +110,22 @@ class HttpRawStore implements RawStore {
   }
 
   watch(request: WatchRequest, options: CallOptions = {}): Promise<RawWatch> {
-    return this.#call(options, () =>
-      new HttpWatch(this.#requests, request, this.#silenceMs).begin(options),
-    );
+    return this.#call(options, () => {
+      checkRange(request);
+      checkWhole("from", request.from ?? 0);
+      checkChoice("only", request.only ?? "put", ["put", "delete"]);
+      return this.#watches.begin(request, options);
+    });
   }
 
-  compact(before: Revision, options: RawWriteOptions = {}): Promise<RawWritten> {
+  async compact(before: Revision, options: RawWriteOptions = {}): Promise<RawWritten> {
+    checkStep({ kind: "compact", revision: before });
     return this.#change({ method: "DELETE", path: targetOf("/v1/history", { before }) }, options);
   }
 
-  async limitHistory(
-    { countMax, bytesMax }: HistoryLimits,
-    options: RawWriteOptions = {},
-  ): Promise<RawWritten> {
+  async limitHistory(limits: HistoryLimits, options: RawWriteOptions = {}): Promise<RawWritten> {
+    checkStep({ kind: "limit-history", limits });
+    const { countMax, bytesMax } = limits;
     return this.#change(
       { method: "PUT", path: "/v1/history", body: jsonBody({ countMax, bytesMax }) },
       options,
@@ -112,7 +133,8 @@ class HttpRawStore implements RawStore {
   }
 
   async grant(id: LeaseId, ttlMs: number, options: GrantOptions = {}): Promise<RawWritten> {
-    const body = jsonBody({ id: checked(id), ttlMs });
+    checkStep({ kind: "grant", id, ttlMs });
+    const body = jsonBody({ id, ttlMs });
     // Not a field of the body, which a server of 0.2.0 would refuse.
     const headers = options.isHeld === false ? { "x-quorate-lease": "unheld" } : {};
     return this.#change({ method: "POST", path: "/v1/leases", body, headers }, options);
@@ -126,7 +148,8 @@ class HttpRawStore implements RawStore {
         headers: { "x-quorate-granted": String(options.granted ?? "") },
         need: "ready",
         isRepeatable: true,
-        // The lease runs out meanwhile: wait neither behind other calls, nor long for a node that is frozen.
+        isBatchable: true,
+        // The lease runs out meanwhile: wait behind no other calls, and soon ask a second node.
         lane: "urgent",
         attemptMs: Math.min(1_000, Math.ceil(this.#requests.timeoutMsOf(options) / 3)),
       };
@@ -149,6 +172,7 @@ class HttpRawStore implements RawStore {
 
   leases(after: LeaseId, limit: number, options: CallOptions = {}): Promise<readonly LeaseId[]> {
     return this.#call(options, async () => {
+      checkWhole("limit", limit, 1);
       const countdown = this.#requests.countdown(options);
       const ids: LeaseId[] = [];
       while (ids.length < limit) {
@@ -164,33 +188,12 @@ class HttpRawStore implements RawStore {
 
   async close(): Promise<void> {
     this.#requests.close();
+    this.#watches.close();
+    this.#pages.close();
   }
 
-  /** The pages that the server cuts a read into. Each may come from another node. */
-  async *#pages(
-    request: RangeRequest,
-    optionsOf: () => StoreReadOptions,
-  ): AsyncGenerator<RawPage, undefined> {
-    let rest: RangeRequest | undefined = request;
-    let revision: Revision | undefined;
-    while (rest !== undefined) {
-      const options = revision === undefined ? optionsOf() : { ...optionsOf(), atLeast: revision };
-      const page = await this.#page(rest, options);
-      revision ??= page.revision;
-      yield { ...page, revision };
-      rest = requestAfter(rest, page);
-    }
-  }
-
-  #page(request: RangeRequest, options: StoreReadOptions): Promise<RawPage> {
-    return this.#call(options, async () =>
-      decodePage(await this.#get(pageTarget(request, options), options)),
-    );
-  }
-
-  #get(path: string, options: StoreReadOptions): Promise<Reply> {
-    const need = options.consistency === "local" ? "alive" : "ready";
-    return this.#requests.call({ method: "GET", path, need, replyBytesMax }, options);
+  #get(path: string, options: CallOptions): Promise<Reply> {
+    return this.#requests.call({ method: "GET", path, need: "ready", ...usual }, options);
   }
 
   #change(request: Omit<ClientRequest, "need">, options: RawWriteOptions): Promise<RawWritten> {
@@ -200,7 +203,7 @@ class HttpRawStore implements RawStore {
   #once(write: Omit<ClientRequest, "need">, options: RawWriteOptions): Promise<Reply> {
     const { idempotency } = options;
     const name = idempotency === undefined ? undefined : headersOf(idempotency);
-    return this.#requests.write({ ...write, replyBytesMax }, options, name);
+    return this.#requests.write({ ...write, ...usual }, options, name);
   }
 
   /** Checks the options of a call, and gives it the errors that it would have on a member. */
@@ -226,26 +229,9 @@ class HttpRawStore implements RawStore {
   }
 }
 
-/** What `request` still asks for after `page`; undefined if it has all, or has reached a limit of its own. */
-function requestAfter(request: RangeRequest, page: RawPage): RangeRequest | undefined {
-  const { limit = 0, bytesMax = 0, revision = 0 } = request;
-  const { entries } = page;
-  const last = entries.at(-1);
-  if (!page.more || last === undefined) return undefined;
-  const bytes = entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-  if ((limit > 0 && entries.length >= limit) || (bytesMax > 0 && bytes >= bytesMax)) {
-    return undefined;
-  }
-  const rest = restOf(request, last.key);
-  if (rest === undefined) {
-    throw new RaftError("too_large", "a read with sortBy must fit one page: set a limit");
-  }
-  return {
-    ...rest,
-    revision: revision > 0 ? revision : page.revision,
-    limit: Math.max(0, limit - entries.length),
-    bytesMax: Math.max(0, bytesMax - bytes),
-  };
+function checkRead(request: RangeRequest, { atLeast = 0 }: StoreReadOptions): void {
+  checkRangeRequest(request);
+  checkWhole("atLeast", atLeast);
 }
 
 /** The headers by which the group recognizes a write that the caller has named. */
@@ -265,9 +251,6 @@ async function leaseIn(replying: Promise<Reply>): Promise<LeaseState | undefined
 }
 
 function checked(id: LeaseId): LeaseId {
-  if (isLeaseId(id)) return id;
-  throw new RaftError(
-    "invalid_argument",
-    "the id of a lease has 16 lowercase hexadecimal digits, not all 0",
-  );
+  checkLeaseId(id);
+  return id;
 }

@@ -1,195 +1,260 @@
-import type { IncomingMessage } from "node:http";
-import { setTimeout as delay } from "node:timers/promises";
 import { RaftError } from "@quorate/core";
 import type { RawChange, RawWatch, Revision, WatchBatch, WatchRequest } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
-import { keyRangeFields } from "../api/store/key-range.ts";
-import { targetOf } from "../api/store/query-fields.ts";
-import { eventIdOf, eventStreamType } from "../api/store/watch-events.ts";
-import { badAnswer } from "../calls/decode.ts";
-import type { AttemptOptions } from "../calls/request.ts";
-import type { ClientRequests } from "../calls/requests.ts";
-import { closedError, storeErrorOf } from "./errors.ts";
-import { EventReader, type WatchEvent } from "./event-reader.ts";
+import { encodeWatchList, type ListedWatch } from "../api/store/watch-list.ts";
+import { storeErrorOf } from "./errors.ts";
+import type { WatchEvent } from "./event-reader.ts";
 
-/** Refusals that another attempt would not change. A watch outlasts all others. */
-const lasting = new Set([
-  "compacted",
-  "unauthenticated",
-  "forbidden",
-  "permission_denied",
-  "invalid_argument",
-]);
-/** The least time from one connection of a watch to the next, in milliseconds. */
-const pauseMs = 250;
+/** With so many changes or bytes waiting for its reader, a watch takes no further revision. */
+const queueCountMax = 4096;
+const queueBytesMax = 4 * 1024 * 1024;
+/** With so many bytes waiting in all watches of a store, only those with an empty queue take one. */
+const queuedBytesMax = 64 * 1024 * 1024;
 
-/** One response with events. */
-interface Source {
-  readonly endpoint: URL;
-  readonly stream: IncomingMessage;
-  readonly pieces: AsyncIterator<string, undefined>;
-  readonly reader: EventReader;
+/** What a watch needs of its store. */
+export interface WatchHost {
+  /** The bytes in the queues of all its watches. */
+  queuedBytes: number;
+  /** No stream has `watch`, and one should. */
+  want(watch: HttpWatch): void;
+  /** A stream has caught up, or has lost a watch. */
+  onChange(): void;
+  /** `watch` has ended. */
+  forget(watch: HttpWatch): void;
+}
+
+/** The place of a watch in one stream. */
+export interface Subscription {
+  readonly watch: HttpWatch;
+  /** Its events continue those up to this revision. Undefined until the first one. */
+  after: Revision | undefined;
+  /** Whether the node has had no later changes for it. */
+  hasCaughtUp: boolean;
+  /** Tells the stream that its events are no longer wanted. */
+  readonly cancel: () => void;
 }
 
 /**
- * A watch over any number of connections, to any nodes. It reads only while `next` waits, so a slow reader
- * slows down the server's stream, and nothing piles up here.
+ * A watch that any number of streams serve, one after the other. While it moves, it is in two of them, and
+ * takes each change from the one that is first. When its queue is full, it leaves its stream, and later
+ * continues from the history: so a slow reader holds up nobody, as on a member.
  */
 export class HttpWatch implements RawWatch {
-  revision: Revision = 0;
-  readonly #requests: ClientRequests;
-  readonly #path: string;
-  readonly #silenceMs: number;
-  readonly #closing = new AbortController();
-  #source: Source | undefined;
-  #connectedAt = 0;
-  /** The first changes of a revision whose others have not arrived yet. */
+  /** About how many bytes it takes in a request. */
+  readonly requestBytes: number;
+  /** Settles once it is known where the watch begins. */
+  readonly beginning: Promise<void>;
+  readonly #host: WatchHost;
+  readonly #request: WatchRequest;
+  /** From the oldest to the newest. */
+  #subscriptions: readonly Subscription[] = [];
+  #begin: ((error?: Error) => void) | undefined;
+  /** All changes up to the first revision have been returned, and up to the second received. */
+  #told: Revision;
+  #received: Revision;
+  #queue: RawChange[] = [];
+  #queueBytes = 0;
+  /** The first changes of the next revision, whose others have not arrived yet. */
   #partial: RawChange[] = [];
   #isCurrent = false;
-  #isWaiting = false;
+  #isToldCurrent = false;
+  #isPaused = false;
+  #isReading = false;
+  #wake: (() => void) | undefined;
+  #end: Error | "closed" | undefined;
 
-  /** A node that says nothing for `silenceMs` is left for another. */
-  constructor(requests: ClientRequests, request: WatchRequest, silenceMs: number) {
-    const { from, only, previous } = request;
-    const fromRevision = from === 0 ? undefined : from;
-    const heartbeatMs = Math.floor(silenceMs / 3);
-    this.#requests = requests;
-    this.#silenceMs = silenceMs;
-    this.#path = targetOf("/v1/watch", {
-      ...keyRangeFields(request),
-      fromRevision,
+  constructor(host: WatchHost, { key, end, from = 0, only, previous }: WatchRequest) {
+    this.#host = host;
+    this.#request = {
+      key,
+      end,
+      from: from === 0 ? undefined : from,
       only,
-      previous,
-      heartbeatMs,
+      previous: previous === true,
+    };
+    this.#told = Math.max(0, from - 1);
+    this.#received = this.#told;
+    this.requestBytes = encodeWatchList([this.rest]).length + 32;
+    this.beginning = new Promise((resolve, reject) => {
+      this.#begin = (error) => {
+        this.#begin = undefined;
+        if (error === undefined) resolve();
+        else reject(error);
+      };
     });
   }
 
-  /** Makes the first connection. Rejects with an `ApiError`. */
-  async begin(options: AttemptOptions): Promise<this> {
-    this.revision = await this.#connect({}, options);
-    return this;
+  get revision(): Revision {
+    return this.#queue.length === 0 && this.#end === undefined ? this.#received : this.#told;
+  }
+
+  get hasBegun(): boolean {
+    return this.#begin === undefined;
+  }
+
+  /** Whether it is in one stream only, which has nothing left to catch up on. */
+  get isSettled(): boolean {
+    return this.#subscriptions.length === 1 && this.#subscriptions[0]?.hasCaughtUp === true;
+  }
+
+  /** What a further stream should send. Compaction is no reason to fail while an older one serves it. */
+  get rest(): ListedWatch {
+    const from = this.#received > 0 ? this.#received + 1 : this.#request.from;
+    const orLater = this.#subscriptions.length > 0;
+    return { request: { ...this.#request, from }, count: this.#partial.length, orLater };
   }
 
   async next(): Promise<WatchBatch | undefined> {
-    if (this.#isWaiting) {
-      throw new RaftError("invalid_argument", "await next() before calling it again");
+    if (this.#isReading) {
+      throw new RaftError("invalid_argument", "a watch has one reader at a time");
     }
-    this.#isWaiting = true;
+    this.#isReading = true;
     try {
-      while (!this.#closing.signal.aborted) {
-        if (this.#requests.isClosed) throw closedError();
-        if (this.#source === undefined) await this.#reconnect();
-        else {
-          const batch = this.#batchOf(await this.#receive(this.#source));
-          if (batch !== undefined) return batch;
-        }
+      while (this.#queue.length === 0) {
+        if (this.#end === "closed") return undefined;
+        if (this.#end !== undefined) throw storeErrorOf(this.#end);
+        if (this.#isCurrent && !this.#isToldCurrent) break;
+        await new Promise<void>((resolve) => (this.#wake = resolve));
       }
-      return undefined;
-    } catch (error) {
-      this.close();
-      throw storeErrorOf(error);
+      return this.#take();
     } finally {
-      this.#isWaiting = false;
+      this.#isReading = false;
     }
   }
 
   close(): void {
-    this.#closing.abort();
-    this.#source?.stream.destroy();
+    this.stop("closed");
   }
 
-  /** Resolves with the revision after which the stream begins. */
-  async #connect(headers: Record<string, string>, options: AttemptOptions): Promise<Revision> {
-    this.#connectedAt = performance.now();
-    const request = {
-      method: "GET",
-      path: this.#path,
-      headers,
-      need: "ready",
-      lane: "stream",
-    } as const;
-    const reply = await this.#requests.call(request, options);
-    const { stream, endpoint } = reply;
-    const revision = Number(reply.headers["x-quorate-revision"]);
-    const isWatch = reply.headers["content-type"]?.startsWith(eventStreamType) === true;
-    if (!isWatch || !Number.isSafeInteger(revision) || stream === undefined) {
-      stream?.destroy();
-      throw badAnswer(reply);
-    }
-    const pieces: AsyncIterable<string, undefined> = stream.setEncoding("latin1");
-    this.#source = {
-      endpoint,
-      stream,
-      pieces: pieces[Symbol.asyncIterator](),
-      reader: new EventReader(),
-    };
-    if (this.#closing.signal.aborted) stream.destroy();
-    return revision;
+  /** Ends the watch at once, with an error or without. */
+  stop(end: Error | "closed"): void {
+    this.#fail(end);
+    this.#emptyQueue();
   }
 
-  async #reconnect(): Promise<void> {
-    const { signal } = this.#closing;
-    const [first] = this.#partial;
-    const revision = first === undefined ? this.revision : first.entry.modRevision - 1;
-    const headers = { "last-event-id": eventIdOf({ revision, count: this.#partial.length }) };
-    try {
-      await delay(Math.max(0, this.#connectedAt + pauseMs - performance.now()), undefined, {
-        signal,
-      });
-      await this.#connect(headers, { signal, timeoutMs: 60_000 });
-    } catch (error) {
-      if (signal.aborted) return;
-      if (!(error instanceof ApiError) || lasting.has(error.code)) throw error;
-    }
+  /** Joins a stream that has asked for `rest`. */
+  subscribe(cancel: () => void): Subscription {
+    const subscription = { watch: this, after: undefined, hasCaughtUp: false, cancel };
+    this.#subscriptions = [...this.#subscriptions, subscription];
+    return subscription;
   }
 
-  /** The events in the next piece. Gives up a source that ends, breaks or stays silent. */
-  async #receive({ endpoint, stream, pieces, reader }: Source): Promise<readonly WatchEvent[]> {
-    const timer = setTimeout(() => stream.destroy(), this.#silenceMs);
-    const piece = await pieces.next().catch(() => undefined);
-    clearTimeout(timer);
-    if (this.#closing.signal.aborted) return [];
-    if (piece?.value === undefined) {
-      this.#source = undefined;
-      this.#requests.forget(endpoint);
-      return [];
-    }
-    try {
-      return reader.push(piece.value);
-    } catch (cause) {
-      const message = `${endpoint.origin} sent what is no event of a watch: does a proxy change it?`;
-      throw new RaftError("malformed", message, { cause });
-    }
+  /** The stream of `subscription` serves it no longer. With an `error`, no new one would. */
+  unsubscribe(subscription: Subscription, error?: Error): void {
+    this.#keep((each) => each !== subscription);
+    if (error !== undefined && this.#subscriptions.length === 0) this.#fail(error);
+    else this.#review();
   }
 
-  /** The revisions that `events` complete; undefined if there is nothing to tell. */
-  #batchOf(events: readonly WatchEvent[]): WatchBatch | undefined {
-    const complete: RawChange[][] = [];
-    const wasCurrent = this.#isCurrent;
-    let { revision } = this;
-    for (const { position, change, isCurrent } of events) {
-      if (
-        position.revision < revision ||
-        (change !== undefined && change.entry.modRevision <= revision)
-      ) {
-        throw new RaftError(
-          "malformed",
-          `the watch went back behind revision ${revision}: a proxy must pass last-event-id on`,
-        );
+  receive(subscription: Subscription, event: WatchEvent): void {
+    const { position, change, error } = event;
+    if (error !== undefined) {
+      this.unsubscribe(subscription, error);
+      return;
+    }
+    if (subscription.after === undefined) {
+      subscription.after = position.revision;
+      if (this.#received === 0 && this.#request.from === undefined) {
+        this.#received = position.revision;
       }
-      if (change !== undefined) this.#partial.push(change);
-      if (position.count > 0) continue;
-      complete.push(this.#partial);
-      this.#partial = [];
-      revision = position.revision;
-      // Every stream begins as not current, which is no news.
-      if (change !== undefined || isCurrent) this.#isCurrent = isCurrent;
+      this.#begin?.();
     }
-    this.revision = revision;
-    const changes = complete.flat();
-    const isCurrent = this.#isCurrent;
-    return changes.length > 0 || (isCurrent && !wasCurrent)
-      ? { changes, revision, isCurrent }
-      : undefined;
+    if (subscription.after <= this.#received) this.#apply(event);
+    // The older stream has to get this far first.
+    else if (change !== undefined) subscription.after = change.entry.modRevision;
+    if (event.isCurrent && !subscription.hasCaughtUp) {
+      subscription.hasCaughtUp = true;
+      this.#host.onChange();
+    }
+    if (this.#subscriptions.length > 1 || subscription.after > this.#received) this.#review();
   }
+
+  /** Leaves the streams that a newer one has replaced, or all if none continues what was received. */
+  #review(): void {
+    if (this.#end !== undefined || this.#isPaused) return;
+    const continues = ({ after = 0 }: Subscription): boolean => after <= this.#received;
+    const newest = this.#subscriptions.at(-1);
+    if (newest?.hasCaughtUp === true && continues(newest)) this.#keep((each) => each === newest);
+    if (this.#subscriptions.some(continues)) return;
+    this.#keep(() => false);
+    this.#host.want(this);
+  }
+
+  #keep(isKept: (subscription: Subscription) => boolean): void {
+    const all = this.#subscriptions;
+    this.#subscriptions = all.filter(isKept);
+    for (const subscription of all) if (!isKept(subscription)) subscription.cancel();
+  }
+
+  #apply({ position: { revision, count }, change, isCurrent }: WatchEvent): void {
+    const isNew = change !== undefined && change.entry.modRevision > this.#received;
+    if (isNew && (count === 0 || count > this.#partial.length)) {
+      if (this.#partial.length === 0 && this.#isFull()) {
+        this.#isPaused = true;
+        this.#isCurrent = false;
+        this.#keep(() => false);
+        return;
+      }
+      this.#partial.push(change);
+    }
+    if (revision < this.#received) return;
+    if (count === 0 && revision > this.#received) this.#enqueue();
+    this.#received = revision;
+    // Every stream begins as not current, which is no news.
+    if (count === 0 && (isNew || isCurrent)) this.#isCurrent = isCurrent;
+    if (this.#queue.length > 0 || this.#isCurrent !== this.#isToldCurrent) this.#wake?.();
+  }
+
+  #isFull(): boolean {
+    if (this.#queue.length >= queueCountMax || this.#queueBytes >= queueBytesMax) return true;
+    return this.#queue.length > 0 && this.#host.queuedBytes >= queuedBytesMax;
+  }
+
+  /** The revision in progress is complete. */
+  #enqueue(): void {
+    this.#told = this.revision;
+    for (const change of this.#partial.splice(0)) {
+      const bytes = bytesOf(change);
+      this.#queue.push(change);
+      this.#queueBytes += bytes;
+      this.#host.queuedBytes += bytes;
+    }
+  }
+
+  #take(): WatchBatch {
+    const batch = { changes: this.#queue, revision: this.#received, isCurrent: this.#isCurrent };
+    this.#told = batch.revision;
+    this.#isToldCurrent = batch.isCurrent;
+    this.#emptyQueue();
+    if (this.#isPaused) {
+      this.#isPaused = false;
+      this.#review();
+    }
+    return batch;
+  }
+
+  #emptyQueue(): void {
+    this.#host.queuedBytes -= this.#queueBytes;
+    this.#queueBytes = 0;
+    this.#queue = [];
+  }
+
+  /** Ends the watch after the changes that it has. */
+  #fail(end: Error | "closed"): void {
+    if (this.#end !== undefined) return;
+    this.#told = this.revision;
+    this.#end = end;
+    this.#partial = [];
+    this.#keep(() => false);
+    this.#host.forget(this);
+    // On a member, such a watch begins, and its reader is told.
+    const isCompacted = end instanceof ApiError && end.code === "compacted";
+    this.#begin?.(end === "closed" || isCompacted ? undefined : end);
+    this.#wake?.();
+  }
+}
+
+/** About how much memory `change` takes. */
+export function bytesOf({ entry, previous }: RawChange): number {
+  return 128 + entry.key.length + entry.value.length + (previous?.value.length ?? 0);
 }

@@ -2,7 +2,9 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError, type NodeStatus } from "@quorate/client";
 import {
   adminTimeoutMsMax,
+  batchPath,
   consistencyOf,
+  jsonBytesMax,
   methods,
   refuseQuery,
   resourceOf,
@@ -37,11 +39,9 @@ import type { HttpPage } from "./page.ts";
 import { Readiness } from "./readiness.ts";
 import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refusal.ts";
 import { BodyBudget, type BodyLimits, readBody } from "./request-body.ts";
-import type { ServedStore } from "./served-store.ts";
 import { closeSession, openSession } from "./session-calls.ts";
-import { answerAboutStore, jsonBytesMax, type StoreParts } from "./store-answers.ts";
-import type { HttpUsers, Requester, RequestOptions } from "./users.ts";
-import type { HttpWatches } from "./watches.ts";
+import { answerAboutStore, type StoreParts } from "./store-answers.ts";
+import type { Requester, RequestOptions } from "./users.ts";
 
 /** Returns all metrics as text, with their content type, given the status that the server would tell. */
 export type HttpServerMetrics = (status: ReplicaStatus) => Promise<{
@@ -50,16 +50,13 @@ export type HttpServerMetrics = (status: ReplicaStatus) => Promise<{
 }>;
 
 /** Options for answering requests. */
-export interface AnswersOptions {
+export interface AnswersOptions extends Omit<StoreParts, "replica" | "budget"> {
   readonly callTimeoutMs: number;
   readonly openSnapshot: () => Promise<SnapshotArchive | undefined>;
   readonly copyCountMax: number;
   readonly bodyBytesMax: number;
   readonly metrics: HttpServerMetrics | undefined;
   readonly page: HttpPage | undefined;
-  readonly store: ServedStore | undefined;
-  readonly watches: HttpWatches;
-  readonly users: HttpUsers;
   readonly groupStreams: GroupStreams;
   /** The status of the replica and of what serves it. */
   status(): ReplicaStatus;
@@ -87,8 +84,7 @@ export class Answers {
     this.#replica = replica;
     this.#options = options;
     this.#budget = new BodyBudget(options.bodyBytesMax);
-    const { store, watches, users } = options;
-    this.#parts = { replica, store, watches, users, budget: this.#budget };
+    this.#parts = { ...options, replica, budget: this.#budget };
     this.#readiness = new Readiness(replica);
   }
 
@@ -99,9 +95,9 @@ export class Answers {
     signal: AbortSignalLike,
   ): Promise<HttpAnswer> {
     const { path, query } = splitTarget(request.url ?? "");
-    const resource = resourceOf(path);
+    const resource = path === batchPath ? ({ kind: "batch" } as const) : resourceOf(path);
     if (resource === undefined) throw new ApiError("unknown_path", `nothing is served at ${path}`);
-    const allowed = methods[resource.kind];
+    const allowed = resource.kind === "batch" ? ["POST"] : methods[resource.kind];
     const method = request.method ?? "";
     if (!allowed.includes(method)) return methodNotAllowed(method, allowed);
     refuseUnsupported(request, resource.kind);
@@ -133,6 +129,7 @@ export class Answers {
       case "flight-record":
         refuseQuery(query);
         return this.#answerFlight(request, response, signal);
+      case "batch":
       case "key":
       case "keys":
       case "transaction":

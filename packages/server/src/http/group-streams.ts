@@ -8,8 +8,7 @@ import type { GroupOverview } from "../overview/overview.ts";
 import type { Viewer } from "../overview/poller.ts";
 import { clientAddressOf } from "./admission/client-address.ts";
 import type { HttpAnswer } from "./answer.ts";
-import { endStream } from "./watch-stream.ts";
-import { streamHead } from "./watches.ts";
+import { endStream, streamHead } from "./event-stream.ts";
 
 /** The options of `GET /v1/group`. */
 export interface GroupStreamOptions {

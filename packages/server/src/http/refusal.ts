@@ -28,7 +28,10 @@ export function refuseOtherThanJson(request: IncomingMessage): void {
  * Refuses a request with a header that changes its meaning in a way that this server does not support: to
  * ignore such a header would be to do something else than what was asked.
  */
-export function refuseUnsupported(request: IncomingMessage, kind: Resource["kind"]): void {
+export function refuseUnsupported(
+  request: IncomingMessage,
+  kind: Resource["kind"] | "batch",
+): void {
   const { headers } = request;
   const { expect, "transfer-encoding": coding } = headers;
   if (expect !== undefined && !/^100-continue$/i.test(expect)) {

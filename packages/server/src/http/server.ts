@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Server as NetServer, Socket } from "node:net";
 import { ApiError } from "@quorate/client";
-import { apiErrorOf, methodOf, timeoutMsMax, valueBytesMax } from "@quorate/client/internal";
+import { apiErrorOf, onlyReads, timeoutMsMax, valueBytesMax } from "@quorate/client/internal";
 import type { RaftError } from "@quorate/core";
 import type { RegisteredTracer, SnapshotArchive } from "@quorate/node";
 import type { ReplicaStatus } from "@quorate/runtime";
@@ -13,6 +13,7 @@ import { type DoorLimits, AdmissionControl } from "./admission/control.ts";
 import { HttpListener, type HttpTlsOptions } from "./admission/listener.ts";
 import { type GroupStreamOptions, GroupStreams } from "./group-streams.ts";
 import type { KvReplica } from "./kv-calls.ts";
+import { ListStreams } from "./list-streams.ts";
 import { loadPageFiles } from "./page-files.ts";
 import { HttpPage } from "./page.ts";
 import { answerClientError } from "./refusal.ts";
@@ -74,8 +75,9 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly store?: ServedStore | undefined;
   /**
-   * How many watches may be open; more are refused as `busy`. Each takes a connection, and one client address
-   * may use half of its connections for them. They do not count towards `requestCountMax`.
+   * How many streams of watches may be open; more are refused as `busy`. Each takes a connection, and one
+   * client address may use half of its connections for them. They do not count towards
+   * `requestCountMax`.
    *
    * @default half of `connectionCountMax`
    */
@@ -180,6 +182,7 @@ class KvHttpServer implements HttpServer {
   readonly #admission: AdmissionControl;
   readonly #users: HttpUsers;
   readonly #watches: HttpWatches;
+  readonly #lists: ListStreams;
   readonly #groupStreams: GroupStreams;
   readonly #answers: Answers;
   readonly #onDefect: (error: Error) => void;
@@ -202,7 +205,11 @@ class KvHttpServer implements HttpServer {
       this.#access.check(request);
     };
     this.#users = new HttpUsers(replica, options.store, options.tokenFile !== undefined);
-    this.#unsubscribe = options.store?.onAdmin(() => this.#watches.review());
+    this.#unsubscribe = options.store?.onAdmin(() => {
+      this.#watches.review();
+      this.#lists.review();
+    });
+    this.#lists = new ListStreams(this.#connections, check);
     this.#watches = new HttpWatches(replica, {
       countMax: options.watchCountMax ?? Math.floor(this.#connections.countMax / 2),
       perClientMax: Math.ceil(this.#connections.perClientMax / 2),
@@ -228,6 +235,9 @@ class KvHttpServer implements HttpServer {
       store: options.store,
       users: this.#users,
       watches: this.#watches,
+      lists: this.#lists,
+      admitBatched: (batch, method) =>
+        this.#admission.enterBatched(batch, method, this.#streamCount),
       groupStreams: this.#groupStreams,
     });
     this.#listener = new HttpListener(
@@ -243,8 +253,7 @@ class KvHttpServer implements HttpServer {
       needsCertificate: options.tls?.ca !== undefined,
       tokenFile: options.tokenFile,
       onTokens: (error) => {
-        this.#watches.review();
-        this.#groupStreams.review();
+        this.#reviewStreams();
         options.onTokens?.(error);
       },
       checkMs: options.tokenCheckMs,
@@ -254,6 +263,15 @@ class KvHttpServer implements HttpServer {
     // For a client that neither sends nor receives anything; longer than any request about a key may wait.
     server.timeout = timeoutMsMax + idleMs;
     this.#follow(server);
+  }
+
+  get #streamCount(): number {
+    return this.#watches.count + this.#lists.count + this.#groupStreams.count;
+  }
+
+  /** Ends the streams that may no longer be served. */
+  #reviewStreams(): void {
+    for (const streams of [this.#watches, this.#lists, this.#groupStreams]) streams.review();
   }
 
   /** Handles the connections of `server`, encrypted or not. */
@@ -294,8 +312,7 @@ class KvHttpServer implements HttpServer {
 
   async drain(graceMs: number): Promise<void> {
     this.#draining = true;
-    this.#watches.review();
-    this.#groupStreams.review();
+    this.#reviewStreams();
     await Promise.all([
       this.#within(graceMs, () => this.#active.size === 0),
       this.#within(tellMs, () => this.#connections.count === 0),
@@ -321,8 +338,7 @@ class KvHttpServer implements HttpServer {
 
   async close(): Promise<void> {
     this.#draining = true;
-    this.#watches.review();
-    this.#groupStreams.review();
+    this.#reviewStreams();
     this.#access.close();
     this.#unsubscribe?.();
     this.#listener.stopListening();
@@ -348,7 +364,7 @@ class KvHttpServer implements HttpServer {
       try {
         answer = await this.#answer(request, response, signal);
       } catch (thrown) {
-        const kind = methodOf(request) === "GET" ? "read" : "write";
+        const kind = onlyReads(request) ? "read" : "write";
         const error = this.#users.explain(request, apiErrorOf(thrown, kind));
         if (error.code === "internal") this.#onDefect(error);
         answer = refusalAsStream(request, error) ?? errorAnswer(error);
@@ -369,7 +385,7 @@ class KvHttpServer implements HttpServer {
     signal: RequestSignal,
   ): Promise<HttpAnswer> {
     try {
-      this.#admission.enter(response, this.#watches.count + this.#groupStreams.count);
+      this.#admission.enter(response, this.#streamCount);
     } catch (error) {
       // A client with an untrusted certificate gets another chance on a new connection.
       const isUnknown = error instanceof ApiError && error.code === "unauthenticated";

@@ -1,8 +1,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError } from "@quorate/client";
 import {
+  decodeBatch,
   decodeKey,
   freshnessIn,
+  jsonBytesMax,
   methodOf,
   QueryFields,
   readOptionsOf,
@@ -20,6 +22,7 @@ import {
   untilBumped,
 } from "@quorate/store";
 import type { HttpAnswer, WholeAnswer } from "./answer.ts";
+import { answerBatch, type BatchedResource, type BatchHost, isBatched } from "./batch.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
 import { putWithTtl, writeIf } from "./key-transactions.ts";
 import {
@@ -32,6 +35,7 @@ import {
   valueAnswer,
 } from "./kv-calls.ts";
 import { getLease, grant, listLeases, renew, revoke } from "./lease-calls.ts";
+import type { ListStreams } from "./list-streams.ts";
 import { ownIdempotencyOf } from "./own-writes.ts";
 import { partOf } from "./range.ts";
 import { refuseOtherThanJson } from "./refusal.ts";
@@ -49,13 +53,18 @@ import {
 import type { HttpUsers, RequestOptions } from "./users.ts";
 import type { HttpWatches } from "./watches.ts";
 
-/** A request about keys, leases or history. */
-export interface StoreRequest {
-  readonly request: IncomingMessage;
-  readonly response: ServerResponse;
+/** A request about keys, leases or history, which may be one of a batch. */
+interface Asked {
+  readonly request: Pick<IncomingMessage, "method" | "headers">;
   readonly query: string;
   readonly options: RequestOptions;
   readonly caller: Caller;
+}
+
+/** One that has come by itself. */
+export interface StoreRequest extends Asked {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
 }
 
 /** What serves such requests. */
@@ -64,53 +73,100 @@ export interface StoreParts {
   readonly store: ServedStore | undefined;
   readonly budget: BodyBudget;
   readonly watches: HttpWatches;
+  readonly lists: ListStreams;
   readonly users: HttpUsers;
+  /** Lets in a request of `batch`, or throws. Returns what to call when it is over. */
+  readonly admitBatched: (batch: IncomingMessage, method: string) => () => void;
 }
-
-/** The longest transaction in JSON, in bytes. */
-export const jsonBytesMax: number = 8 * 1024 * 1024;
 
 /** The answer to a request about the store. Rejects if it is refused. */
 export async function answerAboutStore(
   parts: StoreParts,
-  resource: StoreResource,
+  resource: StoreResource | { readonly kind: "batch" },
   asked: StoreRequest,
 ): Promise<HttpAnswer> {
   const bumping = parts.store && untilBumped(parts.store, asked.options);
   if (bumping !== undefined) await bumping;
   if (resource.kind === "key") return answerAboutKey(parts, decodeKey(resource.key), asked);
-  const { request, response, caller } = asked;
-  const { budget, users } = parts;
+  const { request, response } = asked;
+  const { budget } = parts;
   const method = methodOf(request);
-  const options = method === "GET" ? asked.options : writeOptionsOf(users, asked);
-  const query = new QueryFields(asked.query);
   if (method === "POST") refuseOtherThanJson(request);
   const limits = { noun: "body", bytesMax: Math.min(jsonBytesMax, budget.bytesMax), budget };
   const body = ["POST", "PUT"].includes(method)
     ? await readBody(request, response, limits)
     : undefined;
+  const bytes = body?.bytes ?? new Uint8Array(0);
+  if (resource.kind === "batch") {
+    // Its requests are still in progress when it has begun to answer.
+    if (response.destroyed) body?.release();
+    else response.once("close", () => body?.release());
+    new QueryFields(asked.query).finish();
+    return answerBatch(decodeBatch(bytes), response, batchHostOf(parts, asked));
+  }
   try {
-    const store = usableStore(parts.replica, parts.store);
-    const call: StoreCall = {
-      store: store.as(caller),
-      status: () => store.status(),
-      checkRead: (range) => guardRead(users.access, caller, range),
-      query,
-      options,
-      body: body?.bytes ?? new Uint8Array(0),
-    };
-    const answer = await serve(resource, call, parts.watches, response);
-    if (caller.user === "" && "x-quorate-replayed" in answer.headers) {
-      await checkReplay(users, asked);
+    if (!isBatched(resource)) {
+      const call = callOf(parts, asked, bytes, asked.options);
+      if (method === "POST") return await parts.watches.answerShared(call, response);
+      return await parts.watches.answer(call, response);
     }
-    return answer;
+    if (resource.kind === "keys" && method === "GET") {
+      return await parts.lists.answer(callOf(parts, asked, bytes, asked.options), response);
+    }
+    return await answerWhole(parts, resource, asked, bytes);
   } finally {
     body?.release();
   }
 }
 
+function batchHostOf(parts: StoreParts, batch: StoreRequest): BatchHost {
+  return {
+    admit: ({ method }) => parts.admitBatched(batch.request, method),
+    explain: (error) => parts.users.explain(batch.request, error),
+    answer(resource, request, timeoutMs = batch.options.timeoutMs) {
+      const options = { signal: batch.options.signal, timeoutMs };
+      const asked = { request, query: request.query, options, caller: batch.caller };
+      return answerWhole(parts, resource, asked, request.body);
+    },
+  };
+}
+
+function callOf(
+  { replica, store: served, users }: StoreParts,
+  { caller, query }: Asked,
+  body: Uint8Array,
+  options: RawWriteOptions,
+): StoreCall {
+  const fields = new QueryFields(query);
+  const store = usableStore(replica, served);
+  return {
+    store: store.as(caller),
+    status: () => store.status(),
+    checkRead: (range) => guardRead(users.access, caller, range),
+    query: fields,
+    options,
+    body,
+  };
+}
+
+/** The answer to a request that may be in a batch. */
+async function answerWhole(
+  parts: StoreParts,
+  resource: BatchedResource,
+  asked: Asked,
+  body: Uint8Array,
+): Promise<HttpAnswer> {
+  const { request, caller } = asked;
+  const options = methodOf(request) === "GET" ? asked.options : writeOptionsOf(parts.users, asked);
+  const answer = await serve(resource, callOf(parts, asked, body, options), request);
+  if (caller.user === "" && "x-quorate-replayed" in answer.headers) {
+    await checkReplay(parts.users, asked);
+  }
+  return answer;
+}
+
 /** No rule is applied to a repeated write, whose result may have values. And this node may be behind. */
-async function checkReplay(users: HttpUsers, { caller, options }: StoreRequest): Promise<void> {
+async function checkReplay(users: HttpUsers, { caller, options }: Asked): Promise<void> {
   try {
     await users.catchUp(options);
   } catch (cause) {
@@ -121,25 +177,22 @@ async function checkReplay(users: HttpUsers, { caller, options }: StoreRequest):
 }
 
 async function serve(
-  resource: Exclude<StoreResource, { kind: "key" }>,
+  resource: BatchedResource,
   call: StoreCall,
-  watches: HttpWatches,
-  response: ServerResponse,
+  request: Asked["request"],
 ): Promise<HttpAnswer> {
-  const method = methodOf(response.req);
+  const method = methodOf(request);
   switch (resource.kind) {
     case "keys":
       return method === "GET" ? listKeys(call) : deleteKeys(call);
     case "transaction":
       return transact(call);
-    case "watch":
-      return watches.answer(call, response);
     case "leases":
-      return method === "GET" ? listLeases(call) : grant(call, response.req.headers);
+      return method === "GET" ? listLeases(call) : grant(call, request.headers);
     case "lease":
       return method === "GET" ? getLease(call, resource.id) : revoke(call, resource.id);
     case "renewal":
-      return renew(call, resource.id, response.req.headers);
+      return renew(call, resource.id, request.headers);
     case "history":
       if (method === "GET") return getHistory(call);
       return method === "PUT" ? limitHistory(call) : compact(call);
@@ -225,7 +278,7 @@ async function put(
 
 function writeOptionsOf(
   { admin }: HttpUsers,
-  { request, caller, options: { signal, timeoutMs } }: StoreRequest,
+  { request, caller, options: { signal, timeoutMs } }: Asked,
 ): RawWriteOptions & RequestOptions {
   return { signal, timeoutMs, idempotency: ownIdempotencyOf(admin, caller, request.headers) };
 }

@@ -17,9 +17,11 @@ import {
 import {
   endOfKeys,
   type KeyRange,
+  type RangeRequest,
   type RawStore,
   type RawWriteOptions,
   type RawWritten,
+  type StoreReadOptions,
   type StoreStatus,
 } from "@quorate/store";
 import { type HttpAnswer, jsonAnswer, marked, withHeaders } from "./answer.ts";
@@ -39,11 +41,24 @@ export interface StoreCall {
 /** The size of a page unless a request asks for another. */
 export const pageDefault: typeof pageMax = { limit: 1000, bytesMax: 1024 * 1024 };
 
-/** Answers with a page of keys, and a link to the next page of that revision, which any node can serve. */
-export async function listKeys({ store, query, options }: StoreCall): Promise<HttpAnswer> {
-  const request = rangeRequestIn(query, allKeys);
-  const freshness = freshnessIn(query);
+/** What a client asks to list. */
+export interface AskedList {
+  readonly request: RangeRequest;
+  readonly freshness: StoreReadOptions;
+}
+
+/** The list in a query. Throws `invalid_argument`. */
+export function askedListOf(query: QueryFields): AskedList {
+  const asked = { request: rangeRequestIn(query, allKeys), freshness: freshnessIn(query) };
   query.finish();
+  return asked;
+}
+
+/** Answers with a page of keys, and a link to the next page of that revision, which any node can serve. */
+export async function listKeys(
+  { store, query, options }: StoreCall,
+  { request, freshness }: AskedList = askedListOf(query),
+): Promise<HttpAnswer> {
   const limit = Math.min(given(request.limit) ?? pageDefault.limit, pageMax.limit);
   const bytesMax = Math.min(given(request.bytesMax) ?? pageDefault.bytesMax, pageMax.bytesMax);
   const page = await store.range({ ...request, limit, bytesMax }, { ...options, ...freshness });

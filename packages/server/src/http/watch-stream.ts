@@ -1,112 +1,189 @@
 import type { ServerResponse } from "node:http";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ApiError } from "@quorate/client";
 import {
   apiErrorOf,
   batchEvents,
-  endEvent,
   progressEvent,
+  watchEndEvent,
   type WatchPosition,
 } from "@quorate/client/internal";
-import type { RawWatch, WatchBatch } from "@quorate/store";
+import type { RawWatch, Revision, WatchBatch } from "@quorate/store";
+import { endStream, isOpen, sendEvents } from "./event-stream.ts";
 
 /** How much text is written at once. */
 const pieceLength = 64 * 1024;
 
-/** Sends the changes of a watch as server-sent events, no faster than the client reads them. */
+/** A watch that has begun. */
+export interface BegunWatch {
+  readonly watch: RawWatch;
+  /** The client already has everything up to here. */
+  readonly start: WatchPosition;
+  /** Throws once the rules of the store no longer allow it. */
+  readonly check: () => void;
+}
+
+/** A watch in its stream. */
+interface Source extends BegunWatch {
+  /** What its events say about its place in the request; undefined if it has the stream to itself. */
+  readonly place: number | undefined;
+  /** All changes up to this revision are written. */
+  revision: Revision;
+  isCurrent: boolean;
+  /** Whether all that the watch has returned is written: only then may its own revision be told. */
+  isWaiting: boolean;
+}
+
+/**
+ * Sends the changes of watches as server-sent events, no faster than the client reads them. Watches take
+ * turns, and each is asked for more only when its last batch is written.
+ */
 export class WatchStream {
   readonly #response: ServerResponse;
-  readonly #watch: RawWatch;
-  readonly #start: WatchPosition;
-  readonly #heartbeat: NodeJS.Timeout;
-  /** Whether all that the watch has returned is written: only then may its revision be told. */
-  #isWaiting = false;
-  #isCurrent = false;
+  readonly #isShared: boolean;
+  readonly #sources = new Set<Source>();
+  /** What waits to be written, in the order of turns. */
+  readonly #pending = new Set<Iterator<string, undefined>>();
+  #heartbeat: Iterator<string, undefined> | undefined;
+  #wake: (() => void) | undefined;
+  #defect: ApiError | undefined;
 
-  /** The client already has everything up to `start`. */
+  /** If it `isShared`, events name their watch, and one may be refused or end while the others go on. */
   constructor(
     response: ServerResponse,
-    watch: RawWatch,
-    start: WatchPosition,
-    heartbeatMs: number,
+    watches: readonly (BegunWatch | ApiError)[],
+    isShared: boolean,
   ) {
     this.#response = response;
-    this.#watch = watch;
-    this.#start = start;
-    this.#heartbeat = setInterval(() => {
-      if (this.#isWaiting && !response.writableNeedDrain) this.#tellProgress();
-    }, heartbeatMs);
-  }
-
-  /** Sends until the watch or the connection ends. Rejects only because of a bug. */
-  async run(): Promise<void> {
-    try {
-      this.#write("retry: 1000\n");
-      this.#tellProgress();
-      while (this.#isOpen()) {
-        this.#isWaiting = true;
-        const batch = await this.#watch.next();
-        this.#isWaiting = false;
-        if (batch === undefined) break;
-        await this.#send(batch);
+    this.#isShared = isShared;
+    for (const [at, begun] of watches.entries()) {
+      if (!("watch" in begun)) {
+        this.#add([watchEndEvent(begun, at)].values());
+        continue;
       }
-    } catch (thrown) {
-      const error = apiErrorOf(thrown, "read");
-      endStream(this.#response, error);
-      if (error.code === "internal") throw error;
-    } finally {
-      clearInterval(this.#heartbeat);
-      if (this.#isOpen()) this.#response.end();
+      const { revision } = begun.start;
+      const place = isShared ? at : undefined;
+      const source = { ...begun, place, revision, isCurrent: false, isWaiting: false };
+      this.#sources.add(source);
+      this.#add(this.#firstEvents(source));
     }
+    if (response.destroyed) this.#close();
+    else response.once("close", () => this.#close());
   }
 
-  #isOpen(): boolean {
-    return !this.#response.destroyed && !this.#response.writableEnded;
-  }
-
-  #tellProgress(): void {
-    this.#write(progressEvent(this.#watch.revision, this.#isCurrent, this.#start));
-  }
-
-  async #send(batch: WatchBatch): Promise<void> {
-    let text = "";
-    for (const event of batchEvents(batch, this.#start)) {
-      if (text.length >= pieceLength) {
-        await this.#flush(text);
-        if (!this.#isOpen()) return;
-        text = "";
-      }
-      text += event;
-    }
-    await this.#flush(text);
-    this.#isCurrent = batch.isCurrent;
-    this.#heartbeat.refresh();
-  }
-
-  #write(text: string): void {
-    if (this.#isOpen()) this.#response.write(text);
-  }
-
-  /** Writes, and waits for room. The timeout of the socket ends the wait for a client that never reads. */
-  async #flush(text: string): Promise<void> {
+  /** Sends until the watches or the connection end. Rejects only because of a bug. */
+  async run(heartbeatMs: number): Promise<void> {
     const response = this.#response;
-    this.#write(text);
-    if (!response.writableNeedDrain) return;
-    await new Promise<void>((resolve) => {
-      const finish = (): void => {
-        response.off("drain", finish).off("close", finish);
-        resolve();
-      };
-      response.on("drain", finish).on("close", finish);
-    });
-    // A fast reader drains the socket without a turn of the event loop, which the replica needs.
-    await nextTurn();
+    const timer = setInterval(() => this.#beat(), heartbeatMs);
+    try {
+      for (let text = "retry: 1000\n"; isOpen(response); text = "") {
+        text += this.#nextPiece();
+        if (text !== "") await sendEvents(response, text);
+        else if (this.#sources.size === 0) response.end();
+        else await new Promise<void>((resolve) => (this.#wake = resolve));
+      }
+    } finally {
+      clearInterval(timer);
+    }
+    if (this.#defect !== undefined) throw this.#defect;
+  }
+
+  /** Ends the watches that the rules of the store no longer allow. */
+  review(): void {
+    for (const source of this.#sources) {
+      try {
+        source.check();
+      } catch (error) {
+        this.#fail(source, error);
+      }
+    }
+  }
+
+  #add(events: Iterator<string, undefined>): void {
+    this.#pending.add(events);
+    this.#wake?.();
+  }
+
+  #nextPiece(): string {
+    let text = "";
+    for (const events of this.#pending) {
+      this.#pending.delete(events);
+      for (let next = events.next(); next.done !== true; next = events.next()) {
+        text += next.value;
+        if (text.length < pieceLength) continue;
+        this.#pending.add(events);
+        return text;
+      }
+    }
+    return text;
+  }
+
+  *#firstEvents(source: Source): Generator<string, undefined> {
+    if (!this.#sources.has(source)) return;
+    yield progressEvent(source.revision, false, source.start, source.place);
+    this.#pull(source);
+  }
+
+  *#eventsOf(source: Source, batch: WatchBatch): Generator<string, undefined> {
+    for (const event of batchEvents(batch, source.start, source.place)) {
+      if (!this.#sources.has(source)) return;
+      yield event;
+    }
+    source.revision = batch.revision;
+    source.isCurrent = batch.isCurrent;
+    this.#pull(source);
+  }
+
+  #pull(source: Source): void {
+    source.isWaiting = true;
+    source.watch.next().then(
+      (batch) => {
+        source.isWaiting = false;
+        if (batch === undefined) this.#remove(source);
+        else this.#add(this.#eventsOf(source, batch));
+      },
+      (error: unknown) => this.#fail(source, error),
+    );
+  }
+
+  /** One event tells how far all watches have come, so that idle ones cost nothing on the wire. */
+  #beat(): void {
+    let revision = Infinity;
+    for (const source of this.#sources) {
+      if (source.isWaiting) source.revision = source.watch.revision;
+      revision = Math.min(revision, source.revision);
+    }
+    const [first] = this.#sources;
+    // Inside a revision, its id would take a watch of its own back.
+    if (first === undefined || !(this.#isShared || first.isWaiting)) return;
+    if (this.#heartbeat !== undefined && this.#pending.has(this.#heartbeat)) return;
+    const event = this.#isShared
+      ? progressEvent(revision, false, { revision: 0, count: 0 })
+      : progressEvent(revision, first.isCurrent, first.start);
+    this.#heartbeat = [event].values();
+    this.#add(this.#heartbeat);
+  }
+
+  #fail(source: Source, thrown: unknown): void {
+    if (!this.#sources.has(source)) return;
+    const error = apiErrorOf(thrown, "read");
+    if (error.code === "internal") this.#defect = error;
+    if (source.place === undefined || !concernsOneWatch(error)) endStream(this.#response, error);
+    else this.#add([watchEndEvent(error, source.place)].values());
+    this.#remove(source);
+  }
+
+  #remove(source: Source): void {
+    this.#sources.delete(source);
+    source.watch.close();
+    this.#wake?.();
+  }
+
+  #close(): void {
+    for (const source of this.#sources) this.#remove(source);
   }
 }
 
-/** Ends a stream of events. Says why, unless the client is not reading. */
-export function endStream(response: ServerResponse, error: ApiError): void {
-  if (response.destroyed || response.writableEnded) return;
-  if (response.writableNeedDrain) response.destroy();
-  else response.end(endEvent(error));
+/** Whether `error` is about what a watch asks for, and not about this node or the login. */
+export function concernsOneWatch({ code }: ApiError): boolean {
+  return ["compacted", "permission_denied", "invalid_argument", "too_large"].includes(code);
 }

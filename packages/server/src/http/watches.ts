@@ -1,25 +1,29 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError } from "@quorate/client";
 import {
-  allKeys,
   apiErrorOf,
-  choiceIn,
+  decodeWatchList,
   endEvent,
   eventStreamType,
-  keyRangeIn,
-  parseEventId,
+  type ListedWatch,
   type QueryFields,
   resourceOf,
   splitTarget,
+  watchIn,
 } from "@quorate/client/internal";
 import { CompactedError, type WatchRequest } from "@quorate/store";
 import { clientAddressOf } from "./admission/client-address.ts";
 import type { HttpAnswer } from "./answer.ts";
+import { endStream, streamHead } from "./event-stream.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";
 import type { StoreCall } from "./store-calls.ts";
-import { endStream, WatchStream } from "./watch-stream.ts";
+import { type BegunWatch, concernsOneWatch, WatchStream } from "./watch-stream.ts";
 
-/** Which watches a server keeps. */
+/** How many watches all streams of a node may have together, and those of one client address. */
+const watchCountMax = 200_000;
+const watchesPerClientMax = 100_000;
+
+/** Which streams of watches a server keeps. */
 export interface WatchRules {
   readonly countMax: number;
   readonly perClientMax: number;
@@ -39,28 +43,31 @@ export interface AskedWatch {
 
 /** The watch in a query. `lastEventId`, unless empty, overrides its start. Throws `invalid_argument`. */
 export function askedWatchOf(query: QueryFields, lastEventId: string): AskedWatch {
-  const request = {
-    ...keyRangeIn(query, allKeys),
-    from: query.integer("fromRevision", 1),
-    only: choiceIn(query, "only", ["put", "delete"]),
-    previous: query.boolean("previous"),
-  };
+  return { ...watchIn(query, lastEventId), heartbeatMs: heartbeatMsOf(query) };
+}
+
+/** Takes the last parameter of `query`. */
+function heartbeatMsOf(query: QueryFields): number {
   const heartbeatMs = query.integer("heartbeatMs", 100) ?? 10_000;
   if (heartbeatMs > 60_000) throw query.invalid("heartbeatMs", "must be at most 60000");
   query.finish();
-  if (lastEventId === "") return { request, count: 0, heartbeatMs };
-  const { revision, count } = parseEventId(lastEventId);
-  return { request: { ...request, from: revision + 1 }, count, heartbeatMs };
+  return heartbeatMs;
+}
+
+/** A response with watches. */
+interface Entry {
+  /** The address of its client. */
+  readonly client: string;
+  readonly watchCount: number;
+  /** Undefined until they have begun. */
+  stream?: WatchStream;
 }
 
 /** The watches of a server: begins them, counts them, and ends those that it should no longer serve. */
 export class HttpWatches {
   readonly #replica: KvReplica;
   readonly #rules: WatchRules;
-  /** Also those that have not begun yet, each with the address of its client. */
-  readonly #open = new Map<ServerResponse, string>();
-  /** What throws once the rules of the store no longer allow a watch. */
-  readonly #checks = new WeakMap<ServerResponse, () => void>();
+  readonly #open = new Map<ServerResponse, Entry>();
   #timer: NodeJS.Timeout | undefined;
   /** When the node last had all that the group had. */
   #caughtUpAt = 0;
@@ -75,12 +82,10 @@ export class HttpWatches {
   }
 
   /** Begins a watch, which lasts as long as `response`. */
-  async answer(
-    { store, status, checkRead, query, options }: StoreCall,
-    response: ServerResponse,
-  ): Promise<HttpAnswer> {
+  async answer(call: StoreCall, response: ServerResponse): Promise<HttpAnswer> {
+    const { status, checkRead, query, options } = call;
     const { request, count, heartbeatMs } = askedWatchOf(query, lastEventIdOf(response.req) ?? "");
-    this.#enter(response);
+    const entry = this.#enter(response, 1);
     if (request.from !== undefined) {
       // A node that is cut off would call the watch current.
       await catchUp(this.#replica, options);
@@ -90,55 +95,79 @@ export class HttpWatches {
         throw new CompactedError(compactedRevision, request.from < restoredRevision);
       }
     }
-    const watch = await store.watch(request, options);
-    this.#caughtUpAt = performance.now();
-    if (this.#open.has(response)) response.once("close", () => watch.close());
-    else watch.close();
-    this.#checks.set(response, () => checkRead(request));
-    this.#check(response);
-    const start = {
-      revision: request.from === undefined ? watch.revision : request.from - 1,
-      count,
-    };
+    const begun = await begin(call, { request, count, orLater: false });
+    const stream = new WatchStream(response, [begun], false);
+    begun.check();
     return {
       ...streamHead,
-      headers: { ...streamHead.headers, "x-quorate-revision": String(start.revision) },
-      body: () => new WatchStream(response, watch, start, heartbeatMs).run(),
+      headers: { ...streamHead.headers, "x-quorate-revision": String(begun.start.revision) },
+      body: this.#bodyOf(response, entry, stream, heartbeatMs),
     };
+  }
+
+  /** Begins the watches in the body of a request, on one stream. Each may be refused, or end, by itself. */
+  async answerShared(call: StoreCall, response: ServerResponse): Promise<HttpAnswer> {
+    const heartbeatMs = heartbeatMsOf(call.query);
+    const listed = decodeWatchList(call.body);
+    const entry = this.#enter(response, listed.length);
+    await catchUp(this.#replica, call.options);
+    const { compactedRevision } = call.status();
+    const watches = await Promise.all(
+      listed.map((each) => {
+        const { request, orLater } = each;
+        const isLate = orLater && (request.from ?? 0) < compactedRevision;
+        const asked = isLate
+          ? { ...each, request: { ...request, from: undefined }, count: 0 }
+          : each;
+        return begin(call, asked).catch((error: unknown) => apiErrorOf(error, "read"));
+      }),
+    );
+    const stream = new WatchStream(response, watches, true);
+    const refusal = watches.find((each) => each instanceof ApiError && !concernsOneWatch(each));
+    if (refusal instanceof ApiError) throw refusal;
+    return { ...streamHead, body: this.#bodyOf(response, entry, stream, heartbeatMs) };
   }
 
   /** Ends the watches that the rules no longer allow. */
   review(): void {
     for (const response of this.#begun()) {
       try {
-        this.#check(response);
+        this.#rules.check(response.req);
+        this.#open.get(response)?.stream?.review();
       } catch (error) {
         endStream(response, apiErrorOf(error, "read"));
       }
     }
   }
 
-  #check(response: ServerResponse): void {
+  /** Throws if the request may no longer be served. */
+  #bodyOf(
+    response: ServerResponse,
+    entry: Entry,
+    stream: WatchStream,
+    heartbeatMs: number,
+  ): () => Promise<void> {
+    this.#caughtUpAt = performance.now();
     this.#rules.check(response.req);
-    this.#checks.get(response)?.();
+    entry.stream = stream;
+    return () => {
+      stream.review();
+      return stream.run(heartbeatMs);
+    };
   }
 
   #begun(): readonly ServerResponse[] {
     return [...this.#open.keys()].filter((response) => response.headersSent);
   }
 
-  #enter(response: ServerResponse): void {
+  #enter(response: ServerResponse, watchCount: number): Entry {
     if (response.destroyed) throw new ApiError("aborted", "the connection has ended");
-    const { countMax, perClientMax } = this.#rules;
-    const client = clientAddressOf(response.req.socket.remoteAddress);
-    const advice = "watch a prefix instead of its keys, or allow the node more connections";
-    if (this.#open.size >= countMax) {
-      throw new ApiError("busy", `this node serves ${countMax} watches: ${advice}`);
-    }
-    if ([...this.#open.values()].filter((each) => each === client).length >= perClientMax) {
-      throw new ApiError("busy", `this address has ${perClientMax} watches: ${advice}`);
-    }
-    this.#open.set(response, client);
+    const entry = { client: clientAddressOf(response.req.socket.remoteAddress), watchCount };
+    const all = [...this.#open.values()];
+    const own = all.filter(({ client }) => client === entry.client);
+    checkRoom("this node", all, watchCount, [this.#rules.countMax, watchCountMax]);
+    checkRoom("this address", own, watchCount, [this.#rules.perClientMax, watchesPerClientMax]);
+    this.#open.set(response, entry);
     this.#timer ??= this.#keepLooking();
     response.once("close", () => {
       this.#open.delete(response);
@@ -146,6 +175,7 @@ export class HttpWatches {
       clearInterval(this.#timer);
       this.#timer = undefined;
     });
+    return entry;
   }
 
   /**
@@ -171,18 +201,28 @@ export class HttpWatches {
   }
 }
 
-/** The head of every stream of events. */
-export const streamHead: Omit<HttpAnswer, "body"> = {
-  status: 200,
-  index: undefined,
-  contentType: eventStreamType,
-  headers: {
-    // Proxies must neither compress nor collect events, and the next attempt may reach another node.
-    "cache-control": "no-store, no-transform",
-    "x-accel-buffering": "no",
-    connection: "close",
-  },
-};
+async function begin(call: StoreCall, { request, count }: ListedWatch): Promise<BegunWatch> {
+  const watch = await call.store.watch(request, call.options);
+  const revision = request.from === undefined ? watch.revision : request.from - 1;
+  return { watch, start: { revision, count }, check: () => call.checkRead(request) };
+}
+
+/** Throws `busy` unless `who`, which has `entries`, may have another with `watchCount` watches. */
+function checkRoom(
+  who: string,
+  entries: readonly Entry[],
+  watchCount: number,
+  [streamsMax, watchesMax]: readonly [streams: number, watches: number],
+): void {
+  const advice = "watch a prefix instead of its keys";
+  if (entries.length >= streamsMax) {
+    const more = "or allow the node more connections";
+    throw new ApiError("busy", `${who} has ${streamsMax} streams of watches: ${advice}, ${more}`);
+  }
+  if (entries.reduce((sum, each) => sum + each.watchCount, watchCount) > watchesMax) {
+    throw new ApiError("busy", `${who} may have ${watchesMax} watches: ${advice}`);
+  }
+}
 
 /**
  * An `EventSource` gives up for good at any status but 200. So it gets a refusal that may pass as a stream

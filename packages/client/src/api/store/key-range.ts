@@ -22,6 +22,9 @@ export const pageMax: { readonly limit: number; readonly bytesMax: number } = {
   bytesMax: 4 * 1024 * 1024,
 };
 
+/** How long a stream of pages waits for a client that does not read, in milliseconds: an hour. */
+export const listIdleMsMax = 3_600_000;
+
 /** Takes the field `name`, which must be one of `choices`. */
 export function choiceIn<const T extends string>(
   fields: Fields,

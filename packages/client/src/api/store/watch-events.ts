@@ -28,10 +28,14 @@ export function parseEventId(id: string): WatchPosition {
   );
 }
 
-/** The events for `batch`, without the changes that a reader at `start` already has. */
+/**
+ * The events for `batch`, without the changes that a reader at `start` already has. In a stream with several
+ * watches, events have the place of their `watch` in the request.
+ */
 export function* batchEvents(
   batch: WatchBatch,
   start: WatchPosition,
+  watch?: number,
 ): Generator<string, undefined> {
   const { changes, isCurrent } = batch;
   let count = 0;
@@ -41,7 +45,7 @@ export function* batchEvents(
     if (revision === start.revision + 1 && count <= start.count) continue;
     const next = changes[at + 1];
     if (next === undefined) {
-      yield changeEvent({ revision: batch.revision, count: 0 }, change, isCurrent);
+      yield changeEvent({ revision: batch.revision, count: 0 }, change, isCurrent, watch);
       return;
     }
     const isInside = next.entry.modRevision === revision;
@@ -49,17 +53,23 @@ export function* batchEvents(
       isInside ? { revision: revision - 1, count } : { revision, count: 0 },
       change,
       false,
+      watch,
     );
   }
-  yield progressEvent(batch.revision, isCurrent, start);
+  yield progressEvent(batch.revision, isCurrent, start, watch);
 }
 
 /** It has no name, so that it reaches `onmessage`. */
-function changeEvent(position: WatchPosition, change: RawChange, isCurrent: boolean): string {
+function changeEvent(
+  position: WatchPosition,
+  change: RawChange,
+  isCurrent: boolean,
+  watch?: number,
+): string {
   const { kind, entry, previous } = change;
   const { key, modRevision, index } = entry;
   const fields = kind === "put" ? entryJson(entry) : { key: bytesJson(key), modRevision, index };
-  const data = { kind, ...fields, previous: previous && entryJson(previous), isCurrent };
+  const data = { watch, kind, ...fields, previous: previous && entryJson(previous), isCurrent };
   return `id: ${eventIdOf(position)}\ndata: ${JSON.stringify(data)}\n\n`;
 }
 
@@ -68,9 +78,10 @@ export function progressEvent(
   revision: Revision,
   isCurrent: boolean,
   start: WatchPosition,
+  watch?: number,
 ): string {
   const position = revision > start.revision ? { revision, count: 0 } : start;
-  const data = JSON.stringify({ revision: position.revision, isCurrent });
+  const data = JSON.stringify({ watch, revision: position.revision, isCurrent });
   return `event: progress\nid: ${eventIdOf(position)}\ndata: ${data}\n\n`;
 }
 
@@ -81,4 +92,9 @@ export function progressEvent(
 export function endEvent(error: ApiError, id?: string): string {
   const idLine = id === undefined ? "" : `id: ${id}\n`;
   return `event: end\nretry: 1000\n${idLine}data: ${JSON.stringify(errorJson(error))}\n\n`;
+}
+
+/** Says why one of the watches of a stream ends. */
+export function watchEndEvent(error: ApiError, watch: number): string {
+  return `event: end\ndata: ${JSON.stringify({ watch, ...errorJson(error) })}\n\n`;
 }

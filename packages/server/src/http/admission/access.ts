@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "@quorate/client";
-import { decodeText, methodOf } from "@quorate/client/internal";
+import { decodeText, onlyReads } from "@quorate/client/internal";
 import type { RaftError } from "@quorate/core";
 import { WatchedFiles } from "@quorate/node";
 import { checkHost } from "./host.ts";
@@ -67,9 +67,7 @@ export class HttpAccess {
     if (token === undefined) throw new ApiError("unauthenticated", "a bearer token is needed");
     const good = this.#tokens.value.find(token);
     if (good === undefined) throw new ApiError("unauthenticated", "unknown token");
-    if (good === "reading" && methodOf(request) !== "GET") {
-      throw new ApiError("forbidden", "the token allows reading only");
-    }
+    if (good === "reading" && !onlyReads(request)) throw readingOnly();
   }
 
   /** Whether the sender of `request`, which is being served, may also change something. */
@@ -77,6 +75,11 @@ export class HttpAccess {
     if (this.#tokens === undefined) return true;
     return this.#tokens.value.find(tokenOf(request) ?? "") === "everything";
   }
+}
+
+/** The refusal of a change to a token that may only read. */
+export function readingOnly(): ApiError {
+  return new ApiError("forbidden", "the token allows reading only");
 }
 
 function tokenOf({ headers }: IncomingMessage): string | undefined {

@@ -1,7 +1,7 @@
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError } from "@quorate/client";
 import { resourceOf, splitTarget } from "@quorate/client/internal";
-import type { HttpAccess } from "./access.ts";
+import { type HttpAccess, readingOnly } from "./access.ts";
 import { clientAddressOf } from "./client-address.ts";
 import type { ConnectionLimits } from "./connections.ts";
 import { RateLimiter } from "./rate-limiter.ts";
@@ -61,17 +61,34 @@ export class AdmissionControl {
    */
   enter(response: ServerResponse, streamCount: number): void {
     const request = response.req;
-    if (!this.#limiter.take(clientAddressOf(request.socket.remoteAddress))) {
-      throw new ApiError("rate_limited", "too many requests from this address");
-    }
+    this.#checkRate(request);
     const kind = resourceOf(splitTarget(request.url ?? "").path)?.kind;
     if (kind === "health" || kind === "readiness") return;
-    const room = kind === "page" ? "page" : "checked";
-    if (room === "checked") this.#access.check(request);
-    if (this.#counts[room] - (room === "checked" ? streamCount : 0) >= this.#requestCountMax) {
+    if (kind !== "page") this.#access.check(request);
+    response.once(
+      "close",
+      kind === "page" ? this.#count("page", 0) : this.#count("checked", streamCount),
+    );
+  }
+
+  /** The same for a request with `method` in `batch`. Returns what to call when it is over. */
+  enterBatched(batch: IncomingMessage, method: string, streamCount: number): () => void {
+    this.#checkRate(batch);
+    if (method !== "GET" && !this.#access.mayWrite(batch)) throw readingOnly();
+    // The batch itself takes no room from its requests.
+    return this.#count("checked", streamCount + 1);
+  }
+
+  #checkRate({ socket }: IncomingMessage): void {
+    if (this.#limiter.take(clientAddressOf(socket.remoteAddress))) return;
+    throw new ApiError("rate_limited", "too many requests from this address");
+  }
+
+  #count(room: "page" | "checked", exemptCount: number): () => void {
+    if (this.#counts[room] - exemptCount >= this.#requestCountMax) {
       throw new ApiError("busy", `${this.#requestCountMax} requests are in progress`);
     }
     this.#counts[room] += 1;
-    response.once("close", () => (this.#counts[room] -= 1));
+    return () => void (this.#counts[room] -= 1);
   }
 }

@@ -1,0 +1,52 @@
+import { ApiError } from "./error.ts";
+
+/** A server-sent event. */
+export interface ServerEvent {
+  readonly name: string;
+  readonly id: string;
+  /** One character per byte. */
+  readonly data: string;
+}
+
+/** Finds the server-sent events in the pieces of one response, wherever these are cut. */
+export class EventParser {
+  readonly #eventBytesMax: number;
+  /** The line and the event that are not complete yet. */
+  #line = "";
+  readonly #fields = new Map<string, string>();
+  #bytes = 0;
+
+  constructor(eventBytesMax: number) {
+    this.#eventBytesMax = eventBytesMax;
+  }
+
+  /** The events that `piece` completes, which has one character per byte. Throws `invalid_argument`. */
+  push(piece: string): readonly ServerEvent[] {
+    const events: ServerEvent[] = [];
+    for (const [at, part] of piece.split("\n").entries()) {
+      const event = at > 0 ? this.#endLine() : undefined;
+      if (event !== undefined) events.push(event);
+      this.#line += part;
+      this.#bytes += part.length;
+      if (this.#bytes > this.#eventBytesMax) {
+        throw new ApiError("invalid_argument", "an event is too long");
+      }
+    }
+    return events;
+  }
+
+  #endLine(): ServerEvent | undefined {
+    const line = this.#line.endsWith("\r") ? this.#line.slice(0, -1) : this.#line;
+    this.#line = "";
+    const fields = this.#fields;
+    const [head, field] = /^(event|id|data): ?/.exec(line) ?? [];
+    if (head !== undefined && field !== undefined) fields.set(field, line.slice(head.length));
+    if (line !== "") return undefined;
+    const [name = "message", id = "", data] = ["event", "id", "data"].map((each) =>
+      fields.get(each),
+    );
+    fields.clear();
+    this.#bytes = 0;
+    return data === undefined ? undefined : { name, id, data };
+  }
+}

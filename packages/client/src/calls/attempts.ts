@@ -1,0 +1,206 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { type CallOptions, whenAborted } from "@quorate/runtime";
+import { ApiError } from "../api/error.ts";
+import type { Countdown } from "./countdown.ts";
+import type { Choice, EndpointChoice } from "./endpoint-choice.ts";
+import type { Exchange, Reply } from "./exchange.ts";
+import { type ClientRequest, isRead, isRepeatable, type Served } from "./request.ts";
+
+/**
+ * The pause between attempts doubles from the minimum to the maximum, in milliseconds, with random jitter.
+ */
+const pauseMsMin = 25;
+const pauseMsMax = 500;
+/** How many overdue attempts of a call are still awaited. Further ones are given up when they are overdue. */
+const overdueCountMax = 2;
+
+/** What attempts need of their client. */
+export interface AttemptHost {
+  readonly choice: EndpointChoice;
+  /** Makes one attempt, which is overdue after `attemptMs`. Resolves with the answer or the error. */
+  send(call: ClientRequest & Exchange, attemptMs: number): Promise<Reply | ApiError>;
+  isClosed(): boolean;
+  /** Hears of every attempt that fails or is overdue. */
+  onFailure(reason: string): void;
+  /** Hears once that the call goes on trying. */
+  onRetry(reason: string, leftMs: number): void;
+}
+
+interface Failure {
+  readonly endpoint: URL | undefined;
+  readonly reason: string;
+  /** Whether the node there is about to stop. */
+  readonly isLeaving: boolean;
+}
+
+/**
+ * The attempts of one call. A slow node cannot be told from a frozen one. So when a repeatable request is
+ * overdue, it is hedged: another node is asked as well, and the first answer counts.
+ */
+export class Attempts {
+  readonly #host: AttemptHost;
+  readonly #request: ClientRequest;
+  readonly #countdown: Countdown;
+  readonly #ending = new AbortController();
+  /** The attempts on their way. */
+  readonly #pending = new Map<Promise<void>, URL>();
+  #attemptMs: number;
+  #failed: Failure | undefined;
+  /** The error of the last attempt that may have had an effect. */
+  #unknown: ApiError | undefined;
+  #isHedged = false;
+  #isSettled = false;
+  #resolve: (served: Served) => void = () => {};
+  #reject: (error: unknown) => void = () => {};
+
+  constructor(host: AttemptHost, request: ClientRequest, countdown: Countdown, attemptMs: number) {
+    this.#host = host;
+    this.#request = request;
+    this.#countdown = countdown;
+    this.#attemptMs = attemptMs;
+  }
+
+  /** Tries until there is an answer, an error for which trying again is no use, or no time is left. */
+  async run(signal: CallOptions["signal"]): Promise<Served> {
+    const unlisten = signal && whenAborted(signal, () => this.#ending.abort());
+    if (signal?.aborted === true) this.#ending.abort();
+    try {
+      return await new Promise<Served>((resolve, reject) => {
+        [this.#resolve, this.#reject] = [resolve, reject];
+        this.#persist().catch(reject);
+      });
+    } finally {
+      this.#isSettled = true;
+      unlisten?.();
+      if (this.#isHedged) this.#ending.abort();
+    }
+  }
+
+  async #persist(): Promise<void> {
+    let isTold = false;
+    for (let pauseMs = pauseMsMin; !this.#isSettled; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+      const choice = await this.#choose();
+      if (this.#isSettled) return;
+      // If one node refuses, the next may serve the call at once.
+      const isNews = !isTold && (choice.endpoint === undefined || this.#failed !== undefined);
+      if (choice.endpoint === undefined) this.#note(undefined, choice.reason);
+      else await this.#attempt(choice.endpoint);
+      if (this.#isSettled) return;
+      if (this.#reasonToEnd(pauseMs) !== undefined) {
+        await Promise.all(this.#pending.keys());
+        throw this.#unknown ?? new ApiError("unavailable", this.#reasonToEnd(Infinity) ?? "");
+      }
+      if (isNews) {
+        this.#host.onRetry(this.#failed?.reason ?? "", this.#countdown.leftMs);
+        isTold = true;
+      }
+      await delay(pauseMs * (0.5 + Math.random() / 2));
+    }
+  }
+
+  /** Why there is no further attempt after `pauseMs`; undefined if there is one. */
+  #reasonToEnd(pauseMs: number): string | undefined {
+    if (this.#ending.signal.aborted) return "aborted by the caller";
+    if (this.#host.isClosed()) return "the client was closed";
+    return this.#countdown.isOver(pauseMs) ? this.#failed?.reason : undefined;
+  }
+
+  #choose(): Promise<Choice> {
+    const { choice } = this.#host;
+    const { need } = this.#request;
+    const wait = { timeoutMs: this.#countdown.leftMs, signal: this.#ending.signal };
+    const [slow] = this.#pending.values();
+    if (slow !== undefined) return choice.findBeside(slow, need, wait);
+    const { endpoint: avoid, isLeaving = false } = this.#failed ?? {};
+    return choice.find(need, { ...wait, avoid, isLeaving });
+  }
+
+  /** Resolves when the attempt has ended, or is overdue. */
+  #attempt(endpoint: URL): Promise<void> {
+    const request = this.#request;
+    const attemptMs = this.#attemptMs;
+    const isHedge = this.#pending.size > 0;
+    const beganAt = performance.now();
+    // Otherwise, what takes longer than one attempt might never succeed.
+    const lengthen = (): void => {
+      this.#attemptMs = Math.max(this.#attemptMs, Math.ceil(2 * (performance.now() - beganAt)));
+    };
+    return new Promise((goOn) => {
+      const onOverdue = (): void => {
+        this.#isHedged = true;
+        if (isHedge) lengthen();
+        this.#note(endpoint, `${endpoint.origin}: no answer within ${attemptMs} ms`);
+        goOn();
+      };
+      const call = {
+        ...request,
+        endpoint,
+        // The usual connections may all be waiting for the same frozen node.
+        lane: isHedge && request.lane !== "stream" ? "hedge" : request.lane,
+        timeoutMs: this.#countdown.leftMs,
+        signal: this.#ending.signal,
+        onOverdue: this.#pending.size < overdueCountMax ? onOverdue : undefined,
+      } as const;
+      const attempt: Promise<void> = this.#host
+        .send(call, attemptMs)
+        .then((reply) => {
+          this.#pending.delete(attempt);
+          lengthen();
+          if (this.#isSettled) this.#discard(reply);
+          else if (reply instanceof ApiError) this.#refused(endpoint, reply);
+          else this.#served({ ...reply, endpoint }, isHedge);
+        })
+        .catch((error: unknown) => {
+          this.#isSettled = true;
+          this.#reject(error);
+        })
+        .then(goOn);
+      this.#pending.set(attempt, endpoint);
+    });
+  }
+
+  #discard(reply: Reply | ApiError): void {
+    if (!(reply instanceof ApiError)) reply.stream?.destroy();
+  }
+
+  #served(served: Served, isHedge: boolean): void {
+    if (isHedge && this.#request.need === "ready") this.#host.choice.prefer(served.endpoint);
+    this.#isSettled = true;
+    this.#resolve(served);
+  }
+
+  /** Throws unless the request may be repeated. */
+  #refused(endpoint: URL, error: ApiError): void {
+    const request = this.#request;
+    if (!this.#ending.signal.aborted) this.#host.choice.forget(endpoint);
+    if (!mayRepeat(error, request)) {
+      if (this.#pending.size > 0 && !isRead(request)) {
+        this.#unknown ??= new ApiError("no_answer", "another attempt has not been answered");
+      }
+      throw this.#unknown === undefined ? error : error.withOutcome("unknown", this.#unknown);
+    }
+    if (error.outcome === "unknown") this.#unknown = error;
+    // A request to a stopping node may be cut off, and then its outcome is unknown.
+    const isLeaving = error.code === "closed" || error.code === "removed";
+    const isNamed = error.message.startsWith(endpoint.origin);
+    this.#note(
+      endpoint,
+      isNamed ? error.message : `${endpoint.origin}: ${error.message}`,
+      isLeaving,
+    );
+  }
+
+  #note(endpoint: URL | undefined, reason: string, isLeaving = false): void {
+    this.#failed = { endpoint, reason, isLeaving };
+    if (!this.#ending.signal.aborted && !this.#host.isClosed()) this.#host.onFailure(reason);
+  }
+}
+
+/** Whether a call that failed with `error` may be repeated, and may succeed then. */
+function mayRepeat(error: ApiError, request: ClientRequest): boolean {
+  if (error.outcome === "unknown") return isRepeatable(request) && error.status === 504;
+  return mayPass.has(error.status) && error.code !== "compacted" && error.code !== "quota_exceeded";
+}
+
+/** Another node may have room on its disk, or still be a member where this one was removed. */
+const mayPass: ReadonlySet<number> = new Set([410, 429, 503, 507]);

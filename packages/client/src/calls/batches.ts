@@ -1,0 +1,243 @@
+import { whenAborted } from "@quorate/runtime";
+import { batchCountMax, batchPath, decodeBatchedAnswer, encodeBatch } from "../api/batch.ts";
+import { EventParser } from "../api/event-parser.ts";
+import type { ClientConnections, Lane } from "./connections.ts";
+import { exchange, type Exchange, ExchangeError, type Reply } from "./exchange.ts";
+import { bodyBytesUsual, lacksResource, OldServers, resultBytesMax } from "./request.ts";
+import { Timeout } from "./timeout.ts";
+
+/** How many connections a lane uses at once, and how many if their answers keep others waiting. */
+const connectionCountUsual = 4;
+const connectionCountMax = 12;
+/** How long requests wait for one of these before they get another, in milliseconds. */
+const waitMs = 200;
+/** Longer than any request waits, in milliseconds. A batch ends with the last of its requests. */
+const batchMsMax = 2 ** 31 - 1;
+
+/**
+ * Sends any number of requests over a few connections. A request that finds a free one leaves at once, as it
+ * is. Those that have to wait leave together, as one batch.
+ */
+export class Batches {
+  readonly #connections: ClientConnections;
+  readonly #queues = new Map<string, Queue>();
+
+  constructor(connections: ClientConnections) {
+    this.#connections = connections;
+  }
+
+  /** As `exchange`, but `timeoutMs` includes the wait for a connection. */
+  exchange(call: Exchange): Promise<Reply> {
+    const { endpoint, lane = "ordinary" } = call;
+    const name = `${lane} ${endpoint.origin}`;
+    let queue = this.#queues.get(name);
+    if (queue === undefined) {
+      queue = new Queue(this.#connections, endpoint, lane);
+      this.#queues.set(name, queue);
+    }
+    return queue.send(call);
+  }
+}
+
+/** A request that has had to wait. */
+class Waiting {
+  readonly call: Exchange;
+  readonly reply: Promise<Reply>;
+  readonly #beganAt = performance.now();
+  /** Whether the node may have it. */
+  isSent = false;
+  isOver = false;
+  /** Called when it is over. */
+  onEnd: (isAnswered: boolean) => void;
+  #settle: (result: Reply | ExchangeError) => void = () => {};
+
+  constructor(call: Exchange, onEnd: () => void) {
+    const { timeoutMs, wholeMs = timeoutMs, signal, onOverdue } = call;
+    const giveUp = (reason: string) => () => this.end(new ExchangeError(reason, this.isSent));
+    this.call = call;
+    this.onEnd = onEnd;
+    const timeouts = [new Timeout(wholeMs, giveUp(`no answer within ${wholeMs} ms`))];
+    if (timeoutMs < wholeMs) {
+      timeouts.push(
+        new Timeout(timeoutMs, onOverdue ?? giveUp(`no answer within ${timeoutMs} ms`)),
+      );
+    }
+    const unlisten = signal && whenAborted(signal, giveUp("aborted by the caller"));
+    this.reply = new Promise((resolve, reject) => {
+      this.#settle = (result) => {
+        for (const timeout of timeouts) timeout.cancel();
+        unlisten?.();
+        if (result instanceof ExchangeError) reject(result);
+        else resolve(result);
+      };
+    });
+  }
+
+  /** Its headers now: the server has less time, so that its verdict still arrives. */
+  get headers(): Record<string, string> {
+    const headers = { ...this.call.headers };
+    const givenMs = Number(headers["x-quorate-timeout-ms"]);
+    const leftMs = Math.max(1, Math.floor(givenMs - (performance.now() - this.#beganAt)));
+    if (givenMs > 0) headers["x-quorate-timeout-ms"] = String(leftMs);
+    return headers;
+  }
+
+  end(result: Reply | ExchangeError): void {
+    if (this.isOver) return;
+    this.isOver = true;
+    this.#settle(result);
+    this.onEnd(!(result instanceof ExchangeError));
+  }
+}
+
+/** The requests of one lane to one endpoint. */
+class Queue {
+  readonly #connections: ClientConnections;
+  readonly #endpoint: URL;
+  readonly #lane: Lane;
+  readonly #waiting = new Set<Waiting>();
+  readonly #oldServers = new OldServers();
+  #busyCount = 0;
+  #timeout: Timeout | undefined;
+
+  constructor(connections: ClientConnections, endpoint: URL, lane: Lane) {
+    this.#connections = connections;
+    this.#endpoint = endpoint;
+    this.#lane = lane;
+  }
+
+  send(call: Exchange): Promise<Reply> {
+    const isFree = this.#busyCount < connectionCountUsual || this.#oldServers.areKnown;
+    if (isFree || call.signal?.aborted === true) {
+      return this.#occupy(exchange(this.#connections, call));
+    }
+    const request: Waiting = new Waiting(call, () => {
+      this.#waiting.delete(request);
+      this.#keepTime();
+    });
+    this.#waiting.add(request);
+    this.#keepTime();
+    return request.reply;
+  }
+
+  async #occupy<T>(work: Promise<T>): Promise<T> {
+    this.#busyCount += 1;
+    try {
+      return await work;
+    } finally {
+      this.#busyCount -= 1;
+      if (this.#busyCount < connectionCountUsual) this.#flush();
+    }
+  }
+
+  /** A few calls that wait long, as for a future revision, must not hold up all others. */
+  #keepTime(): void {
+    if (this.#waiting.size === 0) {
+      this.#timeout?.cancel();
+      this.#timeout = undefined;
+      return;
+    }
+    this.#timeout ??= new Timeout(waitMs, () => {
+      this.#timeout = undefined;
+      this.#flush(connectionCountMax);
+    });
+  }
+
+  /** Sends what waits, over up to `countMax` connections in all. */
+  #flush(countMax = connectionCountUsual): void {
+    while (this.#waiting.size > 0 && this.#busyCount < countMax) {
+      void this.#occupy(this.#carry(this.#take()));
+    }
+    this.#keepTime();
+  }
+
+  /** The oldest requests that fit in one batch; at least one. */
+  #take(): readonly Waiting[] {
+    const taken: Waiting[] = [];
+    let bytes = 0;
+    for (const request of this.#waiting) {
+      bytes += 256 + request.call.path.length + (request.call.body?.length ?? 0);
+      if (taken.length === batchCountMax || (taken.length > 0 && bytes > bodyBytesUsual)) break;
+      taken.push(request);
+      this.#waiting.delete(request);
+    }
+    return taken;
+  }
+
+  /** Sends `requests` over one connection, until all are over. Never rejects. */
+  async #carry(requests: readonly Waiting[]): Promise<void> {
+    const unwanted = new AbortController();
+    let leftCount = requests.length;
+    let lingering: Timeout | undefined;
+    for (const request of requests) {
+      request.isSent = true;
+      request.onEnd = (isAnswered) => {
+        if (--leftCount > 0) return;
+        // The end of the response is near, after which the connection can be used again.
+        if (isAnswered) lingering = new Timeout(waitMs, () => unwanted.abort());
+        else unwanted.abort();
+      };
+    }
+    try {
+      const [first, second] = requests;
+      if (first === undefined || second !== undefined) await this.#batch(requests, unwanted.signal);
+      else {
+        const { call, headers } = first;
+        const rest = { timeoutMs: batchMsMax, wholeMs: undefined, signal: unwanted.signal };
+        first.end(await exchange(this.#connections, { ...call, headers, ...rest }));
+      }
+    } catch (error) {
+      const failure =
+        error instanceof ExchangeError ? error : new ExchangeError("the answer is cut short", true);
+      for (const request of requests) request.end(failure);
+    } finally {
+      lingering?.cancel();
+    }
+  }
+
+  async #batch(requests: readonly Waiting[], signal: AbortSignal): Promise<void> {
+    const items = requests.map(({ call: { method, path, body = Buffer.of() }, headers }) => {
+      return { method, path, headers, body };
+    });
+    const reply = await exchange(this.#connections, {
+      endpoint: this.#endpoint,
+      lane: this.#lane,
+      method: "POST",
+      path: batchPath,
+      headers: { "content-type": "application/json" },
+      body: encodeBatch(items),
+      isStreamed: true,
+      timeoutMs: batchMsMax,
+      signal,
+    });
+    const { stream } = reply;
+    if (lacksResource(reply.status)) {
+      this.#oldServers.note();
+      for (const request of requests) {
+        if (!request.isOver) void this.#occupy(this.#carry([request]));
+      }
+      return;
+    }
+    if (stream === undefined) {
+      for (const request of requests) request.end({ ...reply, method: request.call.method });
+      return;
+    }
+    if (signal.aborted) stream.destroy();
+    else whenAborted(signal, () => stream.destroy());
+    const parser = new EventParser(resultBytesMax);
+    const pieces: AsyncIterable<string> = stream.setEncoding("latin1");
+    for await (const piece of pieces) {
+      for (const { data } of parser.push(piece)) {
+        const { status, isReplay, json, ...answer } = decodeBatchedAnswer(
+          Buffer.from(data, "latin1"),
+        );
+        const request = requests[answer.request];
+        const headers = isReplay ? { "x-quorate-replayed": "true" } : {};
+        request?.end({ method: request.call.method, status, headers, body: Buffer.from(json) });
+      }
+    }
+    if (requests.some(({ isOver }) => !isOver)) {
+      throw new ExchangeError("an answer is missing", true);
+    }
+  }
+}

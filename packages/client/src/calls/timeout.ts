@@ -1,0 +1,29 @@
+/**
+ * Calls `onExpiry` once `ms` have passed, but only after the sockets have had their turn. When this process
+ * was blocked, its timers come first, though what they wait for has long arrived.
+ */
+export class Timeout {
+  readonly #timer: NodeJS.Timeout;
+  #expiry: NodeJS.Immediate | undefined;
+
+  constructor(ms: number, onExpiry: () => void) {
+    this.#timer = setTimeout(() => (this.#expiry = setImmediate(onExpiry)), ms);
+  }
+
+  /** Begins its time again. */
+  refresh(): void {
+    clearImmediate(this.#expiry);
+    this.#timer.refresh();
+  }
+
+  /** Lets the process end meanwhile. */
+  unref(): this {
+    this.#timer.unref();
+    return this;
+  }
+
+  cancel(): void {
+    clearImmediate(this.#expiry);
+    clearTimeout(this.#timer);
+  }
+}

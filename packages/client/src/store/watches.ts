@@ -1,0 +1,169 @@
+import { RaftError } from "@quorate/core";
+import { whenAborted } from "@quorate/runtime";
+import type { RawWatch, WatchRequest } from "@quorate/store";
+import { ApiError } from "../api/error.ts";
+import { type AttemptOptions, bodyBytesUsual, OldServers } from "../calls/request.ts";
+import type { ClientRequests } from "../calls/requests.ts";
+import { Timeout } from "../calls/timeout.ts";
+import { closedError } from "./errors.ts";
+import { type StreamHost, WatchStream } from "./watch-stream.ts";
+import { HttpWatch, type WatchHost } from "./watch.ts";
+
+/** How many watches a client may have. */
+const watchCountMax = 50_000;
+/** How many streams that are less than half full are kept, and how many while watches are moving. */
+const streamCountUsual = 4;
+const streamCountMax = 8;
+/** To move watches that take so many bytes in a request costs less than another connection. */
+const cheapBytes = 4096;
+/** How long the next stream waits for the last one to catch up, so as to replace it, in milliseconds. */
+const settleMs = 100;
+/** The least time from the request for a stream to the next if one has failed, in milliseconds. */
+const pauseMs = 250;
+
+/**
+ * The watches of a client, on a few streams. Behind a load balancer, no later request would find the node
+ * that serves a stream, so a stream never gains a watch. New watches get a new stream, which also takes over
+ * those of the streams that are no larger. As in a log-structured merge tree, that keeps the streams few, and
+ * a watch that lasts moves seldom.
+ */
+export class ClientWatches implements WatchHost, StreamHost {
+  readonly requests: ClientRequests;
+  readonly silenceMs: number;
+  queuedBytes = 0;
+  readonly #all = new Set<HttpWatch>();
+  /** Those that wait for a stream. */
+  readonly #wanted = new Set<HttpWatch>();
+  readonly #streams = new Set<WatchStream>();
+  readonly #oldServers = new OldServers();
+  #newest: WatchStream | undefined;
+  #openedAt = -Infinity;
+  #pausedUntil = 0;
+  #failure: string | undefined;
+  #isPlanning = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(requests: ClientRequests, silenceMs: number) {
+    this.requests = requests;
+    this.silenceMs = silenceMs;
+  }
+
+  /** Begins a watch. Rejects with an `ApiError`, or with `busy` or `closed`. */
+  async begin(request: WatchRequest, options: AttemptOptions): Promise<RawWatch> {
+    if (this.#all.size >= watchCountMax) {
+      const advice = "close those that are not read, or watch a prefix instead of its keys";
+      throw new RaftError("busy", `${watchCountMax} watches are open: ${advice}`);
+    }
+    const timeoutMs = this.requests.timeoutMsOf(options);
+    const watch = new HttpWatch(this, request);
+    const giveUp = (): void => {
+      watch.stop(new ApiError("unavailable", this.#failure ?? `no answer within ${timeoutMs} ms`));
+    };
+    const timeout = new Timeout(timeoutMs, giveUp);
+    const unlisten = options.signal && whenAborted(options.signal, giveUp);
+    this.#all.add(watch);
+    this.want(watch);
+    try {
+      await watch.beginning;
+      this.#failure = undefined;
+      return watch;
+    } finally {
+      timeout.cancel();
+      unlisten?.();
+    }
+  }
+
+  /** Ends all watches with `closed`. */
+  close(): void {
+    for (const watch of this.#all) watch.stop(closedError());
+    clearTimeout(this.#timer);
+  }
+
+  want(watch: HttpWatch): void {
+    this.#wanted.add(watch);
+    this.onChange();
+  }
+
+  forget(watch: HttpWatch): void {
+    this.#all.delete(watch);
+    this.#wanted.delete(watch);
+  }
+
+  readonly onFailure = (reason: string): void => {
+    this.#failure = reason;
+  };
+
+  onEnd(stream: WatchStream, end: Parameters<StreamHost["onEnd"]>[1]): void {
+    this.#streams.delete(stream);
+    if (this.#newest === stream) this.#newest = undefined;
+    if (end === "unsupported") this.#oldServers.note();
+    if (end === "failed") this.#pausedUntil = this.#openedAt + pauseMs;
+    this.onChange();
+  }
+
+  /** All that changes in one turn of the event loop shares a stream. */
+  onChange(): void {
+    if (this.#isPlanning) return;
+    this.#isPlanning = true;
+    setImmediate(() => {
+      this.#isPlanning = false;
+      this.#plan();
+    });
+  }
+
+  #plan(): void {
+    clearTimeout(this.#timer);
+    if (this.#all.size === 0) return;
+    const { beganAt } = this.#newest ?? { beganAt: 0 };
+    if (beganAt === undefined) return;
+    const settledAt = this.#newest?.isSettled === false ? beganAt + settleMs : 0;
+    const waitMs = Math.max(settledAt, this.#pausedUntil) - performance.now();
+    if (waitMs > 0) {
+      this.#timer = setTimeout(() => this.#plan(), waitMs);
+    } else if (this.#oldServers.areKnown) {
+      for (const watch of this.#wanted) this.#open([watch], false);
+    } else {
+      const watches = this.#nextWatches();
+      if (watches.length > 0) this.#newest = this.#open(watches, true);
+    }
+  }
+
+  #open(watches: readonly HttpWatch[], isShared: boolean): WatchStream {
+    for (const watch of watches) this.#wanted.delete(watch);
+    const stream = new WatchStream(this, watches, isShared);
+    this.#streams.add(stream);
+    this.#openedAt = performance.now();
+    return stream;
+  }
+
+  /** The watches of the next stream: those that wait, and those of the streams that it replaces. */
+  #nextWatches(): readonly HttpWatch[] {
+    const added: HttpWatch[] = [];
+    let bytes = 0;
+    for (const watch of this.#wanted) {
+      if (bytes + watch.requestBytes > bodyBytesUsual) break;
+      added.push(watch);
+      bytes += watch.requestBytes;
+    }
+    const isSmall = ({ requestBytes }: WatchStream): boolean => requestBytes <= bodyBytesUsual / 2;
+    const streams = [...this.#streams].toSorted(
+      (one, other) => one.requestBytes - other.requestBytes,
+    );
+    const smallCount = streams.filter(isSmall).length;
+    const isUntidy = smallCount > streamCountUsual || streams.some(({ isWasteful }) => isWasteful);
+    if (added.length === 0 && !isUntidy) return [];
+    const replaced: WatchStream[] = [];
+    for (const stream of streams) {
+      const isCrowded = isSmall(stream) && smallCount - replaced.length >= streamCountUsual;
+      const isCheap = stream.requestBytes <= Math.max(cheapBytes, bytes);
+      const fits = bytes + stream.requestBytes <= bodyBytesUsual;
+      if (!(isCrowded || isCheap || stream.isWasteful) || !fits || !stream.isSettled) continue;
+      replaced.push(stream);
+      bytes += stream.requestBytes;
+    }
+    const isGain = replaced.length > 1 || replaced.some(({ isWasteful }) => isWasteful);
+    const hasRoom = smallCount < streamCountMax || replaced.length > 0;
+    if (!isGain && (added.length === 0 || !hasRoom)) return [];
+    return [...added, ...replaced.flatMap(({ watches }) => watches)];
+  }
+}
