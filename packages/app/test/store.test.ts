@@ -7,7 +7,8 @@ import { temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
 import { startAlone } from "../src/alone.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "../src/open-store.ts";
-import { storeSuite, taken } from "./store-suite.ts";
+import { taken } from "./store-suite/check.ts";
+import { storeSuite } from "./store-suite/suite.ts";
 
 storeSuite("openStore", () => openStore({ inMemory: true }));
 

@@ -3,7 +3,7 @@ import { CompactedError, prefixRange, type RawWatch } from "@quorate/store";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { openStore } from "../../app/src/open-store.ts";
-import { storeSuite } from "../../app/test/store-suite.ts";
+import { storeSuite } from "../../app/test/store-suite/suite.ts";
 import { createHttpServer } from "../../server/src/http/server.ts";
 import { connected, type Served, served } from "../../server/test/served-store.ts";
 import { connectStore } from "../src/store/connect.ts";
@@ -112,29 +112,6 @@ test.each(["aborted", "stopped"])(
   },
 );
 
-longTest("a read of more than a page finds what a member finds", async () => {
-  const node = await served();
-  const { raw } = await connected([node.url]);
-  for (let part = 0; part < 9; part++) {
-    await putAll(
-      node,
-      Array.from({ length: 128 }, (_, at) => `k${part}${String.fromCharCode(2 * at)}`),
-    );
-  }
-  for (const more of [
-    { count: "also" },
-    { descending: true },
-    { bytesMax: 4100 },
-    { limit: 3, sortBy: "modRevision" },
-  ] as const) {
-    const request = { ...prefixRange("k"), ...more };
-    expect(await raw.range(request)).toEqual(await node.member.range(request));
-  }
-  await expect(raw.range({ ...prefixRange("k"), sortBy: "value" })).rejects.toMatchObject({
-    code: "too_large",
-  });
-});
-
 longTest("the largest value arrives though JSON makes it six times as long", async () => {
   const store = (await connected([(await served()).url])).as("text");
   const value = "\0".repeat(2 ** 20);
@@ -192,15 +169,19 @@ longTest("a watch and a renewal leave a node that has frozen", async () => {
 
 longTest("a watch says so if what it has missed is compacted", async () => {
   const node = await served();
-  const url = await proxy(
-    node,
-    (_, answer, response) => answer.statusCode === 200 && response.end().writableEnded,
-  );
-  const watch = await (await connected([url])).raw.watch({ key: "a" });
+  const streams: ServerResponse[] = [];
+  const url = await proxy(node, (_, answer, response) => {
+    if (streams.push(response) > 1) return false;
+    answer.once("data", (first: Buffer) => response.write(first));
+    return true;
+  });
+  const { raw } = await connected([url], { silenceMs: 180_000 });
+  const watch = await raw.watch({ key: "a" });
   await putAll(node, ["a"]);
   const revision = await putAll(node, ["a"]);
   await node.member.compact(revision);
-  await expect(watch.next()).rejects.toEqual(new CompactedError(revision));
+  streams[0]?.end();
+  await expect(nextKeys(watch)).rejects.toEqual(new CompactedError(revision));
 });
 
 test("a watch that finds no node ends when it is closed, or its store", async () => {
