@@ -209,8 +209,9 @@ export class Checkpoints {
     // A short lease that is renewed in time never gets that old, and so its renewals need no entries.
     if (notedAt >= lastAt) return lastAt + Math.min(ttlMs / 2, unrenewedMs);
     const gapMsMax = Math.min(ttlMs / 2, Math.max(unrenewedMs, ttlMs / 20));
-    if (proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity)
+    if (proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity) {
       return lastAt + gapMsMax;
+    }
     // A leader that may not last long, as in a crash loop, still records half of its time.
     return lastAt + Math.min(gapMsMax, Math.max(sweepMs, lastAt - this.#ledSince));
   }
