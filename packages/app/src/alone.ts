@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { RaftError } from "@quorate/core";
+import { type NodeId, RaftError } from "@quorate/core";
 import {
   openInDirectory,
   openOnDisk,
@@ -33,7 +33,7 @@ export async function startAlone<Query, Answer>(
     ? openOnDisk(new MemoryDisk(), { segmentBytes: 256 * 1024, reserveBytes: 0, ...alone })
     : openInDirectory(dataDir, onFlightRecord, alone));
   try {
-    await checkAlone(replica, options.signal);
+    checkAlone(await loggedMembers(replica, options.signal));
   } catch (error) {
     await replica.close();
     throw error;
@@ -49,11 +49,11 @@ function refuse(): Promise<never> {
   return Promise.reject(new RaftError("invalid_change", message));
 }
 
-/** Waits until the log is applied, which needs no other node, and refuses it if it has other members. */
-async function checkAlone(
+/** The members according to what is committed in the log, once that is applied, which needs no other node. */
+export async function loggedMembers(
   replica: Pick<Replica<never, unknown>, "status" | "members">,
-  signal: AbortSignalLike | undefined,
-): Promise<void> {
+  signal?: AbortSignalLike,
+): Promise<NodeId[]> {
   let status = replica.status();
   const { commitIndex } = status;
   while (status.appliedIndex < commitIndex && status.state === "running") {
@@ -61,7 +61,10 @@ async function checkAlone(
     checkWanted(signal);
     status = replica.status();
   }
-  const ids = replica.members.list().members.map(({ id }) => id);
+  return replica.members.list().members.map(({ id }) => id);
+}
+
+function checkAlone(ids: readonly NodeId[]): void {
   if (ids.length === 1) return;
   const message = `dataDir belongs to a group with the members [${ids.join(", ")}]: give id and cluster`;
   throw new RaftError("invalid_options", message);

@@ -6,9 +6,10 @@ import { hasCode, RaftError } from "@quorate/core";
 import { parseAddress, warnThrough } from "@quorate/node";
 import { parseTokens } from "@quorate/server/internal";
 import { contentOf, type MemberConfig, planOf, type StorePlan } from "./environment.ts";
-import { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
+import { beforeClose, openMember } from "./member.ts";
+import type { MemberStore, OpenStoreOptions } from "./open-store.ts";
 import { onError, shared } from "./shared.ts";
-import { misconfigured } from "./variables.ts";
+import { misconfigured, type ProcessEnvironment } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
 export const claimWaitMs = 30_000;
@@ -45,7 +46,7 @@ export function tryDefaultStore(): Promise<Store> {
       );
     },
   };
-  shared.opening = open(planOf(here)).then(
+  shared.opening = open(here, planOf(here)).then(
     (store) => beforeClose(store, forget),
     (error: unknown) => {
       shared.opening = undefined;
@@ -62,7 +63,7 @@ function forget(): void {
   for (const job of shared.jobs.values()) void job.stop();
 }
 
-async function open(plan: StorePlan): Promise<Store> {
+async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
   const { tokenFile } = plan;
   if ("client" in plan) {
     if (tokenFile === undefined) return connectStore({ ...plan.client, onError });
@@ -72,7 +73,7 @@ async function open(plan: StorePlan): Promise<Store> {
   }
   for (const config of plan.candidates) {
     try {
-      return await served(await take(config), config, tokenFile);
+      return await served(await openMember(here, config, onError), config, tokenFile);
     } catch (error) {
       if (!hasCode(error, "locked")) throw error;
     }
@@ -81,17 +82,6 @@ async function open(plan: StorePlan): Promise<Store> {
   throw new RaftError(
     "locked",
     `other processes use ${directories}: QUORATE_CLUSTER needs an address for each process`,
-  );
-}
-
-async function take({ options, isFounderAmongOthers }: MemberConfig): Promise<MemberStore> {
-  const store = await openStore({ ...options, onError });
-  if (!isFounderAmongOthers || store.replica.members.list().members.length !== 1) return store;
-  // It would go on alone, beside a new group of the others, and both would run every job.
-  await store.close();
-  throw misconfigured(
-    `${options.dataDir} belongs to a group of one, but QUORATE_CLUSTER has more: stop all instances and ` +
-      "delete their data to begin anew, or list the new ids in QUORATE_JOIN and add them as members",
   );
 }
 
@@ -112,12 +102,4 @@ async function served(
     await store.close();
     throw misconfigured(`cannot serve at QUORATE_HTTP, ${http}: ${String(error)}`);
   }
-}
-
-/** Every view of a store ends by closing `raw`. */
-function beforeClose(store: Store, end: () => unknown): Store {
-  const close = store.raw.close.bind(store.raw);
-  let closing: Promise<void> | undefined;
-  store.raw.close = () => (closing ??= Promise.resolve(end()).then(close, close));
-  return store;
 }

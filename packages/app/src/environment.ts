@@ -16,7 +16,12 @@ import {
 
 /** How to be one member. */
 export interface MemberConfig {
-  readonly options: OpenStoreOptions & { readonly dataDir: string };
+  readonly options: OpenStoreOptions & {
+    readonly id: NodeId;
+    readonly cluster: ReadonlyMap<NodeId, string>;
+    readonly clusterId: string;
+    readonly dataDir: string;
+  };
   readonly isFounderAmongOthers: boolean;
   /** Where it serves clients. */
   readonly http: string | undefined;

@@ -12,6 +12,7 @@ import { runHere } from "../../cli/test/run-here.ts";
 import { until } from "../../node/test/until.ts";
 import { defaultStore } from "../src/default-store.ts";
 import { schedule } from "../src/schedule.ts";
+import { shared } from "../src/shared.ts";
 
 const examples = "../../../examples/services/dist";
 
@@ -124,4 +125,22 @@ longTest("the API example's workers share a limit, also with a replacement", asy
   for (const pid of workers().slice(0, 1)) process.kill(pid, "SIGKILL");
   await until("another listens", () => workers().length === 4);
   expect([await ask(), await ask(), await ask()]).toEqual([200, 429, 429]);
+});
+
+test("a job that is loaded again replaces itself, and another with its name is refused", async () => {
+  await machine(1);
+  const told: string[] = [];
+  const store = await defaultStore({ onError: (error) => told.push(error.message) });
+  onTestFinished(() => void (shared.warn = undefined));
+  onTestFinished(() => store.close());
+  const runs: number[] = [];
+  const load = (count: number) => schedule("* * * * * *", "a", () => void runs.push(count));
+  load(1);
+  expect(() => load(2)).toThrow(/scheduled already/);
+  await Promise.resolve();
+  expect(() => schedule("* * * * * *", "a", () => {})).toThrow(/scheduled already/);
+  load(3);
+  expect(told).toEqual([expect.stringMatching(/"a" was scheduled again/)]);
+  await until("it runs", () => runs.length > 0);
+  expect(runs[0]).toBe(3);
 });

@@ -15,6 +15,7 @@ export { type FlightRecordResult, writeFlightRecord } from "./disk/flight-files.
 export { Logins } from "./logins/logins.ts";
 export { parseLoginToken } from "./logins/tokens.ts";
 export { checkWelcome, readRefusal, type RefusedConnection } from "./network/handshake.ts";
+export { incarnationAt } from "./network/inquiry.ts";
 export { awaitInvitation, type Invitation, type InvitationOptions } from "./network/invitation.ts";
 export { parsePeerAddress, type TcpLimits, type TcpNetworkOptions } from "./network/options.ts";
 export { TcpNetwork } from "./network/tcp.ts";

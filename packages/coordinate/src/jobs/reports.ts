@@ -82,7 +82,8 @@ export function refusal(error: unknown): Trouble {
     error instanceof RaftError &&
     (error.code === "unavailable" || error.code === "deadline_exceeded");
   if (!isSilence) return { kind: "refused", error };
-  const message = `${error.message}. Jobs go on once a majority of the group runs and can be reached`;
+  const reason = error.reason.endsWith("?") ? error.reason : `${error.reason}.`;
+  const message = `${reason} Jobs go on once a majority of the group runs and can be reached`;
   const { code, outcome } = error;
   return { kind: "refused", error: new RaftError(code, message, { outcome, cause: error }) };
 }

@@ -66,8 +66,11 @@ type Watched = Pick<Replica<never, unknown>, "status" | "subscribe">;
 export class Troubles {
   readonly #warn: (error: RaftError) => void;
   readonly #troubles = new Map<string, Trouble>();
-  /** The codes of the refusals that were told, by peer, until it connects. */
-  readonly #refusals = new Map<NodeId, Set<ErrorCode>>();
+  /** The reasons of refusals, by peer and code, until the peer connects. */
+  readonly #refusals = new Map<string, string>();
+  /** The group that peers belonged to while this node had no data. */
+  #earlierOrigin: string | undefined;
+  #id: NodeId | undefined;
   #hasEnded = false;
 
   constructor(warn: (error: RaftError) => void) {
@@ -84,12 +87,14 @@ export class Troubles {
     // The process may end with the replica, before the next look.
     replica.subscribe((event) => this.#onEvent(event, replica));
     const status = replica.status();
+    this.#id = status.id;
     if (!isAlive(status)) this.#end(status);
   }
 
   /** Must be called every second. */
   look(status: ReplicaStatus): void {
     if (!isAlive(status)) return this.#end(status);
+    this.#compareOrigin(status);
     const found = new Set<string>();
     for (const finding of explain(status)) {
       const rule = ruleOf(finding, status);
@@ -118,18 +123,46 @@ export class Troubles {
     // A removal ends the replica, and in a deploy a name may point to another member for a moment. If
     // that lasts, it is the reason in a finding.
     if (code === "removed" || code === "wrong_recipient") return;
-    const told = this.#refusals.get(peer) ?? new Set();
-    if (told.has(code) || this.#refusals.size >= refusedPeersMax) return;
-    this.#refusals.set(peer, told.add(code));
+    // Only `incarnationAt` calls a node under its own id.
+    if (code === "stranger" && peer === this.#id) return;
+    // Both directions, and all peers, tend to have the same reason.
+    const key = `${peer} ${code}`;
+    const refusals = this.#refusals;
+    const isTold = refusals.has(key) || [...refusals.values()].includes(reason);
+    refusals.set(key, reason);
+    const [oldest = key] = refusals.keys();
+    if (refusals.size > refusalsMax) refusals.delete(oldest);
+    if (isTold) return;
     const who = peer === none ? address : `node ${peer} at ${address}`;
     const remedy = remedies[code] ?? "";
     this.#warn(new RaftError(code, `The connection with ${who} was refused: ${reason}.${remedy}`));
   }
 
+  /** Members that come back empty, one after the other, begin anew once the last has forgotten. */
+  #compareOrigin({ id, origin, apart }: ReplicaStatus): void {
+    if (origin === undefined) {
+      this.#earlierOrigin ??= apart.find((peer) => peer.origin !== undefined)?.origin?.id;
+      return;
+    }
+    const earlier = this.#earlierOrigin ?? origin.id;
+    this.#earlierOrigin = undefined;
+    if (earlier === origin.id) return;
+    const message =
+      `Node ${id} has begun a new group, without the keys, fences and past slots of the one that its ` +
+      "peers belonged to. Give every member a disk that outlasts a deploy.";
+    this.#warn(new RaftError("log_lost", message));
+  }
+
   #onEvent(event: ReplicaEvent, replica: Watched): void {
-    if (event.kind === "peer-connected") this.#refusals.delete(event.peer);
+    if (event.kind === "peer-connected") this.#onConnected(event.peer);
     else if (event.kind === "removed") this.#end(replica.status());
     else if (event.kind === "failed") this.#end(replica.status(), event.error);
+  }
+
+  #onConnected(peer: NodeId): void {
+    for (const key of this.#refusals.keys()) {
+      if (key.startsWith(`${peer} `)) this.#refusals.delete(key);
+    }
   }
 
   #end(status: ReplicaStatus, failure?: Error): void {
@@ -146,12 +179,14 @@ export class Troubles {
 }
 
 /** Strangers can make up any id. */
-const refusedPeersMax = 64;
+const refusalsMax = 256;
+
+const idsRemedy = "Give each member an id of its own, and all the same list of addresses.";
 
 const remedies: { readonly [Code in ErrorCode]?: string } = {
   unauthenticated: " Check the certificates and authorities of both sides.",
   malformed: " Only members may connect to this port: all with TLS, or all without.",
-  stranger: " Give each member an id of its own, and all the same list of addresses.",
+  stranger: ` ${idsRemedy}`,
 };
 
 function isAlive({ state }: ReplicaStatus): boolean {
@@ -161,13 +196,15 @@ function isAlive({ state }: ReplicaStatus): boolean {
 function ruleOf({ code, severity, peers }: Finding, status: ReplicaStatus): Rule | undefined {
   if (severity === "info" || (severity === "warning" && onlyAsErrors.has(code))) return undefined;
   const rule = rules[code];
+  // It waits on purpose, as `different_groups` says.
+  if (rule === noLeader && status.origin === undefined && status.apart.length > 0) return undefined;
   if (rule !== peerAway) return rule;
   const peer = status.peers.find(({ id }) => id === peers?.[0]);
-  // Followers do not talk to one another, but they connect.
+  // Followers send one another nothing, so one that was connected has answered too.
   const isNew = peer?.heardAgoMs === undefined && (peer?.forMs ?? 0) >= status.runningMs - lookMs;
   return isNew ? peerNeverHeard : peerAway;
 }
 
 function textOf({ message, remedy }: Finding): string {
-  return `${message} ${remedy}`.trimEnd();
+  return `${message} ${message.includes("wrong_recipient") ? idsRemedy : remedy}`.trimEnd();
 }

@@ -1,0 +1,75 @@
+// Members that have all lost their data begin anew as if for the first time, and so does each replica of a
+// service that knows no other. Nothing fails, so an empty directory is the only sign.
+import { readdir, readFile, realpath } from "node:fs/promises";
+import { dirname } from "node:path";
+import { isLoopback } from "@quorate/client/internal";
+import { RaftError } from "@quorate/core";
+import type { MemberConfig } from "./environment.ts";
+import { hostIn, misconfigured, type ProcessEnvironment } from "./variables.ts";
+
+/** Variables that show a platform which runs replicas of a service. */
+const platforms = {
+  KUBERNETES_SERVICE_HOST: "Kubernetes",
+  ECS_CONTAINER_METADATA_URI_V4: "ECS",
+  FLY_MACHINE_ID: "Fly.io",
+  K_SERVICE: "Cloud Run",
+  DYNO: "Heroku",
+};
+
+type Options = Pick<MemberConfig["options"], "id" | "cluster" | "dataDir" | "join">;
+
+/** What to say if a deployed member is about to start without data. Never rejects. */
+export async function emptyStartWarning(
+  { variables }: Pick<ProcessEnvironment, "variables">,
+  { id, cluster, dataDir, join }: Options,
+): Promise<RaftError | undefined> {
+  if (variables["CI"] || ["test", "development"].includes(variables["NODE_ENV"] ?? "")) {
+    return undefined;
+  }
+  const platform = Object.entries(platforms).find(([name]) => variables[name])?.[1];
+  const isLocal = [...cluster.values()].every((address) => isLoopback(hostIn("CLUSTER", address)));
+  if (isLocal && platform === undefined) return undefined;
+  const names = await readdir(dataDir).catch(() => []);
+  if (names.some((name) => !name.startsWith(".") && name !== "lost+found")) return undefined;
+  const place = await fleetingPlaceOf(dataDir);
+  const fleeting = `${dataDir} is in ${place ?? ""}, which a deploy or a restart empties`;
+  if (platform !== undefined && join !== true && (isLocal || cluster.size === 1)) {
+    return misconfigured(
+      `this instance begins a group of its own: if ${platform} runs several, each runs every job. ` +
+        "Then list them all in QUORATE_CLUSTER, or set QUORATE_ENDPOINTS instead" +
+        (place === undefined ? "" : `. And ${fleeting}`),
+    );
+  }
+  const remedy = "set QUORATE_DATA_DIR to a volume, or be a client with QUORATE_ENDPOINTS";
+  if (place !== undefined) return misconfigured(`${fleeting}: ${remedy}`);
+  if (join === true || cluster.size === 1) return undefined;
+  return new RaftError(
+    "log_lost",
+    `node ${id} finds no data in ${dataDir}. That is in order at its first start. At any other, its keys, ` +
+      `fences and past slots are lost: ${remedy}`,
+  );
+}
+
+/** Where `path` is or will be, if that does not last. Only Linux tells. */
+async function fleetingPlaceOf(path: string): Promise<string | undefined> {
+  const real = await realpath(path).catch(() => undefined);
+  if (real === undefined) {
+    return dirname(path) === path ? undefined : fleetingPlaceOf(dirname(path));
+  }
+  return fleetingMountOf(real, await readFile("/proc/self/mountinfo", "utf8").catch(() => ""));
+}
+
+/** The same for a real path, by the text of `/proc/self/mountinfo`. */
+export function fleetingMountOf(path: string, mountinfo: string): string | undefined {
+  let nearest = { point: "", root: "", type: "" };
+  for (const line of mountinfo.split("\n")) {
+    const [, root = "", escaped, type = ""] =
+      /^(?:\S+ ){3}(\S+) (\S+) .*? - (\S+)/.exec(line) ?? [];
+    const point = escaped?.replaceAll("\\040", " ").replace(/\/?$/, "/");
+    if (point === undefined || !`${path}/`.startsWith(point)) continue;
+    if (point.length >= nearest.point.length) nearest = { point, root, type };
+  }
+  if (nearest.root.includes("/kubernetes.io~empty-dir/")) return "an emptyDir";
+  if (["tmpfs", "ramfs"].includes(nearest.type)) return "memory";
+  return /overlay/.test(nearest.type) ? "the container's own layer" : undefined;
+}

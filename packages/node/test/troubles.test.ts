@@ -1,0 +1,130 @@
+import { RaftError } from "@quorate/core";
+import { MemoryDisk } from "@quorate/wal/testing";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Cluster, type Member } from "../../runtime/test/cluster.ts";
+import { Troubles } from "../src/replica/troubles.ts";
+import { warnThrough } from "../src/system/warnings.ts";
+
+const slow = { tickMs: 200 };
+
+/** Looks at `member` once in every second of the cluster's clock. */
+function watched(cluster: Cluster, { replica }: Member) {
+  const told: string[] = [];
+  const troubles = new Troubles((error) => told.push(error.message));
+  const run = async (seconds: number): Promise<string[]> => {
+    for (let count = 0; count < seconds; count++) {
+      await cluster.run(1000);
+      troubles.look(replica.status());
+    }
+    return told.splice(0);
+  };
+  return { run };
+}
+
+function saying(...patterns: readonly RegExp[]): unknown[] {
+  return patterns.map((pattern): unknown => expect.stringMatching(pattern));
+}
+
+test("a restart of a peer is no trouble, but its long absence is", async () => {
+  const cluster = await Cluster.ready(3, slow);
+  const { run } = watched(cluster, cluster.member(1));
+  const memory = await cluster.crash(2);
+  expect(await run(60)).toEqual([]);
+  await cluster.start(2, memory);
+  expect(await run(3)).toEqual([]);
+  await cluster.crash(3);
+  expect(await run(140)).toEqual(saying(/^unavailable: .*not connected to node 3.*Start node 3/));
+});
+
+test("each lack of a majority is told once, and so is a peer that never answers", async () => {
+  const cluster = new Cluster(3, slow);
+  const { run } = watched(cluster, await cluster.start(1));
+  const noMajority = saying(/^unavailable: There is no leader.*Start any 1 of nodes 2, 3/);
+  expect(await run(9)).toEqual([]);
+  expect(await run(30)).toEqual(noMajority);
+  await cluster.start(2);
+  expect(await run(45)).toEqual(saying(/not connected to node 3/));
+  await cluster.crash(2);
+  expect(await run(30)).toEqual(noMajority);
+});
+
+test("a full disk is told once", async () => {
+  const cluster = new Cluster(1, slow);
+  const member = await cluster.start(1, new MemoryDisk({ capacityBytes: 60_000 }));
+  const { run } = watched(cluster, member);
+  await cluster.untilLed();
+  for (let count = 0; count < 100 && member.replica.status().state !== "full"; count++) {
+    cluster.propose(member, "x".repeat(2000));
+    await cluster.run(200);
+  }
+  expect(await run(5)).toEqual(saying(/^disk_full: .*enlarge it/));
+});
+
+test("members that come back empty say so, and that they have begun anew", async () => {
+  const cluster = await Cluster.ready(3, slow);
+  await cluster.run(5000);
+  await cluster.crash(1);
+  const { run } = watched(cluster, await cluster.start(1));
+  expect(await run(30)).toEqual(saying(/^wrong_identity: Node 1 has no data.*volume/));
+  for (const id of [2, 3]) {
+    await cluster.crash(id);
+    await cluster.start(id);
+  }
+  expect(await run(15)).toEqual(saying(/^log_lost: Node 1 has begun a new group/));
+});
+
+test("a replica that stops by itself says so at once, and one that is closed says nothing", async () => {
+  const cluster = await Cluster.ready(3, slow);
+  const told: RaftError[] = [];
+  for (const { replica } of cluster.members) {
+    new Troubles((error) => told.push(error)).watch(replica);
+  }
+  const cause = new Error("a bug");
+  cluster.leader.journal.failure = cause;
+  cluster.propose(cluster.leader, "a");
+  await cluster.until(() => told.length > 0);
+  await cluster.close();
+  const [message] = saying(/stopped by itself.*a bug.*start node . again/);
+  expect(told).toMatchObject([{ code: "state_machine_failed", message, cause }]);
+});
+
+test("a reason for refusals is told once, until its peers have connected", async () => {
+  const cluster = await Cluster.ready(2, slow);
+  const told: string[] = [];
+  const troubles = new Troubles((error) => told.push(error.message));
+  troubles.watch(cluster.member(1).replica);
+  const refuse = (peer: number, code: RaftError["code"]): void =>
+    troubles.onRefused({
+      direction: "incoming",
+      peer,
+      address: "a:1",
+      error: new RaftError(code, code),
+    });
+  refuse(2, "wrong_recipient");
+  refuse(1, "stranger");
+  refuse(2, "unauthenticated");
+  refuse(2, "unauthenticated");
+  expect(told).toEqual(saying(/node 2 at a:1 was refused.*Check the certificates/));
+  await cluster.start(2, await cluster.crash(2));
+  await cluster.run(3000);
+  refuse(2, "unauthenticated");
+  refuse(3, "unauthenticated");
+  expect(told).toHaveLength(2);
+  await cluster.close();
+});
+
+test("what a handler throws or rejects on is printed instead", async () => {
+  const print = vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => print.mockRestore());
+  const error = new RaftError("unavailable", "100% stuck");
+  warnThrough(() => {})(error);
+  expect(print).not.toHaveBeenCalled();
+  warnThrough(() => expect.unreachable())(error);
+  warnThrough(() => Promise.reject(error))(error, { name: "a", slot: 0 });
+  await vi.waitFor(() => expect(print).toHaveBeenCalledTimes(3));
+  expect(print.mock.calls.map((parts) => parts.slice(1).join(" "))).toEqual([
+    "quorate: unavailable: 100% stuck",
+    "quorate: Error: onError has failed",
+    'quorate: job "a", slot 1970-01-01T00:00:00.000Z: unavailable: 100% stuck',
+  ]);
+});
