@@ -38,3 +38,9 @@ test.for([
 ] as const)("%j in %j is refused", ([cron, zone]) => {
   expect(() => slotsOf(cron, zone)).toThrow(/cannot schedule/);
 });
+
+test("many expressions, which are not all kept parsed, each have their own slots", () => {
+  const all = Array.from({ length: 20 }, (_, hour) => slotsOf(`0 ${hour} * * *`, "UTC"));
+  const hours = all.map((slotAfter) => (slotAfter(-1) ?? 0) / 3_600_000);
+  expect(hours).toEqual([...all.keys()]);
+});

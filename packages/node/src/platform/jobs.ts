@@ -19,40 +19,35 @@ export function jobPlatform(): JobPlatform {
 }
 
 function slotsOf(cron: string, timezone: string): SlotAfter {
-  // Throws now what it would throw later.
-  parsed(cron, timezone);
   // A job asks about the same few slots again and again, and a time zone makes each answer slow.
   let known: readonly { from: number; slot: number | undefined }[] = [];
-  return (time) => {
+  const slotAfter: SlotAfter = (time) => {
     const found = known.find(({ from, slot = Infinity }) => from <= time && time < slot);
     if (found !== undefined) return found.slot;
     const slot = parsed(cron, timezone).nextRun(new Date(time))?.getTime();
     known = [{ from: time, slot }, ...known.slice(0, knownCountMax - 1)];
     return slot;
   };
-}
-
-function parsed(cron: string, timezone: string): Cron {
-  const found = recent.find((one) => one.cron === cron && one.timezone === timezone);
-  if (found !== undefined) return found.slots;
-  const slots = parse(cron, timezone);
-  recent = [{ cron, timezone, slots }, ...recent.slice(0, recentCountMax - 1)];
-  return slots;
-}
-
-function parse(cron: string, timezone: string): Cron {
   try {
     if (typeof timezone !== "string" || timezone === "") throw new Error("the zone has no name");
     // Croner would take it for a date.
     if (cron.includes(":")) throw new Error("a time is written as in 30 2 * * *");
-    const pattern = cron.replaceAll(longNames, (name) => name.slice(0, 3));
-    const zone = timezone === "UTC" ? { utcOffset: 0 } : { timezone };
-    const slots = new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard", sloppyRanges: true });
-    if (slots.nextRun(new Date(0)) === null) throw new Error("there is no such day");
-    return slots;
+    const slot = slotAfter(Date.now()) ?? slotAfter(0);
+    if (slot === undefined) throw new Error("there is no such day");
+    return slotAfter;
   } catch (cause) {
     const reason = messageOf(cause);
     const message = `cannot schedule ${shown(cron)} in the time zone ${shown(timezone)}: ${reason}`;
     throw new RaftError("invalid_argument", message, { cause });
   }
+}
+
+function parsed(cron: string, timezone: string): Cron {
+  const found = recent.find((one) => one.cron === cron && one.timezone === timezone);
+  if (found !== undefined) return found.slots;
+  const pattern = cron.replaceAll(longNames, (name) => name.slice(0, 3));
+  const zone = timezone === "UTC" ? { utcOffset: 0 } : { timezone };
+  const slots = new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard", sloppyRanges: true });
+  recent = [{ cron, timezone, slots }, ...recent.slice(0, recentCountMax - 1)];
+  return slots;
 }
