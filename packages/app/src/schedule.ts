@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Job,
   type JobOptions,
@@ -6,9 +5,10 @@ import {
   type JobWork,
   type Store,
 } from "@quorate/coordinate";
-import { hasCode, RaftError } from "@quorate/core";
+import { RaftError } from "@quorate/core";
 import { jobPlatform } from "@quorate/node";
-import { claimWaitMs, tryDefaultStore } from "./default-store.ts";
+import { tryDefaultStore } from "./default-store.ts";
+import { onceOpen } from "./once-open.ts";
 import { onError, type ScheduledJob, shared } from "./shared.ts";
 
 const thisCopy = {};
@@ -29,7 +29,7 @@ const thisCopy = {};
  */
 export function schedule(cron: string, name: string, work: JobWork, options: JobOptions = {}): Job {
   const platform = { ...jobPlatform(), print: onError };
-  const { report } = jobSettingsOf(platform, [cron, name, work, options]);
+  const { report, hasOnError } = jobSettingsOf(platform, [cron, name, work, options]);
   const text = `${cron}\n${String(work)}`;
   const earlier = shared.jobs.get(name);
   if (earlier?.copy === thisCopy) checkRepetition(name, earlier.text === text);
@@ -37,7 +37,8 @@ export function schedule(cron: string, name: string, work: JobWork, options: Job
   const stopping = new AbortController();
   const begin = async (): Promise<Job | undefined> => {
     await earlier?.stop();
-    return onceOpen((store) => store.schedule(cron, name, work, options), report, stopping.signal);
+    const start = (store: Store): Job => store.schedule(cron, name, work, options);
+    return onceOpen({ start, report, hasOnError }, stopping.signal);
   };
   const stop = async (): Promise<void> => {
     if (shared.jobs.get(name) === scheduled) shared.jobs.delete(name);
@@ -69,33 +70,4 @@ function checkRepetition(name: string, isSame: boolean): void {
     `job "${name}" was scheduled again, and replaces the earlier one: ` +
     "unless its module was reloaded, give each job a name of its own";
   onError(new RaftError("invalid_argument", message));
-}
-
-/** Calls `start` with the default store, however long that takes to open. Undefined if it is too late. */
-async function onceOpen(
-  start: (store: Store) => Job,
-  report: (error: unknown) => void,
-  signal: AbortSignal,
-): Promise<Job | undefined> {
-  const quietUntil = performance.now() + claimWaitMs;
-  for (let reported = ""; !signal.aborted;) {
-    try {
-      const store = await tryDefaultStore();
-      return signal.aborted ? undefined : start(store);
-    } catch (error) {
-      if (hasCode(error, "closed")) break;
-      const isLocked = error instanceof RaftError && error.code === "locked";
-      if (isLocked && performance.now() > quietUntil) standBy(error);
-      if (!isLocked && String(error) !== reported) report(error);
-      reported = String(error);
-      await sleep(isLocked ? 500 : 5000, undefined, { signal }).catch(() => {});
-    }
-  }
-  return undefined;
-}
-
-function standBy({ reason }: RaftError): void {
-  if (shared.standsBy === true) return;
-  shared.standsBy = true;
-  onError(new RaftError("locked", `this process stands by, and runs no jobs, because ${reason}`));
 }

@@ -95,6 +95,19 @@ test("schedule throws at once if it is called wrongly, or no group is named", as
   expect(() => call("* * * * *", "a", () => {})).toThrow(/QUORATE_CLUSTER=/);
 });
 
+test("many jobs whose store cannot be opened print that once, and stop at once", async () => {
+  await machine(1);
+  vi.stubEnv("QUORATE_DATA_DIR", fileURLToPath(import.meta.url));
+  const printed = vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => printed.mockRestore());
+  const onError = vi.fn<() => void>();
+  const jobs = ["a", "b", "c"].map((name) => schedule("* * * * *", name, () => {}));
+  jobs.push(schedule("* * * * *", "d", () => {}, { onError }));
+  await until("it has failed", () => onError.mock.calls.length > 0);
+  await Promise.all(jobs.map((job) => job.stop()));
+  expect(printed).toHaveBeenCalledOnce();
+});
+
 longTest("the fastify example reports once, and ends in order", () => reportOnce("fastify"));
 longTest("the nest example reports once, and ends in order", () => reportOnce("nest"));
 

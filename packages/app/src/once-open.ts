@@ -1,0 +1,86 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Job, Store } from "@quorate/coordinate";
+import { hasCode, RaftError } from "@quorate/core";
+import { claimWaitMs, tryDefaultStore } from "./default-store.ts";
+import { onError, shared } from "./shared.ts";
+
+/** A job that waits for the default store. */
+export interface WaitingJob {
+  start(store: Store): Job;
+  /** Never throws. */
+  report(error: unknown): void;
+  /** If not, what is wrong with the store is reported for only one such job. */
+  readonly hasOnError: boolean;
+}
+
+interface Waiter {
+  readonly job: WaitingJob;
+  readonly end: (started?: Job) => void;
+  reported: string;
+}
+
+const waiters = new Set<Waiter>();
+/** Ends the one loop that tries for all of them. */
+let trying: AbortController | undefined;
+
+/** Starts `job` on the default store, however long that takes to open. Undefined if it is too late. */
+export function onceOpen(job: WaitingJob, signal: AbortSignal): Promise<Job | undefined> {
+  return new Promise((resolve) => {
+    const end = (started?: Job): void => {
+      resolve(started);
+      if (!waiters.delete(waiter) || waiters.size > 0) return;
+      trying?.abort();
+      trying = undefined;
+    };
+    const waiter = { job, end, reported: "" };
+    if (signal.aborted) return end();
+    signal.addEventListener("abort", () => end());
+    waiters.add(waiter);
+    if (trying === undefined) void keepTrying((trying = new AbortController()).signal);
+  });
+}
+
+async function keepTrying(signal: AbortSignal): Promise<void> {
+  const quietUntil = performance.now() + claimWaitMs;
+  for (let reported = ""; !signal.aborted;) {
+    let pauseMs = 5000;
+    try {
+      const store = await tryDefaultStore();
+      if (!signal.aborted) startAll(store);
+    } catch (error) {
+      if (error instanceof RaftError && error.code === "locked") {
+        if (performance.now() > quietUntil) standBy(error);
+        pauseMs = 500;
+      } else if (!signal.aborted) {
+        for (const waiter of waiters) {
+          const isSaid = !waiter.job.hasOnError && reported === String(error);
+          if (!waiter.job.hasOnError) reported = String(error);
+          fail(waiter, error, isSaid);
+        }
+      }
+    }
+    await sleep(pauseMs, undefined, { signal }).catch(() => {});
+  }
+}
+
+function startAll(store: Store): void {
+  for (const waiter of waiters) {
+    try {
+      waiter.end(waiter.job.start(store));
+    } catch (error) {
+      fail(waiter, error, false);
+    }
+  }
+}
+
+function fail(waiter: Waiter, error: unknown, isSaid: boolean): void {
+  if (hasCode(error, "closed")) return waiter.end();
+  if (!isSaid && waiter.reported !== String(error)) waiter.job.report(error);
+  waiter.reported = String(error);
+}
+
+function standBy({ reason }: RaftError): void {
+  if (shared.standsBy === true) return;
+  shared.standsBy = true;
+  onError(new RaftError("locked", `this process stands by, and runs no jobs, because ${reason}`));
+}
