@@ -1,68 +1,7 @@
 import { RaftError } from "@quorate/core";
-import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import { sampled } from "../../../scripts/suite/effort.ts";
-import { Members } from "../../store/test/members.ts";
-import { storeOn } from "../src/facade/view.ts";
-import type { JobOptions, JobRun, JobWork } from "../src/jobs/job.ts";
-
-const year = 365 * 86_400_000;
-const forever = (): Promise<never> => new Promise(() => {});
-
-/** Processes around a group. Time 0 is shortly before they start; an expression is a period in ms. */
-async function world(options: JobOptions = {}, work: JobWork = () => {}) {
-  const members = await Members.ready();
-  const { clock } = members;
-  const zero = clock.now() - 100;
-  const runs: (JobRun & { by: number; at: number })[] = [];
-  const errors: string[] = [];
-  let count = 0;
-  const start = (aheadMs = 0, cron = "1000") => {
-    const by = count++;
-    const self = { aheadMs, isCut: false };
-    const raw = new Proxy(members.leader.store, {
-      get(store, name) {
-        if (name === "close") return () => Promise.resolve();
-        if (self.isCut) throw new RaftError("unavailable", "cut off");
-        return (Reflect.get(store, name) as () => unknown).bind(store);
-      },
-    });
-    const store = storeOn(
-      {
-        clock: {
-          now: () => clock.now(),
-          wall: () => clock.now() - zero + self.aheadMs,
-          setTimer: (ms, callback) => clock.setTimer(ms, callback),
-          defer: (callback) => clock.defer(callback),
-        },
-        random: new SeededRandom(count),
-        encodeText: String,
-        decodeText: String,
-        newAbortController: () => new AbortController(),
-        jobs: {
-          process: `p${by}`,
-          slotsOf: (period) => (time) => (Math.floor(time / Number(period)) + 1) * Number(period),
-          print: (error) => void errors.push(String(error)),
-        },
-      },
-      raw,
-    );
-    const noted: JobWork = (run) => {
-      runs.push({ ...run, by, at: clock.now() - zero });
-      return work(run);
-    };
-    const job = store.schedule(cron, "é/job", noted, { ttlMs: 1000, ...options });
-    return Object.assign(self, { store, job });
-  };
-  return {
-    members,
-    runs,
-    errors,
-    start,
-    seconds: () => runs.map(({ slot }) => slot / 1000),
-    until: (second: number) => members.until(() => clock.now() - zero >= second * 1000),
-  };
-}
+import { forever, world, year } from "./job-world.ts";
 
 const clockOffsets = [
   [0, 0, 0],
@@ -92,7 +31,7 @@ test("a job returns from the future to which its only clock jumped, and repeats 
   await until(3.5);
   only.aheadMs = -3000;
   await until(7.5);
-  expect(seconds()).toEqual([1, 2, year / 1000 + 3, 3, 4]);
+  expect(seconds()).toEqual([1, 2, year / 1000 + 2, year / 1000 + 3, 3, 4]);
 });
 
 test.for([0, 1])(

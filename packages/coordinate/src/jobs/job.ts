@@ -29,9 +29,13 @@ export interface JobOptions {
   readonly catchUp?: boolean | undefined;
   /** After so long, a run's signal aborts, and it counts as failed. @default never */
   readonly timeoutMs?: number | undefined;
-  /** After so long without a sign of life, a process counts as lost. @default 10000 */
+  /** After so long without a sign of life, the run of a process counts as lost. @default 10000 */
   readonly ttlMs?: number | undefined;
-  /** Hears of failed and lost runs, missed slots, and a group out of reach. @default prints them */
+  /**
+   * Hears of each failed or lost run and each miss, and once of other trouble, such as a group out of reach.
+   *
+   * @default the store's, which hears each kind of trouble once
+   */
   readonly onError?: ((error: unknown, job: JobTrouble) => unknown) | undefined;
 }
 

@@ -77,6 +77,7 @@ export class Participant {
   #failureCount = 0;
   #pausedUntil = 0;
   #unsure: Trouble | undefined;
+  #succeededSlot: number | undefined;
   /** When each attempt that waits for a retry was first seen. */
   #failedAt: ReadonlyMap<string, number> | undefined;
   #endWork: (() => void) | undefined;
@@ -186,10 +187,14 @@ export class Participant {
   }
 
   #follow({ state, revision }: JobRecords): void {
-    const lease = this.lease.held;
-    if (lease !== undefined && this.#phase !== "stopped") this.#runs.begin(state, lease);
+    if (this.#phase !== "stopped") this.#runs.begin(state, this.lease);
     this.#runs.forgetRecorded(state);
-    if (this.#claimedOn !== revision || lease === undefined) this.#claimedOn = undefined;
+    const { outcome, slot } = state?.last ?? {};
+    if (outcome === "succeeded" && slot !== this.#succeededSlot) {
+      this.#succeededSlot = slot;
+      this.#host.reports.onSuccess(this.#job);
+    }
+    if (this.#claimedOn !== revision || !this.lease.held) this.#claimedOn = undefined;
   }
 
   #mayWrite(now: number): boolean {

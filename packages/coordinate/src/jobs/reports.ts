@@ -27,6 +27,9 @@ const ofSlots: ReadonlySet<Kind> = new Set(["failed", "lost", "missed"]);
 /** These are the same for all jobs of a store. */
 const ofStores: ReadonlySet<Kind> = new Set(["clock", "refused"]);
 
+/** These last although runs succeed. */
+const ofProcesses: ReadonlySet<Kind> = new Set(["clock", "expression"]);
+
 /** Of how many jobs one kind of trouble is printed in a minute. */
 const printCountMax = 5;
 
@@ -37,18 +40,30 @@ export class Reports {
   readonly #platform: StorePlatform;
   readonly #ofJobs = new WeakMap<JobSettings, LastTimes>();
   readonly #ofStore: LastTimes = new Map();
+  readonly #succeededAt = new WeakMap<JobSettings, number>();
   readonly #printed = new Map<Kind, { since: number; count: number }>();
 
   constructor(platform: StorePlatform) {
     this.#platform = platform;
   }
 
-  /** Call this whenever a trouble shows: it is news once none of its kind has for a while. Never throws. */
+  /** A run of `job` has succeeded, in any process. */
+  onSuccess(job: JobSettings): void {
+    this.#succeededAt.set(job, this.#platform.clock.now());
+  }
+
+  /**
+   * Call this whenever a trouble shows. It is news if none of its kind has for ten minutes, or for one if it
+   * was over meanwhile. Never throws.
+   */
   tell(job: JobSettings, { kind, error, slot }: Trouble): void {
-    const quietMs = kind === "refused" ? minuteMs : 10 * minuteMs;
     const now = this.#platform.clock.now();
     const times = ofStores.has(kind) && !job.hasOnError ? this.#ofStore : this.#timesOf(job);
-    const isNews = now - (times.get(kind) ?? -Infinity) >= quietMs;
+    const lastAt = times.get(kind) ?? -Infinity;
+    const wasOver =
+      kind === "refused" ||
+      (!ofProcesses.has(kind) && (this.#succeededAt.get(job) ?? lastAt) > lastAt);
+    const isNews = now - lastAt >= (wasOver ? 1 : 10) * minuteMs;
     times.set(kind, now);
     if (job.hasOnError) {
       if (isNews || ofSlots.has(kind)) job.report(error, slot);

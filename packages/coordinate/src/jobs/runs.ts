@@ -1,15 +1,16 @@
-import type { Lease, StorePlatform } from "@quorate/store";
+import type { StorePlatform } from "@quorate/store";
 import { ending, idOf } from "./moves.ts";
 import type { Claim, JobState } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import { Run } from "./run.ts";
 import type { JobSettings } from "./settings.ts";
+import type { StandingLease } from "./standing-lease.ts";
 
 /** The runs of a job in this process, from their claim until their end is known to be recorded. */
 export class Runs {
   readonly #platform: StorePlatform;
   readonly #job: JobSettings;
-  readonly #runs = new Map<string, Run>();
+  readonly #runs = new Map<string, { readonly run: Run; readonly release: () => void }>();
   readonly #claimed: Run[] = [];
   #onClaimed: (() => void) | undefined;
 
@@ -29,16 +30,18 @@ export class Runs {
   }
 
   get all(): readonly Run[] {
-    return [...this.#runs.values()];
+    return [...this.#runs.values()].map(({ run }) => run);
   }
 
-  /** Starts what `state` has claimed under `lease`. */
-  begin(state: JobState | undefined, lease: Lease): void {
+  /** Starts what `state` has claimed under the lease that is held. */
+  begin(state: JobState | undefined, standing: StandingLease): void {
+    const lease = standing.held;
+    if (lease === undefined) return;
     for (const claim of state?.open ?? []) {
       if (claim.outcome !== "running" || claim.lease !== lease.id) continue;
       if (this.#runs.has(idOf(claim))) continue;
       const run = new Run(this.#platform, lease, claim);
-      this.#runs.set(idOf(claim), run);
+      this.#runs.set(idOf(claim), { run, release: standing.use(lease) });
       this.#claimed.push(run);
       this.#onClaimed?.();
     }
@@ -46,9 +49,11 @@ export class Runs {
 
   /** Forgets those whose end is no news to `state`. */
   forgetRecorded(state: JobState | undefined): void {
-    for (const [id, { ended }] of this.#runs) {
+    for (const [id, { run, release }] of this.#runs) {
+      const { ended } = run;
       if (ended !== undefined && (state && ending(this.#job, state, ended)) === undefined) {
         this.#runs.delete(id);
+        release();
       }
     }
   }

@@ -17,6 +17,8 @@ export class StandingLease {
   /** How long the last call under it took, in milliseconds. */
   callMs = 0;
   readonly #ending: Aborter;
+  /** How many runs each lease has, if any. */
+  readonly #runCounts = new Map<Lease, number>();
   #lease: Lease | undefined;
 
   constructor(connection: Connection, ttlMs: number, listener: LeaseListener) {
@@ -29,10 +31,28 @@ export class StandingLease {
     return this.#lease?.signal.aborted === false ? this.#lease : undefined;
   }
 
+  /** Keeps `lease` from being revoked when it is replaced, until the returned function is called, once. */
+  use(lease: Lease): () => void {
+    const counts = this.#runCounts;
+    counts.set(lease, (counts.get(lease) ?? 0) + 1);
+    return () => {
+      const count = (counts.get(lease) ?? 1) - 1;
+      if (count > 0) counts.set(lease, count);
+      else counts.delete(lease);
+      this.#dropIfUnused(lease);
+    };
+  }
+
   /** Never rejects: if this fails, the lease runs out. */
   async end(): Promise<void> {
     this.#ending.abort(undefined);
     await revoke(this.#lease);
+  }
+
+  /** A lease that is lost here may last in the group, with heartbeats and claims that others wait for. */
+  #dropIfUnused(lease: Lease | undefined): void {
+    if (lease === undefined || lease === this.#lease || this.#runCounts.has(lease)) return;
+    void revoke(lease);
   }
 
   async #keep(connection: Connection, ttlMs: number, listener: LeaseListener): Promise<void> {
@@ -47,7 +67,9 @@ export class StandingLease {
     for (;;) {
       const lease = await repeat(clock, signal, grant, (error) => listener.onFailure(error));
       if (lease === undefined || signal.aborted) return revoke(lease);
+      const former = this.#lease;
       this.#lease = lease;
+      this.#dropIfUnused(former);
       listener.onGranted();
       const lost = lease.signal;
       if (!lost.aborted) await new Promise<void>((resolve) => void whenAborted(lost, resolve));
