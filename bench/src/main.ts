@@ -20,13 +20,14 @@ import { peerWords } from "./peers/peer-builds.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
 import { measureWholePeers } from "./peers/whole-peers.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
+import { measureJobs } from "./store/measure-jobs.ts";
 import { measureLocks } from "./store/measure-locks.ts";
 import { measureStore } from "./store/measure-store.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
-                            [--growth] [--store] [--locks] [--typed]
+                            [--growth] [--store] [--locks] [--jobs] [--typed]
                             [--peers [--server] [--only NAME,...]]
                             [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
@@ -41,6 +42,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --growth     cost per entry as the log and the group grow, and memory as time goes by
   --store      the store beside a bare replica; its reads and watches; 1,000,000 keys and leases
   --locks      locks and leaders; beside redlock, if redis-server is installed
+  --jobs       2,000 jobs in a member and in a client: idle, and all due at once
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
@@ -77,6 +79,7 @@ interface Choice {
   readonly server: boolean;
   readonly store: boolean;
   readonly locks: boolean;
+  readonly jobs: boolean;
   readonly counts: boolean;
   readonly "catch-up": boolean;
   readonly growth: boolean;
@@ -98,6 +101,7 @@ async function main(): Promise<void> {
       failover: { type: "boolean", default: false },
       store: { type: "boolean", default: false },
       locks: { type: "boolean", default: false },
+      jobs: { type: "boolean", default: false },
       counts: { type: "boolean", default: false },
       "catch-up": { type: "boolean", default: false },
       growth: { type: "boolean", default: false },
@@ -163,7 +167,9 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
-  if (values.peers && (counts || catchUp || growth || typed || values.store || values.locks)) {
+  const isAlone =
+    counts || catchUp || growth || typed || values.store || values.locks || values.jobs;
+  if (values.peers && isAlone) {
     throw new Error("--peers is about --core, --whole, --failover and --server alone");
   }
   if (!values.peers && (server || values.only !== undefined)) {
@@ -174,18 +180,7 @@ function choiceOf(values: Values): Choice {
   if (unknown !== undefined) {
     throw new Error(`--only takes some of ${peerWords.join(",")}, not "${unknown}"`);
   }
-  const isAll = !(
-    core ||
-    whole ||
-    failover ||
-    server ||
-    counts ||
-    catchUp ||
-    growth ||
-    typed ||
-    values.store ||
-    values.locks
-  );
+  const isAll = !(core || whole || failover || server || isAlone);
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) throw new Error(`--minutes takes a number above 0, not ${values.minutes}`);
   return {
@@ -237,6 +232,9 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
   }
   if (choice.locks) {
     figures.push(...(await withRunDir(choice.dir, (dir) => measureLocks(dir, choice.quick))));
+  }
+  if (choice.jobs) {
+    figures.push(...(await withRunDir(choice.dir, (dir) => measureJobs(dir, choice.quick))));
   }
   if (choice.typed) {
     for (const count of [1e3, 1e5, 1e6]) figures.push(...(await measureTypedState(count)));

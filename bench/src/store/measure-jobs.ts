@@ -1,0 +1,49 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { freePorts } from "@quorate/app/testing";
+import type { Figure } from "../figure.ts";
+import type { JobCosts } from "./job-process.ts";
+import { figureOf } from "./measure-store.ts";
+
+/** What 2,000 jobs cost in the only member of a group, and then in a client of it. */
+export async function measureJobs(dir: string, isQuick: boolean): Promise<Figure[]> {
+  const [peer = 0, http = 0] = await freePorts(2);
+  const variables = {
+    member: {
+      QUORATE_CLUSTER: `127.0.0.1:${peer}`,
+      QUORATE_HTTP: `127.0.0.1:${http}`,
+      QUORATE_DATA_DIR: dir,
+    },
+    client: { QUORATE_CLUSTER: "", QUORATE_ENDPOINTS: `http://127.0.0.1:${http}` },
+  };
+  const children: ChildProcess[] = [];
+  const figures: Figure[] = [];
+  try {
+    for (const [kind, own] of Object.entries(variables)) {
+      const program = new URL("job-process.js", import.meta.url);
+      const env = { ...process.env, ...own };
+      const child = fork(program, ["2000", isQuick ? "6000" : "30000"], { env, execArgv: [] });
+      children.push(child);
+      await answerOf(child);
+      child.send("measure");
+      const { percent, residentMb, lastStartMs } = await answerOf(child);
+      figures.push(
+        figureOf(`2,000 idle jobs in a ${kind}`, "% of a core", [percent]),
+        figureOf(`2,000 idle jobs in a ${kind}, resident`, "MB", [residentMb]),
+        figureOf(`the last of 2,000 jobs starts in a ${kind}`, "ms", [lastStartMs]),
+      );
+    }
+  } finally {
+    const running = children.filter(({ connected }) => connected);
+    for (const child of running) child.kill("SIGKILL");
+    await Promise.all(running.map((child) => once(child, "exit")));
+  }
+  return figures;
+}
+
+function answerOf(child: ChildProcess): Promise<JobCosts> {
+  return new Promise((resolve, reject) => {
+    child.once("message", resolve);
+    child.once("exit", () => reject(new Error("the process with the jobs has ended")));
+  });
+}
