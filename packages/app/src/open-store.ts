@@ -93,6 +93,7 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
     history,
     formatMax,
     callTimeoutMs,
+    warn,
   });
   const objectBytesMax = heapBytesMax() * heapShare;
   const stopping = new AbortController();

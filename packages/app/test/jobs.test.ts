@@ -1,16 +1,16 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
-import { freePorts } from "@quorate/node";
+import { freePorts, lockDirectory } from "@quorate/node";
 import { expect, onTestFailed, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { until } from "../../node/test/until.ts";
-import { defaultStore } from "../src/default-store.ts";
+import { claimWaitMs, defaultStore, tryDefaultStore } from "../src/default-store.ts";
 import { schedule } from "../src/schedule.ts";
 import { shared } from "../src/shared.ts";
 
@@ -156,4 +156,26 @@ test("a job that is loaded again replaces itself, and another with its name is r
   expect(told).toEqual([expect.stringMatching(/"a" was scheduled again/)]);
   await until("it runs", () => runs.length > 0);
   expect(runs[0]).toBe(3);
+});
+
+test("a process that has long stood by says so once, for all its jobs", async () => {
+  await machine(1);
+  const taken = join(process.env["QUORATE_DATA_DIR"] ?? "", "1");
+  await mkdir(taken);
+  const lock = await lockDirectory(taken);
+  onTestFinished(() => lock.release());
+  const told: unknown[] = [];
+  shared.warn = (error) => told.push(String(error));
+  onTestFinished(() => void Object.assign(shared, { warn: undefined, standsBy: false }));
+  const jobs = ["a", "b"].map((name) => schedule("* * * * * *", name, () => {}));
+  await tryDefaultStore().catch(() => {});
+  expect(told).toEqual([]);
+  const now = performance.now.bind(performance);
+  const later = vi.spyOn(performance, "now").mockImplementation(() => now() + claimWaitMs);
+  onTestFinished(() => later.mockRestore());
+  await until("it says so", () => told.length > 0);
+  await Promise.all(jobs.map((job) => job.stop()));
+  expect(told).toEqual([
+    expect.stringMatching(/locked: this process stands by.*an address for each/),
+  ]);
 });

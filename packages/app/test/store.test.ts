@@ -144,3 +144,18 @@ test("a new group does not wait a whole call's time for a lost answer about the 
   await member.range({ key: "a" });
   expect(waits.slice(0, 2)).toEqual([500, 1000]);
 });
+
+test("onError hears once that calls need a newer format, and of the errors of jobs", async () => {
+  const told: unknown[] = [];
+  const onError: OpenStoreOptions["onError"] = (error, job) =>
+    told.push([error.message, job?.name]);
+  const held = await open({ inMemory: true, formatMax: 1, onError });
+  for (const key of ["a", "b"]) {
+    await expect(held.put(key, 1, { timeoutMs: 20 })).rejects.toThrow("format 1");
+  }
+  expect(told.splice(0)).toEqual([[expect.stringMatching(/format 1: upgrade node 1/), undefined]]);
+  const store = await open({ inMemory: true, onError });
+  store.schedule("* * * * * *", "report", () => Promise.reject(new Error("no paper")));
+  await until("a run has failed", () => told.length > 0);
+  expect(told[0]).toEqual(["no paper", "report"]);
+});

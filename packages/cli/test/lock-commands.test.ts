@@ -1,5 +1,6 @@
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { program } from "./command-process.ts";
@@ -104,4 +105,18 @@ test("clients share locks and presence, which are not re-entrant", async () => {
   expect(await b.members("api")).toEqual([{ id: me.id, value: { name } }]);
   await a.close();
   expect(await b.count("_quorate/")).toBe(0);
+});
+
+longTest("what a holder has started waits its turn for the same lock, with a warning", async () => {
+  const { url } = await served();
+  const store = await connected([url]);
+  const lock = await store.lock("x");
+  const env = { ...process.env, QUORATE_ENDPOINTS: url, QUORATE_LOCK: "x" };
+  const argv = [program, "lock", "x", "--", "echo", "second"];
+  const waiter = promisify(execFile)(process.execPath, argv, { env });
+  onTestFinished(() => void waiter.child.kill("SIGKILL"));
+  await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
+  await lock.release();
+  const { stdout, stderr } = await waiter;
+  expect([stdout, stderr]).toEqual(["second\n", expect.stringContaining("not re-entrant")]);
 });

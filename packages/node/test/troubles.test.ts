@@ -7,14 +7,16 @@ import { warnThrough } from "../src/system/warnings.ts";
 
 const slow = { tickMs: 200 };
 
-/** Looks at `member` once in every second of the cluster's clock. */
+/** Watches `member` by the cluster's clock. */
 function watched(cluster: Cluster, { replica }: Member) {
   const told: string[] = [];
-  const troubles = new Troubles((error) => told.push(error.message));
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  new Troubles((error) => told.push(error.message)).watch(replica);
   const run = async (seconds: number): Promise<string[]> => {
     for (let count = 0; count < seconds; count++) {
       await cluster.run(1000);
-      troubles.look(replica.status());
+      vi.advanceTimersByTime(1000);
     }
     return told.splice(0);
   };

@@ -12,6 +12,9 @@ import type { RefusedConnection } from "../network/handshake.ts";
 /** Waits are counted in looks, so a process that was suspended has not waited meanwhile. */
 const lookMs = 1000;
 
+/** After this many seconds without an event or a trouble, there is only one look in as many. */
+const calmLooks = 10;
+
 /** After how many looks without it a trouble is over. One that flickers is one trouble. */
 const overLooks = 10;
 
@@ -71,6 +74,8 @@ export class Troubles {
   /** The group that peers belonged to while this node had no data. */
   #earlierOrigin: string | undefined;
   #id: NodeId | undefined;
+  /** Seconds without an event or a trouble. */
+  #calmCount = 0;
   #hasEnded = false;
 
   constructor(warn: (error: RaftError) => void) {
@@ -79,11 +84,7 @@ export class Troubles {
 
   /** Looks at `replica` until it ends. Keeps no process alive. */
   watch(replica: Watched): void {
-    const look = (): void => {
-      this.look(replica.status());
-      if (this.#hasEnded) clearInterval(timer);
-    };
-    const timer = setInterval(look, lookMs).unref();
+    this.#keepLooking(new WeakRef(replica));
     // The process may end with the replica, before the next look.
     replica.subscribe((event) => this.#onEvent(event, replica));
     const status = replica.status();
@@ -91,8 +92,7 @@ export class Troubles {
     if (!isAlive(status)) this.#end(status);
   }
 
-  /** Must be called every second. */
-  look(status: ReplicaStatus): void {
+  #look(status: ReplicaStatus): void {
     if (!isAlive(status)) return this.#end(status);
     this.#compareOrigin(status);
     const found = new Set<string>();
@@ -138,6 +138,17 @@ export class Troubles {
     this.#warn(new RaftError(code, `The connection with ${who} was refused: ${reason}.${remedy}`));
   }
 
+  /** Holds `replica` weakly, since it may be closed long before the next look. */
+  #keepLooking(replica: WeakRef<Watched>): void {
+    const timer = setInterval(() => {
+      this.#calmCount = this.#troubles.size === 0 ? this.#calmCount + 1 : 0;
+      if (this.#calmCount > calmLooks && this.#calmCount % calmLooks !== 0) return;
+      const status = replica.deref()?.status();
+      if (status !== undefined) this.#look(status);
+      if (status === undefined || this.#hasEnded) clearInterval(timer);
+    }, lookMs).unref();
+  }
+
   /** Members that come back empty, one after the other, begin anew once the last has forgotten. */
   #compareOrigin({ id, origin, apart }: ReplicaStatus): void {
     if (origin === undefined) {
@@ -154,6 +165,7 @@ export class Troubles {
   }
 
   #onEvent(event: ReplicaEvent, replica: Watched): void {
+    this.#calmCount = 0;
     if (event.kind === "peer-connected") this.#onConnected(event.peer);
     else if (event.kind === "removed") this.#end(replica.status());
     else if (event.kind === "failed") this.#end(replica.status(), event.error);

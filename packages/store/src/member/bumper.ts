@@ -45,7 +45,7 @@ export class Bumper {
     while (this.isDue) {
       if (this.#group.end !== undefined) throw this.#group.end;
       await deadline.wait(awaited, this.#group.sleep(retryMs)).catch((error: unknown) => {
-        throw expected(error).code === "unavailable" ? (this.#formats.refusal() ?? error) : error;
+        throw this.#formats.explained(expected(error));
       });
     }
   }

@@ -22,6 +22,7 @@ export class FormatUpgrader {
   /** The last term in which this member has made sure of the limits. */
   #limitedIn: Term = none;
   #isWorking = false;
+  #hasWarned = false;
   /** Counts what happens in the group. */
   #eventCount = 0;
   /** How long to wait for an answer. Short at first: one is lost while its sender has yet to connect back. */
@@ -53,6 +54,15 @@ export class FormatUpgrader {
     if (silent === "" || this.#group.node.leader === none) return undefined;
     const reason = `the group still uses format 1, and waits for node ${silent}: start it, or remove it`;
     return new RaftError("unavailable", reason);
+  }
+
+  /** What a call fails with whose wait has ended with `error`. The first refusal is also a warning. */
+  explained(error: RaftError): RaftError {
+    const refusal = error.code === "unavailable" ? this.refusal() : undefined;
+    if (refusal === undefined) return error;
+    if (!this.#hasWarned) this.#options.warn?.(refusal);
+    this.#hasWarned = true;
+    return refusal;
   }
 
   /** Call this when the leader, the members or the connections have changed. */

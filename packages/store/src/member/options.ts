@@ -37,6 +37,8 @@ export interface StoreMemberOptions {
   readonly history?: { readonly [Name in keyof HistoryLimits]?: number | undefined } | undefined;
   /** The default timeout of a call, in milliseconds. @default 5000 */
   readonly callTimeoutMs?: number | undefined;
+  /** Told once that calls wait for a format which a member holds back. Must not throw. */
+  readonly warn?: ((error: RaftError) => void) | undefined;
   readonly tuning?: Partial<StoreTuning> | undefined;
 }
 
@@ -47,6 +49,7 @@ export interface CompleteMemberOptions extends StoreTuning {
   readonly formatMax: number;
   readonly history: NonNullable<StoreMemberOptions["history"]>;
   readonly callTimeoutMs: number;
+  readonly warn: StoreMemberOptions["warn"];
 }
 
 /** Fills in the defaults. Throws `invalid_options`. */
@@ -72,5 +75,5 @@ export function completeOptions(options: StoreMemberOptions): CompleteMemberOpti
   } catch (error) {
     throw new RaftError("invalid_options", expected(error).reason);
   }
-  return { clock, uptime, formatMax, history, callTimeoutMs, ...tuning };
+  return { clock, uptime, formatMax, history, callTimeoutMs, warn: options.warn, ...tuning };
 }

@@ -80,7 +80,7 @@ export class Views {
         (await this.#waiters.wait(what, deadline, () => this.#find(revision)))
       );
     } catch (error) {
-      throw expected(error).code === "unavailable" ? (this.#formats.refusal() ?? error) : error;
+      throw this.#formats.explained(expected(error));
     }
   }
 
