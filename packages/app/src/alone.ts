@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type NodeId, RaftError } from "@quorate/core";
 import {
+  GuestClock,
   openInDirectory,
   openOnDisk,
   type StartOptions,
@@ -28,7 +29,13 @@ export async function startAlone<Query, Answer>(
     throw new RaftError("invalid_options", `${name} needs cluster: without it, no port is opened`);
   }
   const { id, clusterId = "default", onFlightRecord = () => {} } = options;
-  const alone = { ...options, clusterId, voters: [id], network: noNetwork };
+  const alone = {
+    ...options,
+    clusterId,
+    voters: [id],
+    network: noNetwork,
+    clock: new GuestClock(),
+  };
   const replica = await (dataDir === undefined
     ? openOnDisk(new MemoryDisk(), { segmentBytes: 256 * 1024, reserveBytes: 0, ...alone })
     : openInDirectory(dataDir, onFlightRecord, alone));

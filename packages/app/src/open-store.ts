@@ -1,20 +1,22 @@
 import type { JobTrouble, Store } from "@quorate/coordinate";
 import { type NodeId, RaftError, shown } from "@quorate/core";
 import {
+  GuestClock,
   heapBytesMax,
   memberProcesses,
   machineUptime,
-  NodeClock,
+  startGuest,
   type StartOptions,
-  startReplica,
   storeWith,
   warnThrough,
 } from "@quorate/node";
 import { checkWanted, type Replica } from "@quorate/runtime";
 import {
+  Activities,
   type HistoryLimits,
   type KvAnswer,
   type KvQuery,
+  runIn,
   StoreMember,
   type StoreStatus,
 } from "@quorate/store";
@@ -67,10 +69,12 @@ export interface MemberStore extends Store {
 
 /** The part of the heap that keys may take. V8 needs some of it to work, and gives up without it. */
 const heapShare = 0.8;
+/** The microsecond at which this process began. In containers, its `pid` alone would tell none apart. */
+const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
 
 /**
  * Opens a store in this process: a member of `cluster`, or without that a group of one. Calls wait for a
- * leader. Rejects as `startReplica` does.
+ * leader. A group of one lets the program end once nothing is under way. Rejects as `startReplica` does.
  *
  * @example
  * ```ts
@@ -87,14 +91,17 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
   const { id = 1, cluster, dataDir, history, formatMax, callTimeoutMs, isMemoryFull } = options;
   const warn = warnThrough(options.onError);
+  const clock = new GuestClock();
   const member = new StoreMember({
-    clock: new NodeClock(),
+    clock,
     uptime: machineUptime(),
     history,
     formatMax,
     callTimeoutMs,
     warn,
   });
+  const activities = new Activities(clock);
+  runIn(member, { warn, application: { id: applicationId, activities } });
   const objectBytesMax = heapBytesMax() * heapShare;
   const stopping = new AbortController();
   const stop = (): void => {
@@ -112,15 +119,21 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
   try {
     const replica = await (cluster === undefined
       ? startAlone(dataDir, settings)
-      : startReplica({ ...settings, cluster, dataDir }));
+      : startGuest({ ...settings, cluster, dataDir }));
     // The member knows only the replica within, which does not release the directory.
-    member.close = () => replica.close();
+    const leave = member.close.bind(member);
+    member.close = async () => {
+      await leave();
+      await replica.close();
+    };
     if (cluster === undefined && formatMax !== 1) {
       // So that its status and local reads are current. If it cannot lead, its calls will say why.
       await member.range({ key: "\0" }, { signal: options.signal }).catch(() => {});
       checkWanted(options.signal);
     }
     const parts = {
+      clock,
+      hold: activities.hold,
       warn,
       stopped: stopping.signal,
       ...(dataDir === undefined ? {} : { processes: await memberProcesses(replica, dataDir) }),

@@ -81,7 +81,7 @@ test("a task that ignores its signal is told, and is work for as long as it wind
   expect(a.activities).toEqual(["waiting"]);
   resigning.abort();
   await members.run(5100);
-  expect(a.activities).toEqual(["working"]);
+  expect(a.activities).toEqual(["stopping"]);
   expect(a.warnings).toEqual([expect.stringContaining('the lead of "x" still runs 5000 ms after')]);
   ending.abort();
   await members.done(leading);

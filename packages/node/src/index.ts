@@ -22,7 +22,7 @@ export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
 export { memberProcesses } from "./platform/processes.ts";
 export { replicated } from "./platform/replicated.ts";
-export { storeOver, storeWith } from "./platform/store.ts";
+export { guestStore, storeOver, storeWith } from "./platform/store.ts";
 export {
   inspectDataDir,
   type InspectedDataDir,
@@ -56,11 +56,12 @@ export {
   type AnyStartOptions,
   openInDirectory,
   openOnDisk,
+  startGuest,
   type StartOptions,
   startReplica,
 } from "./replica/start.ts";
 export { Troubles } from "./replica/troubles.ts";
-export { NodeClock } from "./system/clock.ts";
+export { GuestClock, NodeClock } from "./system/clock.ts";
 export { machineUptime } from "./system/uptime.ts";
 export { localProcesses } from "./system/local-processes.ts";
 export { heapBytesMax } from "./system/process-memory.ts";

@@ -43,7 +43,6 @@ export {
 } from "./front/listing.ts";
 export {
   type Aborter,
-  type Activity,
   disposable,
   type Disposes,
   type Flow,
@@ -76,10 +75,11 @@ export {
   type StorePutOptions,
   Writes,
 } from "./front/writes.ts";
+export { Activities, type Activity } from "./group/activities.ts";
 export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
-export { StoreMember, untilBumped } from "./member/member.ts";
+export { runIn, StoreMember, untilBumped } from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {

@@ -215,7 +215,7 @@ test("closing ends calls and watches, and leaves no timer", async () => {
     store.range({ key: "a" }, { consistency: "local", atLeast: 9 }),
     store.write(put("a")),
   ]);
-  await group.done(Promise.all(group.all.map((member) => member.store.close())));
+  await group.done(Promise.all(group.all.map((member) => member.replica.close())));
   const closed = { reason: { code: "closed" } };
   expect(await group.done(calls)).toMatchObject([closed, closed, closed, closed]);
   expect(group.clock.timerCount).toBe(0);

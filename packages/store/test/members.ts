@@ -22,11 +22,13 @@ export class Members {
   readonly clock: ManualClock;
   readonly hub: LoopbackHub;
   readonly #running = new Map<NodeId, Running>();
+  readonly #voters: readonly NodeId[];
   #startCount = 0;
 
-  constructor(clock: ManualClock = new ManualClock()) {
+  constructor(clock: ManualClock = new ManualClock(), voters: readonly NodeId[] = [1, 2, 3]) {
     this.clock = clock;
     this.hub = new LoopbackHub(clock);
+    this.#voters = voters;
   }
 
   static async ready(options: Options = {}, ids: readonly NodeId[] = [1, 2, 3]): Promise<Members> {
@@ -45,7 +47,7 @@ export class Members {
     const store = new StoreMember({ clock, ...options });
     const opening = openReplica({
       id,
-      voters: [1, 2, 3],
+      voters: this.#voters,
       clusterId: "test",
       stateMachine: store.stateMachine,
       companion: store.companion,

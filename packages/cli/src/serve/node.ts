@@ -22,7 +22,13 @@ import {
   NodeMetrics,
 } from "@quorate/server";
 import { version } from "@quorate/server/internal";
-import { type KvAnswer, type KvQuery, StoreMember, type StoreMemberOptions } from "@quorate/store";
+import {
+  type KvAnswer,
+  type KvQuery,
+  runIn,
+  StoreMember,
+  type StoreMemberOptions,
+} from "@quorate/store";
 import type { Logger } from "pino";
 import { logFindings } from "../logging/findings.ts";
 import { logFormat } from "../logging/format.ts";
@@ -76,6 +82,7 @@ const heapShare = 0.8;
 export async function operateNode(plan: NodePlan, self: NodeProcess): Promise<number> {
   const { log, stop } = self;
   const store = new StoreMember({ ...plan.store, clock: new NodeClock(), uptime: machineUptime() });
+  runIn(store, { warn: ({ message }) => log.warn(message) });
   const parts = { store, overview: new GroupOverview(), metrics: new NodeMetrics(), log };
   const tracer = await registeredTracer();
   const started = await start(plan, parts, self.signal);
@@ -101,7 +108,7 @@ export async function operateNode(plan: NodePlan, self: NodeProcess): Promise<nu
   log.info({ version, pid: process.pid, ...where, dataDir }, `node ${id} serves`);
   void etcd?.ready.then((isReady) => isReady && log.info("ready to serve client requests"));
   const membership = plan.membership.bind(undefined, started);
-  return runNode({ replica, http: http?.server, etcd, log, stop, membership })
+  return runNode({ replica, store, http: http?.server, etcd, log, stop, membership })
     .finally(stopFindings)
     .finally(stopFormat);
 }

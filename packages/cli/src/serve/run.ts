@@ -1,5 +1,6 @@
 import type { EtcdServer } from "@quorate/etcd";
 import type { HttpServer, KvReplica } from "@quorate/server";
+import type { StoreMember } from "@quorate/store";
 import type { Logger } from "pino";
 import { exitStatus } from "../shell/exit-status.ts";
 
@@ -9,6 +10,7 @@ const drainMs = 2_000;
 /** What `runNode` needs: a node that serves. */
 export interface ServingNode {
   readonly replica: KvReplica;
+  readonly store?: StoreMember | undefined;
   readonly http?: HttpServer | undefined;
   readonly etcd?: EtcdServer | undefined;
   readonly log: Logger;
@@ -36,11 +38,12 @@ const statusOf: Record<StopReason["kind"], number> = {
 
 /**
  * Waits until the node should stop or has to, and then stops it: no new work is accepted, requests in
- * progress get a moment to finish, a leader transfers its leadership, the rest fails, and the log is closed.
- * Resolves with the exit status.
+ * progress get a moment to finish, it stays while an application needs it for a majority, a leader
+ * transfers its leadership, the rest fails, and the log is closed. Resolves with the exit status.
  */
 export async function runNode({
   replica,
+  store,
   http,
   etcd,
   log,
@@ -60,6 +63,7 @@ export async function runNode({
   else log.fatal({ reason }, "stopping");
   await Promise.all([kind === "failed" ? undefined : http?.drain(drainMs), etcd?.close()]);
   try {
+    await store?.close();
     await replica.close();
   } finally {
     await http?.close();

@@ -1,6 +1,6 @@
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { storeWith, warnThrough } from "@quorate/node";
+import { guestStore, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
   checkChoice,
@@ -51,7 +51,7 @@ export function httpStore(options: ConnectStoreOptions): Store {
     const warn = warnThrough(options.onError);
     const requests = new ClientRequests(options, { retriesGateways: true, warn });
     const raw = new HttpRawStore(requests, options.silenceMs ?? 3_000);
-    return storeWith(raw, { warn });
+    return guestStore(raw, { warn });
   } catch (cause) {
     throw cause instanceof ApiError
       ? new RaftError("invalid_options", cause.message, { cause })

@@ -1,4 +1,4 @@
-import type { CallOptions } from "@quorate/runtime";
+import { type CallOptions, whenAborted } from "@quorate/runtime";
 import {
   beginWatch,
   callFields,
@@ -148,8 +148,12 @@ class StoreView {
     return beginWatch(this.#connection, this.#entries, keys, options);
   }
 
-  lease(options: LeaseOptions = noOptions): Promise<Lease> {
-    return holdLease(this.#connection, options);
+  async lease(options: LeaseOptions = noOptions): Promise<Lease> {
+    const lease = await holdLease(this.#connection, options);
+    const { signal } = lease;
+    const release = signal.aborted ? undefined : this.#connection.platform.hold?.("waiting");
+    if (release !== undefined) whenAborted(signal, release);
+    return lease;
   }
 
   schedule(...definition: JobDefinition): Job {

@@ -109,7 +109,10 @@ class Scheduler implements Host {
     );
     let isScheduled = true;
     const stop = (): Promise<void> => {
-      if (isScheduled) this.#names.delete(name);
+      if (isScheduled) {
+        this.#names.delete(name);
+        void over.finally(this.platform.hold?.("stopping"));
+      }
       isScheduled = false;
       participant.stop();
       return over;

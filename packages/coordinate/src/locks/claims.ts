@@ -81,7 +81,7 @@ export class Claims {
     let endHold: (() => void) | undefined;
     let timer: Timer | undefined;
     const unlisten = onAbort(signal, () => {
-      endHold = platform.hold?.("working");
+      endHold = platform.hold?.("stopping");
       timer = platform.clock.setTimer(windDownMs, () =>
         this.warnings.onSignalIgnored(subject, windDownMs),
       );

@@ -65,6 +65,7 @@ export class SharedLeases {
       if (uses.size > 0) return stalls.start();
       stalls.stop();
       timer = clock.setTimer(idleMs, () => void end(lease));
+      timer.keepAlive?.(false);
     };
     review();
     onAbort(lease.signal, (reason) => {

@@ -88,6 +88,13 @@ export class Acceptor {
     return this.#listening;
   }
 
+  /** Once it listens: only connections keep the process alive. */
+  unref(): void {
+    this.#server.unref();
+    this.#twin.unref();
+    this.#welcomes?.unref();
+  }
+
   /** Whether there is a connection from `node`. */
   has(node: NodeId): boolean {
     return this.#accepted.has(node);

@@ -128,6 +128,11 @@ export class TcpNetwork implements Network {
     this.#review();
   }
 
+  /** Once it is open: listening no longer keeps the process alive. Peers and connections still do. */
+  unref(): void {
+    this.#acceptor?.unref();
+  }
+
   setPeers(peers: readonly Peer[]): void {
     this.#book.setPeers(peers);
     this.#review();

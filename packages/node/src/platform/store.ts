@@ -1,8 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
 import { type Store, storeOn } from "@quorate/coordinate";
-import type { Flow, RawStore, StorePlatform } from "@quorate/store";
-import { NodeClock } from "../system/clock.ts";
+import { Activities, type Flow, type RawStore, type StorePlatform } from "@quorate/store";
+import { GuestClock, NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
 import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
@@ -29,6 +29,15 @@ export function storeWith(raw: RawStore, parts: Partial<StorePlatform> & { warn?
     ...parts,
   };
   return storeOn(platform, raw);
+}
+
+/** The same for a client, which keeps the process alive only while something is under way. */
+export function guestStore(raw: RawStore, parts: { warn?: Warn }): Store {
+  const clock = new GuestClock();
+  const activities = new Activities(clock);
+  const close = raw.close.bind(raw);
+  raw.close = () => close().finally(() => activities.end());
+  return storeWith(raw, { ...parts, clock, hold: activities.hold });
 }
 
 function bytesOf(text: string): string {

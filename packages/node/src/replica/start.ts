@@ -24,7 +24,7 @@ import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts"
 import type { RefusedConnection } from "../network/handshake.ts";
 import type { TcpLimits } from "../network/options.ts";
 import { TcpNetwork } from "../network/tcp.ts";
-import { NodeClock } from "../system/clock.ts";
+import { GuestClock, NodeClock } from "../system/clock.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { warnThrough } from "../system/warnings.ts";
@@ -171,8 +171,22 @@ export interface AnyStartOptions<Query, Answer> extends Omit<
  * await replica.close();
  * ```
  */
-export async function startReplica<Query, Answer>(
+export function startReplica<Query, Answer>(
   options: AnyStartOptions<Query, Answer>,
+): Promise<Replica<Query, Answer>> {
+  return start(options, false);
+}
+
+/** The same, but the process may end while the replica is alone, in `cluster` and in its group, and idle. */
+export function startGuest<Query, Answer>(
+  options: AnyStartOptions<Query, Answer>,
+): Promise<Replica<Query, Answer>> {
+  return start(options, true);
+}
+
+async function start<Query, Answer>(
+  options: AnyStartOptions<Query, Answer>,
+  isGuest: boolean,
 ): Promise<Replica<Query, Answer>> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
@@ -215,6 +229,7 @@ export async function startReplica<Query, Answer>(
     tls,
     onRefused: onRefused ?? ((refusal) => troubles.onRefused(refusal)),
   });
+  const mayEnd = isGuest && addresses.size === 1;
   const replica = await openInDirectory(dataDir, onFlightRecord, {
     ...rest,
     stateMachine,
@@ -223,7 +238,9 @@ export async function startReplica<Query, Answer>(
     address: advertise ?? own,
     clusterId,
     network,
+    clock: mayEnd ? new GuestClock() : new NodeClock(),
   });
+  if (mayEnd) network.unref();
   troubles.watch(replica);
   return replica;
 }
@@ -231,10 +248,10 @@ export async function startReplica<Query, Answer>(
 /** The options of a replica, less what this process provides. */
 type OptionsInProcess<Query, Answer> = Omit<
   ReplicaOptions<Query, Answer>,
-  "disk" | "clock" | "random" | "memoryBytesMax"
+  "disk" | "random" | "memoryBytesMax"
 > & { readonly memoryBytesMax?: number | undefined };
 
-/** Opens a replica with the clock, the randomness and the memory of this process. */
+/** Opens a replica with the randomness and the memory of this process. */
 export function openOnDisk<Query, Answer>(
   disk: Disk,
   options: OptionsInProcess<Query, Answer>,
@@ -245,7 +262,6 @@ export function openOnDisk<Query, Answer>(
     ...options,
     memoryBytesMax: options.memoryBytesMax ?? limits.memoryBytesMax,
     disk,
-    clock: new NodeClock(),
     random: new NodeRandom(),
   });
 }

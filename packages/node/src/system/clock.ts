@@ -4,6 +4,31 @@ import type { Clock, Timer } from "@quorate/runtime";
 /** The longest delay that `setTimeout` supports, in milliseconds; it turns longer ones into 1. */
 const delayMsMax = 2 ** 31 - 1;
 
+/** Calls `callback` once, at least `delayMs` from now. */
+function startTimer(delayMs: number, callback: () => void): Required<Timer> {
+  const due = performance.now() + delayMs;
+  let timeout = setTimeout(fire, Math.min(Math.ceil(delayMs), delayMsMax));
+  let keepsAlive = true;
+  // `setTimeout` counts whole milliseconds of another clock, and may fire slightly early by this one.
+  function fire(): void {
+    const leftMs = due - performance.now();
+    if (leftMs <= 0) {
+      callback();
+      return;
+    }
+    timeout = setTimeout(fire, Math.min(Math.ceil(leftMs), delayMsMax));
+    if (!keepsAlive) timeout.unref();
+  }
+  return {
+    cancel: () => clearTimeout(timeout),
+    keepAlive(keeps) {
+      keepsAlive = keeps;
+      if (keeps) timeout.ref();
+      else timeout.unref();
+    },
+  };
+}
+
 /** The clock of this process. */
 export class NodeClock implements Clock {
   now(): number {
@@ -15,18 +40,18 @@ export class NodeClock implements Clock {
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    const due = performance.now() + delayMs;
-    let timeout = setTimeout(fire, Math.min(Math.ceil(delayMs), delayMsMax));
-    // `setTimeout` counts whole milliseconds of another clock, and may fire slightly early by this one.
-    function fire(): void {
-      const leftMs = due - performance.now();
-      if (leftMs <= 0) callback();
-      else timeout = setTimeout(fire, Math.min(Math.ceil(leftMs), delayMsMax));
-    }
-    return { cancel: () => clearTimeout(timeout) };
+    const timer = startTimer(delayMs, callback);
+    return { cancel: () => timer.cancel() };
   }
 
   defer(callback: () => void): void {
     setImmediate(callback);
+  }
+}
+
+/** The same for a guest in a program, whose timers can let the process end. */
+export class GuestClock extends NodeClock {
+  override setTimer(delayMs: number, callback: () => void): Timer {
+    return startTimer(delayMs, callback);
   }
 }

@@ -26,6 +26,8 @@ export interface Clock {
 /** A timer that can be cancelled. */
 export interface Timer {
   cancel(): void;
+  /** Says whether the process must go on for this timer, as it must at first. A clock need not offer this. */
+  keepAlive?(keeps: boolean): void;
 }
 
 /** Random numbers: unpredictable in production, drawn from the seed in a simulation. */

@@ -205,6 +205,13 @@ export class Leadership {
     this.#finish(this.#transfer, failed(`the connection to node ${peer} was lost`));
   }
 
+  /** Whether this node leads a group of one: nobody relies on it to go on. */
+  get isAlone(): boolean {
+    const { role, confState } = this.#host.node;
+    const { voters, votersOutgoing, learners } = confState;
+    return role === "leader" && voters.length + votersOutgoing.length + learners.length === 1;
+  }
+
   /** Why this node last stopped being leader; undefined if it never was one. */
   get lastEnd(): LeadershipEnd | undefined {
     return this.#lastEnd;

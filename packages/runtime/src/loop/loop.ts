@@ -315,6 +315,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     diskQueue.flush();
     applyQueue.run();
     applyBacklog.count();
+    this.#ticker?.keepAlive(!this.#parts.leadership.isAlone);
     if (this.#node.hasReady) this.#wake();
   }
 

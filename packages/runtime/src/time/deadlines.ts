@@ -30,7 +30,7 @@ const timerMsMax = 2 ** 31 - 1;
  *
  * Deadlines that are close together share a bucket, so that adding and removing one takes the same time
  * however many there are, and the number of buckets stays small. A call may expire late by 1/64 of its
- * timeout (at least 1 ms), but never early.
+ * timeout (at least 1 ms), but never early. The timer keeps the process alive while any is pending.
  */
 export class Deadlines {
   readonly #clock: Clock;
@@ -40,6 +40,7 @@ export class Deadlines {
   #latest: Bucket | undefined;
   /** The timeout of the item that was last added. */
   #latestTimeoutMs = 0;
+  #count = 0;
   #timer: Timer | undefined;
   /** When the timer fires. */
   #timerAt: number = Number.POSITIVE_INFINITY;
@@ -60,6 +61,7 @@ export class Deadlines {
     if (bucket.last === undefined) bucket.first = key;
     else bucket.last.next = key;
     bucket.last = key;
+    if (++this.#count === 1) this.#timer?.keepAlive?.(true);
     return key;
   }
 
@@ -75,6 +77,7 @@ export class Deadlines {
     key.previous = undefined;
     key.next = undefined;
     if (bucket.first === undefined && bucket !== this.#latest) this.#buckets.delete(bucket.at);
+    if (--this.#count === 0) this.#timer?.keepAlive?.(false);
   }
 
   /** Removes everything, and stops the timer. */

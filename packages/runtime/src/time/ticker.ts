@@ -17,6 +17,7 @@ export class Ticker {
   /** When the last tick was due. */
   #lastAt: number;
   #stopped = false;
+  #keepsAlive = true;
 
   /**
    * Calls `tick` with the number of ticks that have passed, 1 to `catchUpMax`, and how late they are: the
@@ -42,9 +43,17 @@ export class Ticker {
     this.#timer?.cancel();
   }
 
+  /** Says whether the process must go on for the ticks. */
+  keepAlive(keeps: boolean): void {
+    if (keeps === this.#keepsAlive) return;
+    this.#keepsAlive = keeps;
+    this.#timer?.keepAlive?.(keeps);
+  }
+
   #arm(): void {
     const delayMs = Math.max(0, this.#lastAt + this.#tickMs - this.#clock.now());
     this.#timer = this.#clock.setTimer(delayMs, () => this.#clock.defer(() => this.#count()));
+    if (!this.#keepsAlive) this.#timer.keepAlive?.(false);
   }
 
   #count(): void {

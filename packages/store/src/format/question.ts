@@ -2,7 +2,7 @@ import type { LeaseId } from "../model/keys.ts";
 import { Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
-const kinds = ["format", "renew", "look", "note", "age", "clocks"] as const;
+const kinds = ["format", "renew", "look", "note", "age", "clocks", "activity"] as const;
 
 /** What one member asks another without the log. The answer is a list of numbers. */
 export interface Question {

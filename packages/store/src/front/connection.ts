@@ -75,7 +75,8 @@ export class Connection {
     // Endings run the listeners of signals, which must find the store closing.
     this.#closing ??= Promise.resolve()
       .then(() => Promise.allSettled([...this.#endings].map(async (end) => end())))
-      .then(() => this.raw.close());
+      .then(() => this.raw.close())
+      .finally(this.platform.hold?.("stopping"));
     return this.#closing;
   }
 }

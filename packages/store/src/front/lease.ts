@@ -152,6 +152,8 @@ class HeldLease {
     this.#timer = this.#connection.platform.clock.setTimer(Math.max(delayMs, 0.001), () =>
       this.#tick(),
     );
+    // Whoever uses the lease says so with `hold`.
+    this.#timer.keepAlive?.(false);
     if (ageMs >= this.ttlMs * renewalShare) void this.#renew();
   }
 

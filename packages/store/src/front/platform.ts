@@ -1,5 +1,6 @@
 import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, Clock, Random } from "@quorate/runtime";
+import type { Activity } from "../group/activities.ts";
 import type { Bytes } from "../model/bytes.ts";
 
 /** `AbortSignal` in a program that knows this type, so that it can be passed on to `fetch`. */
@@ -34,15 +35,12 @@ export interface StorePlatform {
   readonly stopped?: AbortSignalLike;
   /** Tells the user what makes no progress, and the remedy. Never throws. Callers say each thing once. */
   warn?(error: RaftError): void;
-  /** Says that something is under way, until the returned function is called, once. */
+  /**
+   * Says that something is under way, until the returned function is called, once. That keeps the process
+   * alive, as calls, watches and timers do by themselves.
+   */
   hold?(activity: Activity): () => void;
 }
-
-/**
- * Why a process must go on. It is `waiting` for the group: for an answer, a change, a lock or a slot. Or it
- * is `working`: code of the user's runs under a lease, which a majority must stay for.
- */
-export type Activity = "waiting" | "working";
 
 /** What this process can know about the life of others. */
 export interface Processes {

@@ -109,6 +109,8 @@ class PulledWatch {
     this.#tellsUpToDate = options.upToDate === true;
     if (request.from !== undefined) this.#revision = request.from - 1;
     this.#endings.push(connection.onClose(() => this.close()));
+    const release = connection.platform.hold?.("waiting");
+    if (release !== undefined) this.#endings.push(release);
     const beginning = connection.platform.newAbortController();
     this.#endings.push(() =>
       this.#raw === undefined ? beginning.abort(signal?.reason) : this.#raw.close(),

@@ -138,6 +138,7 @@ export class Checkpoints {
     if (this.#term === none || !this.#isNeeded) this.#new.clear();
     else if (this.#new.size > 0 || this.#sweepAt <= clock.now()) void this.#work();
     else this.#timer = clock.setTimer(this.#sweepAt - clock.now(), () => this.#plan());
+    this.#timer?.keepAlive?.(false);
   }
 
   async #work(): Promise<void> {

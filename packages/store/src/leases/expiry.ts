@@ -47,6 +47,7 @@ export class Expiry {
     if (dueAt === Infinity) return;
     const delayMs = Math.min(delayMsMax, Math.max(1, dueAt - clock.now()));
     this.#timer = clock.setTimer(delayMs, () => void this.#work());
+    this.#timer.keepAlive?.(false);
   }
 
   async #work(): Promise<void> {

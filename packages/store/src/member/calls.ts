@@ -224,7 +224,7 @@ export class StoreCalls implements GuardedStore {
   }
 
   async close(): Promise<void> {
-    if (this.#caller === undefined) await this.#context.parts?.group.replica.close();
+    if (this.#caller === undefined) await this.#context.parts?.departure.leave();
   }
 
   async #submit(step: Step, options: RawWriteOptions = {}): Promise<RawWritten> {

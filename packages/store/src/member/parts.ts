@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import type { CompanionHost, ReplicaEvent } from "@quorate/runtime";
 import { decodeQuestion, encodeNumbers } from "../format/question.ts";
+import { Departure, type MemberProcess } from "../group/departure.ts";
 import { Group } from "../group/group.ts";
 import { Checkpoints } from "../leases/checkpoints.ts";
 import { Clocks } from "../leases/clocks.ts";
@@ -34,6 +35,7 @@ export class MemberParts {
   readonly renewals: Renewals;
   readonly checkpoints: Checkpoints;
   readonly #clocks: Clocks;
+  readonly departure: Departure;
   readonly #proposer: OnceProposer;
   readonly #formatMax: number;
 
@@ -42,6 +44,7 @@ export class MemberParts {
     machine: StoreMachine,
     times: LeaseTimes,
     options: CompleteMemberOptions,
+    process: () => MemberProcess | undefined,
   ) {
     this.#formatMax = options.formatMax;
     this.group = new Group(host, options.clock, options.callTimeoutMs);
@@ -62,6 +65,7 @@ export class MemberParts {
     this.#proposer = new OnceProposer(this.group);
     this.writes = new Writes(this.views, this.#proposer, options);
     this.renewals = new Renewals(this.group, times, this.checkpoints);
+    this.departure = new Departure(this.group, process);
     host.replica.subscribe(({ kind }) => {
       if (kind === "leader-changed") this.renewals.onLeaderChanged();
       if (stirring.has(kind)) this.#observe();
@@ -73,6 +77,7 @@ export class MemberParts {
   async answer(request: Uint8Array): Promise<Uint8Array> {
     const question = decodeQuestion(request);
     if (question.kind === "clocks") return encodeNumbers(this.#clocks.own());
+    if (question.kind === "activity") return encodeNumbers(this.departure.answer());
     const isOfFormat = question.kind === "format";
     return encodeNumbers(
       isOfFormat ? [this.#formatMax, storeFormat] : await this.renewals.answer(question),
@@ -92,6 +97,7 @@ export class MemberParts {
     this.views.stop(error);
     this.#proposer.stop(error);
     this.renewals.stop();
+    this.departure.stop();
     this.#observe();
     return error;
   }

@@ -15,6 +15,8 @@ export class WatchHub implements WatcherHost {
   revision: Revision = 0;
   readonly pace: TimeSlicer;
   readonly queueCountMax: number;
+  /** Keeps the process alive, until what it returns is called. */
+  hold: (() => (() => void) | undefined) | undefined;
   readonly #view: () => View | undefined;
   readonly #all = new Set<Watcher>();
   readonly #listening = new RangeIndex<Watcher>();
@@ -22,6 +24,7 @@ export class WatchHub implements WatcherHost {
   readonly #joining = new Set<Watcher>();
   /** Those that were offered a change of the revision in progress. */
   readonly #concerned = new Set<Watcher>();
+  #release: (() => void) | undefined;
   #serial = 0;
 
   /** `view` returns the state if it is at rest. */
@@ -42,6 +45,7 @@ export class WatchHub implements WatcherHost {
     }
     const watcher = new Watcher(this, ++this.#serial, { ...request }, after, review);
     this.#all.add(watcher);
+    this.#release ??= this.hold?.();
     this.listen(watcher);
     return watcher;
   }
@@ -65,6 +69,9 @@ export class WatchHub implements WatcherHost {
     this.unlisten(watcher);
     this.#joining.delete(watcher);
     this.#all.delete(watcher);
+    if (this.count > 0) return;
+    this.#release?.();
+    this.#release = undefined;
   }
 
   /** Returns how many watchers the change concerns. */

@@ -1,0 +1,163 @@
+import { type NodeId, RaftError } from "@quorate/core";
+import type { Activities } from "./activities.ts";
+import { expected, type Group } from "./group.ts";
+
+/** How long a member stays at most, in milliseconds. Most supervisors kill a process after 30 s. */
+const stayMsMax = 25_000;
+/** How far apart processes that are stopped together may hear of it, in milliseconds. */
+const skewMs = 2000;
+/** How often the others are asked, and how long each answer is awaited, in milliseconds. */
+const pollMs = 100;
+const answerMs = 5000;
+
+/** What a member says that it does. Only one that is `leaving` cannot be counted on. */
+const states = ["idle", "working", "stopping", "leaving"] as const;
+
+/** The process around a member. */
+export interface MemberProcess {
+  /** Tells the user that the member leaves though it is needed. Never throws. */
+  warn(error: RaftError): void;
+  /** If an application uses the member: a positive integer that no other process has, and what it does. */
+  readonly application?: { readonly id: number; readonly activities: Activities } | undefined;
+}
+
+/** What is known of another member. It is `silent` until it first answers. */
+interface Peer {
+  state: (typeof states)[number] | "silent" | "gone";
+  /** The id of its application, or 0 if it has none. */
+  application: number;
+  /** When its oldest work began. */
+  workingSince: number;
+  /** Until when it may need a majority. */
+  needsUntil: number;
+}
+
+/**
+ * Lets a member that closes stay, and vote, while others need it for a majority: both the asking side and the
+ * answering one. It says that it is leaving before it asks, so two never count on each other. Those that are
+ * leaving need nothing, so none wait for each other. See docs/internals/store.md.
+ */
+export class Departure {
+  readonly #group: Group;
+  readonly #process: () => MemberProcess | undefined;
+  readonly #peers = new Map<NodeId, Peer>();
+  /** When this member began to leave. */
+  #since: number | undefined;
+  #leaving: Promise<void> | undefined;
+
+  constructor(group: Group, process: () => MemberProcess | undefined) {
+    this.#group = group;
+    this.#process = process;
+  }
+
+  /** Closes the replica, once nobody needs it or the time is up. Safe to call again. */
+  leave(): Promise<void> {
+    return (this.#leaving ??= this.#leave());
+  }
+
+  /** Answers a member that is leaving. */
+  answer(): number[] {
+    const { id = 0, activities } = this.#process()?.application ?? {};
+    const now = this.#group.clock.now();
+    const workingSince = activities?.workingSince;
+    let state: (typeof states)[number] = workingSince === undefined ? "idle" : "working";
+    if (activities?.isStopping === true) state = "stopping";
+    if (this.#since !== undefined) state = "leaving";
+    return [states.indexOf(state), id, Math.floor(now - (workingSince ?? now))];
+  }
+
+  /** The replica has ended, for whatever reason. */
+  stop(): void {
+    this.#process()?.application?.activities.end();
+  }
+
+  async #leave(): Promise<void> {
+    const group = this.#group;
+    const since = (this.#since = group.clock.now());
+    while (group.end === undefined && this.#meet(since)) {
+      const pause = group.sleep(pollMs);
+      const asked = [...this.#peers].map(([id, peer]) => this.#ask(id, peer));
+      await Promise.race([pause, Promise.all(asked)]);
+      const needy = this.#needy(since);
+      if (needy.length === 0 || !this.#isDecisive) break;
+      if (group.clock.now() - since >= stayMsMax) {
+        this.#process()?.warn(overstayed(group.node.id, needy));
+        break;
+      }
+      await pause;
+    }
+    await group.replica.close();
+  }
+
+  /** Keeps up with the members of the group. Returns whether there are others. */
+  #meet(since: number): boolean {
+    const { id: own, confState } = this.#group.node;
+    const ids = new Set([...confState.voters, ...confState.votersOutgoing, ...confState.learners]);
+    ids.delete(own);
+    for (const id of this.#peers.keys()) if (!ids.has(id)) this.#peers.delete(id);
+    for (const id of ids) {
+      if (this.#peers.has(id)) continue;
+      this.#peers.set(id, {
+        state: "silent",
+        application: 0,
+        workingSince: since,
+        needsUntil: since,
+      });
+    }
+    return ids.size > 0;
+  }
+
+  /** One that is slow to answer is taken to do what it last said: work may block its event loop. */
+  async #ask(id: NodeId, peer: Peer): Promise<void> {
+    const group = this.#group;
+    const answer = await group.ask(id, { kind: "activity", ids: [] }, answerMs).catch(expected);
+    if (answer instanceof RaftError) {
+      if (answer.code === "unavailable") peer.state = "gone";
+      // An older version does not know the question.
+      if (answer.code !== "malformed" && answer.code !== "unknown_message") return;
+    }
+    const [state = 0, application = 0, workedMs = 0] = answer instanceof RaftError ? [] : answer;
+    peer.state = states[state] ?? "idle";
+    peer.application = application;
+    peer.workingSince = group.clock.now() - workedMs;
+  }
+
+  /** The members that need a majority, or soon may. */
+  #needy(since: number): NodeId[] {
+    const now = this.#group.clock.now();
+    const own = this.#process()?.application?.id;
+    const needs = (peer: Peer): boolean => {
+      const { state, application, workingSince } = peer;
+      if (state === "gone" || state === "leaving") return false;
+      // Another process may have got the same signal. One program closes its members in its own order.
+      const mayFollow = state === "silent" || (application !== 0 && application !== own);
+      // Whoever goes on beginning work is not about to stop.
+      const finishes = mayFollow && state === "working" && workingSince < since + skewMs;
+      if (finishes || state === "stopping") peer.needsUntil = now + skewMs;
+      return now < peer.needsUntil || (mayFollow && now < since + skewMs);
+    };
+    return [...this.#peers].filter(([, peer]) => needs(peer)).map(([id]) => id);
+  }
+
+  /** Whether there is a majority with this member, but none that is sure to stay without it. */
+  get #isDecisive(): boolean {
+    const { node } = this.#group;
+    const hasMajority = (counts: (id: NodeId) => boolean): boolean =>
+      this.#group.agreed((id) => Number(counts(id))) > 0;
+    const stateOf = (id: NodeId): Peer["state"] =>
+      id === node.id ? "leaving" : (this.#peers.get(id)?.state ?? "silent");
+    return (
+      hasMajority((id) => stateOf(id) !== "gone") &&
+      !hasMajority((id) => ["idle", "working", "stopping"].includes(stateOf(id)))
+    );
+  }
+}
+
+function overstayed(own: NodeId, needy: readonly NodeId[]): RaftError {
+  return new RaftError(
+    "deadline_exceeded",
+    `node ${own} has waited ${stayMsMax / 1000} s for the work of node ${needy.join(" and ")}, ` +
+      "and now leaves: without a majority, that work is cut short. Stop the members one at a time, or " +
+      "end work sooner",
+  );
+}
