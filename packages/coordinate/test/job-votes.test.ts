@@ -5,7 +5,12 @@ import { forever, type JobWorld, world, year } from "./job-world.ts";
 const lasting = { ttlMs: 300_000 };
 
 /** Starts a process, and kills it at `second`. */
-async function crash({ start, until }: JobWorld, second: number, aheadMs = 0, cron = "1000") {
+async function crash(
+  { start, until }: Pick<JobWorld, "start" | "until">,
+  second: number,
+  aheadMs = 0,
+  cron = "1000",
+) {
   const doomed = start(aheadMs, cron);
   await until(second);
   doomed.isDead = true;
@@ -83,6 +88,21 @@ test("a wrong clock says so once, and does not rule while the others pause or ar
   expect(errors.filter((error) => !error.includes("cut off"))).toEqual([
     expect.stringMatching(/clock of this process is 31536000 s ahead.*synchronize/),
   ]);
+});
+
+test("a killed process whose first calls waited for a leader does not count as slow", async () => {
+  const { open, start, until, runs } = await world(lasting);
+  const doomed = open();
+  doomed.callMs = 2000;
+  doomed.store.schedule("3000", "é/job", forever, lasting);
+  await until(0.2);
+  doomed.callMs = 0;
+  await until(1.5);
+  doomed.isDead = true;
+  await crash({ start, until }, 1.7, 0, "3000");
+  start(0, "3000");
+  await until(4.1);
+  expect(runs).toMatchObject([{ slot: 3000 }]);
 });
 
 test("processes that are known to be slow are waited for", async () => {

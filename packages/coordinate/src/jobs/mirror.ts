@@ -14,8 +14,8 @@ import { pause, pauseMsAfter, repeat } from "./repeat.ts";
 
 /** Hears what a mirror learns. */
 export interface MirrorListener {
-  /** All keys were read anew, and anything may have changed. */
-  onLoaded(): void;
+  /** All keys were read anew, and anything may have changed. The last call took `callMs`. */
+  onLoaded(callMs: number): void;
   onChanged(job: ByteString): void;
   /** It tries again. */
   onFailure(error: unknown): void;
@@ -79,11 +79,11 @@ export class Mirror {
     for (let breakCount = 0; !signal.aborted; breakCount++) {
       const loaded = await repeat(clock, signal, () => this.#load(prefix, signal), onFailure);
       if (loaded === undefined) return;
-      const { records, revision, watch } = loaded;
+      const { records, revision, watch, callMs } = loaded;
       const unlisten = whenAborted(signal, () => watch.close());
       if (!signal.aborted) {
         [this.#records, this.revision] = [records, revision];
-        this.#listener.onLoaded();
+        this.#listener.onLoaded(callMs);
         // If the cause lasts, the next read reports it.
         await this.#apply(watch, records).catch(() => {});
       }
@@ -106,8 +106,9 @@ export class Mirror {
       for (const entry of page.entries) recordsIn(records, entry.key).put(entry, now);
       revision = page.revision;
     }
+    const startMs = platform.clock.now();
     const watch = await raw.watch({ ...range, from: revision + 1 }, { signal });
-    return { records, revision, watch };
+    return { records, revision, watch, callMs: platform.clock.now() - startMs };
   }
 
   async #apply(watch: RawWatch, records: Map<ByteString, JobRecords>): Promise<void> {

@@ -33,6 +33,8 @@ export interface Host {
   readonly platform: StorePlatform;
   readonly mirror: Mirror;
   readonly reports: Reports;
+  /** How long its calls take, in whole milliseconds. */
+  readonly callMs: number;
   isGone(heartbeat: SeenHeartbeat): boolean;
   /** Calls `step` soon. */
   wake(participant: Participant): void;
@@ -334,7 +336,7 @@ export class Participant {
       process,
       time,
       asks: this.#voter?.rollCall.asks ?? 0,
-      callMs: Math.round(this.lease.callMs),
+      callMs: this.#host.callMs,
       self: this.#host.platform.processes?.self,
       isLeaving: this.#phase === "active" ? undefined : true,
       ended: ended.length > 0 ? ended : undefined,

@@ -11,7 +11,7 @@ const answerMs = 500;
 /** The same for a process that was outvoted: if it is wrong, others that merely pause must still count. */
 const outvotedAnswerMs = 2500;
 /** The longest call that is allowed for: of this process, and by the word of one that may be dead. */
-const ownCallMsMax = 5000;
+const ownCallMsMax = 2000;
 const otherCallMsMax = 1500;
 /** How long the result of a round is used, besides the time that calls take. */
 const validMs = 2000;

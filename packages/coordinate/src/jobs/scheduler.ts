@@ -61,6 +61,7 @@ class Scheduler implements Host {
   readonly platform: StorePlatform;
   readonly mirror: Mirror;
   readonly reports: Reports;
+  callMs = 0;
   readonly #store: Connection;
   /** Not the store's own, whose closing would revoke the leases before the last runs are recorded. */
   readonly #connection: Connection;
@@ -76,6 +77,7 @@ class Scheduler implements Host {
   readonly #revoked = new Set<LeaseId>();
   #isDeferred = false;
   #flyingCount = 0;
+  #lastCallMs = Infinity;
   #timer: { readonly at: number; readonly timer: Timer } | undefined;
   /** How far the time of day was ahead of the monotonic clock. */
   #wallAheadMs: number | undefined;
@@ -86,7 +88,10 @@ class Scheduler implements Host {
     this.platform = store.platform;
     this.reports = new Reports(store.platform);
     this.mirror = new Mirror(this.#connection, {
-      onLoaded: () => this.#resetAll(),
+      onLoaded: (callMs) => {
+        this.#noteCall(callMs);
+        this.#resetAll();
+      },
       onChanged: (key) => this.#wakeAll(this.#byKey.get(key) ?? []),
       onFailure: (error) => tellAll(this.#groupOf.keys(), error),
     });
@@ -196,6 +201,12 @@ class Scheduler implements Host {
     await this.#connection.raw.revoke(lease, { timeoutMs: partingMs }).catch(() => {});
   }
 
+  /** One call that was slow may have waited for a leader. */
+  #noteCall(callMs: number): void {
+    this.callMs = Math.round(Math.min(callMs, this.#lastCallMs));
+    this.#lastCallMs = callMs;
+  }
+
   #wakeAll(participants: Iterable<Participant>): void {
     for (const participant of participants) this.wake(participant);
   }
@@ -217,6 +228,7 @@ class Scheduler implements Host {
 
   /** Writes are planned only when they can be sent, so none waits in a queue and grows old. */
   #stepSome(): void {
+    // A lease that has ended fails a whole transaction.
     const batches = new Map<StandingLease, Planned[]>();
     let [count, batchBytes] = [0, 0];
     this.#gone.clear();
@@ -232,10 +244,10 @@ class Scheduler implements Host {
       batches.set(participant.lease, batch);
       batchBytes += bytes;
     }
-    for (const [lease, batch] of batches) void this.#send(lease, batch);
+    for (const batch of batches.values()) void this.#send(batch);
   }
 
-  async #send(lease: StandingLease, batch: readonly Planned[]): Promise<void> {
+  async #send(batch: readonly Planned[]): Promise<void> {
     const { clock } = this.platform;
     const startMs = clock.now();
     const whole = { ...transaction(), success: batch.map(({ operation }) => operation) };
@@ -249,7 +261,7 @@ class Scheduler implements Host {
       if (hasCode(outcome.error, "lease_not_found")) void revoke(used);
       for (const { participant } of batch) participant.onUnwritten(outcome.error);
     } else {
-      lease.callMs = clock.now() - startMs;
+      this.#noteCall(clock.now() - startMs);
       const results = outcome.result.kind === "transaction" ? outcome.result.results : [];
       for (const [place, one] of batch.entries()) {
         one.participant.onWritten(doneOf(one.write, results[place]), outcome.revision);

@@ -14,8 +14,6 @@ export interface LeaseListener {
 
 /** A lease that is replaced whenever it is lost. */
 export class StandingLease {
-  /** How long the last call under it took, in milliseconds. */
-  callMs = 0;
   readonly #ending: Aborter;
   /** How many runs each lease has, if any. */
   readonly #runCounts = new Map<Lease, number>();
@@ -58,12 +56,7 @@ export class StandingLease {
   async #keep(connection: Connection, ttlMs: number, listener: LeaseListener): Promise<void> {
     const { clock } = connection.platform;
     const { signal } = this.#ending;
-    const grant = async (): Promise<Lease> => {
-      const startMs = clock.now();
-      const lease = await holdLease(connection, { ttlMs, signal });
-      this.callMs = clock.now() - startMs;
-      return lease;
-    };
+    const grant = (): Promise<Lease> => holdLease(connection, { ttlMs, signal });
     for (;;) {
       const lease = await repeat(clock, signal, grant, (error) => listener.onFailure(error));
       if (lease === undefined || signal.aborted) return revoke(lease);
