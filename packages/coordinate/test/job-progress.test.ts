@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { RaftError } from "@quorate/core";
 import { expect, test, vi } from "vitest";
 import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import type { JobOptions, JobWork } from "../src/jobs/job.ts";
@@ -172,6 +173,15 @@ test("jobs that cannot reach the group say so once", async () => {
   expect([errors, onError.mock.calls.length]).toEqual([[expect.stringMatching(/majority/)], 1]);
   await Promise.all(jobs.map((job) => job.stop()));
   expect([only.timers.size, only.holds]).toEqual([0, []]);
+});
+
+test("a write that a new leader refuses is repeated without a word", async () => {
+  const { members, start, until, seconds, errors } = await world();
+  start();
+  await until(0.5);
+  vi.spyOn(members.leader.store, "write").mockRejectedValueOnce(new RaftError("superseded", ""));
+  await until(1.5);
+  expect([seconds(), errors]).toEqual([[1], []]);
 });
 
 test("jobs that always fail are printed once, and a few at most; an onError hears of every run", async () => {

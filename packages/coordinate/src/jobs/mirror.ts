@@ -1,4 +1,3 @@
-import { hasCode } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import {
   type Aborter,
@@ -73,9 +72,7 @@ export class Mirror {
 
   async #follow(prefix: ByteString, signal: PlatformSignal): Promise<void> {
     const { clock } = this.#connection.platform;
-    const onFailure = (error: unknown): void => {
-      if (!hasCode(error, "compacted")) this.#listener.onFailure(error);
-    };
+    const onFailure = (error: unknown): void => this.#listener.onFailure(error);
     for (let breakCount = 0; !signal.aborted; breakCount++) {
       const loaded = await repeat(clock, signal, () => this.#load(prefix, signal), onFailure);
       if (loaded === undefined) return;

@@ -1,4 +1,4 @@
-import { hasCode, RaftError } from "@quorate/core";
+import { RaftError } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
 import type { ByteString, Lease, Revision, StorePlatform } from "@quorate/store";
 import type { Mirror } from "./mirror.ts";
@@ -12,7 +12,7 @@ import {
   never,
   type SeenHeartbeat,
 } from "./records.ts";
-import { pauseMsAfter } from "./repeat.ts";
+import { isLasting, pauseMsAfter } from "./repeat.ts";
 import { refusal, type Reports, type Trouble } from "./reports.ts";
 import { isAsked } from "./roll-call.ts";
 import { Runs } from "./runs.ts";
@@ -175,7 +175,7 @@ export class Participant {
     this.#sent = undefined;
     const pauseMs = Math.min(pauseMsAfter(++this.#failureCount), this.#job.ttlMs / 10);
     this.#pausedUntil = this.#host.platform.clock.now() + pauseMs;
-    if (!hasCode(error, "lease_not_found")) this.onFailure(refusal(error));
+    if (isLasting(error, this.#failureCount)) this.onFailure(refusal(error));
   }
 
   readonly #report = (trouble: Trouble): void => this.#host.reports.tell(this.#job, trouble);

@@ -1,12 +1,35 @@
+import { type ErrorCode, RaftError } from "@quorate/core";
 import { type Clock, whenAborted } from "@quorate/runtime";
 import type { PlatformSignal } from "@quorate/store";
+
+/** What a healthy group answers for a moment, as when its leader changes. */
+const briefCodes: ReadonlySet<ErrorCode> = new Set([
+  "busy",
+  "compacted",
+  "leader_not_ready",
+  "leadership_lost",
+  "lease_not_found",
+  "not_leader",
+  "session_expired",
+  "superseded",
+  "transferring",
+]);
+/** So many failures in a row take some seconds. */
+const briefCountMax = 8;
+
+/** Whether `error`, the last of so many in a row, is worth a report. */
+export function isLasting(error: unknown, failureCount: number): boolean {
+  return (
+    failureCount > briefCountMax || !(error instanceof RaftError && briefCodes.has(error.code))
+  );
+}
 
 /** How long to wait after so many failures in a row, in milliseconds. */
 export function pauseMsAfter(failureCount: number): number {
   return Math.min(10 * 2 ** failureCount, 1000);
 }
 
-/** Calls `attempt` until it succeeds, and `onFailure` if it does not. Undefined once `signal` has aborted. */
+/** Calls `attempt` until it succeeds, and `onFailure` at a lasting error. Undefined once `signal` aborts. */
 export async function repeat<T>(
   clock: Clock,
   signal: PlatformSignal,
@@ -17,7 +40,7 @@ export async function repeat<T>(
     try {
       return await attempt();
     } catch (error) {
-      if (!signal.aborted) onFailure(error);
+      if (!signal.aborted && isLasting(error, failureCount)) onFailure(error);
     }
     await pause(clock, signal, pauseMsAfter(failureCount));
   }

@@ -244,15 +244,15 @@ class Scheduler implements Host {
       batches.set(participant.lease, batch);
       batchBytes += bytes;
     }
-    for (const batch of batches.values()) void this.#send(batch);
+    for (const [lease, batch] of batches) void this.#send(lease, batch);
   }
 
-  async #send(batch: readonly Planned[]): Promise<void> {
+  async #send({ signal }: StandingLease, batch: readonly Planned[]): Promise<void> {
     const { clock } = this.platform;
     const startMs = clock.now();
     const whole = { ...transaction(), success: batch.map(({ operation }) => operation) };
     this.#flyingCount += 1;
-    const write = async () => this.#connection.raw.write(whole);
+    const write = async () => this.#connection.raw.write(whole, { signal });
     const outcome = await write().catch((error: unknown) => ({ error }));
     this.#flyingCount -= 1;
     if ("error" in outcome) {

@@ -1,5 +1,11 @@
 import { whenAborted } from "@quorate/runtime";
-import { type Aborter, type Connection, holdLease, type Lease } from "@quorate/store";
+import {
+  type Aborter,
+  type Connection,
+  holdLease,
+  type Lease,
+  type PlatformSignal,
+} from "@quorate/store";
 import { repeat } from "./repeat.ts";
 
 /** How long it is tried to end in order, in milliseconds. */
@@ -22,6 +28,11 @@ export class StandingLease {
   constructor(connection: Connection, ttlMs: number, listener: LeaseListener) {
     this.#ending = connection.platform.newAbortController();
     void this.#keep(connection, ttlMs, listener);
+  }
+
+  /** Aborts at `end`. */
+  get signal(): PlatformSignal {
+    return this.#ending.signal;
   }
 
   /** Undefined while there is none. */
