@@ -2,6 +2,8 @@ import { assert, newEntry } from "@quorate/core";
 import {
   decodeNumbers,
   decodeQuestion,
+  decodeReleasedCommand,
+  decodeReleasedQuestion,
   decodeStoreCommand,
   decodeStoreResult,
   encodeNumbers,
@@ -75,6 +77,8 @@ export async function newOrderedStoreTargets(): Promise<readonly Target[]> {
   const codes = ["malformed", "unsupported_version"];
   return [
     target(decodeStoreCommand, commands, { codes: [] }),
+    target(decodeReleasedCommand, commands, { codes: [], share: 0.1 }),
+    target(decodeReleasedQuestion, [encodeQuestion({ kind: "age", ids: [id] })], { share: 0.1 }),
     target(applyAndRestore, commands, { codes: [], share: 0.1 }),
     target(decodeStoreResult, apply(new StoreMachine(), commands)),
     target(restoreStore, [await saved(machine)], { codes, share: 0.2 }),

@@ -41,7 +41,5 @@ export const exceptions: Exceptions = {
       "parseWholeScenario",
       "resourceOf",
     ],
-    // Their results have gained the steps and the question of format 3.
-    "0.2.0": ["decodeQuestion", "decodeStoreCommand"],
   },
 };

@@ -44,8 +44,8 @@ export {
 /** @deprecated Internal to Quorate, which tests it itself. */
 export {
   decodeNumbers,
-  decodeQuestion,
-  decodeStoreCommand,
+  decodeReleasedCommand as decodeStoreCommand,
+  decodeReleasedQuestion as decodeQuestion,
   decodeStoreResult,
   encodeNumbers,
   encodeQuestion,

@@ -19,6 +19,7 @@ export {
   type PlainResult,
 } from "./format/plain.ts";
 export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
+export { decodeReleasedCommand, decodeReleasedQuestion } from "./format/released.ts";
 export { decodeStoreResult, refusalOfPlain } from "./format/result.ts";
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
 export {

@@ -3,6 +3,7 @@ import { at, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
 import { encodeStoreCommand } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
+import { decodeReleasedCommand, decodeReleasedQuestion } from "../src/format/released.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
 
 const page = readFileSync(new URL("../FORMAT.md", import.meta.url), "utf8");
@@ -58,4 +59,21 @@ test("a lease of format 3 has the steps and the snapshot of FORMAT.md", async ()
   apply(machine, 7, bytesOf(`03 0d ${lease}`));
   expect(await snapshotOf(machine)).toEqual(snapshot("01 00"));
   expect(() => apply(machine, 8, bytesOf(`02 0d ${lease}`))).toThrow("upgrade this node");
+});
+
+test("the decoders that 0.2.0 has published know what they knew then", () => {
+  const lease = `10 ${"31".repeat(16)}`;
+  expect(decodeReleasedCommand(bytesOf(`02 08 ${lease}`))).toEqual({
+    kind: "steps",
+    steps: [{ kind: "revoke", id: "1".repeat(16) }],
+  });
+  expect(decodeReleasedCommand(bytesOf(`03 0d ${lease}`))).toEqual({
+    kind: "unsupported",
+    version: 3,
+  });
+  expect(decodeReleasedCommand(bytesOf(`02 08 ${lease} 0d ${lease}`)).kind).toBe("malformed");
+  expect(decodeReleasedQuestion(bytesOf("04 00"))).toEqual({ kind: "age", ids: [] });
+  expect(() => decodeReleasedQuestion(bytesOf("05 00"))).toThrow(
+    expect.objectContaining({ code: "malformed" }),
+  );
 });

@@ -21,8 +21,16 @@ export function encodeQuestion({ kind, ids }: Question): Uint8Array {
 
 /** Decodes a question. Throws `malformed`. */
 export function decodeQuestion(bytes: Uint8Array): Question {
+  return questionFrom(bytes, kinds);
+}
+
+/** The same for a version that has only the first kinds. */
+export function questionFrom<Kind extends Question["kind"]>(
+  bytes: Uint8Array,
+  known: readonly Kind[],
+): Question & { readonly kind: Kind } {
   const reader = new Reader(bytes);
-  const kind = reader.choice(kinds);
+  const kind = reader.choice(known);
   return { kind, ids: reader.list(() => reader.lease(), questionLeaseCountMax) };
 }
 

@@ -1,0 +1,45 @@
+import type { LeaseId } from "../model/keys.ts";
+import { decodeStoreCommand, formatOf, type Step } from "./command.ts";
+import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.ts";
+import { questionFrom } from "./question.ts";
+
+// Two decoders that 0.2.0 has published. Their results are closed unions, so they know what they knew then.
+
+const questionKinds = ["format", "renew", "look", "note", "age"] as const;
+
+type StepOfFormat2 = Extract<
+  Step,
+  {
+    readonly kind:
+      | "upgrade"
+      | "write"
+      | "compact"
+      | "limit-history"
+      | "grant"
+      | "revoke"
+      | "expire"
+      | "administer";
+  }
+>;
+
+/** Decodes a question that 0.2.0 has. Throws `malformed` for any other. */
+export function decodeReleasedQuestion(bytes: Uint8Array): {
+  readonly kind: (typeof questionKinds)[number];
+  readonly ids: readonly LeaseId[];
+} {
+  return questionFrom(bytes, questionKinds);
+}
+
+/** Decodes a command of format 1 or 2; a later one is `unsupported`. Never throws. */
+export function decodeReleasedCommand(
+  bytes: Uint8Array,
+): PlainCommand | { readonly kind: "steps"; readonly steps: readonly StepOfFormat2[] } | NoCommand {
+  if (bytes[0] !== 2) return decodePlainCommand(bytes);
+  const command = decodeStoreCommand(bytes);
+  if (command.kind !== "steps") return command;
+  return { kind: "steps", steps: command.steps.filter(isOfFormat2) };
+}
+
+function isOfFormat2(step: Step): step is StepOfFormat2 {
+  return formatOf(step) === 2;
+}
