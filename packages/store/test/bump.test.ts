@@ -164,7 +164,7 @@ test("a group that is held at format 1 serves, and is bumped when it gets revisi
   expect(page.revision).toBeGreaterThanOrEqual(began * 1000);
 });
 
-test("with a member that would stop at the bump, the group goes on without it", async () => {
+test("with a member that would stop at the bump, the group goes on without it, and says so", async () => {
   const { old, backup, kept } = await lostGroup({ formatMax: 2 });
   const { answer } = MemberParts.prototype;
   using _ = vi.spyOn(MemberParts.prototype, "answer").mockImplementation(function (
@@ -174,8 +174,28 @@ test("with a member that would stop at the bump, the group goes on without it", 
     const isOld = this.group.node.id === 3 && request[0] === 0;
     return isOld ? Promise.resolve(encodeNumbers([2])) : answer.call(this, request);
   });
-  const members = await restore(old, backup, { formatMax: 2 });
-  const { store } = at(members.all, 0);
+  const warn = vi.fn<(error: Error) => void>();
+  const members = await restore(old, backup, { formatMax: 2 }, [3]);
+  const { store } = await members.start(1, { formatMax: 2, warn }, await restoredDisk(1, backup));
   expect((await members.done(store.write(put("new")))).revision).toBe(kept + 1);
   expect(restoreOf(store.admin)).toBeUndefined();
+  await members.run(1000);
+  expect(warn.mock.calls.map(([{ message }]) => message)).toEqual([
+    expect.stringMatching(/node 3 .* used again.*restore again/),
+  ]);
+});
+
+test("a restored group begins although its members take a second to answer one another", async () => {
+  const { old, backup, lost } = await lostGroup();
+  const { answer } = MemberParts.prototype;
+  using _ = vi.spyOn(MemberParts.prototype, "answer").mockImplementation(async function (
+    this: MemberParts,
+    request,
+  ) {
+    await new Promise<void>((resolve) => void this.group.clock.setTimer(1000, resolve));
+    return answer.call(this, request);
+  });
+  const members = await restore(old, backup);
+  const written = at(members.all, 0).store.write(put("new"), { timeoutMs: 10_000 });
+  expect((await members.done(written)).revision).toBeGreaterThan(lost + 1_000_000);
 });

@@ -81,8 +81,14 @@ const heapShare = 0.8;
  */
 export async function operateNode(plan: NodePlan, self: NodeProcess): Promise<number> {
   const { log, stop } = self;
-  const store = new StoreMember({ ...plan.store, clock: new NodeClock(), uptime: machineUptime() });
-  runIn(store, { warn: ({ message }) => log.warn(message) });
+  const warn = ({ message }: RaftError): void => log.warn(message);
+  const store = new StoreMember({
+    ...plan.store,
+    clock: new NodeClock(),
+    uptime: machineUptime(),
+    warn,
+  });
+  runIn(store, { warn });
   const parts = { store, overview: new GroupOverview(), metrics: new NodeMetrics(), log };
   const tracer = await registeredTracer();
   const started = await start(plan, parts, self.signal);

@@ -1,10 +1,13 @@
-import { rm } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Client, connectStore } from "@quorate/client";
 import { at } from "@quorate/core";
+import { NodeClock, startReplica } from "@quorate/node";
+import { StoreMember } from "@quorate/store";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
+import { control } from "../../../server/test/users.ts";
 import { Cluster } from "../cluster.ts";
 import { run } from "../command-process.ts";
 
@@ -127,3 +130,40 @@ test.for(["2c6eb60", "b3f5156"])(
     expect(two).toBeGreaterThan(one);
   },
 );
+
+test("users and their rights outlast a restore, and so does a client that is logged in", async () => {
+  const cluster = await Cluster.prepare(1, []);
+  const node = at(cluster.nodes, 0);
+  const backup = join(dirname(node.dataDir), "backup.snap");
+  const member = new StoreMember({ clock: new NodeClock(), callTimeoutMs: budget.timeoutMs });
+  const { stateMachine, companion } = member;
+  const place = { id: 1, cluster: { 1: node.address }, dataDir: node.dataDir };
+  const replica = await startReplica({ ...place, stateMachine, companion, leadsAlone: true });
+  await control(member).finally(() => replica.close());
+  node.start();
+  const user = { name: "ann", password: "secret" };
+  const store = await connectStore({ endpoints: [node.url], user, ...budget });
+  onTestFinished(() => store.close());
+  await store.put("a/kept", 1);
+  const lease = await store.lease({ ttlMs: 3_600_000 });
+  const headers = {
+    authorization: `Basic ${btoa("root:secret")}`,
+    "content-type": "application/json",
+  };
+  const taken = await fetch(`${node.url}/v1/snapshot`, { method: "POST", headers, body: "{}" });
+  expect(taken.status).toBe(200);
+  const saved = await fetch(`${node.url}/v1/snapshot`, { headers });
+  await writeFile(backup, Buffer.from(await saved.arrayBuffer()));
+  const lost = await store.put("a/lost", 1);
+  const watch = store.watch("a/");
+  await watch.ready;
+  const watching = watch.next().catch((error: unknown) => error);
+
+  await restoreAll(cluster, backup);
+  expect(await watching).toMatchObject(restored);
+  expect((await store.put("a/later", 1)).revision).toBeGreaterThan(lost.revision + 2 ** 40);
+  expect([await store.get("a/kept"), await store.get("a/lost")]).toEqual([1, undefined]);
+  expect(await store.raw.renew(lease.id)).toBe(0);
+  await expect(store.put("other", 1)).rejects.toMatchObject({ code: "permission_denied" });
+  expect((await fetch(`${node.url}/v1/kv/a/kept`)).status).toBe(401);
+});

@@ -4,11 +4,10 @@ import { isSettled, skipOf } from "../admin/restore.ts";
 import { expected, type Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { FormatUpgrader } from "./format-upgrader.ts";
+import type { CompleteMemberOptions } from "./options.ts";
 
 /** How long to wait before another attempt, unless something happens, in milliseconds. */
 const retryMs = 20;
-/** How long a member may take to say what it understands, in milliseconds. */
-const answerMs = 500;
 /** The oldest format whose programs understand a bump. */
 const bumpFormat = 3;
 const awaited = "the restored group to begin: is a majority of it running?";
@@ -23,9 +22,19 @@ export class Bumper {
   readonly #formats: FormatUpgrader;
   /** The restore that is known to need nothing more. */
   #settledIndex: LogIndex = none;
+  /** How long a member may take to say what it understands, in milliseconds. It grows if too few do. */
+  #answerMs = 500;
   #isWorking = false;
+  /** Undefined once it was used. */
+  #warn: CompleteMemberOptions["warn"];
 
-  constructor(group: Group, machine: StoreMachine, formats: FormatUpgrader) {
+  constructor(
+    group: Group,
+    machine: StoreMachine,
+    formats: FormatUpgrader,
+    warn: CompleteMemberOptions["warn"],
+  ) {
+    this.#warn = warn;
     this.#group = group;
     this.#machine = machine;
     this.#formats = formats;
@@ -78,17 +87,32 @@ export class Bumper {
     const index = group.restoredIndex;
     const known = new Map<NodeId, number>();
     const hear = async ({ id }: { readonly id: NodeId }): Promise<void> => {
-      const answer = await group.ask(id, { kind: "format", ids: [] }, answerMs).catch(expected);
+      const answer = await group
+        .ask(id, { kind: "format", ids: [] }, this.#answerMs)
+        .catch(expected);
       if (!(answer instanceof RaftError)) known.set(id, answer[1] ?? 0);
     };
     await Promise.all(group.replica.members.list().members.map(hear));
     if (!this.isDue) return;
-    if (Math.min(...known.values()) < bumpFormat) {
+    const old = [...known].filter(([, format]) => format < bumpFormat).map(([id]) => id);
+    if (old.length > 0) {
       // It would stop at the bump, and has been serving without one.
+      this.#warn?.(skipWarning(old));
+      this.#warn = undefined;
       await group.propose([{ kind: "administer", change: skipOf(index) }]);
     } else if (group.agreed((id) => known.get(id) ?? 0) >= bumpFormat) {
       const wallMs = Math.max(0, Math.floor(group.clock.wall()));
       await group.propose([{ kind: "bump", index, wallMs }]);
-    }
+    } else this.#answerMs = Math.max(this.#answerMs, Math.min(2 * this.#answerMs, group.timeoutMs));
   }
+}
+
+function skipWarning(old: readonly NodeId[]): RaftError {
+  const nodes = old.toSorted((one, other) => one - other).join(" and ");
+  return new RaftError(
+    "unsupported_version",
+    `the restored group began with node ${nodes} at a version before 0.3.0, so the revisions and fences of ` +
+      "lost writes are used again: upgrade all nodes and restore again, or restart the programs that watch " +
+      "or hold locks, and reset the fences that they have stored",
+  );
 }

@@ -37,7 +37,7 @@ export interface StoreMemberOptions {
   readonly history?: { readonly [Name in keyof HistoryLimits]?: number | undefined } | undefined;
   /** The default timeout of a call, in milliseconds. @default 5000 */
   readonly callTimeoutMs?: number | undefined;
-  /** Told once that calls wait for a format which a member holds back. Must not throw. */
+  /** Told once of a member that holds back a format, or the bump after a restore. Must not throw. */
   readonly warn?: ((error: RaftError) => void) | undefined;
   readonly tuning?: Partial<StoreTuning> | undefined;
 }

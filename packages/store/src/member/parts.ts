@@ -49,7 +49,7 @@ export class MemberParts {
     this.#formatMax = options.formatMax;
     this.group = new Group(host, options.clock, options.callTimeoutMs);
     this.formats = new FormatUpgrader(this.group, machine, options);
-    this.bumper = new Bumper(this.group, machine, this.formats);
+    this.bumper = new Bumper(this.group, machine, this.formats, options.warn);
     const untilBumped = (): Promise<void> => this.bumper.wait({});
     this.expiry = new Expiry(this.group, times, untilBumped);
     this.#clocks = new Clocks(this.group, options.uptime);
