@@ -7,15 +7,12 @@ const nanoseconds = process.hrtime.bigint.bind(process.hrtime);
 
 /** The monotonic clock of this machine; undefined unless the system tells boots apart, as Linux does. */
 export function machineUptime(): Uptime | undefined {
+  // Other runtimes count from the start of the process, so a long-lived one would overrate the age of leases.
+  if ("Bun" in globalThis || "Deno" in globalThis) return undefined;
   const boot = contentOf("/proc/sys/kernel/random/boot_id");
   if (boot === "") return undefined;
-  // A container may shift the clock. Other runtimes count from the start of the process, which only makes the
-  // time between two of them seem shorter.
-  const origin = [
-    contentOf("/proc/self/timens_offsets"),
-    "Bun" in globalThis,
-    "Deno" in globalThis,
-  ];
+  // A container may shift the clock.
+  const origin = contentOf("/proc/self/timens_offsets");
   const hash = createHash("sha256")
     .update(JSON.stringify([boot, origin]))
     .digest();
