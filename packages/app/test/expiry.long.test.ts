@@ -1,3 +1,5 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,5 +27,26 @@ test("a key whose time ran out while its store was closed is gone for the first 
     expect((await second.raw.lease(lease))?.leftMs).toBeLessThan(3_600_000 - 3000);
   } finally {
     await second.close();
+  }
+});
+
+test("a key is gone on time although its process was killed right after the put", async () => {
+  const dataDir = await directory();
+  const script = `
+    import { openStore } from ${JSON.stringify(new URL("../../../dist/index.js", import.meta.url))};
+    const store = await openStore({ dataDir: process.argv[1] });
+    await store.put("brief", 1, { ttlMs: 1900, timeoutMs: 60000 });
+    process.kill(process.pid, "SIGKILL");`;
+  const child = spawn(process.execPath, ["--input-type=module", "-e", script, dataDir], {
+    stdio: "inherit",
+  });
+  await once(child, "exit");
+  await sleep(2000);
+  const store = await openStore({ dataDir });
+  try {
+    expect(await store.get("brief")).toBeUndefined();
+    expect(store.status().revision).toBe(3);
+  } finally {
+    await store.close();
   }
 });

@@ -147,6 +147,14 @@ describe("a lease that somebody holds", () => {
     expect(await leased.lifeMs()).toBeGreaterThanOrEqual(10_000);
   });
 
+  test("ends in a group whose machines never run for as long as it lasts", async () => {
+    const leased = await Leased.for(20_000, true, { boot: 1 });
+    let boot = 2;
+    for (; boot < 8 && (await leased.outage(0, { boot })); boot++) await leased.group.run(9000);
+    expect(boot).toBeLessThan(8);
+    expect(await leased.lifeMs()).toBeGreaterThanOrEqual(20_000);
+  });
+
   test("needs no entries while it is short and renewed in time", async () => {
     const { group } = await Leased.for(10_000, true, { boot: 1 });
     const { store, replica } = group.leader;

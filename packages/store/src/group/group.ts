@@ -38,6 +38,12 @@ export class Group {
     return this.end === undefined && this.node.role === "leader" ? this.node.term : none;
   }
 
+  /** Whether this member is a majority by itself. */
+  get isSoleVoter(): boolean {
+    const { voters, votersOutgoing } = this.node.confState;
+    return [...voters, ...votersOutgoing].every((id) => id === this.node.id);
+  }
+
   /** The last entry that a restore or a recovery took over from another group, or `none`. */
   get restoredIndex(): LogIndex {
     return this.#host.restoredIndex?.() ?? none;

@@ -42,11 +42,15 @@ export class Checkpoints {
   readonly #slicer: TimeSlicer;
   readonly #new = new Set<Timing>();
   readonly #unheld: LeaseId[] = [];
+  /** The entries that are on their way. */
+  readonly #proposals = new Set<Promise<void>>();
   /** The term that this member leads, or `none`. No earlier leader renewed anything after `#ledSince`. */
   #term: Term = none;
   #ledSince = 0;
   /** The last term in which this member, as the leader, has applied all that earlier ones had committed. */
   #caughtUpIn: Term = none;
+  /** The last term in which no uptime dated some held lease's checkpoint. Its own may fare no better. */
+  #undatedIn: Term = none;
   #sweepAt = 0;
   #hasSwept = false;
   #hasWaited = false;
@@ -55,7 +59,7 @@ export class Checkpoints {
   #readAtCount = 0;
   #timer: Timer | undefined;
   #isWorking = false;
-  #recording: Promise<void> | undefined;
+  #marking: Promise<void> | undefined;
 
   constructor(parts: CheckpointParts) {
     this.#parts = parts;
@@ -81,14 +85,13 @@ export class Checkpoints {
 
   /**
    * Tells the group that nobody holds a lease. The grant cannot say so, since a repetition must have the
-   * same bytes in every format. If this is lost, the lease lasts as one that is held.
+   * same bytes in every format. If this is lost, the lease lasts as one that is held. Resolves once it is
+   * proposed, and so precedes the caller's next write in the log.
    */
-  markUnheld(id: LeaseId): void {
-    if (this.#parts.machine.format < 3 || this.#unheld.push(id) > 1) return;
-    void Promise.resolve().then(() => {
-      const steps = this.#unheld.splice(0).map((each): Step => ({ kind: "unheld", id: each }));
-      return this.#parts.group.propose(steps).catch(expected);
-    });
+  async markUnheld(id: LeaseId): Promise<void> {
+    if (this.#parts.machine.format < 3) return;
+    this.#unheld.push(id);
+    await (this.#marking ??= this.#mark());
   }
 
   /** Resolves once no checkpoint makes these leases older than `renewedAt`. For a current leader. */
@@ -102,7 +105,7 @@ export class Checkpoints {
     if (timings.length === 0) return;
     const counts = timings.map(({ proposedCount }) => proposedCount);
     // Afterwards, a checkpoint that was on its way is in the log, or will never count.
-    await this.#recording;
+    await Promise.allSettled(this.#proposals);
     await group.propose(timings.map(({ key }) => ({ kind: "renewed", id: key })));
     for (const [place, one] of timings.entries()) {
       one.clearedCount = Math.max(one.clearedCount, counts[place] ?? 0);
@@ -148,10 +151,7 @@ export class Checkpoints {
     await Promise.resolve();
     const term = this.#term;
     try {
-      if (this.#caughtUpIn !== term) await this.#parts.untilBumped();
-      // Afterwards the checkpoints here are those of the log, and no snapshot is about to replace them.
-      if (this.#caughtUpIn !== term) await group.catchUp();
-      this.#caughtUpIn = term;
+      if (this.#caughtUpIn !== term) await this.#catchUp(term);
       if (this.#new.size > 0 && !clocks.isFresh) await clocks.read();
       const timings = [...this.#new].filter(awaitsFirst);
       this.#new.clear();
@@ -163,6 +163,13 @@ export class Checkpoints {
     }
     this.#isWorking = false;
     this.#plan();
+  }
+
+  /** Afterwards the checkpoints here are those of the log, and no snapshot is about to replace them. */
+  async #catchUp(term: Term): Promise<void> {
+    await this.#parts.untilBumped();
+    await this.#parts.group.catchUp();
+    this.#caughtUpIn = term;
   }
 
   async #sweep(term: Term): Promise<void> {
@@ -192,7 +199,9 @@ export class Checkpoints {
     const { proof, isUnheld } = timing;
     if (proof === undefined) return;
     const { checkpoint, appliedAt, missedMsMax } = proof;
-    times.date(timing, clocks.byUptime(checkpoint));
+    const madeAt = clocks.byUptime(checkpoint);
+    if (madeAt === Infinity && !isUnheld) this.#undatedIn = this.#term;
+    times.date(timing, madeAt);
     if (isUnheld) times.date(timing, Math.max(clocks.byWall(checkpoint), appliedAt - missedMsMax));
   }
 
@@ -210,33 +219,66 @@ export class Checkpoints {
     // A short lease that is renewed in time never gets that old, and so its renewals need no entries.
     if (notedAt >= lastAt) return lastAt + Math.min(ttlMs / 2, unrenewedMs);
     const gapMsMax = Math.min(ttlMs / 2, Math.max(unrenewedMs, ttlMs / 20));
-    if (proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity) {
-      return lastAt + gapMsMax;
-    }
+    const isDated = proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity;
+    if (isDated && this.#undatedIn !== this.#term) return lastAt + gapMsMax;
     // A leader that may not last long, as in a crash loop, still records half of its time.
     return lastAt + Math.min(gapMsMax, Math.max(sweepMs, lastAt - this.#ledSince));
   }
 
   async #record(timings: readonly Timing[], term: Term): Promise<void> {
-    const { group, clocks, times } = this.#parts;
+    const { group, clocks } = this.#parts;
     for (let from = 0; from < timings.length; from += batchCount) {
       if (!clocks.isFresh) await clocks.read();
       if (group.ledTerm !== term) return;
-      const now = group.clock.now();
-      const stamp = clocks.stamp();
-      const steps = timings.slice(from, from + batchCount).flatMap((timing): Step[] => {
-        const { key: id, serial, heardAt } = timing;
-        if (times.get(id) !== timing) return [];
-        const renewedAt = Math.min(provenAt(timing), Math.max(heardAt, this.#ledSince));
-        const checkpoint = { ageMs: Math.max(0, Math.floor(now - renewedAt)), ...stamp };
-        timing.proposedCount += 1;
-        return [{ kind: "checkpoint", id, serial, term, checkpoint }];
-      });
-      if (steps.length === 0) continue;
-      const proposal = group.propose(steps);
-      this.#recording = proposal.catch(() => {});
-      await proposal;
+      const steps = this.#stepsFor(timings.slice(from, from + batchCount), term);
+      if (steps.length > 0) await this.#propose(steps);
     }
+  }
+
+  /** A leader adds the first checkpoints, if it need ask nobody: its process may end right after the write. */
+  async #mark(): Promise<void> {
+    const { group, clocks, times } = this.#parts;
+    const term = this.#term;
+    // Those of one turn share entries.
+    await Promise.resolve();
+    if (term !== none && group.isSoleVoter) {
+      if (this.#caughtUpIn !== term) await this.#catchUp(term).catch(expected);
+      if (!clocks.isFresh) await clocks.read().catch(expected);
+    }
+    this.#marking = undefined;
+    const mayRecord =
+      term !== none && term === group.ledTerm && term === this.#caughtUpIn && clocks.isFresh;
+    const all = this.#unheld.splice(0);
+    for (let from = 0; from < all.length; from += batchCount) {
+      const ids = all.slice(from, from + batchCount);
+      const timings = (mayRecord ? ids : [])
+        .flatMap((id) => times.get(id) ?? [])
+        .filter((one) => one.proof === undefined && one.proposedCount === 0);
+      for (const timing of timings) this.#new.delete(timing);
+      const marks = ids.map((id): Step => ({ kind: "unheld", id }));
+      this.#propose([...this.#stepsFor(timings, term), ...marks]).catch(expected);
+    }
+  }
+
+  /** The checkpoints of this moment, which have to be proposed at once. */
+  #stepsFor(timings: readonly Timing[], term: Term): Step[] {
+    const { group, clocks, times } = this.#parts;
+    const now = group.clock.now();
+    const stamp = clocks.stamp();
+    return timings.flatMap((timing): Step[] => {
+      const { key: id, serial, heardAt } = timing;
+      if (times.get(id) !== timing) return [];
+      const renewedAt = Math.min(provenAt(timing), Math.max(heardAt, this.#ledSince));
+      const checkpoint = { ageMs: Math.max(0, Math.floor(now - renewedAt)), ...stamp };
+      timing.proposedCount += 1;
+      return [{ kind: "checkpoint", id, serial, term, checkpoint }];
+    });
+  }
+
+  async #propose(steps: readonly Step[]): Promise<void> {
+    const proposal = this.#parts.group.propose(steps);
+    this.#proposals.add(proposal);
+    await proposal.finally(() => this.#proposals.delete(proposal));
   }
 }
 

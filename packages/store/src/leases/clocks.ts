@@ -61,7 +61,7 @@ export class Clocks {
     const { voters, votersOutgoing } = node.confState;
     const ids = [...voters, ...votersOutgoing];
     const askedAt = clock.now();
-    const answers: Answers = ids.every((id) => id === node.id)
+    const answers: Answers = group.isSoleVoter
       ? new Map([[node.id, this.own()]])
       : await group.poll({ kind: "clocks", ids: [] }, (some) => ids.every((id) => some.has(id)));
     const at = clock.now();

@@ -195,12 +195,20 @@ export class Applier {
   }
 
   /** Changes what is known of the time of a lease, unless it has ended or is of another grant. */
-  #amend({ id, serial }: { id: LeaseId; serial?: number }, fields: Partial<Lease>): void {
+  #amend(
+    { id, serial }: { id: LeaseId; serial?: number },
+    fields: Pick<Lease, "isUnheld" | "checkpoint">,
+  ): void {
     const lease = this.state.leases.get(id);
     if (lease === undefined || (serial ?? lease.serial) !== lease.serial) return;
-    const amended = { ...lease, ...fields };
-    this.state.removeLease(lease);
-    this.state.addLease(amended);
+    const amended: Lease = {
+      key: lease.key,
+      ttlMs: lease.ttlMs,
+      serial: lease.serial,
+      isUnheld: fields.isUnheld ?? lease.isUnheld,
+      checkpoint: "checkpoint" in fields ? fields.checkpoint : lease.checkpoint,
+    };
+    this.state.replaceLease(lease, amended);
     this.#observer.onAmended?.(amended);
   }
 

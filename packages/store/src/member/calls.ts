@@ -158,7 +158,7 @@ export class StoreCalls implements GuardedStore {
 
   async grant(id: LeaseId, ttlMs: number, options?: GrantOptions): Promise<RawWritten> {
     const written = await this.#submit({ kind: "grant", id, ttlMs }, options);
-    if (options?.isHeld === false) this.#context.parts?.checkpoints.markUnheld(id);
+    if (options?.isHeld === false) await this.#context.parts?.checkpoints.markUnheld(id);
     return written;
   }
 

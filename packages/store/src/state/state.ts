@@ -19,7 +19,8 @@ const measure: Measure<Version> = {
 const changeBytes = 256;
 /** The memory that things take besides their contents, in bytes: measured with V8, and rounded up. */
 const overhead = { key: 192, array: 208, arrayOutside: 304, attachment: 96, lease: 256 };
-const checkpointBytes = 128;
+/** With what a member keeps to date it. */
+const checkpointBytes = 304;
 
 /** Everything that the log has made of a store. It keeps indexes, sizes and hashes in step with the keys. */
 export class State implements View {
@@ -114,6 +115,12 @@ export class State implements View {
   addLease(lease: Lease): void {
     this.leases.set(lease);
     this.#countLease(lease, 1);
+  }
+
+  /** Both have the same id. */
+  replaceLease(lease: Lease, by: Lease): void {
+    this.#countLease(lease, -1);
+    this.addLease(by);
   }
 
   removeLease(lease: Lease): void {
