@@ -139,7 +139,9 @@ test("users and their rights outlast a restore, and so does a client that is log
   const { stateMachine, companion } = member;
   const place = { id: 1, cluster: { 1: node.address }, dataDir: node.dataDir };
   const replica = await startReplica({ ...place, stateMachine, companion, leadsAlone: true });
-  await control(member).finally(() => replica.close());
+  onTestFinished(() => replica.close());
+  await control(member);
+  await replica.close();
   node.start();
   const user = { name: "ann", password: "secret" };
   const store = await connectStore({ endpoints: [node.url], user, ...budget });
@@ -162,7 +164,8 @@ test("users and their rights outlast a restore, and so does a client that is log
   await restoreAll(cluster, backup);
   expect(await watching).toMatchObject(restored);
   expect((await store.put("a/later", 1)).revision).toBeGreaterThan(lost.revision + 2 ** 40);
-  expect([await store.get("a/kept"), await store.get("a/lost")]).toEqual([1, undefined]);
+  expect(await store.get("a/kept")).toMatchObject({ value: 1 });
+  expect(await store.get("a/lost")).toBeUndefined();
   expect(await store.raw.renew(lease.id)).toBe(0);
   await expect(store.put("other", 1)).rejects.toMatchObject({ code: "permission_denied" });
   expect((await fetch(`${node.url}/v1/kv/a/kept`)).status).toBe(401);

@@ -235,7 +235,7 @@ export class Checkpoints {
     }
   }
 
-  /** A leader adds the first checkpoints, if it need ask nobody: its process may end right after the write. */
+  /** A leader that need ask nobody adds the first checkpoints: its process may end right after the write. */
   async #mark(): Promise<void> {
     const { group, clocks, times } = this.#parts;
     const term = this.#term;
