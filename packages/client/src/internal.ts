@@ -39,6 +39,7 @@ export {
   timeoutMsMax,
   timeoutMsOf,
 } from "./api/request.ts";
+export { RequestSignal } from "./api/request-signal.ts";
 export {
   allKeys,
   choiceIn,

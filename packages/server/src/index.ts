@@ -8,7 +8,8 @@ export {
   type DecodedCommand,
 } from "./store/command.ts";
 export { decodeResult, encodeResult, type CommandResult } from "./store/command-result.ts";
-export { createHttpServer, type HttpServer, type HttpServerOptions } from "./http/server.ts";
+export type { HttpServerOptions } from "./http/options.ts";
+export { createHttpServer, type HttpServer } from "./http/server.ts";
 export type { DoorLimits } from "./http/admission/control.ts";
 export type { ConnectionLimits, RefusedClient } from "./http/admission/connections.ts";
 export type { HttpTlsOptions } from "./http/admission/listener.ts";

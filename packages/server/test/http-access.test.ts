@@ -4,7 +4,7 @@ import { Authority } from "../../node/test/certificates.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { until } from "../../node/test/until.ts";
-import type { HttpServerOptions } from "../src/http/server.ts";
+import type { HttpServerOptions } from "../src/http/options.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 
 const [full, reading, next] = [

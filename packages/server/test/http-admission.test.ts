@@ -1,6 +1,6 @@
 import { connect as connectSecurely } from "node:tls";
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { HttpServerOptions } from "../src/http/server.ts";
+import type { HttpServerOptions } from "../src/http/options.ts";
 import { Authority } from "../../node/test/certificates.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 import { until } from "../../node/test/until.ts";

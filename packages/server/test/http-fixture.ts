@@ -1,4 +1,5 @@
-import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/http/server.ts";
+import type { HttpServerOptions } from "../src/http/options.ts";
+import { createHttpServer, type HttpServer } from "../src/http/server.ts";
 import { MemoryReplica } from "./memory-replica.ts";
 import { RawConnection } from "./raw-connection.ts";
 

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
 import { loadPageFiles } from "../src/http/page-files.ts";
 import { HttpPage } from "../src/http/page.ts";
-import type { HttpServerOptions } from "../src/http/server.ts";
+import type { HttpServerOptions } from "../src/http/options.ts";
 import { HttpFixture } from "./http-fixture.ts";
 import { plainRequest } from "./plain-request.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";

@@ -8,7 +8,8 @@ import { StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
 import { elect, steady } from "../../node/test/elections.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
-import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/http/server.ts";
+import type { HttpServerOptions } from "../src/http/options.ts";
+import { createHttpServer, type HttpServer } from "../src/http/server.ts";
 import { GroupOverview } from "../src/overview/overview.ts";
 import { plainRequest } from "./plain-request.ts";
 

@@ -1,9 +1,9 @@
 import type { AbortSignalLike } from "@quorate/runtime";
 
 /**
- * Tells the work of a request that its response has ended, whether it was sent or the client went away. So
- * every request is aborted in the end, which with an `AbortController` takes an event and an exception with a
- * stack trace, even if nobody listens any more.
+ * Tells the work of a request that it is no longer wanted. Every request has one, and on a server each is
+ * aborted in the end. An `AbortController` is slow to create, and its abort takes an event and an exception
+ * with a stack trace, even if nobody listens any more.
  */
 export class RequestSignal implements AbortSignalLike {
   #isAborted = false;
