@@ -69,12 +69,7 @@ export {
   watchEndEvent,
   type WatchPosition,
 } from "./api/store/watch-events.ts";
-export {
-  decodeWatchList,
-  encodeWatchList,
-  type ListedWatch,
-  watchIn,
-} from "./api/store/watch-list.ts";
+export { decodeWatchList, encodeWatchList, watchIn } from "./api/store/watch-list.ts";
 export { decodeText, encodingOf } from "./api/text.ts";
 export { userIn } from "./api/user.ts";
 export type { ClientReadOptions } from "./calls/client.ts";

@@ -54,7 +54,7 @@ test("held locks, their waiters and a watch need a few connections", async () =>
   await Promise.all(locks.map((lock) => lock.release()));
   await Promise.all(waiters.map(async (waiter) => (await waiter).release()));
   await until("few watches linger", () => node.member.status().watchCount <= 18);
-  // Three lanes of 12 and 9 streams, if this machine is so slow that calls wait and are hedged.
+  // If this machine is slow, three lanes have 8 each, beside streams that move or have just been closed.
   expect(balancer.connectionCountPeak).toBeLessThanOrEqual(45);
 });
 

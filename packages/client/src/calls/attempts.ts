@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type CallOptions, whenAborted } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
+import { RequestSignal } from "../api/request-signal.ts";
 import type { Countdown } from "./countdown.ts";
 import type { Choice, EndpointChoice } from "./endpoint-choice.ts";
 import type { Exchange, Reply } from "./exchange.ts";
@@ -41,14 +42,13 @@ export class Attempts {
   readonly #host: AttemptHost;
   readonly #request: ClientRequest;
   readonly #countdown: Countdown;
-  readonly #ending = new AbortController();
+  readonly #ending = new RequestSignal();
   /** The attempts on their way. */
   readonly #pending = new Map<Promise<void>, URL>();
   #attemptMs: number;
   #failed: Failure | undefined;
   /** The error of the last attempt that may have had an effect. */
   #unknown: ApiError | undefined;
-  #isHedged = false;
   #isSettled = false;
   #resolve: (served: Served) => void = () => {};
   #reject: (error: unknown) => void = () => {};
@@ -72,7 +72,7 @@ export class Attempts {
     } finally {
       this.#isSettled = true;
       unlisten?.();
-      if (this.#isHedged) this.#ending.abort();
+      this.#ending.abort();
     }
   }
 
@@ -100,7 +100,7 @@ export class Attempts {
 
   /** Why there is no further attempt after `pauseMs`; undefined if there is one. */
   #reasonToEnd(pauseMs: number): string | undefined {
-    if (this.#ending.signal.aborted) return "aborted by the caller";
+    if (this.#ending.aborted) return "aborted by the caller";
     if (this.#host.isClosed()) return "the client was closed";
     return this.#countdown.isOver(pauseMs) ? this.#failed?.reason : undefined;
   }
@@ -108,7 +108,7 @@ export class Attempts {
   #choose(): Promise<Choice> {
     const { choice } = this.#host;
     const { need } = this.#request;
-    const wait = { timeoutMs: this.#countdown.leftMs, signal: this.#ending.signal };
+    const wait = { timeoutMs: this.#countdown.leftMs, signal: this.#ending };
     const [slow] = this.#pending.values();
     if (slow !== undefined) return choice.findBeside(slow, need, wait);
     const { endpoint: avoid, isLeaving = false } = this.#failed ?? {};
@@ -127,7 +127,6 @@ export class Attempts {
     };
     return new Promise((goOn) => {
       const onOverdue = (): void => {
-        this.#isHedged = true;
         if (isHedge) lengthen();
         this.#note(endpoint, `${endpoint.origin}: no answer within ${attemptMs} ms`);
         goOn();
@@ -138,7 +137,7 @@ export class Attempts {
         // The usual connections may all be waiting for the same frozen node.
         lane: isHedge && request.lane !== "stream" ? "hedge" : request.lane,
         timeoutMs: this.#countdown.leftMs,
-        signal: this.#ending.signal,
+        signal: this.#ending,
         onOverdue: this.#pending.size < overdueCountMax ? onOverdue : undefined,
       } as const;
       const attempt: Promise<void> = this.#host
@@ -172,7 +171,7 @@ export class Attempts {
   /** Throws unless the request may be repeated. */
   #refused(endpoint: URL, error: ApiError): void {
     const request = this.#request;
-    if (!this.#ending.signal.aborted) this.#host.choice.forget(endpoint);
+    if (!this.#ending.aborted) this.#host.choice.forget(endpoint);
     if (!mayRepeat(error, request)) {
       if (this.#pending.size > 0 && !isRead(request)) {
         this.#unknown ??= new ApiError("no_answer", "another attempt has not been answered");
@@ -192,7 +191,7 @@ export class Attempts {
 
   #note(endpoint: URL | undefined, reason: string, isLeaving = false): void {
     this.#failed = { endpoint, reason, isLeaving };
-    if (!this.#ending.signal.aborted && !this.#host.isClosed()) this.#host.onFailure(reason);
+    if (!this.#ending.aborted && !this.#host.isClosed()) this.#host.onFailure(reason);
   }
 }
 

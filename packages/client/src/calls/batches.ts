@@ -1,6 +1,7 @@
 import { whenAborted } from "@quorate/runtime";
 import { batchCountMax, batchPath, decodeBatchedAnswer, encodeBatch } from "../api/batch.ts";
 import { EventParser } from "../api/event-parser.ts";
+import { RequestSignal } from "../api/request-signal.ts";
 import type { ClientConnections, Lane } from "./connections.ts";
 import { exchange, type Exchange, ExchangeError, type Reply } from "./exchange.ts";
 import { bodyBytesUsual, lacksResource, OldServers, resultBytesMax } from "./request.ts";
@@ -8,8 +9,8 @@ import { Timeout } from "./timeout.ts";
 
 /** How many connections a lane uses at once, and how many if their answers keep others waiting. */
 const connectionCountUsual = 4;
-const connectionCountMax = 12;
-/** How long requests wait for one of these before they get another, in milliseconds. */
+const connectionCountMax = 8;
+/** How long requests wait for the first further one, in milliseconds; twice that for the next, and so on. */
 const waitMs = 200;
 /** Longer than any request waits, in milliseconds. A batch ends with the last of its requests. */
 const batchMsMax = 2 ** 31 - 1;
@@ -137,7 +138,8 @@ class Queue {
       this.#timeout = undefined;
       return;
     }
-    this.#timeout ??= new Timeout(waitMs, () => {
+    const furtherCount = Math.max(0, this.#busyCount - connectionCountUsual);
+    this.#timeout ??= new Timeout(waitMs * (1 + furtherCount), () => {
       this.#timeout = undefined;
       this.#flush(connectionCountMax);
     });
@@ -166,7 +168,7 @@ class Queue {
 
   /** Sends `requests` over one connection, until all are over. Never rejects. */
   async #carry(requests: readonly Waiting[]): Promise<void> {
-    const unwanted = new AbortController();
+    const unwanted = new RequestSignal();
     let leftCount = requests.length;
     let lingering: Timeout | undefined;
     for (const request of requests) {
@@ -180,10 +182,10 @@ class Queue {
     }
     try {
       const [first, second] = requests;
-      if (first === undefined || second !== undefined) await this.#batch(requests, unwanted.signal);
+      if (first === undefined || second !== undefined) await this.#batch(requests, unwanted);
       else {
         const { call, headers } = first;
-        const rest = { timeoutMs: batchMsMax, wholeMs: undefined, signal: unwanted.signal };
+        const rest = { timeoutMs: batchMsMax, wholeMs: undefined, signal: unwanted };
         first.end(await exchange(this.#connections, { ...call, headers, ...rest }));
       }
     } catch (error) {
@@ -195,7 +197,7 @@ class Queue {
     }
   }
 
-  async #batch(requests: readonly Waiting[], signal: AbortSignal): Promise<void> {
+  async #batch(requests: readonly Waiting[], signal: RequestSignal): Promise<void> {
     const items = requests.map(({ call: { method, path, body = Buffer.of() }, headers }) => {
       return { method, path, headers, body };
     });

@@ -63,6 +63,8 @@ class HttpRawStore implements RawStore {
   readonly #requests: ClientRequests;
   readonly #watches: ClientWatches;
   readonly #pages: Pages;
+  /** How long the last renewal took, in milliseconds. */
+  #renewalMs = 0;
 
   constructor(requests: ClientRequests, silenceMs: number) {
     this.#requests = requests;
@@ -142,6 +144,8 @@ class HttpRawStore implements RawStore {
 
   renew(id: LeaseId, options: Parameters<RawStore["renew"]>[1] = {}): Promise<number> {
     return this.#call(options, async () => {
+      // While all answers are slow, hedges would only double the load.
+      const overdueMs = Math.max(1_000, 2 * this.#renewalMs);
       const request: ClientRequest = {
         method: "PUT",
         path: `/v1/leases/${checked(id)}/renewal`,
@@ -151,9 +155,12 @@ class HttpRawStore implements RawStore {
         isBatchable: true,
         // The lease runs out meanwhile: wait behind no other calls, and soon ask a second node.
         lane: "urgent",
-        attemptMs: Math.min(1_000, Math.ceil(this.#requests.timeoutMsOf(options) / 3)),
+        attemptMs: Math.ceil(Math.min(overdueMs, this.#requests.timeoutMsOf(options) / 3)),
       };
-      return (await leaseIn(this.#requests.call(request, options)))?.ttlMs ?? 0;
+      const beganAt = performance.now();
+      const lease = await leaseIn(this.#requests.call(request, options));
+      this.#renewalMs = performance.now() - beganAt;
+      return lease?.ttlMs ?? 0;
     });
   }
 

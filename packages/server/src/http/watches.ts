@@ -5,7 +5,6 @@ import {
   decodeWatchList,
   endEvent,
   eventStreamType,
-  type ListedWatch,
   type QueryFields,
   resourceOf,
   splitTarget,
@@ -95,7 +94,7 @@ export class HttpWatches {
         throw new CompactedError(compactedRevision, request.from < restoredRevision);
       }
     }
-    const begun = await begin(call, { request, count, orLater: false });
+    const begun = await begin(call, request, count);
     const stream = new WatchStream(response, [begun], false);
     begun.check();
     return {
@@ -111,15 +110,16 @@ export class HttpWatches {
     const listed = decodeWatchList(call.body);
     const entry = this.#enter(response, listed.length);
     await catchUp(this.#replica, call.options);
-    const { compactedRevision } = call.status();
+    const { format, revision, compactedRevision } = call.status();
+    // That one read serves them all, unless the group has no revisions yet.
+    const now = format.used > 1 ? revision + 1 : undefined;
     const watches = await Promise.all(
-      listed.map((each) => {
-        const { request, orLater } = each;
-        const isLate = orLater && (request.from ?? 0) < compactedRevision;
-        const asked = isLate
-          ? { ...each, request: { ...request, from: undefined }, count: 0 }
-          : each;
-        return begin(call, asked).catch((error: unknown) => apiErrorOf(error, "read"));
+      listed.map(({ request, count, orLater }) => {
+        const isNow = request.from === undefined || (orLater && request.from < compactedRevision);
+        const beginning = isNow
+          ? begin(call, { ...request, from: now }, 0)
+          : begin(call, request, count);
+        return beginning.catch((error: unknown) => apiErrorOf(error, "read"));
       }),
     );
     const stream = new WatchStream(response, watches, true);
@@ -201,7 +201,7 @@ export class HttpWatches {
   }
 }
 
-async function begin(call: StoreCall, { request, count }: ListedWatch): Promise<BegunWatch> {
+async function begin(call: StoreCall, request: WatchRequest, count: number): Promise<BegunWatch> {
   const watch = await call.store.watch(request, call.options);
   const revision = request.from === undefined ? watch.revision : request.from - 1;
   return { watch, start: { revision, count }, check: () => call.checkRead(request) };
