@@ -25,8 +25,8 @@ interface Fetched {
 
 /**
  * Reads any number of keys. What does not fit one page comes as a stream, for which the node keeps its view
- * of the store, whatever is compacted meanwhile. Without a stream, each further page is read from the history,
- * at any node.
+ * of the store, whatever is compacted meanwhile. Without a stream, each further page is read from the
+ * history, at any node.
  */
 export class Pages {
   readonly #requests: ClientRequests;
