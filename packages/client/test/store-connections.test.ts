@@ -1,11 +1,15 @@
+import type { ServerResponse } from "node:http";
 import { prefixRange, type RawStore, type RawWatch } from "@quorate/store";
 import { afterEach, expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { taken } from "../../app/test/store-suite/check.ts";
+import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { until } from "../../node/test/until.ts";
 import { connected, group, served } from "../../server/test/served-store.ts";
+import { Batches } from "../src/calls/batches.ts";
+import { ClientConnections } from "../src/calls/connections.ts";
 import { Balancer } from "./balancer.ts";
-import { cleanUp, deadEnd } from "./client-fixture.ts";
+import { atEnd, cleanUp, deadEnd, stranger } from "./client-fixture.ts";
 
 afterEach(cleanUp);
 
@@ -132,14 +136,23 @@ test("a burst of calls shares requests, and each has its own answer", async () =
   expect(balancer.lines.length).toBeLessThan(100);
 });
 
-test("calls that wait long hold up no others", async () => {
-  const store = await connected([(await served()).url]);
-  const { revision } = await store.put("a", 1);
-  const waiting = numbers(6).map(() =>
-    store.get("a", { consistency: "local", atLeast: revision + 1 }),
-  );
-  await store.put("a", 2);
-  expect((await Promise.all(waiting)).map((entry) => entry?.value)).toEqual([2, 2, 2, 2, 2, 2]);
+test("calls that wait long hold up others only for a moment", async () => {
+  const held: ServerResponse[] = [];
+  const endpoint = new URL(await stranger((_, response) => held.push(response)));
+  const connections = new ClientConnections({}, 1000);
+  atEnd(() => connections.close());
+  const batches = new Batches(connections);
+  const call = { endpoint, method: "GET", path: "/", timeoutMs: 60_000 } as const;
+  await withStoppedClock(async (advance) => {
+    const replies = numbers(5).map(() => batches.exchange(call));
+    await until("the usual connections are taken", () => held.length === 4);
+    advance(200);
+    await until("it has got another", () => held.length === 5);
+    for (const response of held) response.end();
+    expect((await Promise.all(replies)).map(({ status }) => status)).toEqual([
+      200, 200, 200, 200, 200,
+    ]);
+  });
 });
 
 longTest(

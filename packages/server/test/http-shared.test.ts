@@ -113,3 +113,23 @@ test("a list is a stream of pages for a client that accepts one, while there is 
   );
   expect(types.toSorted()).toEqual(["application/json", accept]);
 });
+
+test("a watch of compacted history ends, or begins now if it says orLater", async () => {
+  const node = await served();
+  for (const value of ["1", "2", "3"]) await node.ask("PUT /v1/kv/a", value);
+  await node.member.compact(4);
+  const watches = [false, true].map((orLater) => ({ key: "a", fromRevision: 2, orLater }));
+  const answer = node.ask("POST /v1/watch", JSON.stringify({ watches }));
+  await until("one is left", () => node.member.status().watchCount === 1);
+  await node.server.drain(3_600_000);
+  const events = dataOf((await answer).text);
+  expect(events.findLast(({ watch }) => watch === 0)).toMatchObject({
+    code: "compacted",
+    compactedRevision: 4,
+  });
+  expect(events.find(({ watch }) => watch === 1)).toEqual({
+    watch: 1,
+    revision: 4,
+    isCurrent: false,
+  });
+});
