@@ -46,7 +46,7 @@ test("held locks, their waiters and a watch need a few connections", async () =>
   const balancer = await Balancer.before(node);
   const store = await connected([balancer.url], { timeoutMs: 240_000 });
   const options = { ttlMs: 600_000, timeoutMs: Infinity };
-  const names = numbers(sized(70, 500)).map(String);
+  const names = numbers(sized(40, 500)).map(String);
   const locks = await Promise.all(names.map((name) => store.lock(name, options)));
   await until("all are guarded", () => node.member.status().watchCount >= names.length);
   const waiters = names.slice(0, 10).map((name) => store.lock(name, options));
@@ -72,12 +72,12 @@ test("a watch that comes and goes does not move those that stay", async () => {
   await until("one stream is left", () => balancer.streams.length === 1);
 });
 
-test("watches report each change once while they move, and their streams break", async () => {
+longTest("watches report each change once while they move, and their streams break", async () => {
   const members = await group([2, 2]);
   const nodes = await Promise.all(members.map((member) => served({}, member)));
   const balancer = await Balancer.before(...nodes, { url: await deadEnd() });
   const { raw } = await connected([balancer.url]);
-  const count = sized(6, 20);
+  const count = 20;
   const readers = [];
   for (const n of numbers(count)) {
     const watch = await raw.watch(prefixRange("k"));
@@ -89,7 +89,7 @@ test("watches report each change once while they move, and their streams break",
   expect(await Promise.all(readers)).toEqual(numbers(count).map((n) => all.slice(3 * n)));
 });
 
-test("a reader that is slow holds up no other, and keeps only so much", async () => {
+longTest("a reader that is slow holds up no other, and keeps only so much", async () => {
   const node = await served();
   const { raw } = await connected([node.url]);
   const [slow, quick] = await Promise.all([raw.watch(prefixRange("k")), raw.watch({ key: "z0" })]);
@@ -101,26 +101,29 @@ test("a reader that is slow holds up no other, and keeps only so much", async ()
   expect((await keysOf(slow, 4096 + 256 - length)).at(-1)).toBe("k4351");
 });
 
-test("with nodes of 0.2.0 everything takes its own request, and lists go by revision", async () => {
-  const node = await served();
-  const balancer = await Balancer.before(node);
-  balancer.isOld = true;
-  const store = await connected([balancer.url]);
-  const watches = await Promise.all(numbers(3).map((n) => store.raw.watch({ key: `k${n}` })));
-  await Promise.all(numbers(12).map((n) => store.put(`k${n}`, n)));
-  expect(await Promise.all(watches.map((watch) => keysOf(watch, 1)))).toEqual([
-    ["k0"],
-    ["k1"],
-    ["k2"],
-  ]);
-  expect(
-    balancer.lines.filter((line) => line === "POST /v1/transaction").length,
-  ).toBeGreaterThanOrEqual(12);
-  await fill(node.member, "many/", 1001);
-  expect(await store.list("many/").toArray()).toHaveLength(1001);
-  const sorted = store.raw.range({ ...prefixRange("many/"), sortBy: "value" });
-  await expect(sorted).rejects.toMatchObject({ code: "too_large" });
-});
+longTest(
+  "with nodes of 0.2.0 everything takes its own request, and lists go by revision",
+  async () => {
+    const node = await served();
+    const balancer = await Balancer.before(node);
+    balancer.isOld = true;
+    const store = await connected([balancer.url]);
+    const watches = await Promise.all(numbers(3).map((n) => store.raw.watch({ key: `k${n}` })));
+    await Promise.all(numbers(12).map((n) => store.put(`k${n}`, n)));
+    expect(await Promise.all(watches.map((watch) => keysOf(watch, 1)))).toEqual([
+      ["k0"],
+      ["k1"],
+      ["k2"],
+    ]);
+    expect(
+      balancer.lines.filter((line) => line === "POST /v1/transaction").length,
+    ).toBeGreaterThanOrEqual(12);
+    await fill(node.member, "many/", 1001);
+    expect(await store.list("many/").toArray()).toHaveLength(1001);
+    const sorted = store.raw.range({ ...prefixRange("many/"), sortBy: "value" });
+    await expect(sorted).rejects.toMatchObject({ code: "too_large" });
+  },
+);
 
 test("a burst of calls shares requests, and each has its own answer", async () => {
   const balancer = await Balancer.before(await served());

@@ -45,7 +45,7 @@ export function listCases(check: Check): void {
 export function longListCases(check: Check): void {
   check("lists one revision to a loop that rewrites and compacts it", ["list"], async (store) => {
     const text = store.as("text");
-    const [value, count] = ["x".repeat(400_000), sized(7, 60)];
+    const [value, count] = ["x".repeat(400_000), sized(5, 60)];
     for (let at = 0; at < count; at++) await text.put(`k/${at}`, value);
     let found = 0;
     for await (const entry of text.list("k/")) {

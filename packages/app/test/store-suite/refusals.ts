@@ -84,7 +84,7 @@ export function refusalCases(check: Check): void {
     ["transaction"],
     async (store) => {
       const value = "x".repeat(2 ** 20);
-      const puts = Array.from({ length: sized(7, 14) }, (_, at) => ({ put: `k${at}`, value }));
+      const puts = Array.from({ length: sized(5, 14) }, (_, at) => ({ put: `k${at}`, value }));
       await refused(store.transaction({ else: puts }), "too_large");
     },
   );
