@@ -185,7 +185,8 @@ test.concurrent("members in one program stay for a job that stops, not for a loc
   const program =
     start(`const cluster = new Map(ADDRESSES.split(",").map((one, place) => [place + 1, one]));
     const open = async () => {
-      const all = await Promise.all([1, 2, 3].map((id) => openStore({ id, cluster, dataDir: dataDir + "/" + id })));
+      const member = (id) => openStore({ id, cluster, dataDir: dataDir + "/" + id });
+      const all = await Promise.all([1, 2, 3].map(member));
       for (const store of all) await store.get("a", { timeoutMs: 60_000 });
       return all;
     };

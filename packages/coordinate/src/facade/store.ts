@@ -114,6 +114,9 @@ export interface Store<Value = Untyped> extends Coordination, Disposes {
   as<T>(schema: ArgumentSchema<T>): Store<T>;
   as<T = Untyped>(format: "json" | ValueCodec<T>): Store<T>;
 
-  /** Ends all watches and calls, and revokes this store's leases. A member stops. Safe to call again. */
+  /**
+   * Ends all watches and calls, and revokes this store's leases. A member stops, but first stays for up to
+   * 25 s while others need it for a majority to finish their work. Safe to call again.
+   */
   close(): Promise<void>;
 }

@@ -165,6 +165,6 @@ export interface RawStore {
   /** The ids of the first `limit` leases after `after`, in order. */
   leases(after: LeaseId, limit: number, options?: CallOptions): Promise<readonly LeaseId[]>;
 
-  /** Ends all calls and watches. A member stops its replica. Safe to call again. */
+  /** Ends all calls and watches. A member stops its replica, once no other needs it. Safe to call again. */
   close(): Promise<void>;
 }
