@@ -37,7 +37,7 @@ test.for(sampled([3, 1, 12], 1))(
   },
 );
 
-test("the end of a run is recorded although its process is always overtaken", async () => {
+longTest("the end of a run is recorded although its process is always overtaken", async () => {
   let finish: ((result: unknown) => void) | undefined;
   const slow = new Promise((resolve) => (finish = resolve));
   const { start, until, runs, errors } = await world(
@@ -89,7 +89,7 @@ test("many jobs share a read, a watch, a lease and a timer, all run, and leave n
   expect(await members.done(only.store.raw.leases("", 1))).toEqual([]);
 });
 
-test("jobs go on when their watch ends or hangs, and when their lease is revoked", async () => {
+longTest("jobs go on when their watch ends or hangs, and when their lease is revoked", async () => {
   const { members, start, until, seconds, errors } = await world({ ttlMs: 300_000 });
   const only = start();
   await until(1.5);

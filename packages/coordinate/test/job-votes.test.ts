@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { forever, type JobWorld, world, year } from "./job-world.ts";
 
 const lasting = { ttlMs: 300_000 };
@@ -33,17 +33,19 @@ test.for([
   },
 );
 
-test.for([
+const differences = [
   ["expression", 0, "700"],
   ["clock", year, "1000"],
-] as const)(
+] as const;
+
+test.for(sampled(differences, 1))(
   "a crash loop with another %s does not outvote two healthy processes",
-  async ([, ...how]) => {
+  async ([, aheadMs, cron]) => {
     const all = await world(lasting);
     all.start();
     all.start();
     await all.until(0.2);
-    for (let count = 1; count <= 12; count++) await crash(all, 0.2 + 0.4 * count, ...how);
+    for (let count = 1; count <= 12; count++) await crash(all, 0.2 + 0.4 * count, aheadMs, cron);
     await all.until(8.5);
     expect(all.seconds()).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
   },
@@ -74,38 +76,44 @@ longTest(
   },
 );
 
-test("a wrong clock says so once, and does not rule while the others pause or are slow", async () => {
-  const { start, until, seconds, errors } = await world(lasting);
-  const right = [start(), start()];
-  await until(0.2);
-  start(year);
-  await until(1.5);
-  for (const one of right) one.isCut = true;
-  await until(4.5);
-  for (const one of right) Object.assign(one, { isCut: false, callMs: 300 });
-  await until(10.9);
-  expect(seconds()).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
-  expect(errors.filter((error) => !error.includes("cut off"))).toEqual([
-    expect.stringMatching(/clock of this process is 31536000 s ahead.*synchronize/),
-  ]);
-});
+longTest(
+  "a wrong clock says so once, and does not rule while the others pause or are slow",
+  async () => {
+    const { start, until, seconds, errors } = await world(lasting);
+    const right = [start(), start()];
+    await until(0.2);
+    start(year);
+    await until(1.5);
+    for (const one of right) one.isCut = true;
+    await until(4.5);
+    for (const one of right) Object.assign(one, { isCut: false, callMs: 300 });
+    await until(10.9);
+    expect(seconds()).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+    expect(errors.filter((error) => !error.includes("cut off"))).toEqual([
+      expect.stringMatching(/clock of this process is 31536000 s ahead.*synchronize/),
+    ]);
+  },
+);
 
-test("a killed process whose first calls waited for a leader does not count as slow", async () => {
-  const { open, start, until, runs } = await world(lasting);
-  const doomed = open();
-  doomed.callMs = 2000;
-  doomed.store.schedule("3000", "é/job", forever, lasting);
-  await until(0.2);
-  doomed.callMs = 0;
-  await until(1.5);
-  doomed.isDead = true;
-  await crash({ start, until }, 1.7, 0, "3000");
-  start(0, "3000");
-  await until(4.1);
-  expect(runs).toMatchObject([{ slot: 3000 }]);
-});
+longTest(
+  "a killed process whose first calls waited for a leader does not count as slow",
+  async () => {
+    const { open, start, until, runs } = await world(lasting);
+    const doomed = open();
+    doomed.callMs = 2000;
+    doomed.store.schedule("3000", "é/job", forever, lasting);
+    await until(0.2);
+    doomed.callMs = 0;
+    await until(1.5);
+    doomed.isDead = true;
+    await crash({ start, until }, 1.7, 0, "3000");
+    start(0, "3000");
+    await until(4.1);
+    expect(runs).toMatchObject([{ slot: 3000 }]);
+  },
+);
 
-test("processes that are known to be slow are waited for", async () => {
+longTest("processes that are known to be slow are waited for", async () => {
   const { start, until, seconds } = await world(lasting);
   for (const one of [start(0, "10000"), start(0, "10000")]) one.callMs = 1400;
   await until(6);
