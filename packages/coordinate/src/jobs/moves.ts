@@ -38,6 +38,8 @@ export interface SchedulerView {
 export interface Move {
   readonly state: JobState;
   readonly trouble?: Trouble | undefined;
+  /** Whether it undoes what others have decided, who may undo it in turn. */
+  readonly overrules?: boolean;
 }
 
 /** Names an attempt. */
@@ -115,7 +117,7 @@ function takeOver(state: JobState, { job, votes, since }: SchedulerView): Move |
   if (1 + alike(votes.present, job).length <= against) return undefined;
   const { cron, timezone, slotAfter } = job;
   const nextSlot = freeSlotAfter(slotAfter, state.spent, Math.min(since, state.nextSlot - 1));
-  return { state: { ...state, cron, timezone, nextSlot } };
+  return { state: { ...state, cron, timezone, nextSlot }, overrules: true };
 }
 
 /** A clock that was ahead may have left the job in the future. */
@@ -123,7 +125,7 @@ function turnBack(state: JobState, here: SchedulerView): Move | undefined {
   const slot = state.nextSlot;
   const time = Math.max(jobTime(state, here, slot), here.time);
   const nextSlot = time < slot ? freeSlotAfter(here.job.slotAfter, state.spent, time) : slot;
-  return nextSlot < slot ? { state: { ...state, nextSlot } } : undefined;
+  return nextSlot < slot ? { state: { ...state, nextSlot }, overrules: true } : undefined;
 }
 
 /** Each step needs both this process's clock, which may be wrong, and the agreed time, which may be old. */

@@ -44,7 +44,7 @@ export interface Host {
   onLeft(participant: Participant): void;
 }
 
-interface Plan extends JobWrite {
+interface Plan extends JobWrite, Pick<Move, "overrules"> {
   /** What to report once it is done. */
   readonly trouble?: Trouble | undefined;
   /** Whether it removes the heartbeat of this process. */
@@ -161,6 +161,8 @@ export class Participant {
     this.#awaited = { revision: done === "nothing" ? known + 1 : revision, until };
     if (done === "all") {
       this.#reportMove(plan?.trouble, true);
+      // Whoever disagrees has spoken since these votes, so they must not overrule it a second time.
+      if (plan?.overrules === true) this.#voter?.rollCall.forget();
       if (plan?.isLast === true) this.#leave();
     } else {
       this.#claimedOn = undefined;
