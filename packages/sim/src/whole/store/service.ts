@@ -1,11 +1,12 @@
 import { type Entry, type NodeId, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
-import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
+import { type KvAnswer, type KvQuery, StoreMember, type StorePlatform } from "@quorate/store";
 import { digestOf } from "../checkers/one-log.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
 import type { Program } from "../hosts/process.ts";
 import { isHeld } from "../plan/store-plan.ts";
+import { scatter } from "../ports/scatter.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";
 import type { HealedGroup, Service } from "../world/service.ts";
@@ -37,6 +38,8 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   readonly workloads: Set<number> = new Set();
   readonly #format = new FormatChecker();
   readonly #fastest: FastestClock;
+  /** The lives of the processes that have a name, which is their place here. */
+  readonly #named: Life[] = [];
   #calm: HealedGroup | undefined;
 
   constructor(world: WholeWorld<KvQuery, KvAnswer>) {
@@ -56,8 +59,11 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     const { node } = life;
     const { callTimeoutMs, sliceEffort, watchQueueCountMax, pageCountMax, batchBytesMax } = plan;
     const isOld = isHeld(plan, node) && !isHealed && timeline.now < plan.heldMs * usPerMs;
+    // No uptime may run faster than this one, which makes leases end as early as they may.
+    const uptime = { boot: node, ms: () => this.#fastest.now() };
     const member = new StoreMember({
       clock,
+      uptime: scatter(2, plan.seed, 83) === 0 ? uptime : undefined,
       callTimeoutMs,
       formatMax: isOld ? 1 : undefined,
       history: { countMax: plan.historyCountMax, bytesMax: plan.historyBytesMax },
@@ -69,6 +75,15 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     this.stores.get(node)?.connection.cut();
     this.stores.set(node, new CheckedStore(this, member, new Connection(this, life, clock)));
     return { stateMachine: this.#machineOf(node, member), companion: this.#companionOf(member) };
+  }
+
+  /** A process sees the end of those on its machine. Odd nodes share one, and even nodes another. */
+  processesOf(life: Life): Pick<StorePlatform, "processes"> {
+    if (scatter(2, this.world.seed, 84) === 0) return {};
+    const lifeOf = (name: string): Life | undefined => this.#named[Number(name)];
+    const isVisible = (name: string): boolean => (lifeOf(name)?.node ?? NaN) % 2 === life.node % 2;
+    const isGone = (name: string): boolean => isVisible(name) && lifeOf(name)?.isAlive === false;
+    return { processes: { self: String(this.#named.push(life) - 1), isGone, isVisible } };
   }
 
   performed(what: WorldEvent): void {

@@ -46,7 +46,10 @@ class Contender {
     this.#client = client;
     this.#contended = contended;
     this.#raw = new HolderStore(client.context, client.store);
-    this.#store = storeOn(platform, this.#raw);
+    this.#store = storeOn(
+      { ...platform, ...client.context.processesOf(this.#raw.connection.life) },
+      this.#raw,
+    );
     this.#ending = platform.newAbortController();
   }
 

@@ -1,8 +1,9 @@
 import type { NodeId } from "@quorate/core";
+import type { StorePlatform } from "@quorate/store";
 import type { Trace } from "../../../engine/trace.ts";
 import type { WholeCoverage } from "../../plan/coverage.ts";
 import type { WholePlan } from "../../plan/plan.ts";
-import type { Timeline } from "../../ports/timeline.ts";
+import type { Life, Timeline } from "../../ports/timeline.ts";
 import type { LeaseChecker } from "../checkers/leases.ts";
 import type { WriteChecker } from "../checkers/writes.ts";
 import type { ReferenceStore } from "../model/reference-store.ts";
@@ -21,4 +22,6 @@ export interface ClientContext {
   readonly reference: ReferenceStore;
   readonly writes: WriteChecker;
   readonly leases: LeaseChecker;
+  /** What a store in the process with this life knows of others; in some worlds, nothing. */
+  processesOf(life: Life): Pick<StorePlatform, "processes">;
 }

@@ -62,7 +62,7 @@ async function takePart(client: Client, job: SharedJob, process: string): Promis
     },
   };
   const store = storeOn(
-    { ...platform, clock, jobs },
+    { ...platform, ...context.processesOf(connection.life), clock, jobs },
     new CheckedStore(context, member, connection),
   );
   const cron = String(job.periodMs * draw.pick([1, 1, 1, 1, 1, 2]));
