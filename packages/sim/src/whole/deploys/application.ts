@@ -1,4 +1,4 @@
-import type { Job, JobRun, Store, Tenure } from "@quorate/coordinate";
+import type { Job, JobRun, JobTrouble, Store, Tenure } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import type { PlatformSignal } from "@quorate/store";
@@ -19,8 +19,8 @@ interface Host {
   readonly version: number;
   /** Blocks the event loop. */
   block(ms: number): void;
-  /** The library reports trouble, which may be that of a job. */
-  heard(error: unknown, job?: string): void;
+  /** The `onError` of a job is called. */
+  heard(error: unknown, job: string, slot: number | undefined): void;
 }
 
 /** A run of a job that is under way. */
@@ -50,7 +50,7 @@ export class Application {
     this.#store = store;
     const { taskBlockMs, takesLocks, leaseTtlsMs, keyTtlMs } = world.plan;
     for (const [job, checker] of world.checkers.jobs) this.#schedule(job, checker);
-    if (taskBlockMs !== undefined) this.#spawn(this.#lead(taskBlockMs));
+    if (taskBlockMs !== undefined) this.#spawn(this.#lead());
     if (takesLocks) this.#spawn(this.#takeLocks());
     for (const ttlMs of leaseTtlsMs) this.#spawn(this.#holdLeases(ttlMs));
     if (keyTtlMs !== undefined) this.#spawn(this.#putKey(keyTtlMs));
@@ -65,7 +65,9 @@ export class Application {
 
   #schedule(job: JobPlan, checker: SlotChecker): void {
     const { name, retries, lateMsMax, ttlMs } = job;
-    const onError = job.hasOnError ? (error: unknown) => this.#host.heard(error, name) : undefined;
+    const hear = (error: unknown, { slot }: JobTrouble): void =>
+      this.#host.heard(error, name, slot);
+    const onError = job.hasOnError ? hear : undefined;
     const options = { retries, retryDelayMs: 1000, lateMsMax, ttlMs, onError };
     const work = (run: JobRun): Promise<void> => this.#work(job, checker, run);
     this.#jobs.push(
@@ -100,13 +102,13 @@ export class Application {
     if (fails) throw new WorkFailure("the work fails");
   }
 
-  async #lead(blockMs: number): Promise<void> {
+  async #lead(): Promise<void> {
     const { checkers } = this.#world;
     const leave = checkers.lead.waits(this.#host.life);
     const task = async (tenure: Tenure): Promise<void> => {
       this.#world.count("lock-led");
       this.isLeading = true;
-      if (blockMs > 0) this.#host.block(blockMs);
+      if (this.#world.taskBlockMs > 0) this.#host.block(this.#world.taskBlockMs);
       await this.#hold("the lead", checkers.lead, tenure, abortOf(tenure.signal));
       this.isLeading = false;
     };
@@ -158,7 +160,7 @@ export class Application {
       const fromMs = conditions.now() - ttlMs - recoveryMs;
       // A short lease need not outlast an election.
       const isExcused =
-        conditions.hadOutage(fromMs) || (ttlMs < defaultTtlMs && conditions.hadDeath(fromMs));
+        conditions.hadOutage(fromMs) || (ttlMs < defaultTtlMs && conditions.electionMs >= fromMs);
       if (!isExcused) this.#lost(`a lease of ${ttlMs} ms`, lease.signal);
     }
   }

@@ -36,6 +36,8 @@ export interface DeployContext extends RelayWorld {
   readonly checkers: DeployCheckers;
   /** The longest that a disk takes to write or to sync, in milliseconds. */
   readonly diskMs: number;
+  /** For how long the task of the leader blocks the event loop when it begins. */
+  readonly taskBlockMs: number;
   /** What the process of this name can know of the others. */
   processesOf(name: string): Processes;
   count(kind: DeployCoverageKind): void;

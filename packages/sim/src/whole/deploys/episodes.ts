@@ -12,7 +12,8 @@ const silenceMsMax = 40_000;
 export const episodes: Readonly<Record<EpisodeName, (world: DeployWorld) => Promise<void>>> = {
   "rolling-deploy": deploy,
   "new-version": deployNewVersion,
-  crash,
+  crash: (world) => crash(world, [victimOf(world)], world.draw.pick([100, 2000, 20_000])),
+  "leader-killed": (world) => crash(world, leadersOf(world), 20_000),
   "crash-loop": (world) => crashLoop(world, world.version),
   // Only where the healthy instances outnumber it.
   "crash-loop-of-new-version": (world) =>
@@ -20,18 +21,28 @@ export const episodes: Readonly<Record<EpisodeName, (world: DeployWorld) => Prom
   "restarts-before-slot": restartBeforeSlot,
   "joint-stop": stopTogether,
   "blocked-loops": blockLoops,
-  "slow-answers": slowDownAnswers,
+  "hopeless-task": blockEachLeader,
+  "slow-answers": (world) => slowDownAnswers(world, 300),
+  "slower-answers": (world) => slowDownAnswers(world, 1100),
   "slow-disks": slowDownDisks,
   "frequent-restarts": restartOften,
-  "all-down": (world) => takeDown(world, world.members, world.draw.pick([100, 5000, 70_000])),
+  "all-restarted": (world) => crash(world, world.members, world.draw.pick([100, 5000])),
+  "all-down": (world) => takeDown(world, world.members, 70_000),
   "no-majority": loseMajority,
   "cut-off": cutOff,
-  "wrong-time-of-day": setTimeOfDay,
+  "wrong-time-of-day": (world) => {
+    const { draw, members } = world;
+    const chosen = draw.chance(500) ? members : [draw.pick(members)];
+    const restart = () => (draw.chance(400) ? takeDown(world, members, 100) : deploy(world));
+    return setTimeOfDay(world, chosen, draw.pick([-5, 3, 30]) * hourMs, restart);
+  },
+  "all-restarted-ahead": (world) =>
+    setTimeOfDay(world, world.members, 3 * hourMs, () => takeDown(world, world.members, 100)),
 };
 
 /** Replaces one instance after the other. */
-async function deploy(world: DeployWorld): Promise<void> {
-  const { draw, instances } = world;
+async function deploy(world: DeployWorld, instances = world.instances): Promise<void> {
+  const { draw } = world;
   for (const instance of draw.some(instances, instances.length)) {
     await world.stop([instance]);
     await world.pass(draw.between(1, 2000));
@@ -58,10 +69,17 @@ function victimOf({ running, draw }: DeployWorld): Instance {
   return draw.pick([...running, ...leaders, ...leaders]).instance;
 }
 
-function crash(world: DeployWorld): Promise<void> {
-  const victim = victimOf(world);
-  world.kill([victim]);
-  return world.pass(world.draw.pick([100, 2000, 20_000])).then(() => world.start([victim]));
+/** Those whose application has the lead: at most one. */
+function leadersOf({ running }: DeployWorld): Instance[] {
+  return running.flatMap(({ application, instance }) =>
+    application?.isLeading === true ? [instance] : [],
+  );
+}
+
+async function crash(world: DeployWorld, victims: readonly Instance[], ms: number): Promise<void> {
+  world.kill(victims);
+  await world.pass(ms);
+  await world.start(victims);
 }
 
 async function crashLoop(world: DeployWorld, version: number): Promise<void> {
@@ -106,7 +124,8 @@ async function stopTogether(world: DeployWorld): Promise<void> {
     run.isProtected = server !== undefined && !conditions.hadOutage(run.startMs - run.job.ttlMs);
     if (run.isProtected) world.count("stopped-during-run");
   }
-  await world.stop(world.instances);
+  const { draw, instances } = world;
+  await world.stop(draw.some(instances, instances.length), draw.pick([0, 1500]));
   await world.pass(world.draw.between(1, 3000));
   await world.start(world.instances);
 }
@@ -119,9 +138,25 @@ async function blockLoops(world: DeployWorld): Promise<void> {
   }
 }
 
-async function slowDownAnswers(world: DeployWorld): Promise<void> {
-  world.answerMs = world.draw.pick([300, 1100]);
-  await endureSlowness(world, world.answerMs);
+/** The task blocks each process that gets the lead for longer than its lease lasts. One must say so. */
+async function blockEachLeader(world: DeployWorld): Promise<void> {
+  const { conditions, plan, instances } = world;
+  if (plan.taskBlockMs === undefined) return;
+  const fromMs = conditions.now();
+  const end = conditions.beginOutage();
+  world.taskBlockMs = 6000;
+  await world.stop(leadersOf(world));
+  await world.start(instances);
+  await world.pass(20_000 * (instances.length + 1));
+  world.checkers.reports.demand(undefined, fromMs, "that its task loses the lead each time");
+  world.taskBlockMs = plan.taskBlockMs;
+  await world.pass(6000);
+  end(true);
+}
+
+async function slowDownAnswers(world: DeployWorld, answerMs: number): Promise<void> {
+  world.answerMs = answerMs;
+  await endureSlowness(world, answerMs);
   world.answerMs = 0;
 }
 
@@ -208,20 +243,25 @@ async function cutOff(world: DeployWorld): Promise<void> {
   end(true);
 }
 
-/** The time of day of one member or of all is wrong by hours, also across restarts. */
-async function setTimeOfDay(world: DeployWorld): Promise<void> {
+/** The time of day of some members is wrong by hours, also after a restart. */
+async function setTimeOfDay(
+  world: DeployWorld,
+  chosen: readonly Instance[],
+  aheadMs: number,
+  restart: () => Promise<void>,
+): Promise<void> {
   const { draw, members, conditions } = world;
-  const chosen = draw.chance(700) ? members : [draw.pick(members)];
+  // Its leases are then too young to have been renewed.
+  await deploy(world, world.instances.slice(-1));
   const machines = new Set(chosen.map(({ machine }) => machine));
   const rightCount = members.filter(({ machine }) => !machines.has(machine)).length;
   // A holder whose time of day leaps ahead must fear that its machine was suspended.
   const endOutage = conditions.beginOutage();
   const endWrongTime =
     rightCount < quorum(members.length) ? conditions.beginWrongTime() : undefined;
-  const aheadMs = draw.pick([-5, 3, 3, 30]) * hourMs;
   for (const machine of machines) machine.aheadMs = aheadMs;
   await world.pass(draw.between(1, 5000));
-  await (draw.chance(600) ? takeDown(world, members, 100) : deploy(world));
+  await restart();
   await world.pass(10_000);
   for (const machine of machines) machine.aheadMs = 0;
   endWrongTime?.();

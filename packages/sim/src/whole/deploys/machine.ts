@@ -1,3 +1,5 @@
+import type { StoreMemberOptions } from "@quorate/store";
+
 /** The time of day when a world starts: a slot of every job. */
 export const wallStartMs = 1_800_000_000_000;
 
@@ -5,25 +7,14 @@ export const wallStartMs = 1_800_000_000_000;
 export class Machine {
   /** By how much its time of day is wrong. */
   aheadMs = 0;
-  readonly #name: string;
+  /** Its boot names it until it is switched off. */
+  uptime: NonNullable<StoreMemberOptions["uptime"]>;
   readonly #now: () => number;
-  #bootCount = 1;
-  #bootedMs: number;
 
   /** It has been up for `upMs` when the world starts. */
-  constructor(name: string, now: () => number, upMs: number) {
-    this.#name = name;
+  constructor(number: number, now: () => number, upMs: number) {
     this.#now = now;
-    this.#bootedMs = -upMs;
-  }
-
-  /** Names this machine until it is switched off. */
-  get boot(): string {
-    return `${this.#name}.${this.#bootCount}`;
-  }
-
-  get uptimeMs(): number {
-    return this.#now() - this.#bootedMs;
+    this.uptime = { boot: 1000 * number, ms: () => upMs + now() };
   }
 
   wall(): number {
@@ -31,7 +22,7 @@ export class Machine {
   }
 
   reboot(): void {
-    this.#bootCount += 1;
-    this.#bootedMs = this.#now();
+    const bootedMs = this.#now();
+    this.uptime = { boot: this.uptime.boot + 1, ms: () => this.#now() - bootedMs };
   }
 }

@@ -1,7 +1,14 @@
 import { storeOn } from "@quorate/coordinate";
 import { type NodeId, SeededRandom } from "@quorate/core";
 import { openReplica, type Replica, type StateMachine } from "@quorate/runtime";
-import { type KvAnswer, type KvQuery, StoreMember, type StorePlatform } from "@quorate/store";
+import {
+  Activities,
+  type KvAnswer,
+  type KvQuery,
+  runIn,
+  StoreMember,
+  type StorePlatform,
+} from "@quorate/store";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
 import { digestOf } from "../checkers/one-log.ts";
@@ -14,6 +21,9 @@ import { ProcessClock } from "./clock.ts";
 import type { DeployContext } from "./context.ts";
 import type { Machine } from "./machine.ts";
 import { Relay, type Server } from "./relay.ts";
+
+/** Tells the reports of a job that account for slots from those of other trouble. */
+const slotsLeftOut = /were missed|was lost/;
 
 /** The place of a process, which outlasts it. */
 export interface Instance {
@@ -30,7 +40,7 @@ export class AppProcess {
   readonly version: number;
   readonly instance: Instance;
   /** That of its machine when it started. */
-  readonly boot: string;
+  readonly boot: number;
   readonly startMs: number;
   /** Each is called when it ends. */
   readonly endings: Set<() => void> = new Set();
@@ -43,7 +53,9 @@ export class AppProcess {
   readonly #clock: ProcessClock;
   readonly #stopping = newAbortController();
   #disk: TimedDisk | undefined;
-  #holdCount = 0;
+  readonly #activities: Activities;
+  /** The activities that have not ended. */
+  readonly #held = new Set<object>();
 
   constructor(world: DeployContext, instance: Instance, number: number, version: number) {
     const { id, machine } = instance;
@@ -51,10 +63,11 @@ export class AppProcess {
     this.life = { node: id, isAlive: true, isPaused: false };
     this.version = version;
     this.instance = instance;
-    this.boot = machine.boot;
+    this.boot = machine.uptime.boot;
     this.startMs = world.conditions.now();
     this.#world = world;
     this.#clock = new ProcessClock(world.timeline, this.life, machine);
+    this.#activities = new Activities(this.#clock);
     this.#open(number).catch((error: unknown) => this.life.isAlive && world.broken(error));
   }
 
@@ -81,8 +94,8 @@ export class AppProcess {
     world.tell(() => `${this.name} is told to stop`);
     const exit = (): void => {
       const { timerCount } = this.#clock;
-      if (timerCount + this.#holdCount > 0) {
-        const left = `${timerCount} timers and ${this.#holdCount} activities`;
+      if (timerCount + this.#held.size > 0) {
+        const left = `${timerCount} timers and ${this.#held.size} activities`;
         world.broken(
           new Violation("contract", `${this.name} has closed its store, and left ${left}`),
         );
@@ -112,16 +125,16 @@ export class AppProcess {
     for (const ending of this.endings) ending();
   }
 
-  heard(error: unknown, job?: string): void {
+  heard(error: unknown, job?: string, slot?: number): void {
     const world = this.#world;
     if (!this.life.isAlive || error instanceof WorkFailure) return;
     world.tell(() => `${this.name} is told: ${String(error)}`);
     world.count(job === undefined ? "warned" : "job-reported");
     for (const [{ name }, checker] of world.checkers.jobs) {
-      if (job === undefined ? String(error).includes(name) : job === name) checker.reported();
+      if (name === job && slotsLeftOut.test(String(error))) checker.reported();
     }
     try {
-      world.checkers.reports.heard(this.name, error);
+      world.checkers.reports.heard(this.name, error, slot);
     } catch (failure) {
       world.broken(failure);
     }
@@ -141,7 +154,11 @@ export class AppProcess {
     const { plan, draw } = world;
     const { life, endings } = this;
     const clock = this.#clock;
-    const member = new StoreMember({ clock });
+    const uptime = plan.hasUptime ? this.instance.machine.uptime : undefined;
+    const warn = (error: unknown): void => this.heard(error);
+    const member = new StoreMember({ clock, uptime, warn });
+    const application = { id: number, activities: this.#activities };
+    runIn(member, { warn, application });
     const stop = (): void => {
       member.companion.stop();
       this.#stopping.abort(undefined);
@@ -171,7 +188,9 @@ export class AppProcess {
     });
     this.replica.subscribe((event) => {
       if (event.kind === "failed" && life.isAlive) world.broken(event.error);
-      if (event.kind === "role-changed") world.tell(() => `${this.name} ${textOf(event)}`);
+      if (event.kind !== "role-changed") return;
+      world.tell(() => `${this.name} is ${event.role} in term ${event.term}`);
+      if (event.role === "pre-candidate") world.conditions.electionMs = world.conditions.now();
     });
     return { life, raw: member, endings };
   }
@@ -210,15 +229,17 @@ export class AppProcess {
       },
       stopped: this.#stopping.signal,
       warn: (error) => this.heard(error),
-      hold: () => {
-        let isHeld = true;
-        this.#holdCount += 1;
-        return () => {
-          if (!isHeld) world.broken(new Violation("contract", `${name} ends an activity twice`));
-          isHeld = false;
-          this.#holdCount -= 1;
-        };
-      },
+      hold: (activity) => this.#hold(activity),
+    };
+  }
+
+  #hold(activity: Parameters<Activities["hold"]>[0]): () => void {
+    const end = this.#activities.hold(activity);
+    const held = {};
+    this.#held.add(held);
+    return () => {
+      this.#held.delete(held);
+      end();
     };
   }
 }

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { CallDeadline, type CallOptions, type Clock } from "@quorate/runtime";
+import { CallDeadline, type CallOptions, type Clock, whenAborted } from "@quorate/runtime";
 import type {
   RawPage,
   RawStore,
@@ -11,6 +11,7 @@ import type {
   WatchRequest,
 } from "@quorate/store";
 import type { Life, Timeline } from "../ports/timeline.ts";
+import { newAbortController } from "../store/clients/platform.ts";
 import type { Conditions } from "./checkers/conditions.ts";
 import type { ExpiryChecker } from "./checkers/expiry.ts";
 
@@ -58,7 +59,7 @@ export class Relay implements RawStore {
   readonly #watches = new Set<RawWatch>();
   #server: Server | undefined;
   #writeCount = 0;
-  #isClosed = false;
+  readonly #closing = newAbortController();
 
   constructor(world: RelayWorld, caller: Caller) {
     this.#world = world;
@@ -138,7 +139,7 @@ export class Relay implements RawStore {
 
   async close(): Promise<void> {
     await this.#caller.own?.raw.close();
-    this.#isClosed = true;
+    this.#closing.abort(undefined);
     for (const watch of this.#watches) watch.close();
   }
 
@@ -157,13 +158,13 @@ export class Relay implements RawStore {
     const deadline = new CallDeadline(clock, options ?? {});
     let outcome: "not-applied" | "unknown" = "not-applied";
     const wait = <Step>(step: Promise<Step>): Promise<Step> =>
-      deadline.wait("an answer", step).catch((error: unknown) => {
+      deadline.wait("an answer", this.#whileOpen(step)).catch((error: unknown) => {
         if (!(error instanceof RaftError)) throw error;
         const { code, reason } = error;
         const isLate = code === "unavailable" && outcome === "unknown";
         throw new RaftError(isLate ? "deadline_exceeded" : code, reason, { outcome });
       });
-    for (await wait(this.#travel()); !this.#isClosed; await wait(this.#sleep(retryMs))) {
+    for (await wait(this.#travel()); ; await wait(this.#sleep(retryMs))) {
       if (this.#server === undefined) this.#server = own ?? this.#world.anyServer();
       const server = this.#server;
       if (server === undefined) continue;
@@ -174,7 +175,15 @@ export class Relay implements RawStore {
       const told = await answer;
       if (told !== gone) return told;
     }
-    throw new RaftError("closed", "the store is closed", { outcome });
+  }
+
+  #whileOpen<T>(step: Promise<T>): Promise<T> {
+    const { signal } = this.#closing;
+    return new Promise((resolve, reject) => {
+      const refuse = (): void => reject(new RaftError("closed", "the store is closed"));
+      if (signal.aborted) refuse();
+      else step.finally(whenAborted(signal, refuse)).then(resolve, reject);
+    });
   }
 
   /** Calls `make` in the process of `server`, and settles in that of the caller. */

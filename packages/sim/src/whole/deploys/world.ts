@@ -18,7 +18,7 @@ import type { Server } from "./relay.ts";
 /** How often the checkers look, in milliseconds. */
 const checkMs = 100;
 /** How long a process may take to act on the proof that another is gone, in milliseconds. */
-const proofMs = 3000;
+const proofMs = 1500;
 
 /** The instances of a service on their machines, and what can be done to them. */
 export class DeployWorld implements DeployContext {
@@ -38,6 +38,7 @@ export class DeployWorld implements DeployContext {
   version = 1;
   answerMs = 0;
   diskMs = 1;
+  taskBlockMs: number;
   /** All that have ever started, by name. */
   readonly #processes = new Map<string, AppProcess>();
   readonly #running = new Map<Instance, AppProcess>();
@@ -50,12 +51,13 @@ export class DeployWorld implements DeployContext {
     const now = (): number => this.timeline.now / usPerMs;
     this.plan = plan;
     this.draw = draw;
+    this.taskBlockMs = plan.taskBlockMs ?? 0;
     this.trace = new Trace(writer);
     this.timeline = new Timeline(this.trace);
     this.conditions = new Conditions(now);
     this.checkers = new DeployCheckers(plan, this.conditions);
     this.expiry = this.checkers.expiry;
-    const machineOf = (id: NodeId): Machine => new Machine(`m${id}`, now, draw.below(100_000));
+    const machineOf = (id: NodeId): Machine => new Machine(id, now, draw.below(100_000));
     const shared = plan.sharesMachine ? machineOf(0) : undefined;
     this.instances = Array.from({ length: plan.memberCount + plan.clientCount }, (_, offset) => {
       const id = offset + 1;
@@ -97,11 +99,14 @@ export class DeployWorld implements DeployContext {
     this.#noteMajority();
   }
 
-  /** Sends SIGTERM to the processes of these instances, and waits until they have ended. */
-  async stop(instances: readonly Instance[]): Promise<void> {
+  /** Sends SIGTERM to the processes of these instances within `skewMs`, and waits until they have ended. */
+  async stop(instances: readonly Instance[], skewMs = 0): Promise<void> {
     const processes = instances.flatMap((instance) => this.#running.get(instance) ?? []);
-    for (const process of processes) process.stop();
-    this.#noteMajority();
+    for (const process of processes) {
+      process.stop();
+      this.#noteMajority();
+      await this.pass(skewMs / processes.length);
+    }
     const runMs = Math.max(0, ...this.plan.jobs.map((job) => job.runMs));
     const boundMs = runMs + 15_000 + 20 * this.conditions.callMs;
     await this.demand("not-stopped", boundMs, () => processes.every(({ life }) => !life.isAlive));

@@ -5,18 +5,23 @@ export const episodeNames = [
   "rolling-deploy",
   "new-version",
   "crash",
+  "leader-killed",
   "crash-loop",
   "crash-loop-of-new-version",
   "restarts-before-slot",
   "joint-stop",
   "blocked-loops",
+  "hopeless-task",
   "slow-answers",
+  "slower-answers",
   "slow-disks",
   "frequent-restarts",
+  "all-restarted",
   "all-down",
   "no-majority",
   "cut-off",
   "wrong-time-of-day",
+  "all-restarted-ahead",
 ] as const;
 
 /** One of those. */
@@ -95,7 +100,7 @@ function drawFrequentJob(draw: Draw): JobPlan {
   return {
     name: "poll",
     periodMs: 1000,
-    runMs: draw.pick([1, 200]),
+    runMs: draw.pick([1, 200, 700]),
     failurePerMille: 0,
     retries: 0,
     lateMsMax: draw.pick([3000, 10_000, 60_000]),

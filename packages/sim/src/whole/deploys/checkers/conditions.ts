@@ -26,6 +26,8 @@ export class Conditions {
   versions: readonly number[] = [1];
   /** About how long a write takes, if the world is slow; otherwise 0. */
   callMs = 0;
+  /** When a member last called for an election. */
+  electionMs: number = -Infinity;
   readonly #outages: Span[] = [];
   readonly #slowSpans: Span[] = [];
   readonly #wrongTimes: Span[] = [];

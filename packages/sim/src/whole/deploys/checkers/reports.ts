@@ -4,8 +4,10 @@ import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import { type Conditions, recoveryMs } from "./conditions.ts";
 
 /** How often a process may say the same thing within `windowMs`. */
-const repeatCountMax = 4;
+const repeatCountMax = 3;
 const windowMs = 60_000;
+/** For how long a report may stand for trouble of its kind that goes on, or comes again. */
+export const quietMs = 600_000;
 /** For how long after its end trouble may still be reported: a lease of it may have to run out first. */
 const aftermathMs = 120_000 + 2 * recoveryMs;
 
@@ -25,33 +27,34 @@ export class ReportChecker {
     this.#conditions = conditions;
   }
 
-  /** The library has told a process of trouble, through `warn` or `onError`. */
-  heard(process: string, error: unknown): void {
+  /** The library has told a process of trouble. The `onError` of a job may hear of each `slot`. */
+  heard(process: string, error: unknown, slot?: number): void {
     if (!(error instanceof RaftError)) {
       throw new Violation("contract", `${process} is told of ${String(error)}`);
     }
     const conditions = this.#conditions;
     const atMs = conditions.now();
-    const text = error.message.replaceAll(/\w*\d\w*/g, "");
+    const text = `${slot ?? ""} ${error.message.replaceAll(/\w*\d\w*/g, "")}`;
     this.#reports.push({ process, text, atMs });
     const same = this.#reports.filter(
       (other) => other.process === process && other.text === text && other.atMs > atMs - windowMs,
     );
-    // Each run that is lost is news.
-    const deathCount = conditions.deaths.filter((one) => one.atMs > atMs - aftermathMs).length;
-    if (same.length > repeatCountMax + deathCount) {
+    if (same.length > repeatCountMax) {
       throw new Violation("contract", `${process} is told ${same.length} times: ${error.message}`);
     }
     const fromMs = Math.max(recoveryMs, atMs - aftermathMs);
-    if (deathCount > 0 || conditions.hadOutage(fromMs) || conditions.wasSlow(fromMs)) return;
+    const hasCause =
+      conditions.hadDeath(fromMs) || conditions.hadOutage(fromMs) || conditions.wasSlow(fromMs);
+    if (hasCause) return;
     throw new Violation("contract", `${process} is told while all is well: ${error.message}`);
   }
 
-  /** A process has been stuck since `fromMs`, for long enough to know. */
-  demand(process: string, fromMs: number, what: string): void {
+  /** A process, or else any, has been stuck since `fromMs`, for long enough to know. */
+  demand(process: string | undefined, fromMs: number, what: string): void {
     const isTold = this.#reports.some(
-      (report) => report.process === process && report.atMs >= fromMs - windowMs,
+      (report) => report.process === (process ?? report.process) && report.atMs >= fromMs - quietMs,
     );
-    if (!isTold) throw new WholeLivenessFailure("not-reported", `${process} is not told ${what}`);
+    if (isTold) return;
+    throw new WholeLivenessFailure("not-reported", `${process ?? "a process"} is not told ${what}`);
   }
 }

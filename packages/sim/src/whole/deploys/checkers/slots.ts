@@ -4,13 +4,12 @@ import { JobChecker, type Start } from "../../store/checkers/jobs.ts";
 import type { State } from "../../store/model/state.ts";
 import { type JobPlan, periodOf } from "../../plan/deploy-plan.ts";
 import { type Conditions, recoveryMs } from "./conditions.ts";
+import { quietMs } from "./reports.ts";
 
 /** How many calls may come between two starts, one after the other. */
-const callCount = 16;
+const callCount = 10;
 /** How many must fit into `lateMsMax` for any slot to start. */
 const startCallCount = 8;
-/** For how long a report stands for trouble of its kind that goes on, in milliseconds. */
-const reportMs = 60_000;
 
 /**
  * L7: slots start while nothing is in their way; one that never does is reported, and had a reason. Also
@@ -79,8 +78,9 @@ export class SlotChecker {
   /** The run is over. Slots before the last one that started will never start. */
   finish(): void {
     const conditions = this.#conditions;
-    const { name, lateMsMax, ttlMs, runMs } = this.#job;
-    const last = Math.max(...[...this.#started].filter((slot) => slot <= conditions.now()));
+    const { name, lateMsMax, ttlMs, runMs, hasOnError } = this.#job;
+    const started = [...this.#started].filter((slot) => slot <= conditions.now());
+    const last = Math.max(...started);
     for (const slot of this.#owed) {
       if (slot > last) continue;
       const [fromMs, untilMs] = [slot - ttlMs - runMs - 2 * recoveryMs, slot + lateMsMax];
@@ -92,7 +92,11 @@ export class SlotChecker {
       if (!hasReason) {
         throw new WholeLivenessFailure("slot-missed", `job ${name} has left out slot ${slot}`);
       }
-      if (this.#reportsMs.some((ms) => ms >= slot - reportMs)) continue;
+      // An `onError` hears of each gap.
+      const sinceMs = hasOnError
+        ? Math.max(...started.filter((one) => one < slot))
+        : slot - quietMs;
+      if (this.#reportsMs.some((ms) => ms >= sinceMs)) continue;
       const what = `job ${name} has left out slot ${slot} without a word`;
       throw new WholeLivenessFailure("not-reported", what);
     }

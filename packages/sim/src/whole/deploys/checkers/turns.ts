@@ -4,8 +4,9 @@ import type { Conditions } from "./conditions.ts";
 
 /** The default time to live of locks and leaders is no longer than this, in milliseconds. */
 export const defaultTtlMs = 10_000;
-/** How long it may take to pass on what is free, with an election of the group in between. */
-const handOverMs = 4000;
+/** How long it may take to pass on what is free, and to elect a leader of the group before that. */
+const handOverMs = 1500;
+const electionMs = 2500;
 /** How many calls that may take, one after the other. */
 const callCount = 10;
 
@@ -51,7 +52,11 @@ export class TurnChecker {
       this.#callMs = 0;
     }
     this.#callMs = Math.max(this.#callMs, conditions.callMs);
-    const freeMs = nowMs - Math.max(this.#servedMs, conditions.clearFromMs(defaultTtlMs));
+    const clearMs = Math.max(
+      conditions.clearFromMs(defaultTtlMs),
+      conditions.electionMs + electionMs,
+    );
+    const freeMs = nowMs - Math.max(this.#servedMs, clearMs);
     if (freeMs <= handOverMs + callCount * this.#callMs) return;
     const what = `a process has waited for ${Math.round(freeMs)} ms with nothing in its way`;
     throw new WholeLivenessFailure(this.#stall, what);
