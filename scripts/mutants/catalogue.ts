@@ -19,6 +19,7 @@ import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
+import { deployMutants } from "./store/deploys.ts";
 import { formatMutants } from "./store/formats.ts";
 import { jobMutants } from "./store/jobs.ts";
 import { expiryMutants } from "./store/leases.ts";
@@ -65,4 +66,5 @@ export const catalogue: readonly Mutant[] = [
   ...formatMutants,
   ...lockMutants,
   ...jobMutants,
+  ...deployMutants,
 ];

@@ -177,6 +177,13 @@ const store: readonly Row[] = [
   row("K30", "the key of a lock is left behind"),
   row("K31", "a slot of a job starts twice"),
   row("K32", "a wrong clock silences a job"),
+  row("K33", "restarts give a lease more time"),
+  row("K34", "a restart ends a lease that is held"),
+  row("K35", "a dead process has a say"),
+  row("K36", "a living process is taken for gone"),
+  row("K37", "a member leaves while another needs it"),
+  row("K38", "slow is taken for dead"),
+  row("K39", "what is stuck does not say so once"),
 ];
 
 /** The rows about one part of the system. */

@@ -1,0 +1,262 @@
+import type { Mutant, Patch, TestedMutant } from "../mutant.ts";
+
+/** For a bug that the simulator must find in the situations of a service that is deployed. */
+const deployed: Pick<TestedMutant, "level" | "tests"> = {
+  level: "unit",
+  tests: ["packages/sim/src/whole/deploys/simulate.test.ts"],
+};
+
+const checkpoints = "packages/store/src/leases/checkpoints.ts";
+const jobs = "packages/coordinate/src/jobs";
+const locks = "packages/coordinate/src/locks";
+
+/** A process that has not answered keeps its heartbeat. */
+const neverSilent: Patch = {
+  file: `${jobs}/roll-call.ts`,
+  find: "asks !== undefined && modRevision <= this.#silentUpTo",
+  replace: "false",
+};
+
+/** Bugs that show only when processes are restarted, stopped together or slowed down. */
+export const deployMutants: readonly Mutant[] = [
+  {
+    id: "K33-whole-time-again",
+    rows: ["K33"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      {
+        file: checkpoints,
+        find: "return isUnheld || ttlMs >= heldTtlMsMin;",
+        replace: "return false;",
+      },
+    ],
+    why: "No lease gets a checkpoint, so a key never expires in a group that restarts often.",
+  },
+  {
+    id: "K33-dead-holder-has-whole-time",
+    rows: ["K33"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      {
+        file: checkpoints,
+        find: "return isUnheld || ttlMs >= heldTtlMsMin;",
+        replace: "return isUnheld;",
+      },
+    ],
+    why: "Only leases that nobody holds get checkpoints: that of a dead holder outlasts every restart.",
+  },
+  {
+    id: "K33-time-down-not-counted",
+    rows: ["K33"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      { file: checkpoints, find: "if (isUnheld) times.date(", replace: "if (false) times.date(" },
+    ],
+    why: "A key is late by as long as the group was down.",
+  },
+  {
+    id: "K34-checkpoint-outlasts-renewal",
+    rows: ["K34"],
+    property: "LIN",
+    ...deployed,
+    patches: [{ file: checkpoints, find: "if (timings.length === 0) return;", replace: "return;" }],
+    why: "A renewal leaves the checkpoint in the log, which ends the lease under its holder.",
+  },
+  {
+    id: "K34-time-of-day-ends-held-lease",
+    rows: ["K34"],
+    property: "LIN",
+    ...deployed,
+    patches: [{ file: checkpoints, find: "if (isUnheld) times.date(", replace: "times.date(" }],
+    why: "Members that restart with their time of day ahead end a lease under its holder.",
+  },
+  {
+    id: "K35-dead-vote-on-time",
+    rows: ["K35"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      neverSilent,
+      {
+        file: `${jobs}/voter.ts`,
+        find: "const move = nextMove(state, here);",
+        replace:
+          "const all = { present: others, awaited: [] };\n" +
+          "const move = nextMove(state, isSameSchedule(state, ballot.job) ? { ...here, votes: all } : here);",
+      },
+    ],
+    why: "Every heartbeat counts for the time of a job, so dead processes keep a slot from being due.",
+  },
+  {
+    id: "K35-dead-vote-on-expression",
+    rows: ["K35"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      neverSilent,
+      {
+        file: `${jobs}/voter.ts`,
+        find: "const move = nextMove(state, here);",
+        replace:
+          "const all = { present: others, awaited: [] };\n" +
+          "const move = nextMove(state, isSameSchedule(state, ballot.job) ? here : { ...here, votes: all });",
+      },
+    ],
+    why: "Every heartbeat counts for the expression, so one instance in a crash loop outvotes the others.",
+  },
+  {
+    id: "K35-old-votes-overrule-again",
+    rows: ["K35"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      { file: `${jobs}/participant.ts`, find: "plan?.overrules === true", replace: "false" },
+    ],
+    why: "A process with outdated votes and the majority move a job back and forth without a pause.",
+  },
+  {
+    id: "K35-proof-ignored",
+    rows: ["K35"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      {
+        file: `${locks}/reaper.ts`,
+        find: "return this.#connection.platform.processes?.self;",
+        replace: "return undefined;",
+      },
+    ],
+    why: "Keys name no process, so a lock waits for the lease of a holder that is known to be gone.",
+  },
+  {
+    id: "K36-living-leader-taken-for-gone",
+    rows: ["K36"],
+    property: "LIN",
+    ...deployed,
+    patches: [
+      {
+        file: `${locks}/reaper.ts`,
+        find: "process !== undefined && this.#connection.platform.processes?.isGone(process) === true",
+        replace:
+          "process !== undefined && process !== this.self && " +
+          "this.#connection.platform.processes?.isVisible?.(process) === true",
+      },
+    ],
+    why: "A candidate deletes the key of a leader that lives on its machine: two lead.",
+  },
+  {
+    id: "K36-living-scheduler-taken-for-gone",
+    rows: ["K36"],
+    property: "LIN",
+    ...deployed,
+    patches: [
+      {
+        file: `${jobs}/scheduler.ts`,
+        find: "(isGone = processes.isGone(self))",
+        replace: "(isGone = self !== processes.self && processes.isVisible?.(self) === true)",
+      },
+    ],
+    why: "A scheduler revokes the lease of one that lives on its machine, whose run is cut short.",
+  },
+  {
+    id: "K37-closing-member-leaves-at-once",
+    rows: ["K37"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      {
+        file: "packages/store/src/group/departure.ts",
+        find: "if (needy.length === 0 || !this.#isDecisive) break;",
+        replace: "break;",
+      },
+    ],
+    why: "Idle members leave while another drains: its run is cut short, and repeated.",
+  },
+  {
+    id: "K38-renewal-abandoned-early",
+    rows: ["K38"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      {
+        file: "packages/store/src/front/lease.ts",
+        find: "Math.ceil(this.ttlMs * certainShare), answerMsMax",
+        replace: "Math.ceil(this.ttlMs * renewalShare), answerMsMax",
+      },
+    ],
+    why: "A renewal is given up after a quarter of the lease, which is lost although each one succeeds.",
+  },
+  {
+    id: "K38-short-lead",
+    rows: ["K38"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      { file: `${locks}/leaders.ts`, find: "ttlMs = 5000, signal", replace: "ttlMs = 800, signal" },
+    ],
+    why: "A task that blocks the event loop for a second loses the lead each time.",
+  },
+  {
+    id: "K38-stuck-behind-late-slots",
+    rows: ["K38"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      {
+        file: `${jobs}/moves.ts`,
+        find: "start(missed.state, here, reached)?.state ?? missed.state",
+        replace: "missed.state",
+      },
+    ],
+    why: "By the time that missed slots are recorded, the next is missed too: none ever starts.",
+  },
+  {
+    id: "K39-no-majority-in-silence",
+    rows: ["K39"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      {
+        file: `${locks}/warnings.ts`,
+        find: 'this.#tell("unplaced", message, failure);',
+        replace: "",
+      },
+    ],
+    why: "A candidate that reaches no majority waits without a word.",
+  },
+  {
+    id: "K39-lead-lost-in-silence",
+    rows: ["K39"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      { file: `${locks}/warnings.ts`, find: "this.#tell(`lease ${ttlMs}`, message);", replace: "" },
+    ],
+    why: "A task that always loses its lease is restarted for ever without a word.",
+  },
+  {
+    id: "K39-slots-missed-in-silence",
+    rows: ["K39"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      {
+        file: `${jobs}/moves.ts`,
+        find: 'trouble: { kind: "missed", error, slot: state.nextSlot },',
+        replace: "",
+      },
+    ],
+    why: "Slots are missed without a word.",
+  },
+  {
+    id: "K39-told-again-and-again",
+    rows: ["K39"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [{ file: `${jobs}/reports.ts`, find: "times.set(kind, now);", replace: "" }],
+    why: "Each call that fails for want of a majority is reported.",
+  },
+];
