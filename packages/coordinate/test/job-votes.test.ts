@@ -34,13 +34,13 @@ test.for([
 );
 
 const differences = [
-  ["expression", 0, "700"],
-  ["clock", year, "1000"],
-] as const;
+  { what: "expression", aheadMs: 0, cron: "700" },
+  { what: "clock", aheadMs: year, cron: "1000" },
+];
 
 test.for(sampled(differences, 1))(
-  "a crash loop with another %s does not outvote two healthy processes",
-  async ([, aheadMs, cron]) => {
+  "a crash loop with another $what does not outvote two healthy processes",
+  async ({ aheadMs, cron }) => {
     const all = await world(lasting);
     all.start();
     all.start();

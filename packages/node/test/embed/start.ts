@@ -15,7 +15,7 @@ export async function startFirst<Query, Answer>(
     stateMachine,
     raft: { leaseReads: true },
     snapshotEveryCount: 10_000,
-    onRefused: ({ address, error }) => console.error(`${address}: ${error.message}`),
+    onError: (error) => console.warn(error.message), // what makes no progress; printed by default
   });
   replica.subscribe((event) => {
     if (event.kind === "leader-changed") console.log(`node ${event.leader} leads`);
