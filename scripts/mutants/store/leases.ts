@@ -2,7 +2,6 @@ import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
-const command = "packages/store/src/format/command.ts";
 const execution = "packages/store/src/state/execution.ts";
 const expiry = "packages/store/src/leases/expiry.ts";
 const group = "packages/store/src/group/group.ts";
@@ -10,6 +9,7 @@ const machine = "packages/store/src/machine/machine.ts";
 const calls = "packages/store/src/member/calls.ts";
 const home = "packages/store/src/member/context.ts";
 const renewals = "packages/store/src/leases/renewals.ts";
+const rules = "packages/store/src/model/rules.ts";
 const times = "packages/store/src/leases/times.ts";
 
 /** Bugs in the renewal and the expiry of the store's leases. */
@@ -327,7 +327,7 @@ export const expiryMutants: readonly Mutant[] = [
     rows: ["K24"],
     property: "CRASH",
     ...guarded,
-    patches: [{ file: command, find: "step.ttlMs, 1, ttlMsMax", replace: "step.ttlMs, 1" }],
+    patches: [{ file: rules, find: "ttlMs, 1, ttlMsMax", replace: "ttlMs, 1" }],
     why: "A lease may be longer than a snapshot can say.",
   },
   {

@@ -4,11 +4,12 @@ import { guestStore, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
   checkChoice,
+  checkGrant,
+  checkHistoryLimits,
   checkLeaseId,
   checkOperation,
   checkRange,
   checkRangeRequest,
-  checkStep,
   checkWhole,
   type GrantOptions,
   type HistoryLimits,
@@ -121,12 +122,12 @@ class HttpRawStore implements RawStore {
   }
 
   async compact(before: Revision, options: RawWriteOptions = {}): Promise<RawWritten> {
-    checkStep({ kind: "compact", revision: before });
+    checkWhole("revision", before);
     return this.#change({ method: "DELETE", path: targetOf("/v1/history", { before }) }, options);
   }
 
   async limitHistory(limits: HistoryLimits, options: RawWriteOptions = {}): Promise<RawWritten> {
-    checkStep({ kind: "limit-history", limits });
+    checkHistoryLimits(limits);
     const { countMax, bytesMax } = limits;
     return this.#change(
       { method: "PUT", path: "/v1/history", body: jsonBody({ countMax, bytesMax }) },
@@ -135,7 +136,7 @@ class HttpRawStore implements RawStore {
   }
 
   async grant(id: LeaseId, ttlMs: number, options: GrantOptions = {}): Promise<RawWritten> {
-    checkStep({ kind: "grant", id, ttlMs });
+    checkGrant(id, ttlMs);
     const body = jsonBody({ id, ttlMs });
     // Not a field of the body, which a server of 0.2.0 would refuse.
     const headers = options.isHeld === false ? { "x-quorate-lease": "unheld" } : {};

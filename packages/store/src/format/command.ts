@@ -2,9 +2,15 @@ import { type LogIndex, RaftError, type Term } from "@quorate/core";
 import { checkAdminChange, checkCallerFields } from "../admin/checks.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
-import { type HistoryLimits, storeFormat, ttlMsMax } from "../model/limits.ts";
+import { type HistoryLimits, storeFormat } from "../model/limits.ts";
 import type { Operation } from "../model/operations.ts";
-import { checkLeaseId, checkOperation, checkWhole } from "../model/rules.ts";
+import {
+  checkGrant,
+  checkHistoryLimits,
+  checkLeaseId,
+  checkOperation,
+  checkWhole,
+} from "../model/rules.ts";
 import { type Checkpoint, pourCheckpoint } from "../state/view.ts";
 import { adminChangeFrom, writeAdminChange } from "./admin.ts";
 import { checkpointFrom } from "./lease.ts";
@@ -91,8 +97,7 @@ export function checkStep(step: Step): Step {
       break;
     case "upgrade":
     case "limit-history":
-      checkWhole("countMax", step.limits?.countMax);
-      checkWhole("bytesMax", step.limits.bytesMax);
+      checkHistoryLimits(step.limits);
       break;
     case "compact":
       checkWhole("revision", step.revision);
@@ -102,8 +107,7 @@ export function checkStep(step: Step): Step {
       checkWhole("wallMs", step.wallMs);
       break;
     case "grant":
-      checkLeaseId(step.id);
-      checkWhole("ttlMs", step.ttlMs, 1, ttlMsMax);
+      checkGrant(step.id, step.ttlMs);
       break;
     case "revoke":
     case "expire":

@@ -3,10 +3,12 @@ import type { Bytes, ByteString } from "./bytes.ts";
 import { endOfKeys, isInRange, type KeyRange, type LeaseId, noLease } from "./keys.ts";
 import { isLeaseId } from "./lease-id.ts";
 import {
+  type HistoryLimits,
   keyBytesMax,
   operationCountMax,
   operationTotalMax,
   storedValueBytesMax,
+  ttlMsMax,
 } from "./limits.ts";
 import type { Comparison, Operation, PutOperation, RangeRequest } from "./operations.ts";
 
@@ -74,6 +76,18 @@ export function checkKey(key: ByteString): void {
 export function checkLeaseId(id: LeaseId): void {
   if (isLeaseId(id)) return;
   throw invalid(`the id of a lease has 16 lowercase hexadecimal digits: got ${shown(id)}`);
+}
+
+/** Checks what a lease is granted with. */
+export function checkGrant(id: LeaseId, ttlMs: number): void {
+  checkLeaseId(id);
+  checkWhole("ttlMs", ttlMs, 1, ttlMsMax);
+}
+
+/** Checks the limits of a history. */
+export function checkHistoryLimits(limits: HistoryLimits): void {
+  checkWhole("countMax", limits?.countMax);
+  checkWhole("bytesMax", limits.bytesMax);
 }
 
 /** Checks that `value`, which is called `name`, is an integer within bounds. */
