@@ -16,7 +16,6 @@ import {
   type HistoryLimits,
   type KvAnswer,
   type KvQuery,
-  runIn,
   StoreMember,
   type StoreStatus,
 } from "@quorate/store";
@@ -92,16 +91,16 @@ export async function openStore(options: OpenStoreOptions): Promise<MemberStore>
   const { id = 1, cluster, dataDir, history, formatMax, callTimeoutMs, isMemoryFull } = options;
   const warn = warnThrough(options.onError);
   const clock = new GuestClock();
+  const activities = new Activities(clock);
   const member = new StoreMember({
     clock,
     uptime: machineUptime(),
     history,
     formatMax,
     callTimeoutMs,
+    application: { id: applicationId, activities },
     warn,
   });
-  const activities = new Activities(clock);
-  runIn(member, { warn, application: { id: applicationId, activities } });
   const objectBytesMax = heapBytesMax() * heapShare;
   const stopping = new AbortController();
   const stop = (): void => {

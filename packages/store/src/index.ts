@@ -1,6 +1,6 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
 export { checkCaller, checkRoot } from "./admin/rights.ts";
-export { checkStep, decodeStoreCommand, encodeStoreCommand, type Step } from "./format/command.ts";
+export { decodeStoreCommand, encodeStoreCommand, type Step } from "./format/command.ts";
 export {
   contentsOf,
   encodeContents,
@@ -80,7 +80,7 @@ export { Activities, type Activity } from "./group/activities.ts";
 export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
-export { runIn, StoreMember, untilBumped } from "./member/member.ts";
+export { StoreMember, untilBumped } from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {
@@ -145,6 +145,8 @@ export type {
 } from "./model/raw-store.ts";
 export {
   checkChoice,
+  checkGrant,
+  checkHistoryLimits,
   checkLeaseId,
   checkOperation,
   checkRange,

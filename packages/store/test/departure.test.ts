@@ -1,7 +1,6 @@
 import { at, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
 import { Activities } from "../src/group/activities.ts";
-import { runIn } from "../src/member/member.ts";
 import { Members } from "./members.ts";
 
 /** A group whose members are in applications; by default, each in its own. The first one leads. */
@@ -9,18 +8,21 @@ async function group(size = 3, applicationOf = (place: number): number | undefin
   const ids = Array.from({ length: size }, (_, place) => place + 1);
   const members = new Members(undefined, ids);
   const { clock } = members;
-  for (const id of ids) await members.start(id);
-  await members.until(() => members.all.every(({ store }) => store.machine.format > 1));
   const warnings: string[] = [];
-  const { leader } = members;
-  const zero = clock.now();
-  const all = [leader, ...members.all.filter((one) => one !== leader)].map((running, place) => {
+  const started = [];
+  for (const [place, node] of ids.entries()) {
     const activities = new Activities(clock);
     const id = applicationOf(place);
-    runIn(running.store, {
+    const running = await members.start(node, {
       warn: ({ message }) => void warnings.push(message),
       application: id === undefined ? undefined : { id, activities },
     });
+    started.push({ running, activities });
+  }
+  await members.until(() => members.all.every(({ store }) => store.machine.format > 1));
+  await members.done(members.leader.replica.transferLeadership(1));
+  const zero = clock.now();
+  const all = started.map(({ running, activities }) => {
     /** Resolves with the whole seconds from the beginning to its end. */
     const close = async (): Promise<number> => {
       await running.store.close();

@@ -22,13 +22,7 @@ import {
   NodeMetrics,
 } from "@quorate/server";
 import { version } from "@quorate/server/internal";
-import {
-  type KvAnswer,
-  type KvQuery,
-  runIn,
-  StoreMember,
-  type StoreMemberOptions,
-} from "@quorate/store";
+import { type KvAnswer, type KvQuery, StoreMember, type StoreMemberOptions } from "@quorate/store";
 import type { Logger } from "pino";
 import { logFindings } from "../logging/findings.ts";
 import { logFormat } from "../logging/format.ts";
@@ -88,7 +82,6 @@ export async function operateNode(plan: NodePlan, self: NodeProcess): Promise<nu
     uptime: machineUptime(),
     warn,
   });
-  runIn(store, { warn });
   const parts = { store, overview: new GroupOverview(), metrics: new NodeMetrics(), log };
   const tracer = await registeredTracer();
   const started = await start(plan, parts, self.signal);

@@ -13,12 +13,17 @@ const answerMs = 5000;
 /** What a member says that it does. Only one that is `leaving` cannot be counted on. */
 const states = ["idle", "working", "stopping", "leaving"] as const;
 
+/** The application that uses a member. */
+export interface Application {
+  /** A positive integer that no other process has. */
+  readonly id: number;
+  readonly activities: Activities;
+}
+
 /** The process around a member. */
-export interface MemberProcess {
-  /** Tells the user that the member leaves though it is needed. Never throws. */
-  warn(error: RaftError): void;
-  /** If an application uses the member: a positive integer that no other process has, and what it does. */
-  readonly application?: { readonly id: number; readonly activities: Activities } | undefined;
+interface MemberProcess {
+  readonly warn: ((error: RaftError) => void) | undefined;
+  readonly application: Application | undefined;
 }
 
 /** What is known of another member. It is `silent` until it first answers. */
@@ -39,13 +44,13 @@ interface Peer {
  */
 export class Departure {
   readonly #group: Group;
-  readonly #process: () => MemberProcess | undefined;
+  readonly #process: MemberProcess;
   readonly #peers = new Map<NodeId, Peer>();
   /** When this member began to leave. */
   #since: number | undefined;
   #leaving: Promise<void> | undefined;
 
-  constructor(group: Group, process: () => MemberProcess | undefined) {
+  constructor(group: Group, process: MemberProcess) {
     this.#group = group;
     this.#process = process;
   }
@@ -57,7 +62,7 @@ export class Departure {
 
   /** Answers a member that is leaving. */
   answer(): number[] {
-    const { id = 0, activities } = this.#process()?.application ?? {};
+    const { id = 0, activities } = this.#process.application ?? {};
     const now = this.#group.clock.now();
     const workingSince = activities?.workingSince;
     let state: (typeof states)[number] = workingSince === undefined ? "idle" : "working";
@@ -68,7 +73,7 @@ export class Departure {
 
   /** The replica has ended, for whatever reason. */
   stop(): void {
-    this.#process()?.application?.activities.end();
+    this.#process.application?.activities.end();
   }
 
   async #leave(): Promise<void> {
@@ -81,7 +86,7 @@ export class Departure {
       const needy = this.#needy(since);
       if (needy.length === 0 || !this.#isDecisive) break;
       if (group.clock.now() - since >= stayMsMax) {
-        this.#process()?.warn(overstayed(group.node.id, needy));
+        this.#process.warn?.(overstayed(group.node.id, needy));
         break;
       }
       await pause;
@@ -125,7 +130,7 @@ export class Departure {
   /** The members that need a majority, or soon may. */
   #needy(since: number): NodeId[] {
     const now = this.#group.clock.now();
-    const own = this.#process()?.application?.id;
+    const own = this.#process.application?.id;
     const needs = (peer: Peer): boolean => {
       const { state, application, workingSince } = peer;
       if (state === "gone" || state === "leaving") return false;

@@ -1,6 +1,5 @@
 import { assert, RaftError } from "@quorate/core";
 import type { Companion } from "@quorate/runtime";
-import type { MemberProcess } from "../group/departure.ts";
 import { expected } from "../group/group.ts";
 import { LeaseTimes } from "../leases/times.ts";
 import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
@@ -23,7 +22,6 @@ export class MemberContext {
   readonly adminListeners: Set<(admin: Admin) => void> = new Set();
   /** Undefined until the replica has started. */
   parts: MemberParts | undefined;
-  process: MemberProcess | undefined;
   /** What the listeners have last heard. */
   #admin = blankAdmin;
   #format = 1;
@@ -35,13 +33,13 @@ export class MemberContext {
     const times = new LeaseTimes();
     this.pace = new TimeSlicer(sliceEffort, clock);
     this.watches = new WatchHub(() => this.machine.view, this.pace, watchQueueCountMax);
-    this.watches.hold = () => this.process?.application?.activities.hold("waiting");
+    this.watches.hold = () => options.application?.activities.hold("waiting");
     this.machine = new StoreMachine(new TimeSlicer(sliceEffort, clock), this.#observer(times));
     this.companion = {
       awaitsCommits: true,
       start: (host) => {
         assert(this.parts === undefined, "a member of a store has one replica");
-        this.parts = new MemberParts(host, this.machine, times, options, () => this.process);
+        this.parts = new MemberParts(host, this.machine, times, options);
       },
       answer: async (request) => this.running.answer(request),
       stop: () => this.watches.stop(this.running.stop()),

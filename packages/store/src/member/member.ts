@@ -1,7 +1,6 @@
-import { assert, recognizeCopies } from "@quorate/core";
+import { recognizeCopies } from "@quorate/core";
 import { type CallOptions, type Companion, exactlyOnce, type StateMachine } from "@quorate/runtime";
 import { restoreOf } from "../admin/restore.ts";
-import type { MemberProcess } from "../group/departure.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { Admin, Caller } from "../model/admin.ts";
 import type { Revision } from "../model/keys.ts";
@@ -13,13 +12,6 @@ import { MemberContext } from "./context.ts";
 import { completeOptions, type StoreMemberOptions } from "./options.ts";
 
 const contexts = new WeakMap<object, MemberContext>();
-
-/** Tells `member` of the process around it. */
-export function runIn(member: StoreMember, process: MemberProcess): void {
-  const context = contexts.get(member);
-  assert(context !== undefined, "a member has a context");
-  context.process = process;
-}
 
 /**
  * The store of a member of its group. Start one replica with its `stateMachine` and its `companion`. Its own

@@ -1,5 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
+import type { Application } from "../group/departure.ts";
 import { expected } from "../group/group.ts";
 import type { Uptime } from "../leases/clocks.ts";
 import { type HistoryLimits, storeFormat } from "../model/limits.ts";
@@ -37,7 +38,9 @@ export interface StoreMemberOptions {
   readonly history?: { readonly [Name in keyof HistoryLimits]?: number | undefined } | undefined;
   /** The default timeout of a call, in milliseconds. @default 5000 */
   readonly callTimeoutMs?: number | undefined;
-  /** Told once of a member that holds back a format, or the bump after a restore. Must not throw. */
+  /** Others stay for its work when they close. A server has none. */
+  readonly application?: Application | undefined;
+  /** Told of a member that holds back a format or a bump, and of leaving though needed. Must not throw. */
   readonly warn?: ((error: RaftError) => void) | undefined;
   readonly tuning?: Partial<StoreTuning> | undefined;
 }
@@ -49,6 +52,7 @@ export interface CompleteMemberOptions extends StoreTuning {
   readonly formatMax: number;
   readonly history: NonNullable<StoreMemberOptions["history"]>;
   readonly callTimeoutMs: number;
+  readonly application: Application | undefined;
   readonly warn: StoreMemberOptions["warn"];
 }
 
@@ -75,5 +79,6 @@ export function completeOptions(options: StoreMemberOptions): CompleteMemberOpti
   } catch (error) {
     throw new RaftError("invalid_options", expected(error).reason);
   }
-  return { clock, uptime, formatMax, history, callTimeoutMs, warn: options.warn, ...tuning };
+  const { application, warn } = options;
+  return { clock, uptime, formatMax, history, callTimeoutMs, application, warn, ...tuning };
 }

@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import type { CompanionHost, ReplicaEvent } from "@quorate/runtime";
 import { decodeQuestion, encodeNumbers } from "../format/question.ts";
-import { Departure, type MemberProcess } from "../group/departure.ts";
+import { Departure } from "../group/departure.ts";
 import { Group } from "../group/group.ts";
 import { Checkpoints } from "../leases/checkpoints.ts";
 import { Clocks } from "../leases/clocks.ts";
@@ -44,7 +44,6 @@ export class MemberParts {
     machine: StoreMachine,
     times: LeaseTimes,
     options: CompleteMemberOptions,
-    process: () => MemberProcess | undefined,
   ) {
     this.#formatMax = options.formatMax;
     this.group = new Group(host, options.clock, options.callTimeoutMs);
@@ -65,7 +64,7 @@ export class MemberParts {
     this.#proposer = new OnceProposer(this.group);
     this.writes = new Writes(this.views, this.#proposer, options);
     this.renewals = new Renewals(this.group, times, this.checkpoints);
-    this.departure = new Departure(this.group, process);
+    this.departure = new Departure(this.group, options);
     host.replica.subscribe(({ kind }) => {
       if (kind === "leader-changed") this.renewals.onLeaderChanged();
       if (stirring.has(kind)) this.#observe();

@@ -5,7 +5,6 @@ import {
   Activities,
   type KvAnswer,
   type KvQuery,
-  runIn,
   StoreMember,
   type StorePlatform,
 } from "@quorate/store";
@@ -156,9 +155,8 @@ export class AppProcess {
     const clock = this.#clock;
     const uptime = plan.hasUptime ? this.instance.machine.uptime : undefined;
     const warn = (error: unknown): void => this.heard(error);
-    const member = new StoreMember({ clock, uptime, warn });
     const application = { id: number, activities: this.#activities };
-    runIn(member, { warn, application });
+    const member = new StoreMember({ clock, uptime, application, warn });
     const stop = (): void => {
       member.companion.stop();
       this.#stopping.abort(undefined);
