@@ -26,6 +26,12 @@ test("a member finds its own certificate, and whether it joins", () => {
   });
 });
 
+test("a member can keep the way back to an earlier version open", () => {
+  expect(plan("CLUSTER=localhost:1 FORMAT_MAX=2")).toMatchObject({
+    candidates: [{ options: { formatMax: 2 } }],
+  });
+});
+
 test.for([
   ["CLUSTER= ID=1", /do not know one another/],
   ["CLUSTER=3", /must be HOST:PORT/],
@@ -38,6 +44,7 @@ test.for([
   ["CLUSTER=localhost:1 HTTP=0.0.0.0:2", /QUORATE_TOKEN_FILE/],
   ["CLUSTER=localhost:1 PEER_TLS_CA=ca", /together/],
   ["CLUSTER=localhost:1 JOIN=true", /QUORATE_JOIN/],
+  ["CLUSTER=localhost:1 FORMAT_MAX=0.2.0", /QUORATE_FORMAT_MAX must be a number from 2/],
 ] as const)("%s is refused", ([line, message]) => {
   expect(() => plan(line)).toThrow(message);
 });

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import type { ConnectStoreOptions } from "@quorate/client";
 import { isLoopback, userIn } from "@quorate/client/internal";
 import type { NodeId } from "@quorate/core";
+import { storeFormat } from "@quorate/store";
 import type { OpenStoreOptions } from "./open-store.ts";
 import {
   candidatesOf,
@@ -110,6 +111,14 @@ function memberConfigOf(
   return {
     http,
     isFounderAmongOthers,
-    options: { id, cluster, clusterId, dataDir, listen, tls, join },
+    options: { id, cluster, clusterId, dataDir, listen, tls, join, formatMax: formatMaxOf(here) },
   };
+}
+
+function formatMaxOf(here: ProcessEnvironment): number | undefined {
+  const text = variable(here, "FORMAT_MAX");
+  if (text === undefined) return undefined;
+  const format = Number(text);
+  if (Number.isInteger(format) && format >= 2 && format <= storeFormat) return format;
+  throw misconfigured(`QUORATE_FORMAT_MAX must be a number from 2 to ${storeFormat}: got ${text}`);
 }
