@@ -146,6 +146,17 @@ test.for([
   },
 );
 
+test("a process that was blocked over a slot does not take its clock for wrong", async () => {
+  const { members, start, until, seconds, errors } = await world(lasting);
+  start(19_000, "20000");
+  start(19_000, "20000");
+  const blocked = start(19_000, "20000");
+  await until(0.5);
+  blocked.blockedUntil = members.clock.now() + 13_000;
+  await until(14);
+  expect([seconds(), errors]).toEqual([[20], []]);
+});
+
 test("a process of 0.2.0, which answers nothing, counts by the time that it has last said", async () => {
   const { members, open, start, until, runs } = await world(lasting);
   const { store } = open();

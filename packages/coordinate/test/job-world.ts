@@ -21,6 +21,8 @@ export class TestProcess {
   isCut = false;
   /** Its timers and calls end, and nobody is told. */
   isDead = false;
+  /** Until when its event loop is blocked. Then its timers run first, and answers arrive later. */
+  blockedUntil = -Infinity;
   /** The names of the calls that it has made. */
   readonly calls: string[] = [];
   readonly holds: Activity[] = [];
@@ -57,7 +59,9 @@ export class TestProcess {
   #setTimer(ms: number, callback: () => void): Timer {
     const timer = this.#clock.setTimer(ms, () => {
       this.timers.delete(timer);
-      if (!this.isDead) callback();
+      const blockedMs = this.blockedUntil - this.#clock.now();
+      if (blockedMs > 0) this.#clock.setTimer(blockedMs, callback);
+      else if (!this.isDead) callback();
     });
     this.timers.add(timer);
     return { cancel: () => void (this.timers.delete(timer) && timer.cancel()) };
@@ -100,9 +104,9 @@ export class TestProcess {
   }
 
   async #travel(): Promise<void> {
-    if (this.callMs > 0) {
-      await new Promise<void>((end) => void this.#clock.setTimer(this.callMs / 2, end));
-    }
+    const blockedMs = this.blockedUntil - this.#clock.now();
+    const waitMs = blockedMs > 0 ? blockedMs + 10 : this.callMs / 2;
+    if (waitMs > 0) await new Promise<void>((end) => void this.#clock.setTimer(waitMs, end));
     if (this.isDead) await forever();
   }
 }

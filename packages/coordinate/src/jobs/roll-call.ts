@@ -37,6 +37,8 @@ export class RollCall {
   /** Heartbeats up to here were asked for twice in vain. They count again once they are written. */
   #silentUpTo: Revision = 0;
   #overheard: Revision;
+  /** When the first question of the last round was written. */
+  #writtenAt: Revision = 0;
   #round: Round | undefined;
 
   /** Questions up to `revision` may be old. */
@@ -69,6 +71,16 @@ export class RollCall {
     return asks !== undefined && modRevision <= this.#silentUpTo;
   }
 
+  /**
+   * Whether the round is over, and all its answers came after the question. A process that was blocked names
+   * an old revision, and takes for an answer what was written long ago.
+   */
+  isFresh(others: readonly SeenHeartbeat[]): boolean {
+    if (this.#round?.stage !== "closed") return false;
+    const { revision, previous = revision } = this.#round;
+    return !others.some((one) => spans(one, previous) && one.modRevision < this.#writtenAt);
+  }
+
   /** Who of `others` has a say. May begin another round. */
   count(
     own: SeenHeartbeat,
@@ -83,6 +95,7 @@ export class RollCall {
       round.callMs = Math.min(now - round.at, ownCallMsMax);
       const callMs = awaited.map((one) => Math.min(one.callMs ?? 0, otherCallMsMax));
       const waitMs = this.isOutvoted ? outvotedAnswerMs : answerMs;
+      if (round.previous === undefined) this.#writtenAt = own.modRevision;
       [round.stage, round.at] = ["open", now + waitMs + 2 * Math.max(round.callMs, ...callMs)];
     }
     if (round?.stage === "open" && (awaited.length === 0 || now >= round.at)) {

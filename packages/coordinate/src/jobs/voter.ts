@@ -115,7 +115,7 @@ export class Voter {
     } else if (stage !== undefined || others.every(isMute)) {
       const agreed = jobTime(state, here, time);
       // The times of others are old. Only those that this process has asked for can prove it ahead.
-      const isFresh = stage === "closed" && !others.some(isMute);
+      const isFresh = rollCall.isFresh(others) && !others.some(isMute);
       const askedTime = this.#asked?.time ?? time;
       const isOff = agreed - time > skewMsMax || (isFresh && askedTime - agreed > skewMsMax);
       if (isOff) this.#report(otherClock(time - agreed, state.nextSlot));
