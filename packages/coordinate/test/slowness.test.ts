@@ -42,6 +42,17 @@ test("a task that always blocks for too long is told once, with a ttlMs that wou
   expect(a.warnings).toEqual([expect.stringMatching(told)]);
 });
 
+test("a process that blocks only between its locks has lost none", async () => {
+  const holders = await Holders.ready();
+  const { members } = holders;
+  const a = holders.start();
+  for (let count = 0; count < 3; count++) {
+    await members.done(a.withLock("x", () => {}, { ttlMs: 500 }));
+    members.clock.pause(450);
+  }
+  expect(a.warnings).toEqual([]);
+});
+
 test("a presence that keeps dropping out blames the group", async () => {
   const holders = await Holders.ready();
   const { members } = holders;
@@ -86,6 +97,16 @@ test("a task that ignores its signal is told, and is work for as long as it wind
   ending.abort();
   await members.done(leading);
   expect(a.activities).toEqual([]);
+});
+
+test("a lock that is awaited for ever is no work, unless it is for a function", async () => {
+  const holders = await Holders.ready();
+  const { members } = holders;
+  const a = holders.start();
+  await members.done(a.lock("x", { timeoutMs: Infinity }));
+  expect(a.activities).toEqual(["waiting"]);
+  const during = a.withLock("y", () => [...a.activities], { timeoutMs: Infinity });
+  expect(await members.done(during)).toContain("working");
 });
 
 test("a lock is work, a presence is not, and neither is anything once it is given up", async () => {

@@ -95,8 +95,8 @@ export interface Coordination {
   tryLock(name: string, options?: LockOptions): Promise<Lock | undefined>;
 
   /**
-   * Holds a lock while `work` runs. If it was lost meanwhile, rejects with the reason of its signal. To ask
-   * for the same lock from within `work` is refused with `invalid_argument`.
+   * Holds a lock while `work` runs. If it was lost meanwhile, rejects with the reason of its signal. A call
+   * for the same lock from within `work` waits like any other.
    */
   withLock<T>(name: string, work: Work<T>, options?: LockOptions): Promise<T>;
 

@@ -20,6 +20,8 @@ const reentryMs = 2000;
 const suspectsMax = 16;
 const lockFields: Fields = { holders: "positive", ttlMs: "other", ...callFields };
 
+type Call = "lock" | "tryLock" | "withLock";
+
 /** The locks and semaphores of one store. */
 export class Locks {
   readonly #claims: Claims;
@@ -34,21 +36,21 @@ export class Locks {
     this.#flow = claims.connection.platform.newFlow?.();
   }
 
-  async lock(name: string, options: LockOptions): Promise<Lock> {
-    const lock = await this.#take(name, options, true);
+  async lock(name: string, options: LockOptions, call: Call = "lock"): Promise<Lock> {
+    const lock = await this.#take(name, options, call);
     assert(lock !== undefined, "who waits is not turned away");
     return lock;
   }
 
   tryLock(name: string, options: LockOptions): Promise<Lock | undefined> {
-    return this.#take(name, options, false);
+    return this.#take(name, options, "tryLock");
   }
 
   async withLock<T>(name: string, work: Work<T>, options: LockOptions): Promise<T> {
     if (typeof work !== "function") {
       throw invalid(`withLock takes a name, a function, and then options: got ${shown(work)}`);
     }
-    const lock = await this.lock(name, options);
+    const lock = await this.lock(name, options, "withLock");
     const call = { name, isRunning: true };
     const outer = this.#flow?.current()?.filter(({ isRunning }) => isRunning) ?? [];
     const run = (): Promise<T> => this.#claims.run(subjectOf(name), lock.signal, () => work(lock));
@@ -63,7 +65,8 @@ export class Locks {
     }
   }
 
-  async #take(name: string, options: LockOptions, waits: boolean): Promise<Lock | undefined> {
+  async #take(name: string, options: LockOptions, call: Call): Promise<Lock | undefined> {
+    const waits = call !== "tryLock";
     const prefix = this.#claims.prefixOf("locks", name);
     if (typeof options === "function") throw invalid("to run a function, use withLock(name, work)");
     checkFields("the options of a lock", options, lockFields);
@@ -80,7 +83,8 @@ export class Locks {
       .take(request, { signal, timeoutMs })
       .finally(() => suspicion?.cancel());
     if (claim === undefined) return undefined;
-    claim.hold("working");
+    // Those who wait for ever expect a holder that stays for ever, like a leader.
+    if (call !== "lock" || timeoutMs !== Infinity) claim.hold("working");
     const release = (): Promise<void> => claim.release();
     return disposable({ ...this.#queues.tenureOf(claim), release }, release);
   }

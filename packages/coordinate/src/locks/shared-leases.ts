@@ -77,6 +77,8 @@ export class SharedLeases {
       this.#warnings.onLost({ ttlMs, subjects, blockedMs });
     });
     const use = (subject: string): (() => void) => {
+      // It may have run out while it was idle and the process was blocked: that is no loss.
+      if (lease.signal.aborted) return () => {};
       const one = { subject };
       uses.add(one);
       review();
@@ -123,6 +125,8 @@ class StallMeter {
       if (this.#latenesses.length > samplesPerTtl) this.#latenesses.shift();
       this.#wait();
     });
+    // A claim that is lost may never be released.
+    this.#timer.keepAlive?.(false);
   }
 }
 

@@ -162,7 +162,7 @@ function overstayed(own: NodeId, needy: readonly NodeId[]): RaftError {
   return new RaftError(
     "deadline_exceeded",
     `node ${own} has waited ${stayMsMax / 1000} s for the work of node ${needy.join(" and ")}, ` +
-      "and now leaves: without a majority, that work is cut short. Stop the members one at a time, or " +
-      "end work sooner",
+      "and now leaves: without a majority, that work is cut short. Keep a majority running, end work " +
+      "sooner, or use lead for what is held for good",
   );
 }
