@@ -170,10 +170,49 @@ test("jobs that cannot reach the group say so once", async () => {
     only.store.schedule("1000", "own", forever, { onError }),
   ];
   await until(4);
+  expect([errors, onError.mock.calls.length]).toEqual([[], 1]);
+  await until(7);
   expect([errors, onError.mock.calls.length]).toEqual([[expect.stringMatching(/majority/)], 1]);
   await Promise.all(jobs.map((job) => job.stop()));
   expect([only.timers.size, only.holds]).toEqual([0, []]);
 });
+
+test("a group that is away for a moment, as at a start, is not printed, however often", async () => {
+  const { start, until, seconds, errors } = await world({ ttlMs: 300_000 });
+  const only = start();
+  for (const second of [0.5, 3.5, 6.5]) {
+    await until(second);
+    only.isCut = true;
+    await until(second + 1);
+    only.isCut = false;
+  }
+  await until(8.5);
+  expect([seconds(), errors]).toEqual([count(1, 8), []]);
+});
+
+test.for(["range", "write"] as const)(
+  "rights to the keys of a job suffice for it, although another job's %s is denied",
+  async (call) => {
+    const { members, open, until, errors } = await world();
+    const { store } = members.leader;
+    const allowed = store[call].bind(store);
+    vi.spyOn(store, call).mockImplementation((...given: unknown[]) =>
+      /"key":"_quorate\/jobs\/job%20(?![12])/.test(JSON.stringify(given))
+        ? Promise.reject(new RaftError("permission_denied", "no", { outcome: "not-applied" }))
+        : Reflect.apply(allowed, store, given),
+    );
+    const only = open();
+    const work = vi.fn<JobWork>();
+    const jobs = scheduleMany(only, 3, "1000", work);
+    await until(2.5);
+    expect(work.mock.calls.map(([{ slot }]) => slot)).toEqual([1000, 1000, 2000, 2000]);
+    expect(errors).toEqual([expect.stringMatching(/permission_denied/)]);
+    await members.done(Promise.all(jobs.slice(1).map((job) => job.stop())));
+    expect(only.watches.size).toBe(1);
+    await members.done(only.store.close());
+    expect([only.timers.size, only.watches.size]).toEqual([0, 0]);
+  },
+);
 
 test("a write that a new leader refuses is repeated without a word", async () => {
   const { members, start, until, seconds, errors } = await world();

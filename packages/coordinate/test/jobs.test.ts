@@ -48,7 +48,7 @@ test.for([0, 1])(
       retries === 0 ? [1001, 2001, 3001] : [1001, 1002, 2001, 3001],
     );
     expect(runs[0]?.signal.aborted).toBe(true);
-    expect(errors).toEqual([expect.stringMatching(/cut off/), expect.stringMatching(/was lost/)]);
+    expect(errors).toEqual([expect.stringMatching(/was lost/)]);
   },
 );
 

@@ -26,7 +26,7 @@ export class Mirror {
   revision: Revision = 0;
   readonly #connection: Connection;
   readonly #listener: MirrorListener;
-  /** What the keys of all jobs here begin with. It is no shorter, since the user may lack the rights. */
+  /** What the keys of all jobs here begin with. */
   #prefix: ByteString | undefined;
   /** Undefined while they are being read. */
   #records: Map<ByteString, JobRecords> | undefined;

@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
 import type { ByteString, Lease, Revision, StorePlatform } from "@quorate/store";
 import type { Mirror } from "./mirror.ts";
+import type { Mirrors } from "./mirrors.ts";
 import { ending, firstState, idOf, isMissed, isSameSchedule, type Move } from "./moves.ts";
 import {
   type Claim,
@@ -31,7 +32,7 @@ const troubleMs = 60_000;
 /** What the jobs of a store share. */
 export interface Host {
   readonly platform: StorePlatform;
-  readonly mirror: Mirror;
+  readonly mirrors: Mirrors;
   readonly reports: Reports;
   /** How long its calls take, in whole milliseconds. */
   readonly callMs: number;
@@ -130,8 +131,8 @@ export class Participant {
 
   /** Does what is due. After a write is returned, `onWritten` or `onUnwritten` must follow. */
   step(): JobWrite | undefined {
-    const { mirror, platform } = this.#host;
-    const now = platform.clock.now();
+    const mirror = this.#mirror;
+    const now = this.#host.platform.clock.now();
     [this.wakeAt, this.wakeTime] = [Infinity, Infinity];
     const records = mirror.recordsOf(this.key);
     if (records === undefined) return undefined;
@@ -180,6 +181,10 @@ export class Participant {
     if (isLasting(error, this.#failureCount)) this.onFailure(refusal(error));
   }
 
+  get #mirror(): Mirror {
+    return this.#host.mirrors.of(this.key);
+  }
+
   readonly #report = (trouble: Trouble): void => this.#host.reports.tell(this.#job, trouble);
 
   /** A move with an unknown outcome is reported, and may be made again. */
@@ -203,7 +208,7 @@ export class Participant {
 
   #mayWrite(now: number): boolean {
     if (this.#sent !== undefined) return false;
-    const { mirror } = this.#host;
+    const mirror = this.#mirror;
     if (this.#awaited !== undefined && mirror.revision < this.#awaited.revision) {
       if (now < this.#awaited.until) this.wakeAt = this.#awaited.until;
       else {
@@ -239,7 +244,7 @@ export class Participant {
     const others = living.filter((one) => one !== own);
     let move: Move | undefined;
     if (this.#phase === "active") {
-      this.#voter ??= new Voter(this.#host.mirror.revision, time, this.#report);
+      this.#voter ??= new Voter(this.#mirror.revision, time, this.#report);
       if (state === undefined) move = { state: firstState(this.#job, time) };
       else if (own !== undefined) move = this.#decide(this.#voter, state, own, others, now, time);
     }
@@ -293,7 +298,7 @@ export class Participant {
       others: others.filter(({ isLeaving }) => isLeaving !== true),
       living: new Set([own, ...others].map(({ lease }) => lease)),
       rested: failed.filter((claim) => dueAt(claim) <= now),
-      revision: this.#host.mirror.revision,
+      revision: this.#mirror.revision,
       now,
       time,
     });

@@ -18,9 +18,13 @@ export interface Trouble {
   readonly kind: Kind;
   readonly error: unknown;
   readonly slot?: number | undefined;
+  /** Whether the group has given no answer. */
+  readonly isSilence?: boolean;
 }
 
 const minuteMs = 60_000;
+/** How long calls go on failing before a silence is printed: members start some seconds apart. */
+const silenceMs = 5000;
 
 /** An `onError` of the job hears of each of these. */
 const ofSlots: ReadonlySet<Kind> = new Set(["failed", "lost", "missed"]);
@@ -42,6 +46,8 @@ export class Reports {
   readonly #ofStore: LastTimes = new Map();
   readonly #succeededAt = new WeakMap<JobSettings, number>();
   readonly #printed = new Map<Kind, { since: number; count: number }>();
+  /** When the first call failed since the group last answered. */
+  #silentSince: number | undefined;
 
   constructor(platform: StorePlatform) {
     this.#platform = platform;
@@ -52,12 +58,17 @@ export class Reports {
     this.#succeededAt.set(job, this.#platform.clock.now());
   }
 
+  onAnswer(): void {
+    this.#silentSince = undefined;
+  }
+
   /**
    * Call this whenever a trouble shows. It is news if none of its kind has for ten minutes, or for one if it
    * was over meanwhile. Never throws.
    */
-  tell(job: JobSettings, { kind, error, slot }: Trouble): void {
+  tell(job: JobSettings, { kind, error, slot, isSilence = false }: Trouble): void {
     const now = this.#platform.clock.now();
+    if (isSilence && !job.hasOnError && now - (this.#silentSince ??= now) < silenceMs) return;
     const times = ofStores.has(kind) && !job.hasOnError ? this.#ofStore : this.#timesOf(job);
     const lastAt = times.get(kind) ?? -Infinity;
     const wasOver =
@@ -100,5 +111,6 @@ export function refusal(error: unknown): Trouble {
   const reason = error.reason.endsWith("?") ? error.reason : `${error.reason}.`;
   const message = `${reason} Jobs go on once a majority of the group runs and can be reached`;
   const { code, outcome } = error;
-  return { kind: "refused", error: new RaftError(code, message, { outcome, cause: error }) };
+  const explained = new RaftError(code, message, { outcome, cause: error });
+  return { kind: "refused", error: explained, isSilence };
 }

@@ -10,7 +10,7 @@ import {
   type StorePlatform,
 } from "@quorate/store";
 import type { Job } from "./job.ts";
-import { Mirror } from "./mirror.ts";
+import { Mirrors } from "./mirrors.ts";
 import { type Host, Participant } from "./participant.ts";
 import { jobKey, type SeenHeartbeat } from "./records.ts";
 import { refusal, Reports } from "./reports.ts";
@@ -59,7 +59,7 @@ interface Planned {
 /** All jobs of a store. They share a watch, a timer, their transactions, and a lease for each `ttlMs`. */
 class Scheduler implements Host {
   readonly platform: StorePlatform;
-  readonly mirror: Mirror;
+  readonly mirrors: Mirrors;
   readonly reports: Reports;
   callMs = 0;
   readonly #store: Connection;
@@ -87,13 +87,13 @@ class Scheduler implements Host {
     this.#connection = new Connection(store.raw, store.platform);
     this.platform = store.platform;
     this.reports = new Reports(store.platform);
-    this.mirror = new Mirror(this.#connection, {
-      onLoaded: (callMs) => {
+    this.mirrors = new Mirrors(this.#connection, {
+      onLoaded: (callMs, key) => {
         this.#noteCall(callMs);
-        this.#resetAll();
+        this.#reset(key);
       },
-      onChanged: (key) => this.#wakeAll(this.#byKey.get(key) ?? []),
-      onFailure: (error) => tellAll(this.#groupOf.keys(), error),
+      onChanged: (key) => this.#wakeAll(this.#participantsOf(key)),
+      onFailure: (error, key) => tellAll(this.#participantsOf(key), error),
     });
   }
 
@@ -133,7 +133,7 @@ class Scheduler implements Host {
     group.participants.add(participant);
     this.#groupOf.set(participant, group);
     this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), participant]);
-    this.mirror.cover(key);
+    this.mirrors.of(key);
     this.wake(participant);
     return disposable({ name, stop }, stop);
   }
@@ -161,7 +161,6 @@ class Scheduler implements Host {
     this.#groups.delete(group.name);
     for (const other of group.participants) this.onLeft(other);
     if (this.#groups.size === 0) {
-      this.mirror.stop();
       this.#timer?.timer.cancel();
       this.#timer = undefined;
     }
@@ -173,8 +172,9 @@ class Scheduler implements Host {
     this.#groupOf.delete(participant);
     this.#woken.delete(participant);
     const rest = this.#byKey.get(participant.key)?.filter((one) => one !== participant) ?? [];
-    if (rest.length > 0) this.#byKey.set(participant.key, rest);
-    else this.#byKey.delete(participant.key);
+    if (rest.length > 0) return void this.#byKey.set(participant.key, rest);
+    this.#byKey.delete(participant.key);
+    this.mirrors.drop(participant.key);
   }
 
   /** A lease names a participant, so a job that is scheduled again while it leaves needs another. */
@@ -205,15 +205,23 @@ class Scheduler implements Host {
   #noteCall(callMs: number): void {
     this.callMs = Math.round(Math.min(callMs, this.#lastCallMs));
     this.#lastCallMs = callMs;
+    this.reports.onAnswer();
   }
 
   #wakeAll(participants: Iterable<Participant>): void {
     for (const participant of participants) this.wake(participant);
   }
 
-  #resetAll(): void {
-    for (const participant of this.#groupOf.keys()) participant.reset();
-    this.#wakeAll(this.#groupOf.keys());
+  /** Those of the job with `key`; without one, all. */
+  #participantsOf(key?: ByteString): Iterable<Participant> {
+    return key === undefined ? this.#groupOf.keys() : (this.#byKey.get(key) ?? []);
+  }
+
+  #reset(key?: ByteString): void {
+    for (const participant of this.#participantsOf(key)) {
+      participant.reset();
+      this.wake(participant);
+    }
   }
 
   #defer(): void {
@@ -230,10 +238,12 @@ class Scheduler implements Host {
   #stepSome(): void {
     // A lease that has ended fails a whole transaction.
     const batches = new Map<StandingLease, Planned[]>();
+    // So does a key that the user may not write.
+    const countMax = this.mirrors.isShared ? batchCountMax : 1;
     let [count, batchBytes] = [0, 0];
     this.#gone.clear();
     for (const participant of this.#woken) {
-      if (++count > batchCountMax || batchBytes >= batchBytesMax) break;
+      if (++count > countMax || batchBytes >= batchBytesMax) break;
       this.#woken.delete(participant);
       const write = participant.step();
       this.#tickBy(this.#wakeAtOf(participant));
@@ -259,7 +269,12 @@ class Scheduler implements Host {
       // Its next renewal would find that out too, but perhaps in minutes.
       const used = batch.find((one) => one.write.own !== undefined)?.write.own?.lease;
       if (hasCode(outcome.error, "lease_not_found")) void revoke(used);
-      for (const { participant } of batch) participant.onUnwritten(outcome.error);
+      let { error } = outcome;
+      if (hasCode(error, "permission_denied") && batch.length > 1) {
+        this.mirrors.separate();
+        error = new RaftError("superseded", "each job tries alone", { outcome: "not-applied" });
+      }
+      for (const { participant } of batch) participant.onUnwritten(error);
     } else {
       this.#noteCall(clock.now() - startMs);
       const results = outcome.result.kind === "transaction" ? outcome.result.results : [];
@@ -288,7 +303,7 @@ class Scheduler implements Host {
   #tick(): void {
     const { clock } = this.platform;
     const [now, time] = [clock.now(), clock.wall()];
-    if (Math.abs(time - now - (this.#wallAheadMs ?? 0)) > stepMsMin) this.#resetAll();
+    if (Math.abs(time - now - (this.#wallAheadMs ?? 0)) > stepMsMin) this.#reset();
     this.#wallAheadMs = time - now;
     this.#timer = undefined;
     this.#gone.clear();
