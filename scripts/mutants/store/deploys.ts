@@ -252,6 +252,16 @@ export const deployMutants: readonly Mutant[] = [
     why: "Slots are missed without a word.",
   },
   {
+    id: "K39-job-fails-in-silence",
+    rows: ["K39"],
+    property: "AVAIL",
+    ...deployed,
+    patches: [
+      { file: `${jobs}/run.ts`, find: 'report({ kind: "failed", error, slot });', replace: "" },
+    ],
+    why: "The work of a job throws, and nobody hears of it.",
+  },
+  {
     id: "K39-told-again-and-again",
     rows: ["K39"],
     property: "AVAIL",

@@ -3,20 +3,23 @@ import { RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import type { PlatformSignal } from "@quorate/store";
 import { WholeLivenessFailure } from "../checks/liveness.ts";
+import { type JobPlan, periodOf } from "../plan/deploy-plan.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";
 import { outcomeOf } from "../store/clients/client.ts";
 import { recoveryMs } from "./checkers/conditions.ts";
+import { quietMs } from "./checkers/reports.ts";
 import type { SlotChecker } from "./checkers/slots.ts";
 import { defaultTtlMs, type TurnChecker } from "./checkers/turns.ts";
 import type { DeployContext } from "./context.ts";
 import { wallStartMs } from "./machine.ts";
-import { type JobPlan, periodOf } from "../plan/deploy-plan.ts";
 
 /** What an application knows of its process. */
 interface Host {
   readonly name: string;
   readonly life: Life;
   readonly version: number;
+  /** When the library last reported a `WorkFailure`. */
+  readonly failureToldMs: number;
   /** Blocks the event loop. */
   block(ms: number): void;
   /** The `onError` of a job is called. */
@@ -99,7 +102,18 @@ export class Application {
     await this.#sleep(job.runMs);
     this.runs.delete(run);
     if (signal.aborted && !isDisturbed()) this.#lost(`its run of ${job.name}`, signal);
-    if (fails) throw new WorkFailure("the work fails");
+    if (!fails) return;
+    this.#spawn(this.#sleep(1).then(() => this.#demandFailureReport(job, run.startMs)));
+    throw new WorkFailure("the work fails");
+  }
+
+  #demandFailureReport({ name, hasOnError }: JobPlan, startMs: number): void {
+    // An `onError` hears of each failure.
+    if (this.#host.failureToldMs >= startMs - (hasOnError ? 0 : quietMs)) return;
+    throw new WholeLivenessFailure(
+      "not-reported",
+      `${this.#host.name} is not told that ${name} fails`,
+    );
   }
 
   async #lead(): Promise<void> {

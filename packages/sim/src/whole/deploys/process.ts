@@ -48,6 +48,7 @@ export class AppProcess {
   server: Server | undefined;
   application: Application | undefined;
   isStopping = false;
+  failureToldMs: number = -Infinity;
   readonly #world: DeployContext;
   readonly #clock: ProcessClock;
   readonly #stopping = newAbortController();
@@ -126,6 +127,7 @@ export class AppProcess {
 
   heard(error: unknown, job?: string, slot?: number): void {
     const world = this.#world;
+    if (error instanceof WorkFailure) this.failureToldMs = world.conditions.now();
     if (!this.life.isAlive || error instanceof WorkFailure) return;
     world.tell(() => `${this.name} is told: ${String(error)}`);
     world.count(job === undefined ? "warned" : "job-reported");

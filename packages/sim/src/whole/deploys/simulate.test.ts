@@ -126,6 +126,11 @@ const situations: readonly Situation[] = [
     "job-reported",
   ],
   [
+    "a job that fails says so",
+    { memberCount: 1, jobs: [{ ...poll, periodMs: 5000, failurePerMille: 1000, retries: 1 }] },
+    "job-retried",
+  ],
+  [
     "a job without a majority says so, and that it has missed slots",
     { jobs: [{ ...poll, lateMsMax: 3000, hasOnError: true }], episodes: ["no-majority"] },
     "job-reported",
