@@ -102,11 +102,13 @@ export class AppProcess {
       }
       this.end("kill");
     };
+    const closed = (): void => {
+      // Each event gives the promises that closing has rejected more rounds to settle.
+      for (let count = 0; count < 4; count++) world.timeline.add(1, "call", () => {}, this.life);
+      world.timeline.add(usPerMs, "call", exit, this.life);
+    };
     world.timeline.reach(this.life, "call", () => {
-      this.application?.stop().then(
-        () => world.timeline.add(usPerMs, "call", exit, this.life),
-        (error: unknown) => world.broken(error),
-      );
+      this.application?.stop().then(closed, (error: unknown) => world.broken(error));
     });
   }
 
