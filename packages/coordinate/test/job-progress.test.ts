@@ -33,7 +33,7 @@ test.for(sampled([3, 1, 12], 1))(
     expect(first).toBeLessThanOrEqual(21);
     expect(seconds()).toEqual([1, ...count(first, 33)]);
     expect(20_000 + (runs.at(-1)?.at ?? 0) - 33_000).toBeLessThan(1000);
-    expect(errors).toEqual([expect.stringMatching(/were missed/)]);
+    expect(errors).toEqual([expect.stringMatching(/were missed, since no process could/)]);
   },
 );
 

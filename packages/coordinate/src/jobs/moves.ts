@@ -158,9 +158,14 @@ function miss(state: JobState, job: JobSettings, time: number): Move {
   const kept = job.catchUp ? newestSlot(slotAfter, state.nextSlot, time) : never;
   const nextSlot = freeSlotAfter(slotAfter, state.spent, Math.min(time - lateMsMax, kept - 1));
   const { open, last } = state;
-  const wasRunning = last !== undefined && last.startedAt + (last.durationMs ?? 0) > state.nextSlot;
+  // A run that is shorter than the time to the next slot holds up nothing, however late it began.
+  const outlasts = ({ slot }: Claim, ms: number): boolean => slot + ms > (slotAfter(slot) ?? never);
+  const wasRunning =
+    last !== undefined &&
+    last.startedAt + (last.durationMs ?? 0) > state.nextSlot &&
+    outlasts(last, last.durationMs ?? 0);
   const why =
-    open.length > 0 || wasRunning
+    wasRunning || open.some((claim) => outlasts(claim, time - claim.startedAt))
       ? overlapping
       : "no process could start them: see the options lateMsMax and catchUp";
   const error = new RaftError("unavailable", `slots from this one on were missed, since ${why}`);
