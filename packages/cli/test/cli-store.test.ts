@@ -103,23 +103,34 @@ test("txn takes JSON as editors save it, and says what is wrong with anything el
   }
 });
 
-longTest("a backup keeps revisions, history and leases", async () => {
-  const { node, say } = await serving();
-  await say("put a old --json");
-  for (const key of ["b", "c", "d"]) await say("put", key, "v".repeat(1024 * 1024));
-  await say("put a new --ttl 1d");
-  const file = `${node.dataDir}.snap`;
-  expect(await say("snapshot save", file)).toContain("4 keys, verified");
-  const { stdout } = await runHere(["snapshot", "inspect", file, "--json"]);
-  expect(JSON.parse(stdout)).toMatchObject({ format: 3, revision: 6, keyCount: 4, leaseCount: 1 });
-  const before = await say("get a --json");
-  await node.wipe();
-  const place = ["--id", "1", "--cluster", `1=${node.address}`, "--data-dir", node.dataDir];
-  await runHere(["snapshot", "restore", file, ...place, "--cluster-id", "second"]);
-  node.start(["--cluster-id", "second"]);
-  await until("it leads", async () => (await node.status())?.role === "leader");
-  expect([await say("get a --json"), await say("get a --revision 2")]).toEqual([before, "0 old"]);
-});
+longTest(
+  "a backup keeps the revisions and leases of keys, and older reads learn of it",
+  async () => {
+    const { node, say } = await serving();
+    await say("put a old --json");
+    for (const key of ["b", "c", "d"]) await say("put", key, "v".repeat(1024 * 1024));
+    await say("put a new --ttl 1d");
+    const file = `${node.dataDir}.snap`;
+    expect(await say("snapshot save", file)).toContain("4 keys, verified");
+    const { stdout } = await runHere(["snapshot", "inspect", file, "--json"]);
+    expect(JSON.parse(stdout)).toMatchObject({
+      format: 3,
+      revision: 6,
+      keyCount: 4,
+      leaseCount: 1,
+    });
+    const before = await say("get a --json");
+    await node.wipe();
+    const place = ["--id", "1", "--cluster", `1=${node.address}`, "--data-dir", node.dataDir];
+    await runHere(["snapshot", "restore", file, ...place, "--cluster-id", "second"]);
+    node.start(["--cluster-id", "second"]);
+    await until("it leads", async () => (await node.status())?.role === "leader");
+    expect([await say("get a --json"), await say("get a --revision 2")]).toEqual([
+      before,
+      expect.stringMatching(/^1 quorate: compacted: the store was restored/),
+    ]);
+  },
+);
 
 longTest("a group held at format 1 serves plain commands, and says why no others", async () => {
   const { node, say } = await serving("--format-max", "1");

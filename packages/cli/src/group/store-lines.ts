@@ -26,9 +26,9 @@ export function storeLines(statuses: readonly Said[]): string[] {
           ],
     );
   }
-  // What a node says about itself is more exact.
+  // What a node says about itself is more exact. Servers of 0.2.0 give their version as 0.1.0.
   for (const { id, version, store: own } of used < storeFormat ? statuses : []) {
-    if (own === undefined || (used === 2 && version?.startsWith("0.2.") === true)) {
+    if (own === undefined || (used === 2 && /^0\.[12]\./.test(version ?? ""))) {
       holders.set(id, ["runs an older version", `Upgrade node ${id}.`]);
     } else if (own.format.newest <= used) {
       holders.set(id, ["is limited to it", `Restart node ${id} without --format-max.`]);
