@@ -45,7 +45,7 @@ export function totalOf(tallies: readonly Tally[]): Tally {
 
 /** Runs the stages in order, each to its end. Prints one line for each, and its details. */
 export async function runStages(
-  stages: readonly Stage[],
+  stages: Iterable<Stage>,
   print: (line: string) => void,
 ): Promise<Tally> {
   const tallies: Tally[] = [];

@@ -45,9 +45,15 @@ async function runTests(
     part.length === 0
       ? []
       : [{ name: isLong ? `long ${name}` : name, run: () => runVitest(part, isLong) }];
+  // Whichever lane is free takes the next of these.
+  const left = others.values();
+  function* laneOf(tests: readonly Stage[]): Generator<Stage> {
+    yield* tests;
+    yield* left;
+  }
   const lanes = [
-    [...others, ...stageOf("pure", partOf(paths, ["pure"]))],
-    stageOf("real", partOf(paths, ["real", "alone"])),
+    laneOf(stageOf("pure", partOf(paths, ["pure"]))),
+    laneOf(stageOf("real", partOf(paths, ["real", "alone"]))),
   ];
   return totalOf(await Promise.all(lanes.map((lane) => runStages(lane, console.log))));
 }
