@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import type { Store } from "@quorate/coordinate";
 import { freePorts, NodeClock, startReplica } from "@quorate/node";
-import { StoreMember } from "@quorate/store";
+import { storeFormat, StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
 import { elect, steady } from "../../node/test/elections.ts";
+import { until } from "../../node/test/until.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
 import type { HttpServerOptions } from "../src/http/options.ts";
 import { createHttpServer, type HttpServer } from "../src/http/server.ts";
@@ -41,7 +42,7 @@ export interface Served extends Member {
  * has `overview`.
  */
 export async function group(
-  formats: readonly number[] = [2],
+  formats: readonly number[] = [storeFormat],
   overview?: GroupOverview,
 ): Promise<[Member, ...Member[]]> {
   const directory = await mkdtemp(join(tmpdir(), "quorate-served-"));
@@ -64,6 +65,11 @@ export async function group(
   });
   const started = (await Promise.all(members)) as [Member, ...Member[]];
   await elect(started.map(({ replica }) => replica));
+  // A plain put that came before the switch would begin the revisions at its index.
+  const format = Math.min(...formats);
+  await until("the format is switched", () =>
+    started.every(({ member }) => member.machine.format === format),
+  );
   return started;
 }
 
@@ -96,7 +102,10 @@ export async function served(options: HttpServerOptions = {}, of?: Member): Prom
 }
 
 /** A server that shows its group, which has one member for each of `formats`. */
-export async function shown(options: HttpServerOptions = {}, formats = [2]): Promise<Served> {
+export async function shown(
+  options: HttpServerOptions = {},
+  formats = [storeFormat],
+): Promise<Served> {
   const overview = new GroupOverview();
   const [member] = await group(formats, overview);
   return served({ overview, ...options }, member);
