@@ -1,8 +1,8 @@
-import { readFileSync } from "node:fs";
 import os from "node:os";
 import { dirname, join } from "node:path";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import type { CompleteMemoryOptions } from "@quorate/runtime";
+import { contentOf } from "./system-file.ts";
 
 const mebi = 1024 * 1024;
 
@@ -94,12 +94,4 @@ function resourceLimits(read: (path: string) => string): readonly number[] {
     return Number(bytes) - (kibibytes(reserved) - kibibytes("RssAnon")) * 1024;
   };
   return [room("Max data size", "VmData"), room("Max address space", "VmSize")];
-}
-
-function contentOf(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
 }

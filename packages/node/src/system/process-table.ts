@@ -1,6 +1,7 @@
-import { readFileSync, readlinkSync } from "node:fs";
+import { readlinkSync } from "node:fs";
 import { hostname, tmpdir, uptime } from "node:os";
 import { systemCode } from "./storage-error.ts";
+import { contentOf } from "./system-file.ts";
 
 /** The processes that this one can see. */
 export interface ProcessTable {
@@ -67,15 +68,6 @@ function statOf(pid: number | "self"): { start: number; isZombie: boolean } | un
   if (!Number.isSafeInteger(start)) return undefined;
   // The first thread may end before the others.
   return { start, isZombie: state === "Z" && threadCount === 1 };
-}
-
-/** The text of a file of the system; empty if there is none. */
-export function contentOf(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
 }
 
 function targetOf(path: string): string {

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Uptime } from "@quorate/store";
-import { contentOf } from "./process-table.ts";
+import { contentOf } from "./system-file.ts";
 
 /** Taken early, since a test runner may replace it with a clock of its own. */
 const nanoseconds = process.hrtime.bigint.bind(process.hrtime);
