@@ -1,11 +1,10 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { type TestContext, test } from "vitest";
 import { until } from "../../node/test/until.ts";
+import { startNode } from "./node-process.ts";
 
 /**
  * What every program begins with. `later` runs something after a time in which the process would have ended,
@@ -28,25 +27,13 @@ async function machine({ onTestFinished }: TestContext) {
   onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
   const start = (program: string, variables: Record<string, string> = {}) => {
     const places = { DIRECTORY: directory, QUORATE_DATA_DIR: directory };
-    const child = spawn(process.execPath, ["--input-type=module", "-e", prelude + program], {
-      cwd: import.meta.dirname,
-      env: { ...process.env, ...places, ADDRESSES: addresses.join(), ...variables },
-    });
-    const closed = once(child, "close");
-    const started = {
-      child,
-      output: "",
+    const env = { ...process.env, ...places, ADDRESSES: addresses.join(), ...variables };
+    const args = ["--input-type=module", "-e", prelude + program];
+    const started = startNode(args, { cwd: import.meta.dirname, env }, onTestFinished);
+    return Object.assign(started, {
       /** All that it has printed, and how it has ended. */
-      end: closed.then(([status]): string => `${started.output}status ${String(status)}`),
-    };
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on("data", (bytes: Buffer) => (started.output += bytes.toString()));
-    }
-    onTestFinished(async () => {
-      child.kill("SIGKILL");
-      await closed;
+      end: started.closed.then(([status]): string => `${started.output}status ${String(status)}`),
     });
-    return started;
   };
   return { addresses, start };
 }

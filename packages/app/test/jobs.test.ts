@@ -1,5 +1,3 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +11,7 @@ import { until } from "../../node/test/until.ts";
 import { claimWaitMs, defaultStore, tryDefaultStore } from "../src/default-store.ts";
 import { schedule } from "../src/schedule.ts";
 import { shared } from "../src/shared.ts";
+import { startNode } from "./node-process.ts";
 
 const examples = "../../../examples/services/dist";
 
@@ -29,17 +28,7 @@ async function machine(size = 3) {
   onTestFailed(() => void process.stderr.write(all.map(({ output }) => output).join("\n")));
   const start = (path: string, variables: Record<string, string> = {}, ...args: string[]) => {
     const program = fileURLToPath(new URL(path, import.meta.url));
-    const child = spawn(process.execPath, [program, ...args], {
-      env: { ...process.env, ...variables },
-    });
-    const started = { child, output: "", closed: once(child, "close") };
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on("data", (bytes: Buffer) => (started.output += bytes.toString()));
-    }
-    onTestFinished(async () => {
-      child.kill("SIGKILL");
-      await started.closed;
-    });
+    const started = startNode([program, ...args], { env: { ...process.env, ...variables } });
     all.push(started);
     return started;
   };

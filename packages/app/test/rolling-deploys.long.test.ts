@@ -1,5 +1,3 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,6 +6,7 @@ import { freePorts } from "@quorate/node";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
+import { startNode } from "./node-process.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const ids = [1, 2, 3];
@@ -32,17 +31,9 @@ test("a hundred rolling deploys miss no slot, and repeat none", async () => {
   const all: { output: string }[] = [];
   onTestFailed(() => void process.stderr.write(all.map(({ output }) => output).join("\n")));
   const start = (id: number) => {
-    const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
-      cwd: root,
-      env: { ...env, QUORATE_ID: String(id) },
-    });
-    const started = { id, child, output: "", closed: once(child, "close") };
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on("data", (bytes: Buffer) => (started.output += bytes.toString()));
-    }
-    onTestFinished(async () => {
-      child.kill("SIGKILL");
-      await started.closed;
+    const options = { cwd: root, env: { ...env, QUORATE_ID: String(id) } };
+    const started = Object.assign(startNode(["--input-type=module", "--eval", code], options), {
+      id,
     });
     all.push(started);
     return started;
