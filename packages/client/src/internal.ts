@@ -14,6 +14,14 @@ export {
   decodeBatchedAnswer,
   encodeBatch,
 } from "./api/batch.ts";
+export {
+  type JobAction,
+  jobActionPath,
+  type JobAnswer,
+  type ListAnswer,
+  type ListItems,
+  listPaths,
+} from "./api/coordination.ts";
 export { apiErrorOf, errorJson } from "./api/error.ts";
 export { givenBytes } from "./api/given-bytes.ts";
 export { idempotencyOf, sealHeader } from "./api/idempotency.ts";

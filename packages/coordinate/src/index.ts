@@ -21,5 +21,14 @@ export type {
   Presence,
   Tenure,
 } from "./locks/coordination.ts";
+export type {
+  LeaseStatus,
+  LockPlace,
+  LockStatus,
+  PresenceStatus,
+  PresentMember,
+  StatusPage,
+  StatusPageOptions,
+} from "./locks/status.ts";
 export { type CronField, cronFields, partsOf, runsOnEither } from "./jobs/expression.ts";
 export { zoneRemedy } from "./jobs/zones.ts";

@@ -1,3 +1,4 @@
+import type { Finding } from "@quorate/runtime";
 import type { Disposes, PlatformSignal } from "@quorate/store";
 
 /** What the work of a job is told. */
@@ -72,18 +73,29 @@ export interface JobAttempt {
   readonly durationMs?: number | undefined;
   readonly result?: unknown;
   readonly error?: string | undefined;
+  /** Present if `runJob` asked for it. Its slot is then the time of that call. */
+  readonly isManual?: true | undefined;
 }
 
 /** What the group knows of a job. */
 export interface JobStatus {
   readonly name: string;
+  /** Both are empty if a foreign value has replaced the job's own: see `findings`. */
   readonly cron: string;
   readonly timezone: string;
-  /** Undefined if the expression has no more slots. */
+  /** Undefined while it is paused, and if the expression has no more slots. */
   readonly nextSlot: number | undefined;
   readonly running: readonly JobAttempt[];
   /** The attempt that ended last. */
   readonly last: JobAttempt | undefined;
   /** Those that schedule the job now. */
   readonly processes: readonly string[];
+  /** Up to ten attempts that have ended, from `last` backwards. The others have no result, and less of an error. */
+  readonly recent: readonly JobAttempt[];
+  /** When it was paused; undefined unless it is. */
+  readonly pausedAt: number | undefined;
+  /** The slots of the runs that `runJob` has asked for, and that have yet to start. */
+  readonly requested: readonly number[];
+  /** What is wrong with it, most serious first. The codes begin with `job_`, and the subject is its name. */
+  readonly findings: readonly Finding[];
 }

@@ -40,6 +40,10 @@ export async function listJobs(
       running: running.filter(lives).map(attemptOf),
       last: last && attemptOf(last),
       processes: living.map((heartbeat) => heartbeat.process).toSorted(),
+      recent: last ? [attemptOf(last)] : [],
+      pausedAt: undefined,
+      requested: [],
+      findings: [],
     };
   });
 }

@@ -61,6 +61,13 @@ export const findingCodes = [
   // Why calls are refused, or wait.
   "writes_busy",
   "reads_stalled",
+  // What is wrong with the jobs of applications.
+  "job_damaged",
+  "job_unscheduled",
+  "job_stuck",
+  "job_overdue",
+  "job_failing",
+  "job_lost",
   // What is in progress.
   "instance_joining",
   "instance_leaving",
@@ -70,6 +77,7 @@ export const findingCodes = [
   "snapshot_under_way",
   "configurations_differ",
   "versions_differ",
+  "job_paused",
 ] as const;
 
 /** Identifies a kind of finding, for programs. */
