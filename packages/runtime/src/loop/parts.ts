@@ -1,32 +1,31 @@
-import { isDiskFull, isMember, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import { isDiskFull, isMember, type LogIndex, type NodeId, type RaftError } from "@quorate/core";
 import { encodeMembers } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
 import type { ReplicaStatus } from "../api/status.ts";
-import { DiskBudget } from "../disk/budget.ts";
-import { DiskGuard } from "../disk/guard.ts";
+import type { DiskGuard } from "../disk/guard.ts";
 import { CommitNotifier } from "../leadership/commit-notifier.ts";
-import { LeaderMonitor } from "../leadership/leader-monitor.ts";
-import { FastFailover } from "../leadership/fast-failover.ts";
+import type { LeaderMonitor } from "../leadership/leader-monitor.ts";
+import type { FastFailover } from "../leadership/fast-failover.ts";
 import { Bootstrap, replaceStart } from "../members/bootstrap.ts";
-import { Snapshotter } from "../snapshots/snapshotter.ts";
-import { SnapshotReceiver } from "../snapshots/receiver.ts";
-import { SnapshotSender } from "../snapshots/sender.ts";
+import type { Snapshotter } from "../snapshots/snapshotter.ts";
+import type { SnapshotReceiver } from "../snapshots/receiver.ts";
+import type { SnapshotSender } from "../snapshots/sender.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
 import { ApplyQueue, type ExclusiveTask, type Restorable } from "../state/apply-queue.ts";
 import { Calls, type CallsHost, methods } from "../calls/calls.ts";
 import { CompanionLink } from "../calls/companion-link.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
-import { DiskQueue } from "../disk/queue.ts";
+import type { DiskQueue } from "../disk/queue.ts";
 import { Events } from "../observe/events.ts";
-import { GracefulShutdown } from "../leadership/graceful-shutdown.ts";
+import type { GracefulShutdown } from "../leadership/graceful-shutdown.ts";
 import { Forwarding } from "../calls/forwarding.ts";
 import type { LoopControl } from "./control.ts";
 import { Inbox } from "./inbox.ts";
-import { Leadership } from "../leadership/leadership.ts";
+import type { Leadership } from "../leadership/leadership.ts";
 import { transferMethod } from "../leadership/calls.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
-import { foldMembership, memberOf, restoredMembership } from "../members/table.ts";
+import { foldMembership, restoredMembership } from "../members/table.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
 import { Members } from "../members/members.ts";
 import { MemoryGuard } from "../calls/memory-guard.ts";
@@ -41,10 +40,18 @@ import { SessionSupport } from "../sessions/support.ts";
 import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
 import type { Entries, LoopOptions, Opened } from "./opened.ts";
+import { newDiskGuard, newDiskQueue } from "./disk-parts.ts";
+import {
+  newFastFailover,
+  newGracefulShutdown,
+  newLeaderMonitor,
+  newLeadership,
+} from "./leadership-parts.ts";
+import { newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
 
 /**
  * The parts of a replica, connected to one another: each part knows only what it may ask of the others. The
- * loop drives them.
+ * loop drives them. This file connects those that a call passes through, and `*-parts.ts` the rest.
  */
 export class ReplicaParts<Query, Answer> {
   readonly deadlines: Deadlines;
@@ -114,12 +121,13 @@ export class ReplicaParts<Query, Answer> {
       },
       (message) => this.members.isFutile(message) || beats?.isNeedless(message) === true,
     );
-    this.leadership = this.#newLeadership();
-    this.failover = this.#newFastFailover();
-    this.leaderMonitor = this.#newLeaderMonitor();
-    this.shutdown = this.#newGracefulShutdown();
-    this.diskGuard = this.#newDiskGuard();
-    this.diskQueue = this.#newDiskQueue();
+    const wiring = { options, opened, loop, parts: this };
+    this.leadership = newLeadership(wiring);
+    this.failover = newFastFailover(wiring);
+    this.leaderMonitor = newLeaderMonitor(wiring);
+    this.shutdown = newGracefulShutdown(wiring);
+    this.diskGuard = newDiskGuard(wiring);
+    this.diskQueue = newDiskQueue(wiring, this.#instrumentation);
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
     this.#forwarding = new Forwarding(network, random);
@@ -136,13 +144,13 @@ export class ReplicaParts<Query, Answer> {
     this.memory = new MemoryGuard(options, opened, this);
     this.proposals = this.#newProposals();
     this.reads = this.#newReads();
-    const interrupt = (task: ExclusiveTask): void => this.#interrupt(task);
+    const interrupt = (task: ExclusiveTask): void => this.interrupt(task);
     const { events } = this;
     const forwarding = this.#forwarding;
     this.digests = new Digests(options, { node: opened.node, events, forwarding, loop, interrupt });
-    this.snapshotter = this.#newSnapshotter(read);
-    this.sender = this.#newSender();
-    this.receiver = this.#newReceiver();
+    this.snapshotter = newSnapshotter(wiring, read);
+    this.sender = newSender(wiring);
+    this.receiver = newReceiver(wiring);
     this.inbox = this.#newInbox();
   }
 
@@ -155,6 +163,12 @@ export class ReplicaParts<Query, Answer> {
   /** Why the learner `id` must not become a voter, or that it is too early to say; undefined if it may. */
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     return this.gate?.checkVoter(id) ?? this.companions[0].checkVoter(id);
+  }
+
+  /** Runs `task` while the state machine applies nothing. */
+  interrupt(task: ExclusiveTask): void {
+    this.applyQueue.interrupt(task);
+    this.#loop.wake();
   }
 
   /** Tells the outbox, and the parts that watch for a lack of room, that ticks have passed. */
@@ -215,44 +229,6 @@ export class ReplicaParts<Query, Answer> {
       this.diskQueue.stop(),
       this.applyQueue.stop(),
     ]);
-  }
-
-  #newLeadership(): Leadership {
-    const { clock } = this.#options;
-    return new Leadership(this.#options, {
-      node: this.#opened.node,
-      clock,
-      priorityOf: (id) => memberOf(this.members.membership.table, id)?.priority ?? 0,
-      isConnected: (id) => this.observer.contacts.isConnected(id),
-      isChangingMembers: () => this.members.change !== undefined,
-      wake: () => this.#loop.wake(),
-      resume: (work) => this.#loop.resume(work),
-    });
-  }
-
-  #newGracefulShutdown(): GracefulShutdown {
-    const pendingCount = (): number => {
-      const { proposals, reads, calls } = this.pending;
-      return proposals + reads + calls;
-    };
-    return new GracefulShutdown({
-      clock: this.#options.clock,
-      leadership: this.leadership,
-      pendingCount,
-    });
-  }
-
-  #newDiskQueue(): DiskQueue {
-    const { clock, diskFullRetryMs } = this.#options;
-    return new DiskQueue(clock, diskFullRetryMs, {
-      append: (append) => {
-        const write = this.diskGuard.append(append);
-        return this.#instrumentation?.persist(append, write) ?? write;
-      },
-      onPersisted: (number, messages) => this.#loop.onPersisted(number, messages),
-      onFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
-      resume: (work) => this.#loop.resume(work),
-    });
   }
 
   #newApplyQueue(): ApplyQueue<Query, Answer> {
@@ -412,75 +388,6 @@ export class ReplicaParts<Query, Answer> {
     });
   }
 
-  #newFastFailover(): FastFailover {
-    const { node } = this.#opened;
-    return new FastFailover(this.#options, {
-      node,
-      clock: this.#options.clock,
-      random: this.#options.random,
-      isFrozen: () => this.leadership.isFrozen || this.diskGuard.isAtRest,
-      wake: () => this.#loop.wake(),
-      resume: (work) => this.#loop.resume(work),
-    });
-  }
-
-  #newLeaderMonitor(): LeaderMonitor {
-    const { node, network } = this.#opened;
-    return new LeaderMonitor(this.#options, {
-      node,
-      network,
-      isSilenceUsual: () =>
-        this.#learnerHeartbeats !== undefined && node.confState.learners.includes(node.id),
-      onGone: (leader) => this.failover.onPeerGone(leader),
-      resume: (work) => this.#loop.resume(work),
-    });
-  }
-
-  #newDiskBudget(): DiskBudget | undefined {
-    const { disk, segmentBytes, stateMachine } = this.#options;
-    const { log, store, reserve } = this.#opened;
-    const freeBytes = disk.freeBytes?.bind(disk);
-    if (freeBytes === undefined || segmentBytes !== undefined) return undefined;
-    return new DiskBudget({
-      log,
-      store,
-      reserve,
-      freeBytes,
-      isBusy: () => this.snapshotter.isBusy,
-      growthBytes: () =>
-        stateMachine.snapshots?.kind === "memory"
-          ? this.snapshotter.bytesAfter(store.newest?.snapshot.index ?? none)
-          : 0,
-    });
-  }
-
-  #newDiskGuard(): DiskGuard {
-    const { node, log, store, reserve } = this.#opened;
-    const guard = new DiskGuard(this.#options, {
-      log,
-      reserve,
-      budget: this.#newDiskBudget(),
-      append: (append, how) => this.leadership.duringWrite(log.append(append, how)),
-      compact: (extent) => this.snapshotter.freeSpace(extent),
-      isAlone: () => node.status().voters.length < 2,
-      isLoyal: () => {
-        const { role, leader, electionElapsedTicks } = node.status();
-        const isFollowing = role === "follower" && leader !== none;
-        return isFollowing && electionElapsedTicks < this.#options.electionTimeoutTicks;
-      },
-      unfinishedBytes: () => store.unfinishedBytes,
-      isStoring: () => this.snapshotter.isBusy || this.receiver.receiving !== undefined,
-      isFeeding: () => this.sender.sending.some(({ ackedBytes }) => ackedBytes > 0),
-      isOutOfFiles: async () => (await this.#options.disk.isOutOfFiles?.()) ?? false,
-      onFull: () => this.#loop.onFull(),
-      onRecovered: () => this.#loop.onRecovered(),
-      onStorageFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
-      resume: (work) => this.#loop.resume(work),
-    });
-    this.events.subscribe((event) => guard.observe(event));
-    return guard;
-  }
-
   #newBootstrap(): Bootstrap {
     const { node, store } = this.#opened;
     const start = store.newest;
@@ -505,81 +412,6 @@ export class ReplicaParts<Query, Answer> {
       },
       resume: (work) => this.#loop.resume(work),
     });
-  }
-
-  #newSnapshotter(read: Entries): Snapshotter {
-    const { clock, random, stateMachine } = this.#options;
-    const { node, log, store } = this.#opened;
-    return new Snapshotter(
-      this.#options,
-      {
-        node,
-        clock,
-        random,
-        stateMachine,
-        store,
-        log,
-        members: () => encodeMembers(this.members.membership.table),
-        interrupt: (task) => this.#interrupt(task),
-        neededIndex: () => this.sender.neededIndex,
-        onProgress: () => this.diskGuard.onSnapshotProgress(),
-        onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) =>
-          this.events.emit({ kind: "snapshot-taken", index, bytes, ms }),
-        onFailed: (error) => this.events.emit({ kind: "snapshot-failed", error }),
-        onStorageFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
-        resume: (work) => this.#loop.resume(work),
-      },
-      read,
-    );
-  }
-
-  #newSender(): SnapshotSender {
-    const { clock, random, network, stateMachine } = this.#options;
-    const { node, store } = this.#opened;
-    return new SnapshotSender(this.#options, {
-      node,
-      clock,
-      random,
-      network,
-      store,
-      stateMachine,
-      members: () => encodeMembers(this.members.membership.table),
-      interrupt: (task) => this.#interrupt(task),
-      onSent: (peer, index, ms) => this.events.emit({ kind: "snapshot-sent", peer, index, ms }),
-      onGivenUp: (peer, error) => {
-        const failure = error instanceof RaftError ? error : failureOf("snapshot_failed", error);
-        // A damaged snapshot is of no use to anybody: a new one replaces it.
-        if (failure.code === "corrupt") this.snapshotter.need();
-        this.events.emit({ kind: "snapshot-given-up", peer, error: failure });
-      },
-      onReleased: () => this.snapshotter.compact(),
-      wake: () => this.#loop.wake(),
-      resume: (work) => this.#loop.resume(work),
-    });
-  }
-
-  #newReceiver(): SnapshotReceiver {
-    const { clock, network, stateMachine } = this.#options;
-    const { node, store } = this.#opened;
-    return new SnapshotReceiver(this.#options, {
-      node,
-      clock,
-      network,
-      store,
-      canRestore: stateMachine.snapshots !== undefined,
-      onReceived: ({ snapshot: { index }, contentBytes: bytes }, peer, ms) =>
-        this.events.emit({ kind: "snapshot-received", peer, index, bytes, ms }),
-      onRestored: (index, ms) => this.events.emit({ kind: "snapshot-restored", index, ms }),
-      onRefused: (from, error) => this.events.refuse(from, error),
-      onStorageFailed: (error) => this.#loop.fail(failureOf("storage_failed", error)),
-      wake: () => this.#loop.wake(),
-      resume: (work) => this.#loop.resume(work),
-    });
-  }
-
-  #interrupt(task: ExclusiveTask): void {
-    this.applyQueue.interrupt(task);
-    this.#loop.wake();
   }
 
   #newInbox(): Inbox {

@@ -1,0 +1,90 @@
+// Makes the parts of `disk/`, and connects them to the others.
+import { none } from "@quorate/core";
+import { failureOf } from "../api/failure.ts";
+import { DiskBudget } from "../disk/budget.ts";
+import { DiskGuard } from "../disk/guard.ts";
+import { DiskQueue } from "../disk/queue.ts";
+import type { Leadership } from "../leadership/leadership.ts";
+import type { Events } from "../observe/events.ts";
+import type { Instrumentation } from "../observe/instrumentation.ts";
+import type { SnapshotReceiver } from "../snapshots/receiver.ts";
+import type { SnapshotSender } from "../snapshots/sender.ts";
+import type { Snapshotter } from "../snapshots/snapshotter.ts";
+import type { Wiring } from "./wiring.ts";
+
+interface Neighbours {
+  readonly diskGuard: DiskGuard;
+  readonly events: Events;
+  readonly leadership: Leadership;
+  readonly snapshotter: Snapshotter;
+  readonly sender: SnapshotSender;
+  readonly receiver: SnapshotReceiver;
+}
+
+/** Writes what the core wants durable. */
+export function newDiskQueue<Query, Answer>(
+  { options, loop, parts }: Wiring<Query, Answer, Neighbours>,
+  instrumentation: Instrumentation | undefined,
+): DiskQueue {
+  const { clock, diskFullRetryMs } = options;
+  return new DiskQueue(clock, diskFullRetryMs, {
+    append: (append) => {
+      const write = parts.diskGuard.append(append);
+      return instrumentation?.persist(append, write) ?? write;
+    },
+    onPersisted: (number, messages) => loop.onPersisted(number, messages),
+    onFailed: (error) => loop.fail(failureOf("storage_failed", error)),
+    resume: (work) => loop.resume(work),
+  });
+}
+
+/** Keeps the replica going on a disk that is full, or about to be. */
+export function newDiskGuard<Query, Answer>(wiring: Wiring<Query, Answer, Neighbours>): DiskGuard {
+  const { options, opened, loop, parts } = wiring;
+  const { node, log, store, reserve } = opened;
+  const guard = new DiskGuard(options, {
+    log,
+    reserve,
+    budget: newDiskBudget(wiring),
+    append: (append, how) => parts.leadership.duringWrite(log.append(append, how)),
+    compact: (extent) => parts.snapshotter.freeSpace(extent),
+    isAlone: () => node.status().voters.length < 2,
+    isLoyal: () => {
+      const { role, leader, electionElapsedTicks } = node.status();
+      const isFollowing = role === "follower" && leader !== none;
+      return isFollowing && electionElapsedTicks < options.electionTimeoutTicks;
+    },
+    unfinishedBytes: () => store.unfinishedBytes,
+    isStoring: () => parts.snapshotter.isBusy || parts.receiver.receiving !== undefined,
+    isFeeding: () => parts.sender.sending.some(({ ackedBytes }) => ackedBytes > 0),
+    isOutOfFiles: async () => (await options.disk.isOutOfFiles?.()) ?? false,
+    onFull: () => loop.onFull(),
+    onRecovered: () => loop.onRecovered(),
+    onStorageFailed: (error) => loop.fail(failureOf("storage_failed", error)),
+    resume: (work) => loop.resume(work),
+  });
+  parts.events.subscribe((event) => guard.observe(event));
+  return guard;
+}
+
+function newDiskBudget<Query, Answer>({
+  options,
+  opened,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): DiskBudget | undefined {
+  const { disk, segmentBytes, stateMachine } = options;
+  const { log, store, reserve } = opened;
+  const freeBytes = disk.freeBytes?.bind(disk);
+  if (freeBytes === undefined || segmentBytes !== undefined) return undefined;
+  return new DiskBudget({
+    log,
+    store,
+    reserve,
+    freeBytes,
+    isBusy: () => parts.snapshotter.isBusy,
+    growthBytes: () =>
+      stateMachine.snapshots?.kind === "memory"
+        ? parts.snapshotter.bytesAfter(store.newest?.snapshot.index ?? none)
+        : 0,
+  });
+}

@@ -1,0 +1,91 @@
+// Makes the parts of `leadership/`, and connects them to the others.
+import type { ReplicaStatus } from "../api/status.ts";
+import type { DiskGuard } from "../disk/guard.ts";
+import { FastFailover } from "../leadership/fast-failover.ts";
+import { GracefulShutdown } from "../leadership/graceful-shutdown.ts";
+import { LeaderMonitor } from "../leadership/leader-monitor.ts";
+import { Leadership } from "../leadership/leadership.ts";
+import type { Members } from "../members/members.ts";
+import { memberOf } from "../members/table.ts";
+import type { Observer } from "../observe/observer.ts";
+import type { Wiring } from "./wiring.ts";
+
+interface Neighbours {
+  readonly leadership: Leadership;
+  readonly failover: FastFailover;
+  readonly members: Members;
+  readonly observer: Observer;
+  readonly diskGuard: DiskGuard;
+  readonly pending: ReplicaStatus["pending"];
+}
+
+/** Hands leadership over, or gives it up. */
+export function newLeadership<Query, Answer>({
+  options,
+  opened,
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): Leadership {
+  const { clock } = options;
+  return new Leadership(options, {
+    node: opened.node,
+    clock,
+    priorityOf: (id) => memberOf(parts.members.membership.table, id)?.priority ?? 0,
+    isConnected: (id) => parts.observer.contacts.isConnected(id),
+    isChangingMembers: () => parts.members.change !== undefined,
+    wake: () => loop.wake(),
+    resume: (work) => loop.resume(work),
+  });
+}
+
+/** Holds an election as soon as the leader is gone. */
+export function newFastFailover<Query, Answer>({
+  options,
+  opened,
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): FastFailover {
+  const { node } = opened;
+  return new FastFailover(options, {
+    node,
+    clock: options.clock,
+    random: options.random,
+    isFrozen: () => parts.leadership.isFrozen || parts.diskGuard.isAtRest,
+    wake: () => loop.wake(),
+    resume: (work) => loop.resume(work),
+  });
+}
+
+/** Finds out that the leader is gone. */
+export function newLeaderMonitor<Query, Answer>({
+  options,
+  opened,
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): LeaderMonitor {
+  const { node, network } = opened;
+  return new LeaderMonitor(options, {
+    node,
+    network,
+    isSilenceUsual: () =>
+      options.instance !== undefined && node.confState.learners.includes(node.id),
+    onGone: (leader) => parts.failover.onPeerGone(leader),
+    resume: (work) => loop.resume(work),
+  });
+}
+
+/** Lets another member lead, and calls finish, before the replica stops. */
+export function newGracefulShutdown<Query, Answer>({
+  options,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): GracefulShutdown {
+  const pendingCount = (): number => {
+    const { proposals, reads, calls } = parts.pending;
+    return proposals + reads + calls;
+  };
+  return new GracefulShutdown({
+    clock: options.clock,
+    leadership: parts.leadership,
+    pendingCount,
+  });
+}

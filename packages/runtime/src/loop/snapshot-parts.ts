@@ -1,0 +1,108 @@
+// Makes the parts of `snapshots/`, and connects them to the others.
+import { RaftError } from "@quorate/core";
+import { encodeMembers } from "@quorate/wire";
+import { failureOf } from "../api/failure.ts";
+import type { DiskGuard } from "../disk/guard.ts";
+import type { Members } from "../members/members.ts";
+import type { Events } from "../observe/events.ts";
+import { SnapshotReceiver } from "../snapshots/receiver.ts";
+import { SnapshotSender } from "../snapshots/sender.ts";
+import { Snapshotter } from "../snapshots/snapshotter.ts";
+import type { ExclusiveTask } from "../state/apply-queue.ts";
+import type { Entries } from "./opened.ts";
+import type { Wiring } from "./wiring.ts";
+
+interface Neighbours {
+  readonly snapshotter: Snapshotter;
+  readonly sender: SnapshotSender;
+  readonly diskGuard: DiskGuard;
+  readonly events: Events;
+  readonly members: Members;
+  interrupt(task: ExclusiveTask): void;
+}
+
+/** Takes snapshots, and compacts the log. */
+export function newSnapshotter<Query, Answer>(
+  { options, opened, loop, parts }: Wiring<Query, Answer, Neighbours>,
+  read: Entries,
+): Snapshotter {
+  const { clock, random, stateMachine } = options;
+  const { node, log, store } = opened;
+  return new Snapshotter(
+    options,
+    {
+      node,
+      clock,
+      random,
+      stateMachine,
+      store,
+      log,
+      members: () => encodeMembers(parts.members.membership.table),
+      interrupt: (task) => parts.interrupt(task),
+      neededIndex: () => parts.sender.neededIndex,
+      onProgress: () => parts.diskGuard.onSnapshotProgress(),
+      onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) =>
+        parts.events.emit({ kind: "snapshot-taken", index, bytes, ms }),
+      onFailed: (error) => parts.events.emit({ kind: "snapshot-failed", error }),
+      onStorageFailed: (error) => loop.fail(failureOf("storage_failed", error)),
+      resume: (work) => loop.resume(work),
+    },
+    read,
+  );
+}
+
+/** Sends snapshots to members that the log no longer serves. */
+export function newSender<Query, Answer>({
+  options,
+  opened,
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): SnapshotSender {
+  const { clock, random, network, stateMachine } = options;
+  const { node, store } = opened;
+  return new SnapshotSender(options, {
+    node,
+    clock,
+    random,
+    network,
+    store,
+    stateMachine,
+    members: () => encodeMembers(parts.members.membership.table),
+    interrupt: (task) => parts.interrupt(task),
+    onSent: (peer, index, ms) => parts.events.emit({ kind: "snapshot-sent", peer, index, ms }),
+    onGivenUp: (peer, error) => {
+      const failure = error instanceof RaftError ? error : failureOf("snapshot_failed", error);
+      // A damaged snapshot is of no use to anybody: a new one replaces it.
+      if (failure.code === "corrupt") parts.snapshotter.need();
+      parts.events.emit({ kind: "snapshot-given-up", peer, error: failure });
+    },
+    onReleased: () => parts.snapshotter.compact(),
+    wake: () => loop.wake(),
+    resume: (work) => loop.resume(work),
+  });
+}
+
+/** Stores the snapshots that a leader sends. */
+export function newReceiver<Query, Answer>({
+  options,
+  opened,
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): SnapshotReceiver {
+  const { clock, network, stateMachine } = options;
+  const { node, store } = opened;
+  return new SnapshotReceiver(options, {
+    node,
+    clock,
+    network,
+    store,
+    canRestore: stateMachine.snapshots !== undefined,
+    onReceived: ({ snapshot: { index }, contentBytes: bytes }, peer, ms) =>
+      parts.events.emit({ kind: "snapshot-received", peer, index, bytes, ms }),
+    onRestored: (index, ms) => parts.events.emit({ kind: "snapshot-restored", index, ms }),
+    onRefused: (from, error) => parts.events.refuse(from, error),
+    onStorageFailed: (error) => loop.fail(failureOf("storage_failed", error)),
+    wake: () => loop.wake(),
+    resume: (work) => loop.resume(work),
+  });
+}
