@@ -1,5 +1,4 @@
-import { setImmediate } from "node:timers/promises";
-import { assert, hexOf, type NodeId, RaftError } from "@quorate/core";
+import { hexOf, type NodeId, RaftError } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import type { FormingEvent } from "../src/api/forming.ts";
 import type { Network, Peer } from "../src/api/ports.ts";
@@ -11,6 +10,7 @@ import type { Endpoint } from "../src/forming/ports.ts";
 import { LoopbackHub } from "../src/testing/loopback-hub.ts";
 import { ManualClock } from "../src/testing/manual-clock.ts";
 import { SeededRandom } from "../src/testing/seeded-random.ts";
+import { VirtualTime } from "./virtual-time.ts";
 
 /** What a test chooses for an instance. */
 export type Chosen<Query, Answer> = Pick<InstanceOptions<Query, Answer>, "stateMachine"> &
@@ -28,8 +28,7 @@ export interface Started<Query, Answer> {
 }
 
 /** Instances in one thread that find one another by address, on a clock that a test moves. */
-export class Instances {
-  readonly clock = new ManualClock();
+export class Instances extends VirtualTime {
   /** What discovery tells the instance at an address. */
   discover: (asker: string) => readonly string[] = () => [...this.#listening.keys()];
   /** How many questions were asked. Each would take a connection of its own. */
@@ -42,6 +41,10 @@ export class Instances {
   readonly #nodes = new Map<string, { readonly hub: LoopbackHub; readonly id: NodeId }>();
   #apart: ReadonlySet<string> = new Set();
   #startCount = 0;
+
+  constructor() {
+    super(new ManualClock());
+  }
 
   start<Query, Answer>(chosen: Chosen<Query, Answer>): Started<Query, Answer> {
     const number = ++this.#startCount;
@@ -102,28 +105,8 @@ export class Instances {
     }
   }
 
-  /** Lets time pass until `call` has settled. */
-  async done<Result>(call: Promise<Result>): Promise<Result> {
-    let isSettled = false;
-    void Promise.allSettled([call]).then(() => (isSettled = true));
-    await this.until(() => isSettled);
-    return call;
-  }
-
-  async run(ms: number): Promise<void> {
-    const end = this.clock.now() + ms;
-    await this.until(() => this.clock.now() >= end, 50);
-  }
-
-  async until(condition: () => boolean, stepMs = 10): Promise<void> {
-    for (const end = this.clock.now() + 300_000; ; this.clock.advance(stepMs)) {
-      do {
-        this.clock.runDeferred();
-        await setImmediate();
-      } while (this.clock.hasDeferred);
-      if (condition()) return;
-      assert(this.clock.now() < end, "it happens within five minutes");
-    }
+  override run(ms: number, stepMs = 50): Promise<void> {
+    return super.run(ms, stepMs);
   }
 
   #reaches(one: string, other: string): boolean {

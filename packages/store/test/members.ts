@@ -1,8 +1,8 @@
-import { setImmediate } from "node:timers/promises";
 import { assert, type NodeId } from "@quorate/core";
 import { openReplica, type Replica, type ReplicaOptions } from "@quorate/runtime";
 import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
+import { VirtualTime } from "../../runtime/test/virtual-time.ts";
 import type { KvAnswer, KvQuery } from "../src/machine/machine.ts";
 import { StoreMember } from "../src/member/member.ts";
 import type { StoreMemberOptions } from "../src/member/options.ts";
@@ -18,8 +18,7 @@ export interface Running {
 }
 
 /** Three members of a store in one thread, on a clock that moves only when a test says so. */
-export class Members {
-  readonly clock: ManualClock;
+export class Members extends VirtualTime {
   readonly hub: LoopbackHub;
   readonly #running = new Map<NodeId, Running>();
   readonly #voters: readonly NodeId[];
@@ -30,7 +29,7 @@ export class Members {
   };
 
   constructor(clock: ManualClock = new ManualClock(), voters: readonly NodeId[] = [1, 2, 3]) {
-    this.clock = clock;
+    super(clock);
     this.hub = new LoopbackHub(clock);
     this.#voters = voters;
   }
@@ -86,29 +85,5 @@ export class Members {
     const [one, other] = this.all.filter((member) => member !== this.leader);
     assert(one !== undefined && other !== undefined, "two follow");
     return [one, other];
-  }
-
-  /** Lets time pass until `call` has settled. */
-  async done<Result>(call: Promise<Result>): Promise<Result> {
-    let isSettled = false;
-    void Promise.allSettled([call]).then(() => (isSettled = true));
-    await this.until(() => isSettled);
-    return call;
-  }
-
-  async run(ms: number): Promise<void> {
-    const end = this.clock.now() + ms;
-    await this.until(() => this.clock.now() >= end);
-  }
-
-  async until(condition: () => boolean): Promise<void> {
-    for (const end = this.clock.now() + 120_000; ; this.clock.advance(10)) {
-      do {
-        this.clock.runDeferred();
-        await setImmediate();
-      } while (this.clock.hasDeferred);
-      if (condition()) return;
-      assert(this.clock.now() < end, "it happens within two minutes");
-    }
   }
 }
