@@ -2,10 +2,10 @@ import { assert, at, type NodeId, quorum } from "@quorate/core";
 import type { Processes } from "@quorate/store";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Draw } from "../../engine/draw.ts";
-import { Trace } from "../../engine/trace.ts";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
-import { Timeline, usPerMs } from "../ports/timeline.ts";
+import { ScriptedWorld } from "../ports/scripted-world.ts";
+import { usPerMs } from "../ports/timeline.ts";
 import { DeployCheckers } from "./checkers/all.ts";
 import { Conditions } from "./checkers/conditions.ts";
 import type { ExpiryChecker } from "./checkers/expiry.ts";
@@ -21,16 +21,13 @@ const checkMs = 100;
 const proofMs = 1500;
 
 /** The instances of a service on their machines, and what can be done to them. */
-export class DeployWorld implements DeployContext {
+export class DeployWorld extends ScriptedWorld<DeployCoverageKind> implements DeployContext {
   readonly plan: DeployPlan;
   readonly draw: Draw;
-  readonly trace: Trace;
-  readonly timeline: Timeline;
   readonly network: FrameNetwork;
   readonly conditions: Conditions;
   readonly checkers: DeployCheckers;
   readonly expiry: ExpiryChecker;
-  readonly coverage: Map<DeployCoverageKind, number> = new Map();
   /** The members, and then the clients. */
   readonly instances: readonly Instance[];
   readonly members: readonly Instance[];
@@ -44,16 +41,14 @@ export class DeployWorld implements DeployContext {
   readonly #running = new Map<Instance, AppProcess>();
   /** Ends the outage, while no majority runs. */
   #endOutage: ((hasSurvivors: boolean) => void) | undefined;
-  #broken: Error | undefined;
 
   constructor(plan: DeployPlan, writer: ((line: string) => void) | undefined) {
+    super(writer);
     const draw = new Draw(plan.seed, 41);
-    const now = (): number => this.timeline.now / usPerMs;
+    const { now } = this;
     this.plan = plan;
     this.draw = draw;
     this.taskBlockMs = plan.taskBlockMs ?? 0;
-    this.trace = new Trace(writer);
-    this.timeline = new Timeline(this.trace);
     this.conditions = new Conditions(now);
     this.checkers = new DeployCheckers(plan, this.conditions);
     this.expiry = this.checkers.expiry;
@@ -116,17 +111,6 @@ export class DeployWorld implements DeployContext {
     for (const instance of instances) this.#running.get(instance)?.end(how);
   }
 
-  /** Lets the world go on for `ms`, or until something `isDone`. Returns whether it is. */
-  async pass(ms: number, isDone = (): boolean => false): Promise<boolean> {
-    const time = { isOver: false };
-    this.timeline.add(Math.ceil(ms * usPerMs), "world", () => (time.isOver = true));
-    while (!time.isOver && !isDone()) {
-      await this.timeline.advance();
-      if (this.#broken !== undefined) throw this.#broken;
-    }
-    return isDone();
-  }
-
   /** The same for what must be done within `ms`. Throws `WholeLivenessFailure`. */
   async demand(stall: WholeStall, ms: number, isDone: () => boolean): Promise<void> {
     if (!(await this.pass(ms, isDone))) throw new WholeLivenessFailure(stall, `after ${ms} ms`);
@@ -151,16 +135,8 @@ export class DeployWorld implements DeployContext {
     return { self, isGone, isVisible, knowsEarlierRuns: own.isMember };
   }
 
-  count(kind: DeployCoverageKind): void {
-    this.coverage.set(kind, (this.coverage.get(kind) ?? 0) + 1);
-  }
-
   tell(text: () => string): void {
     this.trace.line(() => `@${this.conditions.now()}ms ${text()}`);
-  }
-
-  broken(error: unknown): void {
-    this.#broken ??= error instanceof Error ? error : new Error(String(error));
   }
 
   #named(name: string): AppProcess {

@@ -3,9 +3,8 @@ import type { ReplicaStatus } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import type { Frame } from "@quorate/wire";
 import { Draw } from "../../engine/draw.ts";
-import { Trace } from "../../engine/trace.ts";
 import { WholeLivenessFailure } from "../checks/liveness.ts";
-import { Timeline, usPerMs } from "../ports/timeline.ts";
+import { ScriptedWorld } from "../ports/scripted-world.ts";
 import { outcomeOf } from "../store/clients/client.ts";
 import { Growth } from "./checkers/growth.ts";
 import { Origins } from "./checkers/origins.ts";
@@ -23,28 +22,22 @@ type Processes = readonly InstanceProcess[];
 const healMs = 120_000;
 
 /** Runs the instances of a service, as Kubernetes or ECS would, and does to them what those do. */
-export class Platform implements PlatformContext {
-  readonly now = (): number => this.timeline.now / usPerMs;
+export class Platform extends ScriptedWorld<FormingCoverageKind> implements PlatformContext {
   readonly plan: PlatformPlan;
   readonly draw: Draw;
-  readonly trace: Trace;
-  readonly timeline: Timeline;
   readonly wires: Wires<SimulatedEndpoint>;
   readonly dns: Dns;
   readonly origins: Origins = new Origins(this.now);
   readonly revisions: Growth = new Growth("revision", this.now);
   readonly fences: Growth = new Growth("fence", this.now);
   readonly slots: Growth = new Growth("slot", this.now);
-  readonly coverage: Map<FormingCoverageKind, number> = new Map();
   /** All that have ever started. */
   readonly processes: InstanceProcess[] = [];
-  #broken: Error | undefined;
 
   constructor(plan: PlatformPlan, writer?: (line: string) => void) {
+    super(writer);
     this.plan = plan;
     this.draw = new Draw(plan.seed, 51);
-    this.trace = new Trace(writer);
-    this.timeline = new Timeline(this.trace);
     this.wires = new Wires(this.timeline, plan.delayUs);
     this.dns = new Dns(plan.dns, this.draw, this.now);
   }
@@ -112,17 +105,6 @@ export class Platform implements PlatformContext {
     this.wires.split(processes.map(({ address }) => address));
   }
 
-  /** Lets the world go on for `ms`, or until something `isDone`. Returns whether it is. */
-  async pass(ms: number, isDone = (): boolean => false): Promise<boolean> {
-    const time = { isOver: false };
-    this.timeline.add(Math.ceil(ms * usPerMs), "world", () => (time.isOver = true));
-    while (!time.isOver && !isDone()) {
-      await this.timeline.advance();
-      if (this.#broken !== undefined) throw this.#broken;
-    }
-    return isDone();
-  }
-
   /** Waits until `processes` have joined and caught up. Throws `WholeLivenessFailure`. */
   async ready(processes: Processes): Promise<void> {
     const endMs = this.now() + healMs;
@@ -165,10 +147,6 @@ export class Platform implements PlatformContext {
     this.check(() => this.origins.of(origin).frames.sent(frame));
   }
 
-  count(kind: FormingCoverageKind): void {
-    this.coverage.set(kind, (this.coverage.get(kind) ?? 0) + 1);
-  }
-
   tell(text: () => string): void {
     this.trace.line(() => `@${Math.floor(this.now())}ms ${text()}`);
   }
@@ -179,10 +157,6 @@ export class Platform implements PlatformContext {
     } catch (error) {
       this.broken(error);
     }
-  }
-
-  broken(error: unknown): void {
-    this.#broken ??= error instanceof Error ? error : new Error(String(error));
   }
 
   /** Returns why one of them cannot read. */

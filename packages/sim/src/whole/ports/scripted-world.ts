@@ -1,0 +1,37 @@
+import { Trace } from "../../engine/trace.ts";
+import { Timeline, usPerMs } from "./timeline.ts";
+
+/** A world that a script drives: it does something, and lets time pass. `Kind` is what the world counts. */
+export class ScriptedWorld<Kind> {
+  /** Simulated time since the start, in milliseconds. */
+  readonly now = (): number => this.timeline.now / usPerMs;
+  readonly trace: Trace;
+  readonly timeline: Timeline;
+  readonly coverage: Map<Kind, number> = new Map();
+  #broken: Error | undefined;
+
+  constructor(writer: ((line: string) => void) | undefined) {
+    this.trace = new Trace(writer);
+    this.timeline = new Timeline(this.trace);
+  }
+
+  /** Lets the world go on for `ms`, or until something `isDone`. Returns whether it is. */
+  async pass(ms: number, isDone = (): boolean => false): Promise<boolean> {
+    const time = { isOver: false };
+    this.timeline.add(Math.ceil(ms * usPerMs), "world", () => (time.isOver = true));
+    while (!time.isOver && !isDone()) {
+      await this.timeline.advance();
+      if (this.#broken !== undefined) throw this.#broken;
+    }
+    return isDone();
+  }
+
+  count(kind: Kind): void {
+    this.coverage.set(kind, (this.coverage.get(kind) ?? 0) + 1);
+  }
+
+  /** Ends the run: `pass` throws the first such error. */
+  broken(error: unknown): void {
+    this.#broken ??= error instanceof Error ? error : new Error(String(error));
+  }
+}
