@@ -237,3 +237,9 @@ export function isDiskFull(error: unknown): error is RaftError {
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/** Returns an error that trouble in the group explains, and throws any other. */
+export function expected(error: unknown): RaftError {
+  if (error instanceof RaftError) return error;
+  throw error;
+}

@@ -1,9 +1,8 @@
-import { type NodeId, RaftError } from "@quorate/core";
+import { expected, type NodeId, RaftError } from "@quorate/core";
 import type { MembersView } from "../api/members-view.ts";
 import type { ReplicaMembers } from "../api/replica.ts";
 import { instanceCountMax } from "./rules/limits.ts";
 import type { SeenMember } from "./rules/seats.ts";
-import { expected } from "./sleeper.ts";
 
 type Reply = (result: NodeId | RaftError) => void;
 

@@ -1,4 +1,4 @@
-import { isJoint, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
+import { expected, isJoint, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { InnerHost } from "../api/companion.ts";
 import type { InstanceView } from "../api/forming.ts";
@@ -9,7 +9,7 @@ import { Health, instanceViewOf } from "./health.ts";
 import { encodeMessage, type Receipt, type Report, type Roster } from "./messages.ts";
 import { times } from "./rules/limits.ts";
 import { mayGo, planSeats, type SeenMember } from "./rules/seats.ts";
-import { delay, expected, Sleeper } from "./sleeper.ts";
+import { delay, Sleeper } from "./sleeper.ts";
 
 /** What the autopilot works with. */
 export interface AutopilotHost extends Pick<

@@ -1,12 +1,12 @@
 // The steps of a founding. All must accept, and then the user's `mayFound`; the proposer's log decides.
-import { assert, messageOf, RaftError } from "@quorate/core";
+import { assert, expected, messageOf, RaftError } from "@quorate/core";
 import { writeFounderLog } from "./logs.ts";
 import type { Question } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
 import { newOriginId } from "./rules/origin.ts";
 import { objectionTo, type Seeker } from "./rules/seeker.ts";
 import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
-import { expected, Sleeper } from "./sleeper.ts";
+import { Sleeper } from "./sleeper.ts";
 
 /** How long the user's `mayFound` may take, and how often the wait for it looks up, in milliseconds. */
 const hookMs = 10_000;

@@ -1,4 +1,4 @@
-import { hasCode, messageOf, type NodeId, RaftError } from "@quorate/core";
+import { expected, hasCode, messageOf, type NodeId, RaftError } from "@quorate/core";
 import type { FormingEvent, FormingStatus } from "../api/forming.ts";
 import type { Replica } from "../api/replica.ts";
 import { whenAborted } from "../options/abort-signal.ts";
@@ -12,7 +12,7 @@ import { OwnCard } from "./own-card.ts";
 import type { InstanceParts } from "./parts.ts";
 import { Replicas } from "./replicas.ts";
 import { times } from "./rules/limits.ts";
-import { delay, expected, Sleeper } from "./sleeper.ts";
+import { delay, Sleeper } from "./sleeper.ts";
 import { Steps } from "./steps.ts";
 import { StopSignal } from "./stop-signal.ts";
 import { Survey } from "./survey.ts";

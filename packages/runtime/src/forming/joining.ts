@@ -1,12 +1,11 @@
 // Both sides of the question by which an instance becomes a member, or finds out whether it still is one.
-import { type NodeId, none, RaftError } from "@quorate/core";
+import { expected, type NodeId, none, RaftError } from "@quorate/core";
 import { writeJoinerLog } from "./logs.ts";
 import type { Answer, Question } from "./messages.ts";
 import { formatsOf } from "./options.ts";
 import type { InstanceParts } from "./parts.ts";
 import { isOlder } from "./rules/origin.ts";
 import { isOneGroup, type Join, type Standing, type Wait, waitFor } from "./rules/view.ts";
-import { expected } from "./sleeper.ts";
 
 /** How long a leader may take to let an instance in, in milliseconds. */
 const joinMs = 5000;

@@ -1,4 +1,4 @@
-import { isMember, type LogIndex, none, RaftError } from "@quorate/core";
+import { expected, isMember, type LogIndex, none, RaftError } from "@quorate/core";
 import type { InnerHost } from "../api/companion.ts";
 import type { Clock } from "../api/ports.ts";
 import {
@@ -9,7 +9,7 @@ import {
   type Roster,
 } from "./messages.ts";
 import { times } from "./rules/limits.ts";
-import { expected, Sleeper } from "./sleeper.ts";
+import { Sleeper } from "./sleeper.ts";
 
 /** What a reporter works with. */
 export interface ReporterHost extends Pick<InnerHost<never, unknown>, "node" | "ask"> {

@@ -1,4 +1,3 @@
-import { RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 
 /** The pauses of one loop. */
@@ -47,10 +46,4 @@ export class Sleeper {
 /** Resolves after `ms` milliseconds. */
 export function delay(clock: Clock, ms: number): Promise<void> {
   return new Promise((resolve) => void clock.setTimer(ms, resolve));
-}
-
-/** Returns an error that trouble in the group explains, and throws any other. */
-export function expected(error: unknown): RaftError {
-  if (error instanceof RaftError) return error;
-  throw error;
 }

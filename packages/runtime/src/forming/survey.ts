@@ -1,4 +1,4 @@
-import { messageOf, RaftError } from "@quorate/core";
+import { expected, messageOf, RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { AbortSignalLike } from "../api/replica.ts";
 import { whenAborted } from "../options/abort-signal.ts";
@@ -6,7 +6,6 @@ import { type Answer, decodeAnswer, encodeMessage, type Question } from "./messa
 import type { Endpoint } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
 import type { Card, Outcome, View } from "./rules/view.ts";
-import { expected } from "./sleeper.ts";
 
 /** What a survey works with. */
 export interface SurveyHost {

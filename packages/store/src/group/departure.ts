@@ -1,6 +1,6 @@
-import { type NodeId, RaftError } from "@quorate/core";
+import { expected, type NodeId, RaftError } from "@quorate/core";
 import type { Activities } from "./activities.ts";
-import { expected, type Group } from "./group.ts";
+import type { Group } from "./group.ts";
 
 /** How long a member stays at most, in milliseconds. Most supervisors kill a process after 30 s. */
 const stayMsMax = 25_000;

@@ -1,4 +1,12 @@
-import { type LogIndex, type NodeId, none, quorum, RaftError, type Term } from "@quorate/core";
+import {
+  expected,
+  type LogIndex,
+  type NodeId,
+  none,
+  quorum,
+  RaftError,
+  type Term,
+} from "@quorate/core";
 import {
   type Clock,
   type CompanionHost,
@@ -159,10 +167,4 @@ export class Group {
   wake(): void {
     for (const wake of this.#sleepers) wake();
   }
-}
-
-/** Returns an error that trouble in the group explains, and throws any other. */
-export function expected(error: unknown): RaftError {
-  if (error instanceof RaftError) return error;
-  throw error;
 }

@@ -1,7 +1,7 @@
-import { none, type Term } from "@quorate/core";
+import { expected, none, type Term } from "@quorate/core";
 import type { CallDeadline, Timer } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
-import { expected, type Group } from "../group/group.ts";
+import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { LeaseId } from "../model/keys.ts";
 import { TimeSlicer } from "../tree/work.ts";

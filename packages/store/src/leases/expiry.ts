@@ -1,6 +1,6 @@
-import { type LogIndex, none, type Term } from "@quorate/core";
+import { expected, type LogIndex, none, type Term } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
-import { type Answers, expected, type Group } from "../group/group.ts";
+import type { Answers, Group } from "../group/group.ts";
 import { lastRenewedAt, type LeaseTimes, provenAt, type Timing } from "./times.ts";
 
 /** How many leases are looked at together, and end in one entry. */

@@ -1,7 +1,7 @@
-import { none, RaftError } from "@quorate/core";
+import { expected, none, RaftError } from "@quorate/core";
 import type { CallDeadline } from "@quorate/runtime";
 import { type Question, questionLeaseCountMax } from "../format/question.ts";
-import { expected, type Group } from "../group/group.ts";
+import type { Group } from "../group/group.ts";
 import type { LeaseId } from "../model/keys.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 import { lastRenewedAt, type LeaseTimes } from "./times.ts";

@@ -1,7 +1,7 @@
-import { type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import { expected, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import { CallDeadline, type CallOptions } from "@quorate/runtime";
 import { restoreOf, settledIndexOf, skipOf } from "../admin/restore.ts";
-import { expected, type Group } from "../group/group.ts";
+import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
 import type { FormatUpgrader } from "./format-upgrader.ts";

@@ -1,7 +1,6 @@
-import { assert, RaftError } from "@quorate/core";
+import { assert, expected, RaftError } from "@quorate/core";
 import type { Companion, LibraryCompanion } from "@quorate/runtime";
 import { isFounding, restoreOf } from "../admin/restore.ts";
-import { expected } from "../group/group.ts";
 import { LeaseTimes } from "../leases/times.ts";
 import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { MachineObserver } from "../machine/observer.ts";

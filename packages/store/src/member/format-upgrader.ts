@@ -1,6 +1,6 @@
-import { type NodeId, none, RaftError, type Term } from "@quorate/core";
+import { expected, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { FormatStatus, MemberView } from "@quorate/runtime";
-import { expected, type Group } from "../group/group.ts";
+import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
 import type { CompleteMemberOptions } from "./options.ts";

@@ -1,7 +1,6 @@
-import { RaftError, shown } from "@quorate/core";
+import { expected, RaftError, shown } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import type { Application } from "../group/departure.ts";
-import { expected } from "../group/group.ts";
 import type { Uptime } from "../leases/clocks.ts";
 import { type HistoryLimits, storeFormat } from "../model/limits.ts";
 import { checkWhole } from "../model/rules.ts";

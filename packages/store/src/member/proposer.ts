@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { expected, RaftError } from "@quorate/core";
 import {
   type AppliedOnce,
   Attempts,
@@ -11,7 +11,7 @@ import {
   type Session,
   withLife,
 } from "@quorate/runtime";
-import { expected, type Group } from "../group/group.ts";
+import type { Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import { byteArrayOf } from "../model/bytes.ts";
 import type { Idempotency } from "../model/raw-store.ts";

@@ -1,7 +1,7 @@
-import type { LogIndex, RaftError } from "@quorate/core";
+import { expected, type LogIndex, type RaftError } from "@quorate/core";
 import { CallDeadline, checkCallOptions, lifeOf } from "@quorate/runtime";
 import { restoreOf } from "../admin/restore.ts";
-import { expected, type Group } from "../group/group.ts";
+import type { Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import type { Checkpoints } from "../leases/checkpoints.ts";
 import type { StoreMachine } from "../machine/machine.ts";

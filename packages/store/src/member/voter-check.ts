@@ -1,6 +1,6 @@
-import { type NodeId, RaftError } from "@quorate/core";
+import { expected, type NodeId, RaftError } from "@quorate/core";
 import { voterRefusal } from "@quorate/runtime";
-import { expected, type Group } from "../group/group.ts";
+import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 
 /** What 0.2.0 reads. It says only which format it agrees to, and later versions also which they read. */
