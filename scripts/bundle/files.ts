@@ -150,7 +150,7 @@ function declarations(): Promise<readonly BuiltFile[]> {
     input: sources,
     plugins: [
       toSources(),
-      dts({ cwd: root, tsconfig: false, oxc: true, emitDtsOnly: true }),
+      dts({ cwd: root, tsconfig: false, oxc: { stripInternal: true }, emitDtsOnly: true }),
       deprecations(),
     ],
     output: {

@@ -168,7 +168,10 @@ export class TcpNetwork implements Network {
     this.#review();
   }
 
-  /** Once it is open: listening no longer keeps the process alive. Peers and connections still do. */
+  /**
+   * Once it is open: listening no longer keeps the process alive. Peers and connections still do.
+   * @internal
+   */
   unref(): void {
     this.#acceptor?.unref();
   }

@@ -252,7 +252,7 @@ export interface CompleteReplicaOptions<Query, Answer>
     CompleteMemoryOptions,
     CompleteLeadershipOptions {
   readonly segmentBytes: number | undefined;
-  /** Whether `reserveBytes` is only the most. */
+  /** Whether `reserveBytes` is only the most. @internal */
   readonly reserveGrows: boolean;
   readonly raft: Omit<RaftOptions, "storage" | "seed" | "appliedIndex" | "join">;
   readonly logCountMax: number | undefined;

@@ -120,7 +120,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     };
   }
 
-  /** The next restore takes it back to its beginning, from where it may get another log. */
+  /** The next restore takes it back to its beginning, from where it may get another log. @internal */
   rewind(): void {
     this.#appliedIndex = 0;
     this.#isRewinding = true;

@@ -29,7 +29,7 @@ export interface SnapshotEstimate {
  * full. It makes room for a snapshot, after which the log can drop the entries that it covers. So a
  * disk that the log has filled does not stay full.
  *
- *     whole ──giveUp──► gone ──restore──► whole ──grow, shrink──► whole, of another length
+ *     whole ──giveUp──► gone ──restore──► whole
  *
  * Calls may overlap. A call that gives the space up stops one that is taking it.
  */
@@ -40,7 +40,7 @@ export class Reserve {
    * at the next write.
    */
   spareBytes = 0;
-  /** The length beyond which it does not `grow`, and to which it `shrink`s, in bytes. */
+  /** The length beyond which it does not `grow`, and to which it `shrink`s, in bytes. @internal */
   limitBytes: number = Infinity;
   /** Called after it was given up, whoever needed the room. Must not throw. */
   onGivenUp: () => void = () => {};
@@ -70,19 +70,19 @@ export class Reserve {
     return this.#bytes;
   }
 
-  /** Whether the log has outgrown it, and `grow` has not been refused that much already. */
+  /** Whether the log has outgrown it, and `grow` has not been refused that much already. @internal */
   get isOutgrown(): boolean {
     if (!this.#isWhole || this.#bytes === this.#bytesMax) return false;
     const bytes = this.#lengthFor("soon");
     return bytes > this.#bytes && bytes !== this.#refusedBytes;
   }
 
-  /** How much of it `shrink` could free, in bytes. */
+  /** How much of it `shrink` could free, in bytes. @internal */
   get looseBytes(): number {
     return this.#isWhole && this.#estimate !== undefined ? Math.max(0, this.#bytes - stepBytes) : 0;
   }
 
-  /** Makes its length depend on `estimate`. Called by `openWal`. */
+  /** Makes its length depend on `estimate`. Called by `openWal`. @internal */
   follow(estimate: SnapshotEstimate): void {
     this.#estimate = estimate;
   }
@@ -149,6 +149,7 @@ export class Reserve {
   /**
    * Takes more space for as long as it `isOutgrown`. Resolves with false if there is too little room: it is
    * then whole with what it has. Rejects with any other error of the disk.
+   * @internal
    */
   async grow(): Promise<boolean> {
     // Piece by piece, so that a new limit counts at once.
@@ -158,7 +159,10 @@ export class Reserve {
     return true;
   }
 
-  /** Frees what one that grows has beyond `limitBytes`. It stays whole. Rejects like `grow`. */
+  /**
+   * Frees what one that grows has beyond `limitBytes`. It stays whole. Rejects like `grow`.
+   * @internal
+   */
   async shrink(): Promise<void> {
     await this.#serial.take(async () => {
       if (this.looseBytes === 0 || this.#bytes <= this.#limit || this.#isClosed) return;

@@ -74,6 +74,7 @@ export interface WalOptions {
    * `Reserve.grow` lets it follow the log.
    *
    * @default false
+   * @internal
    */
   readonly reserveGrows?: boolean;
   /**

@@ -155,7 +155,10 @@ export class Wal {
       .commitIndex;
   }
 
-  /** Keeps further segments within `bytes`, if they grow with use. A longer batch still gets its own. */
+  /**
+   * Keeps further segments within `bytes`, if they grow with use. A longer batch still gets its own.
+   * @internal
+   */
   limitSegments(bytes: number): void {
     this.#next.limitBytes = bytes;
   }

@@ -48,6 +48,7 @@ export interface MemoryDiskOptions {
    * cannot be opened, renamed or removed again: as on Windows with Node.js 20, or with FAT.
    *
    * @default false
+   * @internal
    */
   readonly delaysRemovals?: boolean;
 }
@@ -75,7 +76,7 @@ export class MemoryDisk implements Disk {
   /** See `MemoryDiskOptions`. May be changed at any time. */
   capacityBytes: number;
   readonly copiesOnWrite: boolean;
-  readonly delaysRemovals: boolean;
+  readonly #delaysRemovals: boolean;
   #operationCount = 0;
   #isDead = false;
   readonly #names = new Map<string, MemoryFile>();
@@ -90,7 +91,7 @@ export class MemoryDisk implements Disk {
   constructor(options: MemoryDiskOptions = {}) {
     this.capacityBytes = options.capacityBytes ?? Number.POSITIVE_INFINITY;
     this.copiesOnWrite = options.copiesOnWrite ?? false;
-    this.delaysRemovals = options.delaysRemovals ?? false;
+    this.#delaysRemovals = options.delaysRemovals ?? false;
   }
 
   /** How many operations there were. */
@@ -200,7 +201,7 @@ export class MemoryDisk implements Disk {
   async remove(name: string): Promise<void> {
     this.#operate("remove", name, () => {
       const file = this.#find(name);
-      const isDelayed = this.delaysRemovals && this.#handleCounts.has(file);
+      const isDelayed = this.#delaysRemovals && this.#handleCounts.has(file);
       if (isDelayed) this.#pendingRemovals.set(file, name);
       else this.#change({ kind: "remove", name, file });
     });
