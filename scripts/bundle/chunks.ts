@@ -27,11 +27,11 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|logins\/password-worker)/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
-    /client\/src\/(api\/(loopback|text|user)|calls\/tls|store\/connect)\.|server\/src\/http\/\w+\/tokens\./,
-  client:
-    /packages\/(client\/src\/(index|(calls|api)\/(?!store\/(?!result)))|server\/src\/version)/,
+    /client\/src\/(api\/(loopback|relay|text|user)|calls\/tls|store\/connect)\.|server\/src\/(http\/\w+\/tokens|version)\./,
+  overview: /packages\/server\/src\/overview\//,
+  client: /packages\/client\/src\/(index|(calls|api)\/(?!store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
-  http: /packages\/server\/src\/http\//,
+  http: /packages\/server\/src\/(http|mount)\//,
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|native)|keys\/(single|arguments|lines|with))/,
   "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/|campaigns\/settings)/,

@@ -16,6 +16,7 @@ import { orTemporary } from "./instance-directory.ts";
 import { beforeClose, openMember } from "./member.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
 import { onError, shared } from "./shared.ts";
+import { overviewOf } from "./shown-member.ts";
 import { misconfigured, type ProcessEnvironment } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
@@ -144,8 +145,9 @@ async function served(
 ): Promise<Store> {
   if (http === undefined) return store;
   try {
-    const { httpServerOf } = await import("./http.ts");
-    const server = httpServerOf(store, tokenFile);
+    const { createHttpServer } = await import("./http.ts");
+    const { replica, raw } = store;
+    const server = createHttpServer(replica, { store: raw, overview: overviewOf(raw), tokenFile });
     beforeClose(store, () => server.close());
     const { host, port } = parseAddress(http);
     await server.listen(host, port);

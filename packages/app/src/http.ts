@@ -1,7 +1,3 @@
-import { createHttpServer, type HttpServer } from "@quorate/server";
-import type { MemberStore } from "./open-store.ts";
-
-/** The HTTP server of a member. It has a file of its own so that a member without one does not load it. */
-export function httpServerOf({ replica, raw }: MemberStore, tokenFile?: string): HttpServer {
-  return createHttpServer(replica, { store: raw, tokenFile });
-}
+// What a member needs for HTTP. It has a file of its own so that a member that serves none does not load it.
+export { createHttpServer } from "@quorate/server";
+export { relayTo } from "@quorate/server/internal";

@@ -14,6 +14,7 @@ import {
   warnThrough,
 } from "@quorate/node";
 import { checkWanted, lifeOf, type Replica } from "@quorate/runtime";
+import { GroupOverview } from "@quorate/server/internal";
 import {
   Activities,
   type HistoryLimits,
@@ -23,6 +24,7 @@ import {
   type StoreStatus,
 } from "@quorate/store";
 import { startAlone } from "./alone.ts";
+import { show } from "./shown-member.ts";
 
 type ReplicaSettings = StartOptions<KvQuery, KvAnswer>;
 
@@ -121,11 +123,13 @@ export async function openStore(
     member.companion.stop();
     stopping.abort();
   };
+  const overview = new GroupOverview(clock);
   const settings = {
     leadsAlone: options.leadsAlone ?? true,
     isMemoryFull: isMemoryFull ?? (() => member.machine.objectBytes > objectBytesMax),
     stateMachine: member.stateMachine,
-    companion: { ...member.companion, stop },
+    companion: overview.companion({ ...member.companion, stop }),
+    observer: overview.observer(options.observer),
   };
   try {
     const { replica, dataDir, isAlone } = await start(options, settings);
@@ -142,6 +146,7 @@ export async function openStore(
       await member.range({ key: "\0" }, { consistency, signal: options.signal }).catch(() => {});
       checkWanted(options.signal);
     }
+    show(member, { replica, overview, warn, stopped: stopping.signal });
     const parts = {
       clock,
       hold: activities.hold,
@@ -170,7 +175,10 @@ interface Started {
 
 async function start(
   options: OpenStoreOptions | InstanceStoreOptions,
-  own: Pick<ReplicaSettings, "stateMachine" | "companion" | "isMemoryFull" | "leadsAlone">,
+  own: Pick<
+    ReplicaSettings,
+    "stateMachine" | "companion" | "observer" | "isMemoryFull" | "leadsAlone"
+  >,
 ): Promise<Started> {
   if (discovers(options)) {
     const { instance, dataDir } = await startInstance({ ...options, ...own });

@@ -17,6 +17,7 @@ export {
 export {
   type JobAction,
   jobActionPath,
+  jobActions,
   type JobAnswer,
   type ListAnswer,
   type ListItems,
@@ -47,6 +48,13 @@ export {
   timeoutMsMax,
   timeoutMsOf,
 } from "./api/request.ts";
+export {
+  type Relay,
+  type RelayedAnswer,
+  type RelayedRequest,
+  relayOf,
+  setRelay,
+} from "./api/relay.ts";
 export { RequestSignal } from "./api/request-signal.ts";
 export {
   allKeys,
@@ -82,6 +90,7 @@ export { decodeText, encodingOf } from "./api/text.ts";
 export { userIn } from "./api/user.ts";
 export type { ClientReadOptions } from "./calls/client.ts";
 export { checkToken, loginHeader } from "./calls/credentials.ts";
+export { resultWithin } from "./calls/result-within.ts";
 export { UsableTls } from "./calls/tls.ts";
 export {
   decodeForgotten,

@@ -1,10 +1,9 @@
 import { render } from "preact";
+import { servedBy } from "./parts/served.ts";
 import { App } from "./shell/app.tsx";
 import { Router } from "./shell/route.ts";
 
-const router = new Router(
-  document.querySelector("meta[name=quorate-group][content=here]") !== null,
-);
+const router = new Router(servedBy() !== "files");
 addEventListener("hashchange", () => router.follow());
 addEventListener("dragover", (event) => event.preventDefault());
 addEventListener("drop", (event) => take(event, event.dataTransfer));

@@ -16,6 +16,7 @@ export type { HttpTlsOptions } from "./http/admission/listener.ts";
 export type { ServedStore } from "./http/served-store.ts";
 export type { KvReplica } from "./http/kv-calls.ts";
 export { NodeMetrics, type MeasuredReplica } from "./metrics/node.ts";
+export { createDashboard, type Dashboard, type DashboardOptions } from "./mount/dashboard.ts";
 export { GroupOverview } from "./overview/overview.ts";
 
 export * from "./deprecated.ts";

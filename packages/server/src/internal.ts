@@ -6,6 +6,8 @@ export { loadPageFiles } from "./http/page-files.ts";
 export { HttpPage } from "./http/page.ts";
 export { methodNotAllowed } from "./http/refusal.ts";
 export { createInstanceHttpServer, type InstanceHttpServer } from "./http/server.ts";
+export { relayTo } from "./mount/relay.ts";
+export { GroupOverview } from "./overview/overview.ts";
 export { version } from "./version.ts";
 
 // For fuzz/.

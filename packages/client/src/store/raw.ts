@@ -31,6 +31,7 @@ import {
 import { ApiError } from "../api/error.ts";
 import { sessionHeader } from "../api/idempotency.ts";
 import { jsonBytesMax } from "../api/limits.ts";
+import { setRelay } from "../api/relay.ts";
 import { operationJson } from "../api/store/operation-json.ts";
 import { targetOf } from "../api/store/query-fields.ts";
 import type { Reply } from "../calls/exchange.ts";
@@ -40,6 +41,7 @@ import { decodeLease, decodeLeases, decodeStoreWritten, decodeTransacted } from 
 import { closedError, storeErrorOf } from "./errors.ts";
 import { checkConnectOptions, type ConnectStoreOptions } from "./options.ts";
 import { Pages, type Step } from "./pages.ts";
+import { relayThrough } from "./relay.ts";
 import { ClientWatches } from "./watches.ts";
 
 /** What the requests of a store have in common. */
@@ -52,6 +54,7 @@ export function httpStore(options: ConnectStoreOptions): Store {
     const warn = warnThrough(options.onError);
     const requests = new ClientRequests(options, { retriesGateways: true, warn });
     const raw = new HttpRawStore(requests, options.silenceMs ?? 3_000);
+    setRelay(raw, relayThrough(requests));
     return guestStore(raw, { warn });
   } catch (cause) {
     throw cause instanceof ApiError

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import { servedBy } from "../parts/served.ts";
 import type { CallError } from "./calls/call.ts";
 import { keepToken, token } from "./calls/token.ts";
 import { sentence } from "./calls/words.ts";
@@ -8,6 +9,7 @@ import { sentence } from "./calls/words.ts";
 export function Gate({ error }: { readonly error: CallError }): VNode {
   // An error is about the token that the tab had when it came, not about one that is being tried.
   const tried = useMemo(() => token.peek(), [error]);
+  if (servedBy() === "application") return <ApplicationGate error={error} />;
   if (error.status === 401) {
     return <TokenForm isRefused={tried !== undefined && tried === token.value} />;
   }
@@ -27,6 +29,23 @@ export function Gate({ error }: { readonly error: CallError }): VNode {
           certificate when asked.
         </p>
       )}
+    </section>
+  );
+}
+
+function ApplicationGate({ error }: { readonly error: CallError }): VNode {
+  return (
+    <section class="card gate">
+      <h2>Access is denied</h2>
+      <p role="alert" class="notice error">
+        {sentence(error.message)}
+      </p>
+      <p class="muted">If your login has ended, log in to the application again.</p>
+      <div class="row">
+        <button type="button" class="primary" onClick={() => location.reload()}>
+          Reload
+        </button>
+      </div>
     </section>
   );
 }

@@ -3,6 +3,7 @@ import type { GroupUpdate, MemberUpdate, ReplicaStatus } from "@quorate/runtime"
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { formatCount } from "../parts/format.ts";
+import { servedBy } from "../parts/served.ts";
 import { sentence, size } from "./calls/words.ts";
 import { stateTones } from "./forming-cards.tsx";
 import type { ShownInstance } from "./forming.ts";
@@ -70,7 +71,8 @@ export function Members({ update, verdict, selected, mayWrite }: MembersProps): 
         {mayWrite && (
           <>
             {button("Hand leadership over", { kind: "transfer" })}
-            {button("Take a snapshot", { kind: "snapshot" })}
+            {/* Behind an application's load balancer, any node might take it. */}
+            {servedBy() === "node" && button("Take a snapshot", { kind: "snapshot" })}
             {!forming && button("Add a member", { kind: "add" })}
           </>
         )}

@@ -26,9 +26,10 @@ export function useSource(): Source {
       keepTrying(
         async (onWorking) => {
           let updateCount = 0;
-          for await (const { event, data } of eventsAt("v1/group", signal, silenceMs)) {
+          for await (const { event, data, isReadOnly } of eventsAt("v1/group", signal, silenceMs)) {
             if (event !== "group") continue;
-            const update = trusted<GroupUpdate>(data);
+            const told = trusted<GroupUpdate>(data);
+            const update = isReadOnly ? { ...told, mayWrite: false } : told;
             const isFirst = updateCount++ === 0;
             setSource(({ history }) => ({ history: withUpdate(history, update, isFirst) }));
             onWorking();

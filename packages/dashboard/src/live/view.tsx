@@ -1,4 +1,5 @@
 import type { VNode } from "preact";
+import { servedBy } from "../parts/served.ts";
 import type { CallError } from "./calls/call.ts";
 import { isDenial } from "./calls/stream.ts";
 import { counted, sentence, timeOfDay } from "./calls/words.ts";
@@ -37,14 +38,16 @@ export function LiveView({ tab }: { readonly tab: "live" | "keys" }): VNode {
 function Gone(props: { readonly error: CallError; readonly history?: GroupHistory }): VNode {
   const { error } = props;
   const update = props.history?.update;
+  const isNode = servedBy() === "node";
+  const server = isNode ? (update ? `node ${update.reporter}` : "the node") : "the application";
   return (
     <p role="alert" class="notice error gone">
-      <strong>
-        No news from {update ? `node ${update.reporter}` : "the node"}, which serves this page.
-      </strong>{" "}
+      <strong>No news from {server}, which serves this page.</strong>{" "}
       {error.code !== "no_answer" && `${sentence(error.message)} `}
       {update && `What you see is old: it is of ${timeOfDay(update.atMs)}. `}
-      The page goes on when the node is back. The others may be well: try one of their pages.
+      {isNode
+        ? "The page goes on when the node is back. The others may be well: try one of their pages."
+        : "The page keeps trying."}
     </p>
   );
 }
@@ -99,7 +102,11 @@ function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode
         <span>
           Group <bdi>{update.clusterId}</bdi>, seen from node {update.reporter}
         </span>
-        {!update.mayWrite && <span class="badge">Read-only token: nothing can be changed</span>}
+        {!update.mayWrite && (
+          <span class="badge">
+            Read-only {servedBy() === "node" ? "token" : "access"}: nothing can be changed
+          </span>
+        )}
         <LoginBadge shown={update.login} />
         <ForgetToken />
       </p>

@@ -1,3 +1,4 @@
+import { besidePage } from "../parts/served.ts";
 import type { Reply, Request } from "../runs/session.ts";
 
 /** How long a worker may take for one request, in milliseconds. */
@@ -7,7 +8,7 @@ const waitingCountMax = 64;
 
 /** Sends requests to a worker of its own, one at a time. */
 export class WorkerLine {
-  readonly #worker = new Worker(new URL("assets/dashboard-worker.js", document.baseURI), {
+  readonly #worker = new Worker(besidePage("assets/dashboard-worker.js"), {
     type: "module",
   });
   readonly #onReply: (request: Request, reply: Reply) => void;

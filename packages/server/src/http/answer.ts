@@ -138,7 +138,11 @@ function setHead(response: ServerResponse, answer: HttpAnswer, bodyBytes?: numbe
   return true;
 }
 
-function headersOf(answer: HttpAnswer, bodyBytes: number | undefined): Record<string, string> {
+/** All headers of `answer`. */
+export function headersOf(
+  answer: Omit<HttpAnswer, "status" | "body">,
+  bodyBytes: number | undefined,
+): Record<string, string> {
   const headers: Record<string, string> = {};
   Object.assign(headers, answer.headers);
   if (answer.index !== undefined) headers["x-quorate-index"] = String(answer.index);

@@ -8,8 +8,8 @@ import { ApiError } from "@quorate/client";
 /** The files of the dashboard, by their paths from the page: `index.html`, `assets/…`. */
 export type PageFiles = ReadonlyMap<string, Uint8Array>;
 
-/** Whether the server of the page is a node of a group. */
-export type PageGroup = "here" | "none";
+/** Whether the server of the page is a node of a group, an application that has mounted it, or neither. */
+export type PageGroup = "here" | "mounted" | "none";
 
 /** What scripts/bundle/dashboard.ts has packed. */
 interface Packed {

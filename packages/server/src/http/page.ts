@@ -36,8 +36,15 @@ export class HttpPage {
     this.#load = load;
   }
 
-  /** The answer with `file`, a path from the page. Rejects with `unknown_path` if there is no such file. */
-  async answer(request: IncomingMessage, file: string): Promise<WholeAnswer> {
+  /**
+   * The answer with `file`, a path from the page. Rejects with `unknown_path` if there is no such file. If the
+   * page's address has no final slash, `folder` is its last segment.
+   */
+  async answer(
+    request: Pick<IncomingMessage, "headers">,
+    file: string,
+    folder = "",
+  ): Promise<WholeAnswer> {
     this.#files ??= this.#load().catch((error: unknown) => {
       // The process may only have been out of file descriptors.
       this.#files = undefined;
@@ -45,8 +52,9 @@ export class HttpPage {
     });
     const bytes = (await this.#files).get(file);
     if (bytes === undefined) throw new ApiError("unknown_path", `nothing is served at /${file}`);
-    const encoding = encodingFor(request.headers["accept-encoding"]);
-    const { body, etag } = await this.#variant(file, bytes, encoding);
+    const encoding = folder === "" ? encodingFor(request.headers["accept-encoding"]) : "identity";
+    const { body, etag } =
+      folder === "" ? await this.#variant(file, bytes, encoding) : tagged(below(folder, bytes));
     const known = request.headers["if-none-match"] ?? "";
     return {
       status: known === "*" || known.includes(etag) ? 304 : 200,
@@ -67,14 +75,21 @@ export class HttpPage {
     const key = `${encoding} ${file}`;
     let variant = this.#variants.get(key);
     if (variant === undefined) {
-      variant = this.#compressing.then(async () => {
-        const body = await encoded(bytes, encoding);
-        const hash = createHash("sha256").update(body).digest("base64url");
-        return { body, etag: `"${hash.slice(0, 22)}"` };
-      });
+      variant = this.#compressing.then(async () => tagged(await encoded(bytes, encoding)));
       this.#variants.set(key, variant);
       this.#compressing = variant.catch(() => this.#variants.delete(key));
     }
     return variant;
   }
+}
+
+function tagged(body: Uint8Array): Variant {
+  const hash = createHash("sha256").update(body).digest("base64url");
+  return { body, etag: `"${hash.slice(0, 22)}"` };
+}
+
+/** The page with its files in `folder`. A redirect would go round in circles where slashes are removed. */
+function below(folder: string, html: Uint8Array): Uint8Array {
+  const safe = folder.replace(/[^\w%.~-]/g, (character) => `&#${character.charCodeAt(0)};`);
+  return Buffer.from(Buffer.from(html).toString().replaceAll('="./', `="./${safe}/`));
 }

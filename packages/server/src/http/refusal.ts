@@ -15,7 +15,7 @@ export function methodNotAllowed(method: string, allowed: readonly string[]): Wh
  * Throws `unsupported_media_type` unless the request declares a JSON body. A page of another origin can make
  * a browser send that only after asking for permission, which is refused.
  */
-export function refuseOtherThanJson(request: IncomingMessage): void {
+export function refuseOtherThanJson(request: Pick<IncomingMessage, "headers">): void {
   const type = request.headers["content-type"] ?? "";
   if (/^application\/json *(;|$)/i.test(type)) return;
   throw new ApiError(

@@ -55,6 +55,8 @@ export function createHttpServer(replica: KvReplica, options: HttpServerOptions 
 export interface InstanceHttpServer extends HttpServer {
   /** Gives it the replica, once. `status` needs that. */
   attach(replica: KvReplica): void;
+  /** Answers a request, also one that has not come through its own port. Never rejects. */
+  serve(request: IncomingMessage, response: ServerResponse): Promise<void>;
 }
 
 /**
@@ -143,7 +145,7 @@ class KvHttpServer implements InstanceHttpServer {
   /** Handles the connections of `server`, encrypted or not. */
   #follow(server: NetServer): void {
     const listener: RequestListener = (request, response) => {
-      void this.#serve(request, response);
+      void this.serve(request, response);
     };
     for (const event of requestEvents) server.on(event, listener);
     server.on("clientError", (error: Error, socket: Socket) => {
@@ -219,8 +221,7 @@ class KvHttpServer implements InstanceHttpServer {
     await closed;
   }
 
-  /** Never rejects. */
-  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const signal = new RequestSignal();
     this.#active.add(request);
     if (response.socket === null) closeWithConnection(response);

@@ -1,3 +1,4 @@
+import { besidePage } from "../../parts/served.ts";
 import { trusted } from "./decode.ts";
 import { keepToken, login, token } from "./token.ts";
 
@@ -62,7 +63,12 @@ async function send(
   if (bearer !== undefined) headers.set("authorization", `Bearer ${bearer}`);
   if (body !== undefined) headers.set("content-type", "application/json");
   const post = body && { method: "POST", body: JSON.stringify(body) };
-  const response = await fetch(path, { ...post, headers, signal, cache: "no-store" });
+  const usual = { cache: "no-store", redirect: "manual" } as const;
+  const response = await fetch(besidePage(path), { ...post, ...usual, headers, signal });
+  if (response.type === "opaqueredirect") {
+    const message = "the request was redirected, probably to a login";
+    throw new CallError({ code: "forbidden", message, outcome: "not-applied" }, 403);
+  }
   if (response.ok) return response;
   throw new CallError(errorIn(await response.text(), response.status), response.status);
 }

@@ -5,18 +5,29 @@ import { trusted } from "./decode.ts";
 /** The longest event, in characters: a value of 1 MiB has up to six times as many in JSON. */
 const eventLengthMax = 8 * 1024 * 1024;
 
+/** A stream that ends sooner has failed, in milliseconds. */
+const lifeMsMin = 1000;
+
+/** An event, and whether an application that has mounted the page lets this viewer only read. */
+interface StreamEvent extends EventSourceMessage {
+  readonly isReadOnly: boolean;
+}
+
 /**
- * The server-sent events at `path`; an `EventSource` could not send the token. Throws when the stream ends,
- * breaks, or is silent for `silenceMs`. Leaving the loop closes the connection.
+ * The server-sent events at `path`; an `EventSource` could not send the token. Returns when an application
+ * ends the stream, as it does from time to time. Throws when it ends otherwise, breaks, or is silent for
+ * `silenceMs`. Leaving the loop closes the connection.
  */
 export async function* eventsAt(
   path: string,
   signal: AbortSignal,
   silenceMs: number,
-): AsyncGenerator<EventSourceMessage, never> {
+): AsyncGenerator<StreamEvent, undefined> {
   const deadline = new Deadline(signal, silenceMs);
   try {
-    const { body } = await request(path, deadline.signal);
+    const { body, headers } = await request(path, deadline.signal);
+    const access = headers.get("x-quorate-access");
+    const mayEndMs = access === null ? Infinity : performance.now() + lifeMsMin;
     const reader = body?.getReader();
     const decoder = new TextDecoder();
     const events: EventSourceMessage[] = [];
@@ -26,12 +37,13 @@ export async function* eventsAt(
     });
     for (;;) {
       const chunk = await reader?.read();
+      if (chunk?.value === undefined && performance.now() > mayEndMs) return;
       if (chunk?.value === undefined) throw callErrorOf(undefined);
       deadline.renew();
       parser.feed(decoder.decode(chunk.value, { stream: true }));
       for (const event of events.splice(0)) {
         if (event.event === "end") throw new CallError(trusted<ErrorJson>(event.data));
-        yield event;
+        yield { ...event, isReadOnly: access === "read" };
       }
     }
   } finally {

@@ -1,0 +1,45 @@
+// What a request to a mounted page asks for. The path of the mount is unknown, and a proxy may have changed
+// it, so only the end of a path counts.
+import { adminTimeoutMsMax, jobActionPath, jobActions, listPaths } from "@quorate/client/internal";
+
+/** A file of the page. */
+export interface FileRoute {
+  readonly kind: "file";
+  readonly file: string;
+  /** For the page itself without a final slash: the last segment of its path, where its files are. */
+  readonly folder: string;
+}
+
+/** A resource of the HTTP interface. */
+export interface CallRoute {
+  readonly kind: "call";
+  readonly path: string;
+  readonly method: "GET" | "POST";
+  /** How long to look for a node that answers, in milliseconds. */
+  readonly timeoutMs: number;
+}
+
+/** One of those, or the readiness check. */
+export type Route = FileRoute | CallRoute | { readonly kind: "readiness" };
+
+/** All that the page uses. Reads end before the page gives up, so that it can show why they have failed. */
+const calls = new Map<string, Pick<CallRoute, "method" | "timeoutMs">>([
+  ...["/v1/group", "/v1/kv", "/v1/watch", "/v1/login", ...Object.values(listPaths)].map(
+    (path) => [path, { method: "GET", timeoutMs: 4000 }] as const,
+  ),
+  ...["/v1/transaction", "/v1/leader", ...jobActions.map(jobActionPath)].map(
+    (path) => [path, { method: "POST", timeoutMs: 10_000 }] as const,
+  ),
+  ["/v1/members", { method: "POST", timeoutMs: adminTimeoutMsMax }],
+]);
+
+/** The route of a request for `path`. */
+export function routeOf(path: string): Route {
+  if (/\/readyz\/?$/.test(path)) return { kind: "readiness" };
+  const [, file] = /\/(assets\/[\w.-]+\.(?:js|css|svg))$/.exec(path) ?? [];
+  if (file !== undefined) return { kind: "file", file, folder: "" };
+  const end = path.slice(Math.max(0, path.lastIndexOf("/v1/")));
+  const call = calls.get(end);
+  if (call !== undefined) return { kind: "call", path: end, ...call };
+  return { kind: "file", file: "index.html", folder: path.slice(path.lastIndexOf("/") + 1) };
+}

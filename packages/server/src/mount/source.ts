@@ -1,0 +1,112 @@
+import { ApiError } from "@quorate/client";
+import { type Relay, relayOf, resultWithin } from "@quorate/client/internal";
+import type { Store } from "@quorate/coordinate";
+import { messageOf, RaftError } from "@quorate/core";
+import type { Warn } from "@quorate/node";
+
+/** What is used of a store, whatever its values are. */
+type AnyStore = Pick<Store, "raw">;
+
+/** A store, the promise of one, or a function that gives either. */
+export type StoreSource =
+  | AnyStore
+  | PromiseLike<AnyStore>
+  | (() => AnyStore | PromiseLike<AnyStore>);
+
+/** How long a request waits for a store that is opening, in milliseconds. */
+const openingMs = 1000;
+/** How long a client looks for a node that is ready, in milliseconds. */
+const readyMs = 2000;
+
+/** The store of a mounted page, which may still be opening. */
+export class MountedStore {
+  readonly #source: StoreSource;
+  readonly #warn: Warn;
+  #opening: Promise<AnyStore | ApiError> | undefined;
+  #warned: string | undefined;
+  readonly #checks = new Map<boolean, Promise<boolean>>();
+
+  /** Throws `invalid_options`. */
+  constructor(source: StoreSource, warn: Warn) {
+    const isObject = typeof source === "object" && source !== null;
+    if (typeof source !== "function" && !(isObject && ("raw" in source || "then" in source))) {
+      throw notAStore();
+    }
+    this.#source = source;
+    this.#warn = warn;
+    if (typeof source !== "function") this.#opening = this.#open();
+  }
+
+  /** Rejects with an `ApiError` unless the store is open. */
+  async relay(): Promise<Relay> {
+    const relay = relayOf((await this.#store()).raw);
+    if (relay !== undefined) return relay;
+    throw new ApiError(
+      "not_implemented",
+      "the page shows only a store of defaultStore, openStore or connectStore",
+    );
+  }
+
+  /** Whether the store serves calls, or only `isLocal` reads. Since anybody may ask, all share one check. */
+  isReady(isLocal: boolean): Promise<boolean> {
+    let check = this.#checks.get(isLocal);
+    if (check === undefined) {
+      check = this.#check(isLocal ? "local" : "linearizable")
+        .catch(() => false)
+        .finally(() => this.#checks.delete(isLocal));
+      this.#checks.set(isLocal, check);
+    }
+    return check;
+  }
+
+  async #check(consistency: "local" | "linearizable"): Promise<boolean> {
+    const { raw } = await this.#store();
+    const relay = relayOf(raw);
+    if (relay === undefined) {
+      await raw.range({ key: "\0" }, { consistency, timeoutMs: readyMs });
+      return true;
+    }
+    const path = `/readyz?consistency=${consistency}`;
+    const { signal } = new AbortController();
+    const { status, body } = await relay({
+      method: "GET",
+      path,
+      headers: {},
+      timeoutMs: readyMs,
+      signal,
+    });
+    if (!(body instanceof Uint8Array)) body.destroy();
+    return status === 200;
+  }
+
+  async #store(): Promise<AnyStore> {
+    const opening = (this.#opening ??= this.#open());
+    const store = await resultWithin(opening, openingMs, undefined);
+    if (store === undefined) throw new ApiError("unavailable", "the store is still opening");
+    if (!(store instanceof ApiError)) return store;
+    // Only after a failure: a function that is called during a shutdown would open a closed store again.
+    if (typeof this.#source === "function" && this.#opening === opening) this.#opening = undefined;
+    throw store;
+  }
+
+  async #open(): Promise<AnyStore | ApiError> {
+    try {
+      const source = this.#source;
+      const store = await (typeof source === "function" ? source() : source);
+      if (typeof store?.raw !== "object") throw notAStore();
+      return store;
+    } catch (error) {
+      const reason = error instanceof RaftError ? error.reason : messageOf(error);
+      if (reason !== this.#warned) this.#warn(error);
+      this.#warned = reason;
+      return new ApiError("unavailable", `the store could not be opened: ${reason}`);
+    }
+  }
+}
+
+function notAStore(): RaftError {
+  return new RaftError(
+    "invalid_options",
+    "createDashboard needs a store, the promise of one, or a function such as defaultStore",
+  );
+}
