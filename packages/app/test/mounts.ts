@@ -1,7 +1,7 @@
 import { once } from "node:events";
-import { createServer, type RequestListener, type Server } from "node:http";
+import { createServer, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { Dashboard, DashboardOptions } from "@quorate/server";
+import type { Dashboard } from "@quorate/server";
 import { onTestFinished } from "vitest";
 import { type MemberStore, openStore } from "../src/open-store.ts";
 
@@ -13,10 +13,10 @@ export async function memoryStore(): Promise<MemberStore> {
 }
 
 /** An application's login: the cookie `may` says what its sender may do. */
-export const byCookie: NonNullable<DashboardOptions["access"]> = ({ headers }) => {
+export function byCookie({ headers }: Request | IncomingMessage): "none" | "read" | "change" {
   const cookie = String(headers instanceof Headers ? headers.get("cookie") : headers.cookie);
   return cookie.includes("may=change") ? "change" : cookie.includes("may=read") ? "read" : "none";
-};
+}
 
 /** A server for the running test. */
 export async function listening(

@@ -68,8 +68,9 @@ function checkOptions(options: DashboardOptions): void {
     throw invalid(`options must be an object, such as { access }: got ${shown(options)}`);
   }
   const unknown = Object.keys(options).find((name) => name !== "access" && name !== "onError");
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw invalid(`unknown option "${unknown}": there are access, onError`);
+  }
   const { access } = options;
   if (access !== undefined && typeof access !== "function") {
     throw invalid(`access must be a function of the request: got ${shown(access)}`);

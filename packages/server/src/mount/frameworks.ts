@@ -51,8 +51,9 @@ export async function serveNode(
 
 /** A parser of Express 4 sets `parsed` also where it has read nothing. */
 function bodyOf(request: IncomingMessage, parsed: unknown): ReturnType<Visit["body"]> {
-  if (!request.readableDidRead && !request.readableEnded)
+  if (!request.readableDidRead && !request.readableEnded) {
     return request.iterator({ destroyOnReturn: false });
+  }
   if (parsed instanceof Uint8Array) return [parsed];
   return [Buffer.from(typeof parsed === "string" ? parsed : (JSON.stringify(parsed) ?? ""))];
 }
