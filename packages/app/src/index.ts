@@ -124,9 +124,11 @@ export type {
   LeadOptions,
   Lock,
   LockOptions,
+  LockStatus,
   Participant,
   Participants,
   Presence,
+  StatusPage,
   Tenure,
 } from "@quorate/coordinate";
 

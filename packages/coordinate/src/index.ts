@@ -1,5 +1,6 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
 export type { Store } from "./facade/store.ts";
+export { type Oversight, oversightOn } from "./facade/oversight.ts";
 export { storeOn } from "./facade/view.ts";
 export type {
   Job,
@@ -10,6 +11,10 @@ export type {
   JobTrouble,
   JobWork,
 } from "./jobs/job.ts";
+export { type JobFindingCode, jobFindingCodes, jobFindingTexts } from "./jobs/findings.ts";
+export { JobControls } from "./jobs/controls.ts";
+export { jobsPrefix } from "./jobs/records.ts";
+export { JobReader } from "./jobs/status.ts";
 export { jobSettingsOf } from "./jobs/settings.ts";
 export type {
   JoinOptions,

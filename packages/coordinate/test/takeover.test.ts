@@ -82,7 +82,7 @@ test("the dead leave the list of members, unless they gave a ttlMs", async () =>
   expect(await members.done(b.members("api"))).toMatchObject([{ value: "explicit" }]);
   expect((await members.done(next)).value).toMatchObject([{ value: "explicit" }]);
   expect(members.clock.now() - diedMs).toBeLessThan(150);
-  expect(await members.done(b.count("_quorate/"))).toBe(1);
+  expect(await members.done(b.count("_quorate/"))).toBe(2);
 });
 
 test("a process that joins clears its predecessor for other machines, and leaves no key", async () => {

@@ -82,3 +82,35 @@ export function serviceCases(check: Check): void {
     ]);
   });
 }
+
+/** Looking at what processes do, and steering their jobs. */
+export function oversightCases(check: Check): void {
+  const steering = ["job", "runJob", "pauseJob", "resumeJob", "forgetJob"] as const;
+  check("runs, pauses, resumes and forgets a job", steering, async (store) => {
+    const job = store.schedule("0 0 0 1 1 * 2999", "b", ({ slot }) => slot, { ttlMs });
+    await until("it is scheduled", async () => (await store.job("b"))?.processes.length === 1);
+    expect((await store.pauseJob("b")).nextSlot).toBeUndefined();
+    const slot = await store.runJob("b");
+    await until("it has run", async () => (await store.job("b"))?.last?.result === slot);
+    expect((await store.resumeJob("b")).nextSlot).toBe(Date.UTC(2999, 0));
+    await job.stop();
+    await store.forgetJob("b");
+    await expect(store.runJob("b")).rejects.toMatchObject({ code: "key_not_found" });
+  });
+
+  check("tells who holds what", ["locks", "leaders", "presence", "leases"], async (store) => {
+    const [{ fence }] = await Promise.all([
+      store.lock("é", { ttlMs }),
+      store.join("é", "ü", { ttlMs }),
+    ]);
+    const who = { process: expect.stringMatching(`:${process.pid}$`) as unknown };
+    const { items } = await store.locks({ name: "é" });
+    expect(items).toMatchObject([{ name: "é", holders: [{ ...who, fence }] }]);
+    const leaders = await store.lead("é", () => store.leaders({ name: "é" }), { ttlMs });
+    expect(leaders?.items).toMatchObject([{ holders: [who] }]);
+    const present = await store.presence({ name: "é" });
+    expect(present.items).toMatchObject([{ members: [{ ...who, value: "ü" }] }]);
+    const id = items[0]?.holders[0]?.lease;
+    expect((await store.leases()).items).toContainEqual(expect.objectContaining({ id, ttlMs }));
+  });
+}

@@ -2,7 +2,7 @@ import type { Store } from "@quorate/coordinate";
 import type { RawStore } from "@quorate/store";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Check } from "./check.ts";
-import { lockCases, serviceCases } from "./coordination.ts";
+import { lockCases, oversightCases, serviceCases } from "./coordination.ts";
 import { keyCases, updateCases } from "./keys.ts";
 import { leaseCases } from "./leases.ts";
 import { listCases, longListCases } from "./lists.ts";
@@ -25,6 +25,7 @@ const subjects = [
   leaseCases,
   lockCases,
   serviceCases,
+  oversightCases,
   rawKeyCases,
   rawWatchCases,
   rawLeaseCases,

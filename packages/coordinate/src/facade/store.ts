@@ -26,15 +26,16 @@ import type {
   ValueCodec,
   Watch,
 } from "@quorate/store";
-import type { Job, JobOptions, JobStatus, JobWork } from "../jobs/job.ts";
+import type { Job, JobOptions, JobWork } from "../jobs/job.ts";
 import type { Coordination } from "../locks/coordination.ts";
+import type { Oversight } from "./oversight.ts";
 
 /**
  * Ordered keys with values and revisions, the same for a member of the group and for a client. Values are
  * JSON, unless `as` says otherwise. Calls reject with a `RaftError`, whose `outcome` says whether a write may
  * have taken effect.
  */
-export interface Store<Value = Untyped> extends Coordination, Disposes {
+export interface Store<Value = Untyped> extends Coordination, Oversight, Disposes {
   /** The same store in terms of bytes. */
   readonly raw: RawStore;
 
@@ -97,9 +98,6 @@ export interface Store<Value = Untyped> extends Coordination, Disposes {
    * no slot starts twice. Throws `invalid_argument` or `closed`; later errors go to `onError`.
    */
   schedule(cron: string, name: string, work: JobWork, options?: JobOptions): Job;
-
-  /** The jobs of the group, with their last run and next slot. */
-  jobs(options?: CallOptions): Promise<JobStatus[]>;
 
   /** Forgets the history before `revision`. Rejects with `compacted` if it is gone, or `future_revision`. */
   compact(revision: Revision, options?: StoreWriteOptions): Promise<void>;

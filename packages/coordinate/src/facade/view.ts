@@ -1,7 +1,6 @@
 import { type CallOptions, whenAborted } from "@quorate/runtime";
 import {
   beginWatch,
-  callFields,
   checkFields,
   checkInteger,
   codecOf,
@@ -42,12 +41,12 @@ import {
   writeFields,
   Writes,
 } from "@quorate/store";
-import type { Job, JobStatus } from "../jobs/job.ts";
+import type { Job } from "../jobs/job.ts";
 import { scheduleJob } from "../jobs/scheduler.ts";
 import type { JobDefinition } from "../jobs/settings.ts";
-import { listJobs } from "../jobs/status.ts";
 import type { Coordination } from "../locks/coordination.ts";
 import { coordinationOn } from "../locks/coordinator.ts";
+import { oversightOn } from "./oversight.ts";
 import type { Store } from "./store.ts";
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
@@ -57,7 +56,11 @@ export function storeOn(platform: StorePlatform, raw: RawStore): Store {
 }
 
 function viewOf(connection: Connection, coordination: Coordination, format: ValueFormat): Store {
-  const view = Object.assign(new StoreView(connection, coordination, format), coordination);
+  const view = Object.assign(
+    new StoreView(connection, coordination, format),
+    coordination,
+    oversightOn(connection),
+  );
   return disposable(view, () => connection.close());
 }
 
@@ -158,11 +161,6 @@ class StoreView {
 
   schedule(...definition: JobDefinition): Job {
     return scheduleJob(this.#connection, definition);
-  }
-
-  async jobs(options: CallOptions = noOptions): Promise<JobStatus[]> {
-    checkFields("the options of jobs", options, callFields);
-    return listJobs(this.#connection, options);
   }
 
   async compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {

@@ -1,5 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { LeaseId } from "@quorate/store";
+import { historyWith } from "./history.ts";
 import { type Claim, type Heartbeat, type JobState, never, type Schedule } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
@@ -64,12 +65,12 @@ export function ending(job: JobSettings, state: JobState, ended: Claim): JobStat
   const open = state.open.filter((claim) => claim !== known);
   const isRetried = ended.outcome !== "succeeded" && ended.attempt <= job.retries;
   if (isRetried && state.open.includes(known)) open.push(ended);
-  return { ...state, open, last: ended };
+  return { ...state, open, last: ended, history: historyWith(state, ended) };
 }
 
 /** What to do next, if anything. */
 export function nextMove(state: JobState, here: SchedulerView): Move | undefined {
-  const recovery = recover(state, here);
+  const recovery = recover(state, here) ?? startRequested(state, here);
   if (recovery !== undefined) return recovery;
   if (!isSameSchedule(state, here.job)) return takeOver(state, here);
   return here.time < state.nextSlot ? turnBack(state, here) : advance(state, here);
@@ -108,8 +109,22 @@ function recover(state: JobState, here: SchedulerView): Move | undefined {
   }
   const [failed] = here.rested;
   if (failed === undefined) return undefined;
-  const again = claimOf(here, failed.slot, failed.attempt + 1);
+  const again = { ...claimOf(here, failed.slot, failed.attempt + 1), isManual: failed.isManual };
   return { state: { ...state, open: state.open.map((one) => (one === failed ? again : one)) } };
+}
+
+/** A run that was asked for takes its turn among the slots, but spends none, and is never late or skipped. */
+function startRequested(state: JobState, here: SchedulerView): Move | undefined {
+  const [slot, ...rest] = state.requested ?? [];
+  if (slot === undefined || !hasRoom(state, here.job)) return undefined;
+  if (state.nextSlot <= Math.min(slot, here.time)) return undefined;
+  const claim: Claim = { ...claimOf(here, slot, 1), isManual: true };
+  const requested = rest.length > 0 ? rest : undefined;
+  return { state: { ...state, requested, open: [...state.open, claim] } };
+}
+
+function hasRoom({ open }: JobState, { overlap }: JobSettings): boolean {
+  return open.length < (overlap === "allow" ? openCountMax : 1);
 }
 
 function takeOver(state: JobState, { job, votes, since }: SchedulerView): Move | undefined {
@@ -142,7 +157,7 @@ function start(state: JobState, here: SchedulerView, reached: number): Move | un
   const { slotAfter, overlap } = here.job;
   const slot = state.nextSlot;
   if (reached < slot || isMissed(here.job, slot, here.time)) return undefined;
-  const isFree = state.open.length < (overlap === "allow" ? openCountMax : 1);
+  const isFree = hasRoom(state, here.job);
   if (!isFree && overlap !== "skip") return undefined;
   const spent = spend(slotAfter, state.spent, slot);
   const passed = { ...state, spent, nextSlot: freeSlotAfter(slotAfter, spent, slot) };
@@ -170,7 +185,7 @@ function miss(state: JobState, job: JobSettings, time: number): Move {
       : "no process could start them: see the options lateMsMax and catchUp";
   const error = new RaftError("unavailable", `slots from this one on were missed, since ${why}`);
   return {
-    state: { ...state, nextSlot },
+    state: { ...state, nextSlot, missedSlot: state.nextSlot },
     trouble: { kind: "missed", error, slot: state.nextSlot },
   };
 }

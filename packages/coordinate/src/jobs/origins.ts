@@ -21,27 +21,46 @@ export interface Lineage {
   readonly isInstance: boolean;
 }
 
+/** Whether `slot` came after the state of its job was written, and before this group began. */
+export function isBeforeOrigin(
+  slot: number,
+  { written, current }: Omit<Lineage, "isInstance">,
+  time: number,
+): boolean {
+  return slot > written / 1000 && slot <= originOf(current, time);
+}
+
 /**
  * Gives up the slots that were due before this group began, since the one before may have run them. Undefined
- * if there are none, and after the first restore of fixed members, where the options of the job decide.
+ * if there are none, and after the first restore of fixed members, where the options of the job decide. Runs
+ * that were asked for before are given up in any case.
  */
 export function skipToOrigin(
   job: JobSettings,
   state: JobState,
-  { written, current, isInstance }: Lineage,
+  lineage: Lineage,
   time: number,
 ): Move | undefined {
+  const { written, current, isInstance } = lineage;
   const slot = state.nextSlot;
-  const beganAt = Math.min(Math.floor(current / 1000), time);
-  if (slot <= written / 1000 || slot > beganAt) return undefined;
-  if (!(isInstance || written >= timedRevisionMin) || !isSameSchedule(state, job)) return undefined;
+  const isTimed = isInstance || written >= timedRevisionMin;
+  const skips = isBeforeOrigin(slot, lineage, time) && isTimed && isSameSchedule(state, job);
+  const request = state.requested?.find((one) => isBeforeOrigin(one, lineage, time));
+  if (!skips && request === undefined) return undefined;
   const error = new RaftError(
     "unavailable",
-    "slots from this one on are left out: the store was restored, recovered or replaced by another " +
-      "group since, and they may have run before that",
+    `${skips ? "slots from this one on" : "runs that were asked for"} are left out: the store was restored, ` +
+      "recovered or replaced by another group since, and they may have run before that",
   );
+  const nextSlot = skips
+    ? freeSlotAfter(job.slotAfter, state.spent, originOf(current, time))
+    : slot;
   return {
-    state: { ...state, nextSlot: freeSlotAfter(job.slotAfter, state.spent, beganAt) },
-    trouble: { kind: "missed", error, slot },
+    state: { ...state, nextSlot, requested: undefined },
+    trouble: { kind: "missed", error, slot: skips ? slot : request },
   };
+}
+
+function originOf(current: Revision, time: number): number {
+  return Math.min(Math.floor(current / 1000), time);
 }

@@ -345,7 +345,7 @@ export class Participant {
   }
 
   #heartbeat(time: number): Heartbeat {
-    const { cron, timezone, process } = this.#job;
+    const { cron, timezone, process, timeoutMs, overlap } = this.#job;
     const ended = this.#runs.ended((run) => run.isOvertaken);
     return {
       cron,
@@ -354,6 +354,8 @@ export class Participant {
       time,
       asks: this.#voter?.rollCall.asks ?? 0,
       callMs: this.#host.callMs,
+      timeoutMs,
+      skips: overlap === "skip" || undefined,
       self: this.#host.platform.processes?.self,
       isLeaving: this.#phase === "active" ? undefined : true,
       ended: ended.length > 0 ? ended : undefined,

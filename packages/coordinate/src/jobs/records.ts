@@ -1,12 +1,6 @@
-import { RaftError, shown } from "@quorate/core";
-import {
-  type Bytes,
-  type ByteString,
-  byteStringOf,
-  type KeyValue,
-  type LeaseId,
-  type Revision,
-} from "@quorate/store";
+import { RaftError } from "@quorate/core";
+import type { ByteString, KeyValue, LeaseId, Revision } from "@quorate/store";
+import { parsed, quoted } from "../locks/json.ts";
 import type { JobAttempt } from "./job.ts";
 
 /** With this, the keys of all jobs begin. */
@@ -14,6 +8,8 @@ export const jobsPrefix = "_quorate/jobs/";
 
 /** Later than every slot. JSON has no infinity. */
 export const never: number = Number.MAX_SAFE_INTEGER;
+
+const outcomes: ReadonlySet<unknown> = new Set(["running", "succeeded", "failed", "lost"]);
 
 /** When a job runs. */
 export interface Schedule {
@@ -29,7 +25,20 @@ export interface Claim extends JobAttempt {
 /** The times from one slot to another, including both. */
 export type Span = readonly [from: number, to: number];
 
-/** The value of the key of a job. It changes only by compare and set. */
+/** An attempt that has ended, in few bytes. It started `lateMs` after its slot. */
+export type PastAttempt = readonly [
+  slot: number,
+  attempt: number,
+  process: string,
+  lateMs: number,
+  outcome: JobAttempt["outcome"],
+  rest?: Pick<JobAttempt, "durationMs" | "error" | "isManual">,
+];
+
+/**
+ * The value of the key of a job. It changes only by compare and set. A process of 0.2.0 knows nothing after
+ * `last`, but keeps it; any other key below the job's would stop such a process.
+ */
 export interface JobState extends Schedule {
   readonly nextSlot: number;
   /** No slot in these is claimed again. In order, and apart. */
@@ -37,6 +46,14 @@ export interface JobState extends Schedule {
   /** The attempts that run, or have failed and wait for the next. */
   readonly open: readonly Claim[];
   readonly last?: Claim | undefined;
+  /** The newest first. */
+  readonly history?: readonly PastAttempt[] | undefined;
+  /** The first of the slots that were missed last. */
+  readonly missedSlot?: number | undefined;
+  /** The slots of runs that were asked for. Whoever claims one removes it here. */
+  readonly requested?: readonly number[] | undefined;
+  /** Present during a pause, with what was spent before it. */
+  readonly paused?: { readonly at: number; readonly spent: readonly Span[] } | undefined;
 }
 
 /** What a process says under the key of the job followed by its lease, for as long as that lasts. */
@@ -51,6 +68,9 @@ export interface Heartbeat extends Schedule {
   readonly asks?: Revision | undefined;
   /** How long its calls take, and so its answers. */
   readonly callMs?: number | undefined;
+  /** Its option, and whether its `overlap` is "skip": for those who look at the job, or ask for a run. */
+  readonly timeoutMs?: number | undefined;
+  readonly skips?: boolean | undefined;
   /** Its name for `isGone`. */
   readonly self?: string | undefined;
   /** It only finishes its runs, and has no say. */
@@ -80,11 +100,21 @@ export class JobRecords {
     return this.state === undefined && this.heartbeats.size + this.#malformed.length === 0;
   }
 
+  /** Whether there is a job to speak of. */
+  get isKnown(): boolean {
+    return this.state !== undefined || this.#malformed.length > 0;
+  }
+
+  /** A key that no job has written. */
+  get foreignKey(): ByteString | undefined {
+    return this.#malformed[0];
+  }
+
   /** Why the rest cannot be trusted, if that is so. */
   get problem(): RaftError | undefined {
-    const [key] = this.#malformed;
+    const key = this.foreignKey;
     if (key === undefined) return undefined;
-    return new RaftError("malformed", `${shown(key)} was not written by a job: delete it`);
+    return new RaftError("malformed", `${quoted(key)} was not written by a job: delete it`);
   }
 
   put({ key, value, createRevision, modRevision }: KeyValue, seenAt: number): void {
@@ -123,24 +153,8 @@ export function recordsIn(all: Map<ByteString, JobRecords>, key: ByteString): Jo
   return records;
 }
 
-/** JSON in ASCII, which is its own UTF-8. */
-export function jsonOf(value: JobState | Heartbeat): ByteString {
-  return JSON.stringify(value).replaceAll(
-    /[\u0080-\uffff]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
-}
-
 function leaseIn(key: ByteString): LeaseId {
   return key.slice(jobKeyOf(key).length);
-}
-
-function parsed(value: Bytes): unknown {
-  try {
-    return JSON.parse(byteStringOf(value));
-  } catch {
-    return undefined;
-  }
 }
 
 function has(
@@ -158,26 +172,42 @@ function has(
 
 function isHeartbeat(value: unknown): value is Heartbeat {
   if (!has(value, ["cron", "timezone", "process"], ["time"])) return false;
-  const { asks = 0, callMs = 0, self = "", ended = [] } = value;
+  const { asks = 0, callMs = 0, timeoutMs = 0, self = "", ended = [] } = value;
   return (
-    has({ asks, callMs, self }, ["self"], ["asks", "callMs"]) &&
-    Array.isArray(ended) &&
-    ended.every(isClaim)
+    has({ asks, callMs, timeoutMs, self }, ["self"], ["asks", "callMs", "timeoutMs"]) &&
+    isListOf(ended, isClaim)
   );
 }
 
 function isClaim(value: unknown): boolean {
-  return has(value, ["process", "lease", "outcome"], ["slot", "attempt", "startedAt"]);
+  return (
+    has(value, ["process", "lease"], ["slot", "attempt", "startedAt"]) &&
+    outcomes.has(value["outcome"])
+  );
+}
+
+function isPast(value: unknown): boolean {
+  return Array.isArray(value) && outcomes.has(value[4]) && has(value, ["2"], ["0", "1", "3"]);
+}
+
+function isSpan(value: unknown): boolean {
+  return Array.isArray(value) && has(value, [], ["0", "1"]);
+}
+
+function isListOf(value: unknown, fits: (item: unknown) => boolean): boolean {
+  return Array.isArray(value) && value.every((item) => fits(item));
 }
 
 function isState(value: unknown): value is JobState {
   if (!has(value, ["cron", "timezone"], ["nextSlot"])) return false;
-  const { spent, open, last } = value;
+  const { spent, open, last, history = [], missedSlot = 0, requested = [], paused } = value;
   return (
-    Array.isArray(spent) &&
-    spent.every((span) => Array.isArray(span) && has(span, [], ["0", "1"])) &&
-    Array.isArray(open) &&
-    open.every(isClaim) &&
-    (last === undefined || isClaim(last))
+    isListOf(spent, isSpan) &&
+    isListOf(open, isClaim) &&
+    (last === undefined || isClaim(last)) &&
+    isListOf(history, isPast) &&
+    Number.isSafeInteger(missedSlot) &&
+    isListOf(requested, Number.isSafeInteger) &&
+    (paused === undefined || (has(paused, [], ["at"]) && isListOf(paused["spent"], isSpan)))
   );
 }

@@ -1,53 +1,161 @@
+import type { CallOptions } from "@quorate/runtime";
 import {
   type ByteString,
   type Connection,
+  type KeyValue,
   prefixRange,
+  type Revision,
+  type SlotAfter,
+  type StorePlatform,
   type StoreReadOptions,
 } from "@quorate/store";
-import type { JobAttempt, JobStatus } from "./job.ts";
-import { type Claim, type JobRecords, jobsPrefix, never, recordsIn } from "./records.ts";
+import { type Folder, grouped, type NamedKeys, pageOf } from "../locks/pages.ts";
+import type { StatusPage, StatusPageOptions } from "../locks/status.ts";
+import { findingsOf } from "./findings.ts";
+import { attemptOf, attemptOfPast, historyWith } from "./history.ts";
+import type { JobStatus } from "./job.ts";
+import {
+  type Claim,
+  jobKey,
+  JobRecords,
+  jobsPrefix,
+  type JobState,
+  never,
+  type Schedule,
+  type SeenHeartbeat,
+} from "./records.ts";
 
-/** All jobs that were ever scheduled, in the order of their keys. Throws `malformed`. */
-export async function listJobs(
-  { raw, platform }: Connection,
-  options: StoreReadOptions,
-): Promise<JobStatus[]> {
-  const all = new Map<ByteString, JobRecords>();
-  for await (const page of raw.scan(prefixRange(jobsPrefix), options)) {
-    for (const entry of page.entries) recordsIn(all, entry.key).put(entry, 0);
+/** What is shown of a job whose state is a foreign value. */
+const blank: JobState = { cron: "", timezone: "", nextSlot: never, spent: [], open: [] };
+
+/** Makes the statuses of jobs, for one call. */
+export class JobReader {
+  readonly #connection: Connection;
+  readonly #gone = new Map<string, boolean>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
   }
-  const gone = new Map<string, boolean>();
-  const isGone = (self: string): boolean => {
-    if (!gone.has(self)) gone.set(self, platform.processes?.isGone(self) === true);
-    return gone.get(self) === true;
-  };
-  return [...all].flatMap(([key, { state, heartbeats, problem }]) => {
-    if (problem !== undefined) throw problem;
-    if (state === undefined) return [];
-    const living = [...heartbeats.values()].filter(
-      ({ self }) => self === undefined || !isGone(self),
-    );
+
+  /** All jobs that were scheduled and not forgotten, in the order of their keys, some at a time. */
+  async *all(options: StoreReadOptions): AsyncGenerator<JobStatus[], undefined> {
+    let rest: readonly KeyValue[] = [];
+    for await (const page of this.#connection.raw.scan(prefixRange(jobsPrefix), options)) {
+      const jobs = [...grouped(jobsPrefix, [...rest, ...page.entries])];
+      rest = page.more ? (jobs.pop()?.[1] ?? []) : [];
+      yield jobs.flatMap(([prefix, entries]) => this.#statusAt({ prefix, entries }) ?? []);
+    }
+  }
+
+  /** A page of them. */
+  page(options: StatusPageOptions): Promise<StatusPage<JobStatus>> {
+    const folder: Folder = {
+      root: jobsPrefix,
+      encode: encodeURIComponent,
+      readLarge: (prefix, left) => this.#scan(prefix, left),
+    };
+    return pageOf(this.#connection, folder, options, (keys) => this.#statusAt(keys));
+  }
+
+  /** The keys of one job, and the revision of the store. */
+  async read(
+    name: string,
+    options: CallOptions,
+  ): Promise<{ records: JobRecords; revision: Revision }> {
+    const { entries, revision } = await this.#scan(jobKey(name), options);
+    return { records: recordsOf(entries), revision };
+  }
+
+  /** The processes that are not proved to be gone. */
+  livingIn({ heartbeats }: JobRecords): SeenHeartbeat[] {
+    return [...heartbeats.values()].filter(({ self }) => {
+      if (self === undefined) return true;
+      const isGone =
+        this.#gone.get(self) ?? this.#connection.platform.processes?.isGone(self) === true;
+      this.#gone.set(self, isGone);
+      return !isGone;
+    });
+  }
+
+  /** The status of a job that has a state, or a foreign value. */
+  statusOf(name: string, records: JobRecords): JobStatus {
+    const { platform } = this.#connection;
+    const { state = blank, foreignKey } = records;
+    const living = this.livingIn(records);
     const lives = (claim: Claim): boolean => living.some(({ lease }) => lease === claim.lease);
     const running = state.open.filter(({ outcome }) => outcome === "running");
     // If no process is left, nobody has recorded this.
-    const lost = running.findLast((claim) => !lives(claim));
-    const last: Claim | undefined = lost ? { ...lost, outcome: "lost" } : state.last;
-    return {
-      name: decodeURIComponent(key.slice(jobsPrefix.length, -1)),
+    const left = running.findLast((claim) => !lives(claim));
+    const lost: Claim | undefined = left && { ...left, outcome: "lost" };
+    const ended = lost ?? state.last;
+    const last = ended && attemptOf(ended);
+    const earlier = historyWith(state, lost).slice(1).map(attemptOfPast);
+    const job = {
+      name,
       cron: state.cron,
       timezone: state.timezone,
-      nextSlot: state.nextSlot === never ? undefined : state.nextSlot,
+      nextSlot: state.nextSlot === never || state.paused ? undefined : state.nextSlot,
       running: running.filter(lives).map(attemptOf),
-      last: last && attemptOf(last),
+      last,
       processes: living.map((heartbeat) => heartbeat.process).toSorted(),
-      recent: last ? [attemptOf(last)] : [],
-      pausedAt: undefined,
-      requested: [],
-      findings: [],
+      recent: last === undefined ? [] : [last, ...earlier],
+      pausedAt: state.paused?.at,
+      requested: state.requested ?? [],
     };
-  });
+    const findings = findingsOf(job, {
+      time: platform.clock.wall(),
+      foreignKey: foreignKey && platform.decodeText(foreignKey),
+      openSlots: state.open.filter((claim) => claim !== left).map(({ slot }) => slot),
+      missedSlot: state.missedSlot,
+      timeoutMs: living.find(({ lease }) => running.some((one) => one.lease === lease))?.timeoutMs,
+      slotAfter: slotsOf(platform, state),
+    });
+    return { ...job, findings };
+  }
+
+  #statusAt({ prefix, entries }: Omit<NamedKeys, "count">): JobStatus | undefined {
+    const name = nameOf(prefix);
+    const records = recordsOf(entries);
+    return name !== undefined && records.isKnown ? this.statusOf(name, records) : undefined;
+  }
+
+  async #scan(
+    prefix: ByteString,
+    options: CallOptions,
+  ): Promise<NamedKeys & { revision: Revision }> {
+    const entries: KeyValue[] = [];
+    let revision = 0;
+    for await (const page of this.#connection.raw.scan(prefixRange(prefix), options)) {
+      entries.push(...page.entries);
+      revision = page.revision;
+    }
+    return { prefix, entries, count: entries.length, revision };
+  }
 }
 
-function attemptOf({ lease: _lease, ...attempt }: Claim): JobAttempt {
-  return attempt;
+/** The slots of what others have scheduled; none if that cannot be understood here. */
+export function slotsOf({ jobs }: StorePlatform, { cron, timezone }: Schedule): SlotAfter {
+  return (time) => {
+    try {
+      return jobs?.slotsOf(cron, timezone)(time);
+    } catch {
+      return undefined;
+    }
+  };
+}
+
+function recordsOf(entries: readonly KeyValue[]): JobRecords {
+  const records = new JobRecords();
+  for (const entry of entries) records.put(entry, 0);
+  return records;
+}
+
+/** Undefined if no job could have `key`. */
+function nameOf(key: ByteString): string | undefined {
+  try {
+    const name = decodeURIComponent(key.slice(jobsPrefix.length, -1));
+    return jobKey(name) === key ? name : undefined;
+  } catch {
+    return undefined;
+  }
 }

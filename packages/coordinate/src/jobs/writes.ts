@@ -7,7 +7,8 @@ import type {
   Revision,
   TransactionOperation,
 } from "@quorate/store";
-import { type Heartbeat, type JobState, jsonOf, type SeenHeartbeat } from "./records.ts";
+import { jsonOf } from "../locks/json.ts";
+import type { Heartbeat, JobState, SeenHeartbeat } from "./records.ts";
 
 /** What one process changes in one job, at one revision. */
 export interface JobWrite {

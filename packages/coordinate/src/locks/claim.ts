@@ -111,6 +111,18 @@ export class Claim {
     });
   }
 
+  /** Gives the key another value, unless it is released soon. Nobody waits for that, or relies on it. */
+  amend(value: Bytes): void {
+    if (this.signal.aborted) return;
+    const { key, revision: operand } = this;
+    const isOwn: Comparison = { key, target: "createRevision", is: "=", operand };
+    const put: Operation = { kind: "put", key, value, keepLease: true };
+    const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
+      this.#connection.write(transaction([isOwn], [put]), { signal: this.signal }).catch(() => {});
+    });
+    this.#endings.push(() => timer.cancel());
+  }
+
   /** From now on, aborts if somebody else deletes the key. */
   guard(): void {
     const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {

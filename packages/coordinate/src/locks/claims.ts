@@ -66,7 +66,7 @@ export class Claims {
     if (bytes.length === 0 || bytes.length > nameBytesMax) {
       throw invalid(`a name must be a string of 1 to ${nameBytesMax} bytes: got ${shown(name)}`);
     }
-    return `_quorate/${kind}/${bytes.replaceAll("%", "%25").replaceAll("/", "%2F")}/`;
+    return `_quorate/${kind}/${escapedName(bytes)}/`;
   }
 
   /** Runs `work`, which should end once `signal` aborts, and lets a closing store wait for it. */
@@ -172,4 +172,14 @@ export class Claims {
     this.warnings.onPlaced();
     return claim;
   }
+}
+
+/** The bytes of a name, as they are in keys. */
+export function escapedName(bytes: ByteString): ByteString {
+  return bytes.replaceAll("%", "%25").replaceAll("/", "%2F");
+}
+
+/** The reverse. */
+export function unescapedName(escaped: ByteString): ByteString {
+  return escaped.replaceAll("%2F", "/").replaceAll("%25", "%");
 }

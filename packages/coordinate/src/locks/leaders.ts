@@ -32,9 +32,9 @@ export class Leaders {
     const { priority = 0, ttlMs = 5000, signal } = options;
     if (signal !== undefined && !isSignal(signal)) throw invalid("signal must be an AbortSignal");
     checkSignal(closing);
-    const value = JSON.stringify({ priority, process: reaper.self });
+    const note = { priority, process: reaper.self };
     const subject = `the lead of ${shown(name)}`;
-    const request = { subject, prefix, holders: 1, ttlMs, waits: true, value };
+    const request = { subject, prefix, holders: 1, ttlMs, waits: true, note };
     const challengers = new Challengers(priority);
     for (;;) {
       let claim: Claim | undefined;

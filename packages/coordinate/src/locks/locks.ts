@@ -76,8 +76,8 @@ export class Locks {
     }
     // A time to live that was asked for outlasts the process.
     const process = options.ttlMs === undefined ? this.#claims.reaper.self : undefined;
-    const value = JSON.stringify({ holders, process });
-    const request = { subject: subjectOf(name), prefix, holders, ttlMs, waits, value };
+    const note = { holders, process };
+    const request = { subject: subjectOf(name), prefix, holders, ttlMs, waits, note };
     const suspicion = waits ? this.#suspectReentry(name) : undefined;
     const claim = await this.#queues
       .take(request, { signal, timeoutMs })

@@ -16,6 +16,7 @@ import {
 import type { Claim } from "./claim.ts";
 import type { Attempt, Claims } from "./claims.ts";
 import type { JoinOptions, Participant, Participants, Presence } from "./coordination.ts";
+import { jsonOf } from "./json.ts";
 import { processKeyOf } from "./reaper.ts";
 import { changed, onAbort, persist } from "./waits.ts";
 
@@ -47,9 +48,12 @@ export class Presences {
       keyFor: () => key,
       establish: async (claim) => {
         // First, so that whoever sees the presence finds its process.
-        if (process !== undefined) {
-          await claim.annotate(processKeyOf(key), JSON.stringify({ process }));
-        }
+        const note = {
+          process,
+          by: platform.jobs?.process,
+          since: Math.floor(platform.clock.wall()),
+        };
+        await claim.annotate(processKeyOf(key), jsonOf(note));
         await claim.put(bytes);
         return true;
       },

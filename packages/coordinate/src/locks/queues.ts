@@ -11,10 +11,13 @@ import {
 import { type Claim, deletedError } from "./claim.ts";
 import type { Claims } from "./claims.ts";
 import type { Tenure } from "./coordination.ts";
+import { jsonOf } from "./json.ts";
 import { changed, persist, unlessAborted } from "./waits.ts";
 
 /** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
 const headCount = 16;
+/** One that has waited for so many milliseconds says in its value since when it holds. */
+const notedWaitMs = 1000;
 
 /** A request to be among the first `holders` of the keys with `prefix`. */
 export interface QueueRequest {
@@ -23,7 +26,8 @@ export interface QueueRequest {
   readonly prefix: ByteString;
   readonly holders: number;
   readonly ttlMs: number;
-  readonly value: string;
+  /** What its key says. Who asks is added. */
+  readonly note: object;
   readonly waits: boolean;
 }
 
@@ -73,8 +77,11 @@ export class Queues {
   async #enter(request: QueueRequest, claim: Claim): Promise<boolean> {
     const all = prefixRange(request.prefix);
     const isEmpty: Comparison = { ...all, target: "version", is: "=", operand: 0 };
+    const { clock, jobs } = this.#claims.connection.platform;
+    const note = { ...request.note, by: jobs?.process };
+    const askedMs = clock.now();
     const results = await claim.put(
-      request.value,
+      jsonOf(note),
       request.waits || request.holders > 1 ? [] : [isEmpty],
       [{ kind: "range", ...all, descending: true, limit: 1, keysOnly: true, count: "also" }],
     );
@@ -90,6 +97,9 @@ export class Queues {
       await this.#advance(request, claim, at(found.entries, 0).key);
     }
     place.isHeld = true;
+    if (!isFree && clock.now() - askedMs >= notedWaitMs) {
+      claim.amend(jsonOf({ ...note, since: Math.floor(clock.wall()) }));
+    }
     return true;
   }
 
@@ -165,6 +175,12 @@ export class Queues {
       ]);
     }
   }
+}
+
+/** When a place was asked for, given its key without the prefix of its queue; undefined for a foreign key. */
+export function askedAtOf(rest: ByteString): number | undefined {
+  const [, digits] = /^([\da-z]{9})-[\da-f]{16}-/.exec(rest) ?? [];
+  return digits === undefined ? undefined : Number.parseInt(digits, 36);
 }
 
 function lineOf({ prefix, holders }: QueueRequest): string {

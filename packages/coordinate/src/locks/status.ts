@@ -3,6 +3,8 @@ import type { LeaseId, Untyped } from "@quorate/store";
 
 /** Which part of a list to read. */
 export interface StatusPageOptions extends CallOptions {
+  /** Only this name, or the lease with this id. */
+  readonly name?: string | undefined;
   /** Only the names, or the ids of leases, that begin with this. */
   readonly prefix?: string | undefined;
   /** At most so many, up to 1000. @default 100 */
@@ -63,7 +65,7 @@ export interface PresentMember {
 /** A name that processes have joined. */
 export interface PresenceStatus {
   readonly name: string;
-  /** The oldest 20. */
+  /** The oldest, up to 20. */
   readonly members: readonly PresentMember[];
   readonly memberCount: number;
 }

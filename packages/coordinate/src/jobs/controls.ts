@@ -1,0 +1,179 @@
+import { assert, at, RaftError, shown } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import {
+  callFields,
+  checkFields,
+  type Comparison,
+  type Connection,
+  invalid,
+  type Operation,
+  prefixRange,
+  Steps,
+} from "@quorate/store";
+import { jsonOf, quoted } from "../locks/json.ts";
+import { historyWith } from "./history.ts";
+import type { JobStatus } from "./job.ts";
+import { isSameSchedule } from "./moves.ts";
+import { isBeforeOrigin } from "./origins.ts";
+import { jobKey, type JobRecords, type JobState, never, type SeenHeartbeat } from "./records.ts";
+import { pauseMsAfter } from "./repeat.ts";
+import { agreedTime, freeSlotAfter } from "./slots.ts";
+import { JobReader, slotsOf } from "./status.ts";
+
+/** How many runs may have been asked for, and wait. */
+const requestCountMax = 16;
+/** Later than every slot, and yet a date: the parser of expressions throws at `never`. */
+const endOfTime = 1e15;
+
+/** Makes the next state of a job from what has been read; the same if there is nothing to do. */
+type Change = (state: JobState, living: readonly SeenHeartbeat[], time: number) => JobState;
+
+/** What can be done to a job from any process. Each changes its state by compare and set, as schedulers do. */
+export class JobControls {
+  readonly #connection: Connection;
+  readonly #reader: JobReader;
+  readonly #name: string;
+  readonly #steps: Steps;
+
+  /** For one call. Throws `invalid_argument`. */
+  constructor(connection: Connection, name: string, options: CallOptions) {
+    if (typeof name !== "string" || !/^\P{Surrogate}+$/u.test(name)) {
+      throw invalid(`give the name of a job: got ${shown(name)}`);
+    }
+    checkFields("the options of a call about a job", options, callFields);
+    this.#connection = connection;
+    this.#reader = new JobReader(connection);
+    this.#name = name;
+    this.#steps = new Steps(connection.platform, options);
+  }
+
+  async status(): Promise<JobStatus | undefined> {
+    const { records } = await this.#reader.read(this.#name, this.#steps.next);
+    return records.isKnown ? this.#reader.statusOf(this.#name, records) : undefined;
+  }
+
+  async run(): Promise<{ slot: number; job: JobStatus }> {
+    const job = await this.#change((state, living, time) => {
+      const { open, requested = [] } = state;
+      this.#checkRunners(state, living);
+      // Slots are whole seconds, and work may use its slot as a key.
+      const taken = new Set([
+        ...requested,
+        ...open.map(({ slot }) => slot),
+        ...historyWith(state).map(([slot]) => slot),
+      ]);
+      let slot = time;
+      while (slot % 1000 === 0 || taken.has(slot)) slot += 1;
+      return { ...state, requested: [...requested, slot] };
+    });
+    return { slot: at(job.requested, job.requested.length - 1), job };
+  }
+
+  /** Every slot counts as spent, so that processes of 0.2.0, which know no pause, start none either. */
+  pause(): Promise<JobStatus> {
+    return this.#change((state, _, time) => {
+      if (state.paused !== undefined) return state;
+      const paused = { at: time, spent: state.spent };
+      return { ...state, paused, spent: [[0, endOfTime]], nextSlot: never, missedSlot: undefined };
+    });
+  }
+
+  resume(): Promise<JobStatus> {
+    return this.#change((state, living, time) => {
+      if (state.paused === undefined) return state;
+      const { spent } = state.paused;
+      // Processes tell their time at each slot. If this clock is ahead instead, they turn the job back.
+      const times = living.filter((one) => isSameSchedule(one, state)).map((one) => one.time);
+      const since = Math.max(time, agreedTime(times, time));
+      const nextSlot = freeSlotAfter(slotsOf(this.#connection.platform, state), spent, since);
+      return { ...state, paused: undefined, spent, nextSlot };
+    });
+  }
+
+  async forget(): Promise<void> {
+    const range = prefixRange(jobKey(this.#name));
+    for (let count = 0; ; await this.#rest(++count)) {
+      const { records, revision } = await this.#read();
+      const [living] = this.#reader.livingIn(records);
+      if (living !== undefined) {
+        const why = `is still scheduled by ${quoted(living.process)}: stop it there, or pause it`;
+        throw this.#refusal("precondition_failed", why);
+      }
+      const isOld: Comparison = { ...range, target: "modRevision", is: "<", operand: revision + 1 };
+      if (await this.#writeIf(isOld, { kind: "delete", ...range })) return;
+    }
+  }
+
+  #checkRunners({ open, requested = [] }: JobState, living: readonly SeenHeartbeat[]): void {
+    const staying = living.filter(({ isLeaving }) => isLeaving !== true);
+    if (staying.length === 0) {
+      throw this.#refusal("precondition_failed", "is scheduled by no process: start one first");
+    }
+    if (staying.every(({ asks }) => asks === undefined)) {
+      const why =
+        "is scheduled only by processes of 0.2.0, which run nothing but slots: upgrade one";
+      throw this.#refusal("unsupported_version", why);
+    }
+    if (open.length + requested.length > 0 && staying.some(({ skips }) => skips === true)) {
+      throw this.#refusal(
+        "busy",
+        'has a run under way, and its overlap is "skip": try again later',
+      );
+    }
+    if (requested.length >= requestCountMax) {
+      throw this.#refusal(
+        "busy",
+        `has ${requested.length} runs that wait already: try again later`,
+      );
+    }
+  }
+
+  async #change(change: Change): Promise<JobStatus> {
+    const key = jobKey(this.#name);
+    for (let count = 0; ; await this.#rest(++count)) {
+      const { records, revision: current } = await this.#read();
+      const { state, problem, revision: written } = records;
+      if (problem) throw this.#refusal("precondition_failed", `is damaged: ${problem.reason}`);
+      assert(state !== undefined, "a job that is known, and not damaged, has a state");
+      const time = Math.floor(this.#connection.platform.clock.wall());
+      // After a write, schedulers could no longer tell what the group before this one may have run.
+      const isOld = (slot: number): boolean => isBeforeOrigin(slot, { written, current }, time);
+      const known = state.requested?.some(isOld) ? { ...state, requested: undefined } : state;
+      const changed = change(known, this.#reader.livingIn(records), time);
+      if (changed === known) return this.#reader.statusOf(this.#name, records);
+      if (isOld(changed.nextSlot)) continue;
+      const isSame: Comparison = { key, target: "modRevision", is: "=", operand: written };
+      if (!(await this.#writeIf(isSame, { kind: "put", key, value: jsonOf(changed) }))) continue;
+      records.state = changed;
+      return this.#reader.statusOf(this.#name, records);
+    }
+  }
+
+  async #read(): Promise<{ records: JobRecords; revision: number }> {
+    const read = await this.#reader.read(this.#name, this.#steps.next);
+    if (read.records.isKnown) return read;
+    throw this.#refusal("key_not_found", "is unknown: no process has scheduled it in this group");
+  }
+
+  async #writeIf(comparison: Comparison, operation: Operation): Promise<boolean> {
+    const { result } = await this.#connection.write(
+      { kind: "transaction", comparisons: [comparison], success: [operation], failure: [] },
+      this.#steps.next,
+    );
+    return result.kind === "transaction" && result.succeeded;
+  }
+
+  /** Waits after so many attempts that others have overtaken. */
+  async #rest(count: number): Promise<void> {
+    const { clock, random } = this.#connection.platform;
+    const ms = (pauseMsAfter(count - 1) * random.uint32()) / 2 ** 32;
+    if (this.#steps.left.timeoutMs <= ms + 1) {
+      throw this.#refusal("unavailable", `was changed by others first, ${count} times: try again`);
+    }
+    await new Promise<void>((resolve) => void clock.setTimer(ms, resolve));
+  }
+
+  #refusal(code: RaftError["code"], why: string): RaftError {
+    return new RaftError(code, `job ${quoted(this.#name)} ${why}`, { outcome: "not-applied" });
+  }
+}

@@ -1,0 +1,153 @@
+import { type Finding, type FindingCode, findingCodes } from "@quorate/runtime";
+import type { SlotAfter } from "@quorate/store";
+import { quoted } from "../locks/json.ts";
+import { shortened } from "./history.ts";
+import type { JobAttempt, JobStatus } from "./job.ts";
+
+const minuteMs = 60_000;
+/** A slot that has waited for so long is overdue: longer than any deploy, election or lost lease holds it up. */
+const overdueMs = 2 * minuteMs;
+/** A run may take so many times as long as the longest recent one that succeeded. */
+const slowdownMax = 5;
+/** So many attempts at a slot may fail before that counts, if another follows. */
+const failureCountMax = 2;
+
+/** The code of a finding about a job. */
+export type JobFindingCode = Extract<FindingCode, `job_${string}`>;
+
+/** All of them. */
+export const jobFindingCodes: readonly JobFindingCode[] = findingCodes.filter(
+  (code): code is JobFindingCode => code.startsWith("job_"),
+);
+
+/** What all findings with one code share: also what such jobs `have`, for a message that names none. */
+export const jobFindingTexts: Readonly<
+  Record<JobFindingCode, Pick<Finding, "severity" | "remedy"> & { readonly have: string }>
+> = {
+  job_damaged: {
+    severity: "warning",
+    have: "a foreign value in a key",
+    remedy: "Delete that key: until then the job does not run.",
+  },
+  job_unscheduled: {
+    severity: "warning",
+    have: "no process",
+    remedy: "Start a process that schedules the job. If it is retired: quorate jobs forget NAME.",
+  },
+  job_stuck: {
+    severity: "warning",
+    have: "a run that takes far too long",
+    remedy:
+      "Look at that process, or restart it. The option timeoutMs says how long a run may take.",
+  },
+  job_overdue: {
+    severity: "warning",
+    have: "a slot that has not started in time",
+    remedy:
+      "See what the job's processes report, and the options overlap, lateMsMax and catchUp. " +
+      "To make up for it: quorate jobs run NAME.",
+  },
+  job_failing: {
+    severity: "warning",
+    have: "failed in the last run",
+    remedy: "Remove the cause, and try it: quorate jobs run NAME.",
+  },
+  job_lost: {
+    severity: "warning",
+    have: "lost a process during the last run",
+    remedy:
+      "Find out why the process ended or stalled, and whether its work was done. " +
+      "The option retries repeats such runs.",
+  },
+  job_paused: {
+    severity: "info",
+    have: "been paused",
+    remedy: "To go on: quorate jobs resume NAME.",
+  },
+};
+
+/** What is known of a job besides its status. */
+export interface JobFacts {
+  readonly time: number;
+  /** A key that has a foreign value. */
+  readonly foreignKey: string | undefined;
+  /** The slots that run, or wait for another attempt. */
+  readonly openSlots: readonly number[];
+  readonly missedSlot: number | undefined;
+  readonly timeoutMs: number | undefined;
+  readonly slotAfter: SlotAfter;
+}
+
+type Job = Omit<JobStatus, "findings">;
+
+/** What is wrong with a job, the most serious first. What users have written is quoted. */
+export function findingsOf(job: Job, facts: JobFacts): Finding[] {
+  const findings: Finding[] = [];
+  const add = (code: JobFindingCode, what: string | undefined): void => {
+    if (what === undefined) return;
+    const { severity, remedy } = jobFindingTexts[code];
+    const message = `Job ${quoted(job.name)} ${what}.`;
+    findings.push({ code, severity, message, remedy, subject: job.name });
+  };
+  if (facts.foreignKey !== undefined) {
+    add("job_damaged", `has a foreign value in the key ${quoted(facts.foreignKey)}`);
+    return findings;
+  }
+  const hasWork = job.nextSlot !== undefined || job.requested.length > 0;
+  if (hasWork && job.processes.length === 0) add("job_unscheduled", "is scheduled by no process");
+  add("job_stuck", stuckRun(job, facts));
+  if (job.pausedAt !== undefined) {
+    add("job_paused", `has been paused since ${timeText(job.pausedAt)}`);
+    return findings;
+  }
+  if (findings.length === 0) add("job_overdue", lateSlot(job, facts));
+  const ended = job.recent.filter(
+    ({ slot, attempt }) => attempt > failureCountMax || !facts.openSlots.includes(slot),
+  );
+  const [last] = ended;
+  if (last?.outcome === "failed") add("job_failing", failure(last, ended));
+  if (last?.outcome === "lost") {
+    add("job_lost", `has lost ${runText(last)}, which may be unfinished`);
+  }
+  return findings;
+}
+
+function stuckRun({ running, recent }: Job, { time, timeoutMs, slotAfter }: JobFacts) {
+  const successes = recent.filter(({ outcome }) => outcome === "succeeded");
+  const usualMs = Math.max(0, ...successes.map(({ durationMs = 0 }) => durationMs));
+  const stuck = running.find(({ slot, startedAt }) => {
+    const ms = time - startedAt;
+    if (timeoutMs !== undefined) return ms > timeoutMs + minuteMs;
+    if (ms <= Math.max(minuteMs, slowdownMax * usualMs)) return false;
+    return ms > Math.min(60 * minuteMs, (slotAfter(slot) ?? Infinity) - slot);
+  });
+  return stuck && `has not ended ${runText(stuck)}, which began at ${timeText(stuck.startedAt)}`;
+}
+
+function lateSlot(job: Job, { time, missedSlot }: JobFacts): string | undefined {
+  const due = Math.min(job.nextSlot ?? Infinity, ...job.requested);
+  if (time - due > overdueMs) return `has yet to start its slot of ${timeText(due)}`;
+  if (missedSlot === undefined) return undefined;
+  const hasRunSince = [...job.running, ...job.recent].some(({ slot }) => slot > missedSlot);
+  return hasRunSince
+    ? undefined
+    : `has missed its slot of ${timeText(missedSlot)}, and not run since`;
+}
+
+function failure(last: JobAttempt, ended: readonly JobAttempt[]): string {
+  const place = ended.findIndex(({ outcome }) => outcome !== "failed");
+  const count = place < 0 ? ended.length : place;
+  const how = count > 1 ? `its last ${count} attempts, the latest in` : "";
+  const where = ["has failed in", how, runText(last)].filter(Boolean).join(" ");
+  return `${where}: ${quoted(shortened(last.error ?? ""))}`;
+}
+
+function runText({ slot, process }: JobAttempt): string {
+  return `the run of ${timeText(slot)} on ${quoted(shortened(process))}`;
+}
+
+function timeText(time: number): string {
+  // oxlint-disable-next-line no-restricted-globals -- it formats a time, and asks no clock
+  const date = new Date(time);
+  return Number.isNaN(date.getTime()) ? String(time) : date.toJSON().replace(/\.\d+Z$/, "Z");
+}

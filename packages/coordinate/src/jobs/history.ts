@@ -1,0 +1,60 @@
+import type { JobAttempt } from "./job.ts";
+import type { Claim, JobState, PastAttempt } from "./records.ts";
+
+/** How many attempts are kept, and how much of their errors: each write of a state carries them. */
+const attemptCountMax = 10;
+const errorLengthMax = 160;
+
+/**
+ * The attempts of `state` that have ended, the newest first, once `ended` has too. A process of 0.2.0 keeps the
+ * history as it finds it, and replaces only `last`.
+ */
+export function historyWith(
+  { history = [], last }: JobState,
+  ended?: Claim,
+): readonly PastAttempt[] {
+  let all = history;
+  for (const claim of [last, ended]) {
+    if (claim === undefined) continue;
+    const others = all.filter(
+      ([slot, attempt]) => slot !== claim.slot || attempt !== claim.attempt,
+    );
+    all = [pastOf(claim), ...others];
+  }
+  return all.slice(0, attemptCountMax);
+}
+
+/** An attempt of a history, for users. */
+export function attemptOfPast(past: PastAttempt): JobAttempt {
+  const [slot, attempt, process, lateMs, outcome, rest = {}] = past;
+  return attemptOf({ ...rest, slot, attempt, process, startedAt: slot + lateMs, outcome });
+}
+
+/** Only the fields that users are promised, with their types, whoever has written `claim`. */
+export function attemptOf(claim: JobAttempt): JobAttempt {
+  const { slot, attempt, process, startedAt, outcome, durationMs, result, error, isManual } = claim;
+  return {
+    slot,
+    attempt,
+    process,
+    startedAt,
+    outcome,
+    ...(typeof durationMs === "number" && { durationMs }),
+    ...(result !== undefined && { result }),
+    ...(typeof error === "string" && { error }),
+    ...(isManual === true && { isManual }),
+  };
+}
+
+function pastOf(claim: Claim): PastAttempt {
+  const { slot, attempt, process, startedAt, outcome, durationMs, error, isManual } =
+    attemptOf(claim);
+  const rest = { durationMs, error: error && shortened(error), isManual };
+  return [slot, attempt, process, startedAt - slot, outcome, rest];
+}
+
+/** The beginning of a long error. */
+export function shortened(error: string): string {
+  if (error.length <= errorLengthMax) return error;
+  return `${error.slice(0, errorLengthMax - 1).replace(/\p{Surrogate}$/u, "")}…`;
+}

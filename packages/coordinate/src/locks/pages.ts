@@ -1,0 +1,145 @@
+import { at, shown } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import {
+  type ByteString,
+  callFields,
+  checkFields,
+  checkWhole,
+  type Connection,
+  invalid,
+  type KeyValue,
+  prefixRange,
+  Steps,
+} from "@quorate/store";
+import type { StatusPage, StatusPageOptions } from "./status.ts";
+
+const limitMax = 1000;
+/** How much one read returns, and how many a page may take. */
+const keyCountMax = 1024;
+const bytesMax = 1024 * 1024;
+const readCountMax = 16;
+
+/** The keys of one name, which begin with `prefix`. */
+export interface NamedKeys {
+  readonly prefix: ByteString;
+  /** All of them, or the oldest. */
+  readonly entries: readonly KeyValue[];
+  readonly count: number;
+}
+
+/** Keys of the form `ROOT` `NAME` `/` `REST`. */
+export interface Folder {
+  readonly root: ByteString;
+  /** A name, or the beginning of one, as it is in keys. */
+  encode(name: string): ByteString;
+  /** Reads a name that has too many keys for one read. */
+  readLarge(prefix: ByteString, options: CallOptions): Promise<NamedKeys>;
+}
+
+/** Checks `options`, and returns their limit. Throws `invalid_argument`. */
+export function limitOf(options: StatusPageOptions): number {
+  const texts = { name: "other", prefix: "other", cursor: "other" } as const;
+  checkFields("the options of a list", options, { ...texts, limit: "other", ...callFields });
+  const { name, prefix, cursor, limit = 100 } = options;
+  for (const [field, value] of Object.entries({ name, prefix, cursor })) {
+    if (value === undefined || (typeof value === "string" && !/\p{Surrogate}/u.test(value))) {
+      continue;
+    }
+    throw invalid(`${field} must be a well-formed string: got ${shown(value)}`);
+  }
+  if (name !== undefined && prefix !== undefined) {
+    throw invalid("give a name or a prefix, not both");
+  }
+  if (cursor !== undefined && !/^([\da-f]{2})+$/.test(cursor)) {
+    throw invalid(`cursor must be that of an earlier page: got ${shown(cursor)}`);
+  }
+  checkWhole("limit", limit, 1, limitMax);
+  return limit;
+}
+
+/** A page of what `itemOf` makes of the names in `folder`. Keys that belong to no name are passed over. */
+export async function pageOf<Item>(
+  { raw, platform }: Connection,
+  folder: Folder,
+  options: StatusPageOptions,
+  itemOf: (keys: NamedKeys) => Item | undefined,
+): Promise<StatusPage<Item>> {
+  const limit = limitOf(options);
+  const { root } = folder;
+  const { name, prefix = "", cursor = "" } = options;
+  const range = prefixRange(root + folder.encode(name ?? prefix) + (name === undefined ? "" : "/"));
+  const steps = new Steps(platform, options);
+  const items: Item[] = [];
+  const cutAt = (key: ByteString): StatusPage<Item> => {
+    return { items, more: true, cursor: hexOf(key.slice(root.length)) };
+  };
+  let from = root + bytesOf(cursor);
+  if (from < range.key) from = range.key;
+  for (let readCount = 0; from < range.end; readCount++) {
+    if (readCount >= readCountMax) return cutAt(from);
+    const request = { key: from, end: range.end, bytesMax };
+    const { entries, more } = await raw.range(
+      { ...request, limit: Math.min(16 + 4 * limit, keyCountMax) },
+      steps.next,
+    );
+    const names = [...grouped(root, entries)];
+    from = more ? `${at(entries, entries.length - 1).key}\0` : range.end;
+    for (const [place, [ownPrefix, own]] of names.entries()) {
+      if (items.length === limit) return cutAt(ownPrefix);
+      let keys: NamedKeys = { prefix: ownPrefix, entries: own, count: own.length };
+      if (more && own.at(-1) === entries.at(-1)) {
+        // The rest of its keys were not read. The next read begins with it, unless this one has.
+        from = place > 0 ? ownPrefix : prefixRange(ownPrefix).end;
+        if (place > 0) break;
+        keys = await folder.readLarge(ownPrefix, steps.next);
+      }
+      const item = itemOf(keys);
+      if (item !== undefined) items.push(item);
+    }
+  }
+  return { items, more: false, cursor: undefined };
+}
+
+/** The oldest keys with `prefix`: more than a lock has holders. */
+export async function oldestKeys(
+  { raw }: Connection,
+  prefix: ByteString,
+  options: CallOptions,
+): Promise<NamedKeys> {
+  const { entries, count = 0 } = await raw.range(
+    {
+      ...prefixRange(prefix),
+      sortBy: "createRevision",
+      limit: keyCountMax,
+      bytesMax,
+      count: "also",
+    },
+    options,
+  );
+  return { prefix, entries, count };
+}
+
+/** `entries`, by the prefix of their names. */
+export function grouped(
+  root: ByteString,
+  entries: readonly KeyValue[],
+): Map<ByteString, KeyValue[]> {
+  const groups = new Map<ByteString, KeyValue[]>();
+  for (const entry of entries) {
+    const end = entry.key.indexOf("/", root.length);
+    if (end <= root.length) continue;
+    const prefix = entry.key.slice(0, end + 1);
+    const group = groups.get(prefix);
+    if (group === undefined) groups.set(prefix, [entry]);
+    else group.push(entry);
+  }
+  return groups;
+}
+
+function hexOf(bytes: ByteString): string {
+  return bytes.replaceAll(/./gs, (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0"));
+}
+
+function bytesOf(hex: string): ByteString {
+  return hex.replaceAll(/../g, (byte) => String.fromCharCode(Number.parseInt(byte, 16)));
+}
