@@ -31,7 +31,7 @@ export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
 export { memberProcesses } from "./platform/processes.ts";
 export { replicated } from "./platform/replicated.ts";
-export { guestStore, storeOver, storeWith } from "./platform/store.ts";
+export { guestStore, storeOver, storePlatform, storeWith } from "./platform/store.ts";
 export {
   inspectDataDir,
   type InspectedDataDir,

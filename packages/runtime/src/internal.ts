@@ -2,6 +2,7 @@
 export * from "./index.ts";
 
 export type { LibraryCompanion, LibraryHost } from "./api/companion.ts";
+export { ranked } from "./api/finding.ts";
 export { idOf } from "./api/member-wish.ts";
 export { isPromiseLike } from "./api/state-machine.ts";
 export { encodeReply, methods } from "./calls/calls.ts";

@@ -11,8 +11,8 @@ export interface ListItems {
 }
 
 /**
- * Where to `GET` each list. The query may have `prefix`, `limit` (100, and at most 1000) and `cursor`. With
- * users, a list needs the right to read its keys, or those of the names with `prefix`.
+ * Where to `GET` each list. The query may have `name` or `prefix`, `limit` (100, and at most 1000) and `cursor`. With
+ * users, a list needs the right to read its keys, or those of the names that are asked for.
  */
 export const listPaths: Readonly<Record<keyof ListItems, string>> = {
   jobs: "/v1/coordination/jobs",
@@ -21,6 +21,8 @@ export const listPaths: Readonly<Record<keyof ListItems, string>> = {
   presence: "/v1/coordination/presence",
   leases: "/v1/coordination/leases",
 };
+
+const lists = ["jobs", "locks", "leaders", "presence", "leases"] as const;
 
 /** A page of a list. */
 export interface ListAnswer<List extends keyof ListItems> {
@@ -34,9 +36,9 @@ export interface ListAnswer<List extends keyof ListItems> {
 }
 
 /** What can be done to a job. */
-export const jobActions = ["run", "pause", "resume", "forget"] as const;
+const jobActions = ["run", "pause", "resume", "forget"] as const;
 
-/** One of `jobActions`. */
+/** One of those. */
 export type JobAction = (typeof jobActions)[number];
 
 /**
@@ -55,4 +57,17 @@ export interface JobAnswer {
   readonly job?: JobStatus | undefined;
   /** After `run`: the slot of the run that was asked for. */
   readonly slot?: number | undefined;
+}
+
+/** One of the lists, or an action. */
+export type CoordinationResource =
+  | { readonly kind: "list"; readonly list: keyof ListItems }
+  | { readonly kind: "job-action"; readonly action: JobAction };
+
+/** The one at `path`, if any. */
+export function coordinationIn(path: string): CoordinationResource | undefined {
+  const list = lists.find((one) => listPaths[one] === path);
+  if (list !== undefined) return { kind: "list", list };
+  const action = jobActions.find((one) => jobActionPath(one) === path);
+  return action && { kind: "job-action", action };
 }

@@ -2,10 +2,12 @@ import type { IncomingMessage } from "node:http";
 import type { LogIndex } from "@quorate/core";
 import type { ReadOptions } from "@quorate/runtime";
 import { batchPath } from "./batch.ts";
+import { coordinationIn, type CoordinationResource } from "./coordination.ts";
 import { ApiError } from "./error.ts";
 
 /** A part of the store. */
 export type StoreResource =
+  | CoordinationResource
   /** One key; `key` is still percent-encoded. */
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "keys" | "transaction" | "watch" | "leases" | "history" }
@@ -55,6 +57,8 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
   lease: ["GET", "HEAD", "DELETE"],
   renewal: ["PUT"],
   history: ["GET", "HEAD", "PUT", "DELETE"],
+  list: ["GET", "HEAD"],
+  "job-action": ["POST"],
   status: ["GET", "HEAD"],
   page: ["GET", "HEAD"],
   group: ["GET", "HEAD"],
@@ -135,7 +139,7 @@ export function resourceOf(path: string): Resource | undefined {
       if (path.startsWith("/assets/")) return { kind: "page", file: path.slice(1) };
       return path.startsWith(keyPrefix)
         ? { kind: "key", key: path.slice(keyPrefix.length) }
-        : (sessionIn(path) ?? leaseIn(path));
+        : (sessionIn(path) ?? leaseIn(path) ?? coordinationIn(path));
   }
 }
 

@@ -15,8 +15,13 @@ export function storeOver(raw: RawStore): Store {
 
 /** The same, with parts of the platform that depend on how the store was opened. */
 export function storeWith(raw: RawStore, parts: Partial<StorePlatform> & { warn?: Warn }): Store {
+  return storeOn(storePlatform(parts), raw);
+}
+
+/** What a store needs of Node.js, with these `parts` in place of the usual ones. */
+export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = {}): StorePlatform {
   const { warn = printWarning } = parts;
-  const platform = {
+  return {
     clock: new NodeClock(),
     random: new NodeRandom(),
     encodeText: bytesOf,
@@ -28,7 +33,6 @@ export function storeWith(raw: RawStore, parts: Partial<StorePlatform> & { warn?
     processes: nodeProcesses,
     ...parts,
   };
-  return storeOn(platform, raw);
 }
 
 /** The same for a client, which keeps the process alive only while something is under way. */

@@ -20,8 +20,11 @@ import {
   type CallOptions,
   explain,
   explainIndex,
+  type Finding,
+  ranked,
   type ReplicaStatus,
 } from "@quorate/runtime";
+import { anonymous, type Caller } from "@quorate/store";
 import { version } from "../version.ts";
 import {
   changeMembers,
@@ -60,6 +63,8 @@ export interface AnswersOptions extends Omit<StoreParts, "replica" | "budget"> {
   readonly groupStreams: GroupStreams;
   /** The status of the replica and of what serves it. */
   status(): ReplicaStatus;
+  /** What is wrong with jobs, as far as `caller` may know. */
+  jobFindings(caller: Caller): Promise<readonly Finding[]>;
   /** Whether the node is stopping, and accepts no more work. */
   isDraining(): boolean;
 }
@@ -137,6 +142,8 @@ export class Answers {
       case "leases":
       case "lease":
       case "renewal":
+      case "list":
+      case "job-action":
       case "history": {
         if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
         const options = this.#optionsOf(request, signal);
@@ -272,10 +279,12 @@ export class Answers {
   }
 
   /** Answers with the status, and with what became of the entry at `index`, if given. */
-  #answerWithStatus(index: LogIndex | undefined): HttpAnswer {
+  async #answerWithStatus(index: LogIndex | undefined): Promise<HttpAnswer> {
+    // Anybody may ask, so with users no job is named.
+    const ofJobs = await this.#options.jobFindings(anonymous);
     const status = this.#options.status();
     const indexFindings = index === undefined ? undefined : explainIndex(status, index);
-    const findings = explain(status);
+    const findings = ranked([...explain(status), ...ofJobs]);
     const store = this.#options.store?.status();
     const node: NodeStatus = {
       ...status,

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf } from "@quorate/client/internal";
-import type { GroupUpdate, ReplicaStatus } from "@quorate/runtime";
+import { type Finding, type GroupUpdate, ranked, type ReplicaStatus } from "@quorate/runtime";
 import { type AccessRules, type Caller, root } from "@quorate/store";
 import { Cursors } from "../overview/group-view.ts";
 import type { GroupOverview } from "../overview/overview.ts";
@@ -35,6 +35,8 @@ export interface GroupStreamHost {
   check(request: IncomingMessage): void;
   mayWrite(request: IncomingMessage): boolean;
   readonly users: { readonly access: AccessRules };
+  /** What is wrong with jobs, as far as `caller` may know. */
+  jobFindings(caller: Caller): Promise<readonly Finding[]>;
 }
 
 /** The streams of `GET /v1/group`: begins them, counts them, and ends those that may no longer be served. */
@@ -68,7 +70,9 @@ export class GroupStreams {
     this.#enter(response);
     const body = async (): Promise<void> => {
       response.write("retry: 1000\n\n");
-      response.once("close", view(this.#viewerOf(response, caller)));
+      const viewer = this.#viewerOf(response, caller, await this.#host.jobFindings(caller));
+      if (response.destroyed || response.writableEnded) return;
+      response.once("close", view(viewer));
       this.#review(response);
     };
     return { ...streamHead, body };
@@ -88,13 +92,21 @@ export class GroupStreams {
   }
 
   /** A client that does not read misses updates; the next one that it gets has their samples and events. */
-  #viewerOf(response: ServerResponse, caller: Caller): Viewer {
+  #viewerOf(response: ServerResponse, caller: Caller, first: readonly Finding[]): Viewer {
     const cursors = new Cursors();
+    let ofJobs = first;
     return (groupView) => {
       if (response.destroyed || response.writableEnded || response.writableNeedDrain) return;
       const update = cursors.updateOf(groupView, this.#host.mayWrite(response.req));
       const login = loginShown(this.#host.users.access, caller);
-      response.write(`event: group\ndata: ${JSON.stringify({ ...update, login })}\n\n`);
+      const saidBy = [update.reporter];
+      const findings = ranked([...update.findings, ...ofJobs.map((one) => ({ ...one, saidBy }))]);
+      response.write(`event: group\ndata: ${JSON.stringify({ ...update, findings, login })}\n\n`);
+      // For the next update. A bug shows when the stream begins again.
+      this.#host.jobFindings(caller).then(
+        (found) => void (ofJobs = found),
+        () => response.destroy(),
+      );
     };
   }
 

@@ -1,6 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import { valueBytesMax } from "@quorate/client/internal";
-import type { ReplicaStatus } from "@quorate/runtime";
+import type { Finding, ReplicaStatus } from "@quorate/runtime";
+import type { Caller } from "@quorate/store";
+import { jobFindingsFor } from "../jobs/survey.ts";
 import type { HttpAccess } from "./admission/access.ts";
 import type { HttpConnections } from "./admission/connections.ts";
 import type { AdmissionControl } from "./admission/control.ts";
@@ -48,7 +50,16 @@ export class Service {
       check,
     });
     const mayWrite = (request: IncomingMessage): boolean => access.mayWrite(request);
-    const groupStreams = new GroupStreams(options, { connections, status, check, mayWrite, users });
+    const jobFindings = (caller: Caller): Promise<Finding[]> =>
+      jobFindingsFor(replica, options.store, caller);
+    const groupStreams = new GroupStreams(options, {
+      connections,
+      status,
+      check,
+      mayWrite,
+      users,
+      jobFindings,
+    });
     this.replica = replica;
     this.users = users;
     this.#streams = [watches, lists, groupStreams];
@@ -64,6 +75,7 @@ export class Service {
       page,
       bodyBytesMax: options.bodyBytesMax ?? bodyBytesFor(replica),
       status,
+      jobFindings,
       isDraining,
       store: options.store,
       users,

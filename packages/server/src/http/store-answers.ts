@@ -23,7 +23,8 @@ import {
   type RawWriteOptions,
   untilBumped,
 } from "@quorate/store";
-import type { HttpAnswer, WholeAnswer } from "./answer.ts";
+import { actOnJob, listAnswerOf } from "../jobs/calls.ts";
+import { type HttpAnswer, jsonAnswer, type WholeAnswer } from "./answer.ts";
 import { answerBatch, type BatchedResource, type BatchHost, isBatched } from "./batch.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
 import { putWithTtl, writeIf } from "./key-transactions.ts";
@@ -109,6 +110,11 @@ export async function answerAboutStore(
   try {
     if (!isBatched(resource)) {
       const call = callOf(parts, asked, bytes, asked.options);
+      if (resource.kind === "list") return jsonAnswer(200, await listAnswerOf(resource.list, call));
+      if (resource.kind === "job-action") {
+        refuseRepetition(parts.users, asked);
+        return jsonAnswer(200, await actOnJob(resource.action, call));
+      }
       if (method === "POST") return await parts.watches.answerShared(call, response);
       return await parts.watches.answer(call, response);
     }
@@ -119,6 +125,14 @@ export async function answerAboutStore(
   } finally {
     body?.release();
   }
+}
+
+/** An action may take several writes, so a repetition could not be recognized. */
+function refuseRepetition(users: HttpUsers, asked: Asked): void {
+  if (writeOptionsOf(users, asked).idempotency === undefined) return;
+  const remedy =
+    "send it without an idempotency key or a session, and look at the job if no answer comes";
+  throw new ApiError("not_implemented", `an action on a job cannot be repeated safely: ${remedy}`);
 }
 
 function batchHostOf(parts: StoreParts, batch: StoreRequest): BatchHost {

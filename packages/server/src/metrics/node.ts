@@ -4,10 +4,12 @@ import type { Replica, ReplicaObserver, ReplicaStatus } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 import type { RefusedClient } from "../http/admission/connections.ts";
+import { type SurveyedStore, surveyJobs } from "../jobs/survey.ts";
 import { version } from "../version.ts";
 import { EventCounters } from "./event-counters.ts";
 import { type FigureMetric, figureMetrics } from "./figures.ts";
 import { formingMetrics } from "./forming.ts";
+import { addJobMetrics } from "./jobs.ts";
 import { observerOf } from "./observer.ts";
 import { addStoreMetrics } from "./store.ts";
 
@@ -55,6 +57,10 @@ export class NodeMetrics {
     this.#addPeers();
     for (const metric of [...figureMetrics, ...formingMetrics]) this.#addFigure(metric);
     addStoreMetrics(registry, () => this.#store?.status());
+    addJobMetrics(registry, () => {
+      const [status, store] = [this.#status ?? this.#replica?.status(), this.#store];
+      return status && isWhole(store) ? surveyJobs(status, store) : undefined;
+    });
   }
 
   /** From now on, the metrics are those of `replica`, and of its `store` if it has one. */
@@ -303,4 +309,9 @@ export class NodeMetrics {
       },
     });
   }
+}
+
+/** Whether `store` has keys to read besides its status, as that of a member does. */
+function isWhole(store: object | undefined): store is SurveyedStore {
+  return store !== undefined && "scan" in store;
 }

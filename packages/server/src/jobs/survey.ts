@@ -1,0 +1,118 @@
+import {
+  type JobFindingCode,
+  jobFindingCodes,
+  jobFindingTexts,
+  JobReader,
+  jobsPrefix,
+} from "@quorate/coordinate";
+import { none, RaftError } from "@quorate/core";
+import { storePlatform } from "@quorate/node";
+import type { Finding, ReplicaStatus } from "@quorate/runtime";
+import {
+  AccessError,
+  type Caller,
+  Connection,
+  guardRead,
+  prefixRange,
+  type RawStore,
+  type StoreMember,
+} from "@quorate/store";
+
+/** How many jobs are named for each code. */
+const namedCountMax = 3;
+/** For how long a survey stands, in milliseconds; longer if surveys would take more than a 20th of the time. */
+const freshMs = 1000;
+const restFactor = 20;
+/** A state that is not at hand is not waited for: the status must come in any case. */
+const readMs = 200;
+
+/** A member's own store. */
+export type SurveyedStore = RawStore & Pick<StoreMember, "status" | "admin">;
+
+/** How the jobs of a group are doing. */
+export interface JobSurvey {
+  readonly jobCount: number;
+  /** How many jobs have each finding, and the first few of those findings. */
+  readonly found: ReadonlyMap<JobFindingCode, { count: number; readonly first: Finding[] }>;
+}
+
+const latest = new WeakMap<
+  SurveyedStore,
+  { until: number; survey: Promise<JobSurvey | undefined> }
+>();
+
+/**
+ * The jobs as this member has them; undefined if it cannot tell. Nothing is read unless somebody asks, and all who
+ * ask share one read.
+ */
+export async function surveyJobs(
+  { state, leader }: ReplicaStatus,
+  store: SurveyedStore,
+): Promise<JobSurvey | undefined> {
+  // Without a leader, what it has may be old, and every job is late for a reason that is told elsewhere.
+  if (leader === none || (state !== "running" && state !== "full")) return undefined;
+  const startMs = performance.now();
+  const known = latest.get(store);
+  if (known !== undefined && startMs < known.until) return known.survey;
+  const survey = read(store).finally(() => {
+    const endMs = performance.now();
+    fresh.until = endMs + Math.max(freshMs, restFactor * (endMs - startMs));
+  });
+  const fresh = { until: Infinity, survey };
+  latest.set(store, fresh);
+  return survey;
+}
+
+/** The findings about jobs, in bounded number. Jobs are only counted unless `caller` may read the keys of all. */
+export async function jobFindingsFor(
+  replica: { status(): ReplicaStatus },
+  store: SurveyedStore | undefined,
+  caller: Caller,
+): Promise<Finding[]> {
+  if (store === undefined) return [];
+  const survey = await surveyJobs(replica.status(), store);
+  const mayName = mayReadJobs(store, caller);
+  return [...(survey?.found ?? [])].flatMap(([code, { count, first }]) => {
+    const named = mayName ? first : [];
+    const restCount = count - named.length;
+    const { severity, have, remedy } = jobFindingTexts[code];
+    const jobs = `${restCount}${mayName ? " more" : ""} ${restCount === 1 ? "job has" : "jobs have"}`;
+    const rest = { code, severity, message: `${jobs} ${have}: see quorate jobs.`, remedy };
+    // With `peers`, the same finding of several nodes is shown once.
+    return [...named, ...(restCount > 0 ? [rest] : [])].map((one) => ({ ...one, peers: [] }));
+  });
+}
+
+function mayReadJobs({ admin }: SurveyedStore, caller: Caller): boolean {
+  try {
+    guardRead(admin.access, caller, prefixRange(jobsPrefix));
+    return true;
+  } catch (error) {
+    if (error instanceof AccessError) return false;
+    throw error;
+  }
+}
+
+async function read(store: SurveyedStore): Promise<JobSurvey | undefined> {
+  const found = new Map(
+    jobFindingCodes.map((code) => [code, { count: 0, first: [] as Finding[] }]),
+  );
+  let jobCount = 0;
+  if (store.status().format.used < 2) return { jobCount, found };
+  const reader = new JobReader(new Connection(store, storePlatform()));
+  try {
+    for await (const jobs of reader.all({ consistency: "local", timeoutMs: readMs })) {
+      jobCount += jobs.length;
+      const findings = jobs.flatMap((job) => job.findings);
+      for (const [code, known] of found) {
+        const own = findings.filter((finding) => finding.code === code);
+        known.count += own.length;
+        known.first.push(...own.slice(0, namedCountMax - known.first.length));
+      }
+    }
+  } catch (error) {
+    if (error instanceof RaftError) return undefined;
+    throw error;
+  }
+  return { jobCount, found };
+}
