@@ -26,7 +26,11 @@ export const commandGroups: readonly CommandGroup[] = [
     names: ["lock", "lead"],
     load: async () => [(await import("./locks/commands.ts")).addLockCommands],
   },
-  { names: ["jobs"], load: async () => [(await import("./keys/jobs.ts")).addJobs] },
+  { names: ["jobs"], load: async () => [(await import("./oversight/jobs.ts")).addJobs] },
+  {
+    names: ["locks", "leaders", "presence", "leases"],
+    load: async () => [(await import("./oversight/lists.ts")).addLists],
+  },
   { names: ["status"], load: async () => [(await import("./group/status-command.ts")).addStatus] },
   {
     names: ["dashboard"],
