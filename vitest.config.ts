@@ -91,7 +91,7 @@ export default defineConfig({
     teardownTimeout: 30_000,
     sequence: { sequencer: Sequencer },
     // The bundle needs no transpiling.
-    server: { deps: { external: [/\/dist\/[^/]+\.js$/] } },
+    server: { deps: { external: [/\/dist\/[^/]+\.c?js$/] } },
     projects: projects.map((test) => ({ extends: true, test })),
   },
 });

@@ -1,13 +1,12 @@
 #!/usr/bin/env node
-import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 
-const manifest = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
-const program = new URL("../dist/main.js", import.meta.url);
+const require = createRequire(import.meta.url);
+const manifest = require("../package.json");
 if (isOlder(process.versions.node, manifest.engines.node.replace(">=", ""))) {
   refuse(`needs Node.js ${manifest.engines.node}, and this is ${process.versions.node}`);
-} else if (existsSync(program)) {
-  const { main } = await import(program.href);
-  await main();
+} else if (require("node:fs").existsSync(new URL("../dist/main.cjs", import.meta.url))) {
+  await require("../dist/main.cjs").main();
 } else {
   refuse("not built yet; run `npm run build` first");
 }

@@ -7,7 +7,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
   errors: /packages\/core\/src\/(errors|given)\./,
   core: /packages\/core\/src\//,
-  // All that the dashboard's worker needs to start.
+  // The simulator of the core alone.
   "sim-stage":
     /packages\/sim\/src\/(engine|checking|checkers|behaviour|plan|stage|world|scenarios)\//,
   wire: /packages\/wire\/src\//,
@@ -24,17 +24,22 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   "node-clients": /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|common-name))/,
   address: /node\/src\/addresses\/address\./,
   "node-store": /node\/src\/platform\/(store|jobs)/,
-  node: /packages\/node\/src\/(?!index|addresses\/free-ports|logins\/password-worker)/,
+  node: /packages\/node\/src\/(?!index|addresses\/free-ports)/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
     /client\/src\/(api\/(loopback|relay|text|user)|calls\/tls|store\/connect)\.|server\/src\/(http\/\w+\/tokens|version)\./,
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
-  http: /packages\/server\/src\/(http|mount)\//,
+  http: /packages\/server\/src\/(http|mount)\/(?!packed-page)/,
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|native)|keys\/(single|arguments|lines|with))/,
   "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/|campaigns\/settings)/,
+  "key-commands": /cli\/src\/keys\/(?!jobs)/,
+  // `--help` loads what describes these commands, but not the simulator.
+  "sim-options": /cli\/src\/(sim|flight)\/(commands|check-settings|record-command)\./,
+  "node-commands": /cli\/src\/(storage|dashboard)\//,
+  server: /packages\/server\/src\/index\./,
 });
 
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */

@@ -1,16 +1,17 @@
 import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { type BuildOptions, build, type Plugin, type PreRenderedChunk } from "rolldown";
+import { join } from "node:path";
+import type { BuildOptions, Plugin, PreRenderedChunk } from "rolldown";
 import { licensePlugin } from "rolldown-license-plugin";
 import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
+import { bundle } from "./bundler.ts";
 import { codeChunks, typeChunks } from "./chunks.ts";
+import { asCommonJs, refuseCycles } from "./commonjs.ts";
 import { minified, withoutBlanks } from "./compact.ts";
-import { packDashboard } from "./dashboard.ts";
 import { deprecatedIn, withDeprecations } from "./deprecations.ts";
+import { builtTexts, embed, type Embedded } from "./embedded.ts";
 import { asInFirstRelease } from "./first-release.ts";
 import { noticesOf, withNotices } from "./notices.ts";
-import { type BuiltPage, builtPage } from "./page.ts";
 import { aliasOf, programs, stemOf, subpaths } from "./subpaths.ts";
 
 /** A path from the root of the repository, and what the file there contains. */
@@ -20,36 +21,32 @@ const sources = Object.fromEntries(subpaths.map((subpath) => [stemOf(subpath), s
 
 /** All files that users get and that nobody writes by hand. Rejects at any warning of the bundler. */
 export async function builtFiles(): Promise<readonly BuiltFile[]> {
-  const bundled = await Promise.all([builtPage().then(code), declarations()]);
+  const bundled = await Promise.all([builtTexts().then(code), declarations()]);
   return [...bundled.flat(), ...forwardingFiles()];
 }
 
 /** One module for each subpath, and chunks that they share: so there is one `RaftError` for all. */
-function code(page: BuiltPage): Promise<readonly BuiltFile[]> {
-  return bundle({
+function code(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
+  return filesOf({
     input: { ...sources, ...programs },
-    external: isOptional,
+    external: ["@node-rs/crc32"],
     plugins: [
       withoutUnused(),
-      rawText(),
-      notices(page),
+      embed(texts),
+      notices(texts),
       requireAnywhere(),
       compact(),
-      dashboard(page),
+      withoutFacades(),
+      bothForms(),
     ],
     output: {
       comments: false,
       minifyInternalExports: false,
+      entryFileNames: "[name].cjs",
       chunkFileNames: chunkName,
       codeSplitting: codeChunks,
     },
   });
-}
-
-/** Whether an import is left to the user's node_modules. Tracing must find the application's own copy. */
-function isOptional(specifier: string, importer = ""): boolean {
-  if (specifier === "@opentelemetry/api") return !importer.includes("prom-client");
-  return specifier === "@node-rs/crc32";
 }
 
 /** Empties what prom-client loads for features that we do not use. OpenTelemetry is only for exemplars. */
@@ -69,19 +66,19 @@ function withoutUnused(): Plugin {
 
 /** A chunk with most of a package would be called after its folder, `src`. */
 function chunkName({ name, moduleIds }: PreRenderedChunk): string {
+  if (name === "packed-page") return "[name].cjs";
   const [, owner] = /(\w+)[\\/]src[\\/](?!.*packages)/.exec(moduleIds.at(-1) ?? "") ?? [];
-  return `${name === "src" ? (owner ?? name) : name}-[hash].js`;
+  return `${name === "src" ? (owner ?? name) : name}-[hash].cjs`;
 }
 
 /**
- * In an application that is bundled into CommonJS, `import.meta` may be empty. The libraries in our bundle
- * require only modules of Node.js, for which any path will do.
+ * In an application that is bundled, a module may have no path. The libraries in our bundle require only
+ * modules of Node.js, for which any path will do.
  */
 function requireAnywhere(): Plugin {
   return {
     name: "require-anywhere",
-    renderChunk: (text) =>
-      text.replace(/__require = .*import\.meta\.url/, "$& ?? process.execPath"),
+    renderChunk: (text) => text.replace(/(__require = .*)import\.meta\.url/, "$1process.execPath"),
   };
 }
 
@@ -101,40 +98,47 @@ function compact(): Plugin {
   };
 }
 
-/** Makes a module of the text of a file, for `import text from "./story.txt?raw"`, as Vite does. */
-function rawText(): Plugin {
-  const id = /\?raw$/;
+/** For a late import of a module in a shared chunk, the bundler makes a file that only passes names on. */
+function withoutFacades(): Plugin {
   return {
-    name: "raw-text",
-    resolveId: {
-      filter: { id },
-      handler: (specifier, importer = "") => join(dirname(importer), specifier),
-    },
-    load: {
-      filter: { id },
-      handler: (path) => ({ code: readFileSync(path.replace(id, ""), "utf8"), moduleType: "text" }),
-    },
-  };
-}
-
-/** Puts the page, and the chunks that only its worker loads, into one compressed file. */
-function dashboard(page: BuiltPage): Plugin {
-  return {
-    name: "dashboard",
+    name: "without-facades",
     generateBundle(_, files) {
       const chunks = Object.values(files).filter((file) => file.type === "chunk");
-      const { bytes, packed } = packDashboard(page.files, chunks);
-      for (const name of packed) Reflect.deleteProperty(files, name);
-      this.emitFile({ type: "asset", fileName: "dashboard.br", source: bytes });
+      for (const { code: text, fileName, isEntry } of chunks) {
+        const [, target] = /^export\{[\w,]+\}from("[^"]+");\s*$/.exec(text) ?? [];
+        if (isEntry || target === undefined) continue;
+        for (const chunk of chunks) chunk.code = chunk.code.replaceAll(`"./${fileName}"`, target);
+        Reflect.deleteProperty(files, fileName);
+      }
     },
   };
 }
 
-function notices(page: BuiltPage): Plugin {
+/** Writes each chunk as CommonJS, and for each subpath an ES module that exports the same. */
+function bothForms(): Plugin {
+  return {
+    name: "both-forms",
+    generateBundle(_, files) {
+      const chunks = Object.values(files).filter((file) => file.type === "chunk");
+      refuseCycles(new Map(chunks.map(({ fileName, imports }) => [fileName, imports])));
+      for (const chunk of chunks) {
+        chunk.code = asCommonJs(chunk.code);
+        if (!chunk.isEntry || !(chunk.name in sources)) continue;
+        const source = `export { ${chunk.exports.join(", ")} } from "./${chunk.fileName}";\n`;
+        this.emitFile({ type: "asset", fileName: `${chunk.name}.js`, source });
+      }
+    },
+  };
+}
+
+function notices(texts: readonly Embedded[]): Plugin {
   return licensePlugin({
     done(bundled, context) {
       const byName = new Map(
-        [...bundled, ...page.libraries].map((each) => [`${each.name} ${each.version}`, each]),
+        [...bundled, ...texts.flatMap(({ libraries }) => libraries)].map((each) => [
+          `${each.name} ${each.version}`,
+          each,
+        ]),
       );
       const libraries = [...byName.values()]
         .map(withNotices)
@@ -146,7 +150,7 @@ function notices(page: BuiltPage): Plugin {
 
 /** Types are declared once, as CommonJS: both kinds of module may import that, even under `node16`. */
 function declarations(): Promise<readonly BuiltFile[]> {
-  return bundle({
+  return filesOf({
     input: sources,
     plugins: [
       toSources(),
@@ -192,19 +196,8 @@ function toSources(): Plugin {
   };
 }
 
-async function bundle(options: BuildOptions): Promise<readonly BuiltFile[]> {
-  const { output } = await build({
-    ...options,
-    cwd: root,
-    write: false,
-    platform: "node",
-    tsconfig: false,
-    transform: { target: "node20.19" },
-    resolve: { conditionNames: ["@quorate/source", "node", "default"] },
-    experimental: { attachDebugInfo: "none" },
-    checks: { bundlerTimings: false },
-    onLog: (level, log, handle) => handle(level === "warn" ? "error" : level, log),
-  });
+async function filesOf(options: BuildOptions): Promise<readonly BuiltFile[]> {
+  const output = await bundle(options);
   return output.map((file) => [
     `dist/${file.fileName}`,
     file.type === "chunk" ? file.code : file.source,

@@ -43,8 +43,12 @@ export const subpaths: readonly Subpath[] = [
 export const programs: Readonly<Record<string, string>> = {
   main: "packages/cli/src/main.ts",
   "campaign-worker": "packages/cli/src/campaigns/campaign-worker.ts",
-  "password-worker": "packages/node/src/logins/password-worker.js",
-  "dashboard-worker": "packages/dashboard/src/worker.ts",
+};
+
+/** Programs that the bundle holds as text. */
+export const workers: Readonly<Record<"password" | "dashboard", string>> = {
+  password: "packages/node/src/logins/password-worker.js",
+  dashboard: "packages/dashboard/src/worker.ts",
 };
 
 /** How users write a subpath: `quorate/wal/testing`. */

@@ -2,7 +2,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { publint } from "publint";
-import { build } from "rolldown";
 import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { exportsIn, readReleases } from "../api/releases.ts";
@@ -102,48 +101,6 @@ describe("a project that installs the tarball of quorate", () => {
   test("runs simulations in threads", async () => {
     expect(await node(folder, command, "sim", "--seeds", "1-2", "--jobs", "2")).toContain(
       "0 failed",
-    );
-  });
-
-  test("can be bundled into CommonJS, where esbuild leaves import.meta empty", async () => {
-    await build({
-      input: join(installed, "dist/server.js"),
-      platform: "node",
-      external: ["@opentelemetry/api"],
-      transform: { define: { "import.meta.url": "undefined" } },
-      output: { format: "cjs", file: join(folder, "app.cjs"), codeSplitting: false },
-    });
-    const program = 'typeof new (require("./app.cjs").NodeMetrics)().registry';
-    expect(await node(folder, "--print", program)).toBe("object\n");
-  });
-
-  test("serves the dashboard, or says why not if it is bundled and taken elsewhere", async () => {
-    const program = `
-      import { startReplica } from "quorate";
-      import { createHttpServer, KvStore } from "quorate/server";
-      import { freePorts } from "quorate/testing";
-      const cluster = { 1: "127.0.0.1:" + (await freePorts(1))[0] };
-      const options = { id: 1, cluster, dataDir: process.argv[2], segmentBytes: 65536 };
-      const replica = await startReplica({ ...options, stateMachine: new KvStore() });
-      const http = createHttpServer(replica);
-      const origin = "http://127.0.0.1:" + (await http.listen("127.0.0.1", 0));
-      for (const path of ["/healthz", "/assets/dashboard-worker.js", "/"]) {
-        const response = await fetch(origin + path);
-        console.log(response.status, (await response.text()).replaceAll("\\n", ""));
-      }
-      await Promise.all([http.close(), replica.close()]);`;
-    writeFileSync(join(folder, "page.mjs"), program);
-    expect(await node(folder, "page.mjs", "data-page")).toMatch(
-      /^200 .*\n200 import.*\n200 <!doctype html>/,
-    );
-    await build({
-      input: join(folder, "page.mjs"),
-      platform: "node",
-      external: ["@opentelemetry/api", "@node-rs/crc32"],
-      output: { file: join(scratch, "alone.mjs"), codeSplitting: false },
-    });
-    expect(await node(scratch, "alone.mjs", "data-alone")).toMatch(
-      /^200 .*\n404 .*\n404 .*the dashboard's files cannot be read/,
     );
   });
 

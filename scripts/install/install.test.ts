@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { subpaths } from "../bundle/subpaths.ts";
 import { outputOf } from "../child.ts";
 import { newProject, pack } from "./project.ts";
 
@@ -22,7 +23,7 @@ function loadedWith(folder: string, name: string): readonly string[] {
   for (const each of names) {
     const text = readFileSync(join(folder, each), "utf8");
     texts.push(text);
-    for (const [, other = ""] of text.matchAll(/(?:from|import) ?"\.\/([^"]+)"/g)) names.add(other);
+    for (const [, other = ""] of text.matchAll(/(?<!=>)require\("\.\/([^"]+)"/g)) names.add(other);
   }
   return texts;
 }
@@ -71,6 +72,20 @@ describe("a project that installs the tarball of quorate", () => {
     expect(notices).toContain("Buf Technologies");
   });
 
+  test("gets the very same values by import and by require, which needs no ES module", async () => {
+    const program = `
+      const assert = require("node:assert/strict");
+      const { exports } = require("quorate/package.json");
+      const names = Object.keys(exports).slice(0, -1).map((path) => path.replace(".", "quorate"));
+      const required = names.map((name) => ({ ...require(name) }));
+      Promise.all(names.map((name) => import(name))).then((all) => {
+        assert.deepEqual(all.map((each) => ({ ...each })), required);
+        console.log(all.length);
+      });`;
+    const flag = "--no-experimental-require-module";
+    expect(await node(folder, flag, "--eval", program)).toBe(`${subpaths.length}\n`);
+  });
+
   test("gets connectStore without loading HTTP until it is called", async () => {
     const program = `[require("quorate").connectStore.name,
       process.moduleLoadList.includes("NativeModule _http_client")].join()`;
@@ -80,9 +95,9 @@ describe("a project that installs the tarball of quorate", () => {
 
   test("starts put from a few small files, without the core or the store", () => {
     const dist = join(installed, "dist");
-    const main = readFileSync(join(dist, "main.js"), "utf8");
-    const [, chunk = ""] = /import\("\.\/([^"]+)"\)[^;\n]*addSingleKeyCommands/.exec(main) ?? [];
-    const texts = new Set([...loadedWith(dist, "main.js"), ...loadedWith(dist, chunk)]);
+    const main = readFileSync(join(dist, "main.cjs"), "utf8");
+    const [, chunk = ""] = /require\("\.\/([^"]+)"\)[^;\n]*addSingleKeyCommands/.exec(main) ?? [];
+    const texts = new Set([...loadedWith(dist, "main.cjs"), ...loadedWith(dist, chunk)]);
     expect(texts.size).toBeLessThan(12);
     expect([...texts].join("").length).toBeLessThan(160_000);
   });
@@ -98,12 +113,12 @@ describe("a project that installs the tarball of quorate", () => {
     const chunk = readdirSync(dist).find((name) => name.startsWith("store-client-")) ?? "";
     const hasReplica = (name: string): boolean =>
       loadedWith(dist, name).some((text) => text.includes("ReplicaLoop"));
-    expect([chunk, "clients.js", "index.js"].filter(hasReplica)).toEqual(["index.js"]);
+    expect([chunk, "clients.cjs", "index.cjs"].filter(hasReplica)).toEqual(["index.cjs"]);
   });
 
   test("loads etcd's API only when asked", () => {
     for (const name of ["index", "server", "main"]) {
-      expect(loadedWith(join(installed, "dist"), `${name}.js`).join()).not.toContain(
+      expect(loadedWith(join(installed, "dist"), `${name}.cjs`).join()).not.toContain(
         "etcdserverpb",
       );
     }

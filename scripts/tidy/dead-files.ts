@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { programs, subpaths } from "../bundle/subpaths.ts";
+import { programs, subpaths, workers } from "../bundle/subpaths.ts";
 import { importsOf, resolveRelative } from "./imports.ts";
 import { readManifest } from "./manifest.ts";
 import { type Finding, isTest, isTypeScript, type SourceText } from "./source.ts";
@@ -46,7 +46,7 @@ function entryPointsOf(
     ...manifest.sources.map((path) => posix.join(folder, path)),
     ...commands,
     ...(folder === "."
-      ? [...Object.values(programs), ...subpaths.map(({ source }) => source)]
+      ? [...Object.values({ ...programs, ...workers }), ...subpaths.map(({ source }) => source)]
       : []),
     ...scripts.map((path) => sourceOf(path, byPath)),
   ];

@@ -1,6 +1,7 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
@@ -162,6 +163,16 @@ longTest("what cannot be opened says why, as text", async () => {
   await expectAccessible(page);
 });
 
+function rewrite(path: string, change: (text: string) => string): void {
+  writeFileSync(path, change(readFileSync(path, "utf8")));
+}
+
+function withBug(code: string): string {
+  const stale = /(?<=else if\()(\w+)\.term<\w+\.term(?=\))/g;
+  expect(code.match(stale)).toHaveLength(1);
+  return code.replace(stale, "$&&&$1.kind!==`request-vote-response`");
+}
+
 /** A copy of the package whose core counts the votes of earlier terms. Returns its folder. */
 function mutatedPackage(): string {
   const folder = mkdtempSync(join(tmpdir(), "quorate-mutant-"));
@@ -169,13 +180,17 @@ function mutatedPackage(): string {
   for (const name of ["bin", "dist", "package.json"]) {
     cpSync(join(root, name), join(folder, name), { recursive: true });
   }
-  const core = readdirSync(join(folder, "dist")).find((name) => /^core-.*\.js$/.test(name)) ?? "";
-  const [head, tail, ...more] = readFileSync(join(folder, "dist", core), "utf8").split(
-    /else if ?\(message\.term ?< ?state\.term\)/,
+  const dist = join(folder, "dist");
+  const core = readdirSync(dist).find((name) => /^core-.*\.cjs$/.test(name)) ?? "";
+  rewrite(join(dist, core), withBug);
+  // The page's worker has a copy of the core.
+  rewrite(join(dist, "packed-page.cjs"), (code) =>
+    code.replace(/[\w+/=]{1000,}/, (packed) => {
+      const json = withBug(brotliDecompressSync(Buffer.from(packed, "base64")).toString());
+      const params = { [constants.BROTLI_PARAM_QUALITY]: 1 };
+      return brotliCompressSync(json, { params }).toString("base64");
+    }),
   );
-  expect([typeof tail, more]).toEqual(["string", []]);
-  const bug = 'else if (message.term < state.term && message.kind !== "request-vote-response")';
-  writeFileSync(join(folder, "dist", core), `${head}${bug}${tail}`);
   return folder;
 }
 

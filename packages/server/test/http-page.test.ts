@@ -79,8 +79,8 @@ test("nothing but the page's own files is served, and only for reading", async (
   const origin = await start();
   for (const path of [
     "/assets/",
-    "/assets/main.js",
-    "/assets/dashboard.br",
+    "/assets/main.cjs",
+    "/assets/packed-page.cjs",
     "/assets/../index.html",
     "/assets/../../package.json",
     "/assets/%2e%2e/package.json",

@@ -102,5 +102,10 @@ const port = parentPort;
 if (port !== null) {
   process.on("unhandledRejection", (error) => strays.push(error));
   // eslint-disable-next-line typescript/no-unsafe-type-assertion -- Only the campaign starts workers.
-  await work(workerData as WorkerTask, (news) => port.postMessage(news));
+  work(workerData as WorkerTask, (news) => port.postMessage(news)).catch((error: unknown) => {
+    // Ends the thread. As a rejection, it would be taken for a stray.
+    queueMicrotask(() => {
+      throw error;
+    });
+  });
 }

@@ -94,7 +94,9 @@ function runWorker(
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    const worker = new Worker(new URL("campaign-worker.js", import.meta.url), { workerData: task });
+    const worker = new Worker(new URL("campaign-worker.cjs", import.meta.url), {
+      workerData: task,
+    });
     const stop = (): void => void worker.terminate();
     if (signal.aborted) stop();
     signal.addEventListener("abort", stop);

@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
 import { RaftError } from "@quorate/core";
+import { passwordProgram } from "./password-program.ts";
 
 /** A password to hash, or to compare with a hash. */
 export type PasswordTask = { readonly password: string } & (
@@ -69,7 +70,7 @@ export class PasswordThread {
   }
 
   #start(): Worker {
-    const worker = new Worker(new URL("./password-worker.js", import.meta.url), { execArgv: [] });
+    const worker = new Worker(passwordProgram, { eval: true, execArgv: [] });
     worker.on("message", (answer: unknown) => {
       if (worker !== this.#worker) return;
       this.#running?.resolve(answer);

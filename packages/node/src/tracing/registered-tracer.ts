@@ -14,36 +14,42 @@ export interface RegisteredTracer extends Tracer {
 }
 
 /**
- * The tracer of the provider that this process has registered with `@opentelemetry/api`, for `withTracing`.
- * Undefined if none is currently registered, or that package is not installed.
+ * What the copies of `@opentelemetry/api` 1 in a process share. It is read here without that package, which
+ * bundlers would look for in every application.
  */
-export async function registeredTracer(): Promise<RegisteredTracer | undefined> {
-  const api = await importApi();
-  if (api === undefined) return undefined;
-  const { trace, context, propagation, ProxyTracerProvider } = api;
-  const provider = trace.getTracerProvider();
-  // Until a provider is registered, this is a proxy for one that does nothing.
-  const nothing = new ProxyTracerProvider().getDelegate();
-  if (provider instanceof ProxyTracerProvider && provider.getDelegate() === nothing) {
-    return undefined;
-  }
-  const tracer = trace.getTracer("quorate");
-  return {
-    startSpan: (name, options) => tracer.startSpan(name, options),
-    continueTrace: (headers, work) => {
-      if (trace.getActiveSpan() !== undefined) return work();
-      return context.with(propagation.extract(context.active(), headers), work);
-    },
-  };
+interface Registered {
+  readonly trace?: Api.TracerProvider;
+  readonly context?: Api.ContextManager;
+  readonly propagation?: Api.TextMapPropagator<TraceHeaders>;
 }
 
-async function importApi(): Promise<typeof Api | undefined> {
-  try {
-    return await import("@opentelemetry/api");
-  } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ERR_MODULE_NOT_FOUND") {
-      return undefined;
-    }
-    throw error;
-  }
+const spanKey = Symbol.for("OpenTelemetry Context Key SPAN");
+
+const headerGetter: Api.TextMapGetter<TraceHeaders> = {
+  keys: (headers) => Object.keys(headers),
+  get: (headers, name) => headers[name],
+};
+
+/**
+ * The tracer of the provider that this process has registered with `@opentelemetry/api`, for `withTracing`.
+ * Undefined if none is currently registered.
+ */
+export function registeredTracer(): Promise<RegisteredTracer | undefined> {
+  const tracer = registered().trace?.getTracer("quorate");
+  return Promise.resolve(
+    tracer && { startSpan: (name, options) => tracer.startSpan(name, options), continueTrace },
+  );
+}
+
+function continueTrace<T>(headers: TraceHeaders, work: () => T): T {
+  const { context, propagation } = registered();
+  if (context === undefined || propagation === undefined) return work();
+  const active = context.active();
+  if (active.getValue(spanKey) !== undefined) return work();
+  return context.with(propagation.extract(active, headers, headerGetter), work);
+}
+
+function registered(): Registered {
+  const global: Partial<Record<symbol, Registered>> & object = globalThis;
+  return global[Symbol.for("opentelemetry.js.api.1")] ?? {};
 }

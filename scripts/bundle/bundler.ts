@@ -1,0 +1,19 @@
+import { type BuildOptions, build, type RolldownOutput } from "rolldown";
+import { root } from "../tree.ts";
+
+/** Bundles from source, for Node.js unless `options` say otherwise. Rejects at any warning of the bundler. */
+export async function bundle(options: BuildOptions): Promise<RolldownOutput["output"]> {
+  const { output } = await build({
+    cwd: root,
+    write: false,
+    platform: "node",
+    tsconfig: false,
+    transform: { target: "node20.19" },
+    resolve: { conditionNames: ["@quorate/source", "node", "default"] },
+    experimental: { attachDebugInfo: "none" },
+    checks: { bundlerTimings: false },
+    onLog: (level, log, handle) => handle(level === "warn" ? "error" : level, log),
+    ...options,
+  });
+  return output;
+}
