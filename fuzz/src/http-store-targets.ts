@@ -12,6 +12,7 @@ export const storeAnswers: readonly object[] = [
     revision: 8,
     index: 9,
     succeeded: true,
+    value: -3,
     results: [{ put: { previous: entry } }, { delete: { count: 0 } }],
   },
   { ttlMs: 5, leftMs: 3, keys: ["a"], leases: ["00000000000000a1"], more: false },
@@ -23,11 +24,22 @@ export const operationTarget: Target = target(
   [
     '{"if":[{"key":"a","is":">","version":0}],"then":[{"put":{"key":"a","value":"ü"}}]}',
     '{"if":[{"prefix":"a","value":{"base64":"/w=="}}],"else":[{"then":[{"get":{"to":"b","limit":1}}]}]}',
+    '{"series":true,"then":[{"put":{"key":"a","value":"1"}},{"put":{"key":"a","value":"2"}}]}',
     '{"delete":{"from":"a","previous":true}}',
   ].map((text) => Buffer.from(text)),
   {
     ...ofRequests,
     encode: (operation) => Buffer.from(JSON.stringify(client.operationJson(operation))),
+  },
+);
+
+/** The bodies of increments. */
+export const incrementTarget: Target = target(
+  client.decodeIncrement,
+  [Buffer.from('{"key":"a","by":-2,"max":5,"ttlMs":100}')],
+  {
+    ...ofRequests,
+    encode: (increment) => Buffer.from(JSON.stringify(client.incrementJson(increment))),
   },
 );
 

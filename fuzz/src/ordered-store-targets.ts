@@ -4,12 +4,14 @@ import {
   decodeQuestion,
   decodeReleasedCommand,
   decodeReleasedQuestion,
+  decodeReleasedResult,
   decodeStoreCommand,
   decodeStoreResult,
   encodeNumbers,
   encodeQuestion,
   encodeStoreCommand,
   overlapping,
+  series,
   StoreMachine,
   summarizeSnapshot,
 } from "@quorate/store";
@@ -70,6 +72,19 @@ const commands = [
     },
   ]),
   encodeStoreCommand([
+    { kind: "increment", key: "a", by: -2 },
+    { kind: "increment", key: "n", by: 1, max: 5, ttlMs: 100 },
+    {
+      kind: "write",
+      operation: series({
+        kind: "transaction",
+        comparisons: [],
+        success: ["1", "2"].map((value) => ({ kind: "put", key: "s", value })),
+        failure: [],
+      }),
+    },
+  ]),
+  encodeStoreCommand([
     { kind: "compact", revision: 4 },
     { kind: "limit-history", limits },
     { kind: "expire", id, serial: 1, term: 1 },
@@ -96,6 +111,7 @@ export async function newOrderedStoreTargets(): Promise<readonly Target[]> {
     target(decodeReleasedQuestion, [encodeQuestion({ kind: "age", ids: [id] })], { share: 0.1 }),
     target(applyAndRestore, commands, { codes: [], share: 0.1 }),
     target(decodeStoreResult, apply(new StoreMachine(), commands)),
+    target(decodeReleasedResult, apply(new StoreMachine(), [start]), { share: 0.1 }),
     target(restoreStore, [await saved(machine)], { codes, share: 0.2 }),
     target((bytes) => summarizeSnapshot(chunksOf(bytes)), [await saved(machine)], {
       name: "summarizeSnapshot",

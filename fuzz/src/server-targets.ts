@@ -4,6 +4,7 @@ import * as etcd from "@quorate/etcd/internal";
 import * as server from "@quorate/server/internal";
 import {
   httpStoreTargets,
+  incrementTarget,
   operationTarget,
   sharedTargets,
   storeAnswers,
@@ -120,7 +121,9 @@ const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof s
   decodePage: replyTarget(client.decodePage),
   decodeStoreWritten: replyTarget(client.decodeStoreWritten),
   decodeTransacted: replyTarget(client.decodeTransacted),
+  decodeIncremented: replyTarget(client.decodeIncremented),
   decodeOperation: operationTarget,
+  decodeIncrement: incrementTarget,
   ...sharedTargets,
   decodeReport: reportTarget,
   decodeReportQuestion: reportQuestionTarget,

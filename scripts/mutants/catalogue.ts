@@ -24,6 +24,7 @@ import { sessionMutants } from "./session-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { accessMutants } from "./store/access.ts";
+import { counterMutants } from "./store/counters.ts";
 import { deployMutants } from "./store/deploys.ts";
 import { formatMutants } from "./store/formats.ts";
 import { jobMutants } from "./store/jobs.ts";
@@ -75,6 +76,7 @@ export const catalogue: readonly Mutant[] = [
   ...deployMutants,
   ...accessMutants,
   ...ruleMutants,
+  ...counterMutants,
   ...foundingMutants,
   ...seatMutants,
   ...leavingMutants,

@@ -187,6 +187,8 @@ const store: readonly Row[] = [
   row("K40", "a call is not checked against the rules"),
   row("K41", "a right outlasts its revocation"),
   row("K42", "what the rules allow is refused"),
+  row("K43", "a counter passes its maximum, or outlasts its time"),
+  row("K44", "updates that share a write act on a value that was never there"),
 ];
 
 /** Numbered like the scenarios of docs/internals/simulator.md. */

@@ -97,6 +97,7 @@ export type {
   LeaseId,
   LeaseOptions,
   Listing,
+  RateLimit,
   Revision,
   StepResult,
   StoreChange,

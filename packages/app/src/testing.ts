@@ -46,7 +46,7 @@ export {
   decodeNumbers,
   decodeReleasedCommand as decodeStoreCommand,
   decodeReleasedQuestion as decodeQuestion,
-  decodeStoreResult,
+  decodeReleasedResult as decodeStoreResult,
   encodeNumbers,
   encodeQuestion,
   encodeStoreCommand,

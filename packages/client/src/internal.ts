@@ -67,6 +67,7 @@ export {
   rangeRequestIn,
   restOf,
 } from "./api/store/key-range.ts";
+export { decodeIncrement, incrementedJson, incrementJson } from "./api/store/increment-json.ts";
 export { decodeOperation, operationJson } from "./api/store/operation-json.ts";
 export { QueryFields, targetOf } from "./api/store/query-fields.ts";
 export {
@@ -110,6 +111,7 @@ export {
   decodeLeases,
   decodePage,
   decodeStoreWritten,
+  decodeIncremented,
   decodeTransacted,
 } from "./store/decode.ts";
 export { EventReader } from "./store/event-reader.ts";

@@ -126,6 +126,7 @@ function delayed(raw: RawStore, late: <T>(call: () => Promise<T>) => Promise<T>)
         close: () => watch.close(),
       };
     },
+    increment: (...given) => raw.increment(...given),
     compact: (...given) => raw.compact(...given),
     limitHistory: (...given) => raw.limitHistory(...given),
     grant: (...given) => late(() => raw.grant(...given)),

@@ -19,7 +19,11 @@ export {
   type PlainResult,
 } from "./format/plain.ts";
 export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
-export { decodeReleasedCommand, decodeReleasedQuestion } from "./format/released.ts";
+export {
+  decodeReleasedCommand,
+  decodeReleasedQuestion,
+  decodeReleasedResult,
+} from "./format/released.ts";
 export { decodeStoreResult, refusalOfPlain } from "./format/result.ts";
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
 export {
@@ -40,6 +44,12 @@ export {
 } from "./front/codec.ts";
 export { jsonLossIn } from "./front/json-loss.ts";
 export { Connection, Steps, type StoreWriteOptions } from "./front/connection.ts";
+export {
+  Counters,
+  type IncrementOptions,
+  type RateLimit,
+  type RateLimitOptions,
+} from "./front/counters.ts";
 export { Entries, entryOf, type StoreEntry, type Untyped } from "./front/entries.ts";
 export { keyOf, type KeySelection, rangeOf, type StoreKey } from "./front/keys.ts";
 export { holdLease, restoredError, type Lease, type LeaseOptions } from "./front/lease.ts";
@@ -68,7 +78,7 @@ export {
   transact,
   type TransactionResult,
 } from "./front/transaction.ts";
-export { update } from "./front/update.ts";
+export { type StoreUpdateOptions, update } from "./front/update.ts";
 export {
   beginWatch,
   type StoreChange,
@@ -107,6 +117,7 @@ export { byteArrayOf, type Bytes, type ByteString, byteStringOf } from "./model/
 export { restoreOf } from "./admin/restore.ts";
 export { compactedError, hasChangesAfter } from "./state/view.ts";
 export { CompactedError } from "./model/compacted-error.ts";
+export type { Increment, Incremented } from "./model/counter.ts";
 export {
   endOf,
   endOfKeys,
@@ -136,7 +147,7 @@ export type {
   RangeResult,
   TransactionOperation,
 } from "./model/operations.ts";
-export { overlapping } from "./model/operations.ts";
+export { isSeries, overlapping, series } from "./model/operations.ts";
 export type {
   Idempotency,
   GrantOptions,
@@ -156,6 +167,7 @@ export {
   checkChoice,
   checkGrant,
   checkHistoryLimits,
+  checkIncrement,
   checkLeaseId,
   checkOperation,
   checkRange,

@@ -3,6 +3,7 @@ import type { RawStore } from "@quorate/store";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Check } from "./check.ts";
 import { lockCases, oversightCases, serviceCases } from "./coordination.ts";
+import { counterCases } from "./counters.ts";
 import { keyCases, updateCases } from "./keys.ts";
 import { leaseCases } from "./leases.ts";
 import { listCases, longListCases } from "./lists.ts";
@@ -17,6 +18,7 @@ const subjects = [
   valueCases,
   refusalCases,
   updateCases,
+  counterCases,
   listCases,
   longListCases,
   transactionCases,
@@ -36,6 +38,7 @@ const rawCalls: Record<keyof RawStore, true> = {
   range: true,
   scan: true,
   write: true,
+  increment: true,
   watch: true,
   compact: true,
   limitHistory: true,

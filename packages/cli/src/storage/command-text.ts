@@ -41,6 +41,11 @@ function describeStep(step: Step): string {
       return describeLimits(step.limits);
     case "write":
       return describeOperation(step.operation);
+    case "increment": {
+      const upTo = step.max === undefined ? "" : ` up to ${step.max}`;
+      const lasting = step.ttlMs === undefined ? "" : `, for ${step.ttlMs} ms`;
+      return `add ${step.by} to ${quoted(step.key)}${upTo}${lasting}`;
+    }
     case "compact":
       return `forget the history before revision ${step.revision}`;
     case "bump":

@@ -10,7 +10,7 @@ export type StoreResource =
   | CoordinationResource
   /** One key; `key` is still percent-encoded. */
   | { readonly kind: "key"; readonly key: string }
-  | { readonly kind: "keys" | "transaction" | "watch" | "leases" | "history" }
+  | { readonly kind: "keys" | "transaction" | "increment" | "watch" | "leases" | "history" }
   /** One lease; `id` is not checked yet. */
   | { readonly kind: "lease" | "renewal"; readonly id: string };
 
@@ -52,6 +52,7 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
   key: ["GET", "HEAD", "PUT", "DELETE"],
   keys: ["GET", "HEAD", "DELETE"],
   transaction: ["POST"],
+  increment: ["POST"],
   watch: ["GET", "HEAD", "POST"],
   leases: ["GET", "HEAD", "POST"],
   lease: ["GET", "HEAD", "DELETE"],
@@ -105,6 +106,8 @@ export function resourceOf(path: string): Resource | undefined {
       return { kind: "keys" };
     case "/v1/transaction":
       return { kind: "transaction" };
+    case "/v1/increment":
+      return { kind: "increment" };
     case "/v1/watch":
       return { kind: "watch" };
     case "/v1/leases":

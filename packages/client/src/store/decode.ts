@@ -1,5 +1,13 @@
-import type { LeaseId, LeaseState, OperationResult, RawPage, RawWritten } from "@quorate/store";
+import type {
+  Incremented,
+  LeaseId,
+  LeaseState,
+  OperationResult,
+  RawPage,
+  RawWritten,
+} from "@quorate/store";
 import { bufferAt, type JsonFields } from "../api/json-fields.ts";
+import { incrementedIn } from "../api/store/increment-json.ts";
 import { rangeResultIn, resultIn } from "../api/store/result-json.ts";
 import { fromFields } from "../calls/decode.ts";
 import type { Reply } from "../calls/exchange.ts";
@@ -20,6 +28,14 @@ export function decodeStoreWritten(reply: Reply): RawWritten {
 /** A write to keys. Throws `bad_answer`. */
 export function decodeTransacted(reply: Reply): RawWritten & { readonly result: OperationResult } {
   return fromFields(reply, (fields) => ({ ...writtenIn(fields, reply), result: resultIn(fields) }));
+}
+
+/** An increment. Throws `bad_answer`. */
+export function decodeIncremented(reply: Reply): RawWritten & { readonly result: Incremented } {
+  return fromFields(reply, (fields) => ({
+    ...writtenIn(fields, reply),
+    result: incrementedIn(fields),
+  }));
 }
 
 /** A lease. One that was just renewed has all its time left. Throws `bad_answer`. */

@@ -20,7 +20,7 @@ export function storeErrorOf(cause: unknown): unknown {
   if (compactedRevision !== undefined) return new CompactedError(compactedRevision, wasRestored);
   const outcome = verdicts.has(code) ? "not-applied" : cause.outcome;
   if (code === "unknown_path") {
-    const advice = `${message}: the node is too old to have a store, so upgrade it`;
+    const advice = `${message}: the node is too old for this call, so upgrade it`;
     return new RaftError("unsupported_version", advice, { outcome, cause });
   }
   const known = isErrorCode(code) ? code : codes.get(code);

@@ -6,6 +6,7 @@ import {
   checkChoice,
   checkGrant,
   checkHistoryLimits,
+  checkIncrement,
   checkLeaseId,
   checkOperation,
   checkRange,
@@ -13,6 +14,7 @@ import {
   checkWhole,
   type GrantOptions,
   type HistoryLimits,
+  type Increment,
   type KeyValue,
   type LeaseId,
   type LeaseState,
@@ -32,12 +34,19 @@ import { ApiError } from "../api/error.ts";
 import { sessionHeader } from "../api/idempotency.ts";
 import { jsonBytesMax } from "../api/limits.ts";
 import { setRelay } from "../api/relay.ts";
+import { incrementJson } from "../api/store/increment-json.ts";
 import { operationJson } from "../api/store/operation-json.ts";
 import { targetOf } from "../api/store/query-fields.ts";
 import type { Reply } from "../calls/exchange.ts";
 import { type ClientRequest, jsonBody, resultBytesMax } from "../calls/request.ts";
 import { ClientRequests } from "../calls/requests.ts";
-import { decodeLease, decodeLeases, decodeStoreWritten, decodeTransacted } from "./decode.ts";
+import {
+  decodeIncremented,
+  decodeLease,
+  decodeLeases,
+  decodeStoreWritten,
+  decodeTransacted,
+} from "./decode.ts";
 import { closedError, storeErrorOf } from "./errors.ts";
 import { checkConnectOptions, type ConnectStoreOptions } from "./options.ts";
 import { Pages, type Step } from "./pages.ts";
@@ -111,6 +120,19 @@ class HttpRawStore implements RawStore {
       }
       return decodeTransacted(
         await this.#once({ method: "POST", path: "/v1/transaction", body }, options),
+      );
+    });
+  }
+
+  increment(
+    increment: Increment,
+    options: RawWriteOptions = {},
+  ): ReturnType<RawStore["increment"]> {
+    return this.#call(options, async () => {
+      checkIncrement(increment);
+      const body = jsonBody(incrementJson(increment));
+      return decodeIncremented(
+        await this.#once({ method: "POST", path: "/v1/increment", body }, options),
       );
     });
   }

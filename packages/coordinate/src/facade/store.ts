@@ -1,11 +1,14 @@
-import type { ArgumentSchema, CallOptions } from "@quorate/runtime";
+import type { ArgumentSchema } from "@quorate/runtime";
 import type {
   Disposes,
   HistoryLimits,
+  IncrementOptions,
   KeySelection,
   Lease,
   LeaseOptions,
   Listing,
+  RateLimit,
+  RateLimitOptions,
   RawStore,
   Revision,
   StoreChange,
@@ -18,6 +21,7 @@ import type {
   StorePut,
   StorePutOptions,
   StoreTransaction,
+  StoreUpdateOptions,
   StoreWatchOptions,
   StoreWriteOptions,
   TransactionResult,
@@ -53,13 +57,25 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
 
   /**
    * Reads a key, and puts what `change` makes of its value; again if somebody else was faster, by default
-   * for up to 30 s. If `change` throws, nothing is written. The key keeps its lease.
+   * for up to 30 s. If `change` throws, nothing is written. Without `ttlMs`, the key keeps its lease.
    */
   update<T extends Value = Value>(
     key: StoreKey,
     change: (value: T | undefined) => T | PromiseLike<T>,
-    options?: CallOptions,
+    options?: StoreUpdateOptions,
   ): Promise<StoreEntry<T>>;
+
+  /**
+   * Adds an integer, by default 1, to the one that a key holds as JSON, and resolves with the sum. A missing
+   * key counts as 0. Rejects with `malformed` if the key holds anything else.
+   */
+  increment(key: StoreKey, by?: number, options?: IncrementOptions): Promise<number>;
+
+  /**
+   * Counts a call in `key`, unless the whole group has made `limit` of them in the current window. Deleting
+   * the key ends its window.
+   */
+  rateLimit(key: StoreKey, options: RateLimitOptions): Promise<RateLimit>;
 
   /** Lists the keys with a prefix, or a selection; by default all. */
   list<T extends Value = Value>(

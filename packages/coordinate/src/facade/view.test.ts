@@ -23,6 +23,7 @@ function scripted() {
     grant: vi.fn<RawStore["grant"]>().mockResolvedValue(written),
     renew: vi.fn<RawStore["renew"]>(never),
     revoke: vi.fn<RawStore["revoke"]>().mockResolvedValue(written),
+    increment: never,
     compact: never,
     limitHistory: never,
     lease: never,

@@ -1,15 +1,17 @@
-import { type CallOptions, whenAborted } from "@quorate/runtime";
+import { whenAborted } from "@quorate/runtime";
 import {
   beginWatch,
   checkFields,
   checkInteger,
   codecOf,
   Connection,
+  Counters,
   disposable,
   Entries,
   entryOf,
   type HistoryLimits,
   holdLease,
+  type IncrementOptions,
   keyOf,
   type KeySelection,
   type Lease,
@@ -17,6 +19,8 @@ import {
   type Listing,
   PagedListing,
   rangeOf,
+  type RateLimit,
+  type RateLimitOptions,
   type RawStore,
   readFields,
   type Revision,
@@ -30,6 +34,7 @@ import {
   type StorePut,
   type StorePutOptions,
   type StoreTransaction,
+  type StoreUpdateOptions,
   type StoreWatchOptions,
   type StoreWriteOptions,
   transact,
@@ -73,6 +78,7 @@ class StoreView {
   readonly #coordination: Coordination;
   readonly #entries: Entries;
   readonly #writes: Writes;
+  readonly #counters: Counters;
 
   constructor(connection: Connection, coordination: Coordination, format: ValueFormat) {
     this.raw = connection.raw;
@@ -80,6 +86,7 @@ class StoreView {
     this.#coordination = coordination;
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
     this.#writes = new Writes(connection, this.#entries);
+    this.#counters = new Counters(connection, this.#entries);
   }
 
   /** A local read takes about a microsecond, so the usual case skips what it can, even `await`. */
@@ -115,9 +122,17 @@ class StoreView {
   update(
     key: StoreKey,
     change: (value: Untyped) => unknown,
-    options: CallOptions = noOptions,
+    options: StoreUpdateOptions = noOptions,
   ): Promise<StoreEntry> {
     return update(this.#connection, this.#entries, key, change, options);
+  }
+
+  increment(key: StoreKey, by = 1, options: IncrementOptions = noOptions): Promise<number> {
+    return this.#counters.increment(key, by, options);
+  }
+
+  rateLimit(key: StoreKey, options: RateLimitOptions): Promise<RateLimit> {
+    return this.#counters.rateLimit(key, options);
   }
 
   list(keys: StoreKey | KeySelection = "", options: StoreListOptions = noOptions): Listing {

@@ -138,6 +138,7 @@ export class Answers {
       case "key":
       case "keys":
       case "transaction":
+      case "increment":
       case "watch":
       case "leases":
       case "lease":

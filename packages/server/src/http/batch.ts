@@ -19,7 +19,7 @@ const largeCountMax = 64;
 
 /** A resource whose answers are whole, and JSON. */
 export type BatchedResource = Exclude<StoreResource, { kind: "key" }> & {
-  readonly kind: "keys" | "transaction" | "leases" | "lease" | "renewal" | "history";
+  readonly kind: "keys" | "transaction" | "increment" | "leases" | "lease" | "renewal" | "history";
 };
 
 /** What a batch needs of its server. */
@@ -87,7 +87,7 @@ function answerOne(
   const { path, query } = splitTarget(request.path);
   const resource = resourceOf(path);
   if (!isBatched(resource) || method === "HEAD" || !methods[resource.kind].includes(method)) {
-    const allowed = "/v1/kv, /v1/transaction, /v1/leases and /v1/history";
+    const allowed = "/v1/kv, /v1/transaction, /v1/increment, /v1/leases and /v1/history";
     throw new ApiError(
       "invalid_argument",
       `a batch has no ${method} ${path}: it is for ${allowed}`,
@@ -100,7 +100,7 @@ function answerOne(
 
 /** Whether a batch may have requests for `resource`. */
 export function isBatched(resource: ReturnType<typeof resourceOf>): resource is BatchedResource {
-  const kinds = ["keys", "transaction", "leases", "lease", "renewal", "history"];
+  const kinds = ["keys", "transaction", "increment", "leases", "lease", "renewal", "history"];
   return resource !== undefined && kinds.includes(resource.kind);
 }
 

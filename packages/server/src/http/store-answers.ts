@@ -48,6 +48,7 @@ import {
   compact,
   deleteKeys,
   getHistory,
+  increment,
   limitHistory,
   listKeys,
   type StoreCall,
@@ -207,6 +208,8 @@ async function serve(
       return method === "GET" ? listKeys(call) : deleteKeys(call);
     case "transaction":
       return transact(call);
+    case "increment":
+      return increment(call);
     case "leases":
       return method === "GET" ? listLeases(call) : grant(call, request.headers);
     case "lease":

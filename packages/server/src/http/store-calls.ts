@@ -1,9 +1,11 @@
 import { ApiError } from "@quorate/client";
 import {
   allKeys,
+  decodeIncrement,
   decodeOperation,
   entryJson,
   freshnessIn,
+  incrementedJson,
   JsonFields,
   keyRangeIn,
   pageMax,
@@ -105,6 +107,13 @@ export async function transact({ store, query, body, options }: StoreCall): Prom
   query.finish();
   const written = await store.write(decodeOperation(body), options);
   return writtenAnswer(written, resultJson(written.result));
+}
+
+/** Adds to the counter that the body names. */
+export async function increment({ store, query, body, options }: StoreCall): Promise<HttpAnswer> {
+  query.finish();
+  const written = await store.increment(decodeIncrement(body), options);
+  return writtenAnswer(written, incrementedJson(written.result));
 }
 
 /** Answers with how much history there is, as far as this node knows, and with its limits. */

@@ -1,12 +1,14 @@
 import { type LogIndex, RaftError, type Term } from "@quorate/core";
 import { checkAdminChange, checkCallerFields } from "../admin/checks.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
+import type { Increment } from "../model/counter.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
 import { type HistoryLimits, storeFormat } from "../model/limits.ts";
-import { mayOverlap, type Operation, overlapping } from "../model/operations.ts";
+import { isSeries, mayOverlap, type Operation, overlapping, series } from "../model/operations.ts";
 import {
   checkGrant,
   checkHistoryLimits,
+  checkIncrement,
   checkLeaseId,
   checkOperation,
   checkWhole,
@@ -29,6 +31,7 @@ type Action =
   /** Begins to use `format`, or 2, unless the group already does. The limits are for a group of format 1. */
   | { readonly kind: "upgrade"; readonly limits: HistoryLimits; readonly format?: number }
   | { readonly kind: "write"; readonly operation: Operation }
+  | ({ readonly kind: "increment" } & Increment)
   | { readonly kind: "compact"; readonly revision: Revision }
   | { readonly kind: "limit-history"; readonly limits: HistoryLimits }
   | { readonly kind: "grant"; readonly id: LeaseId; readonly ttlMs: number }
@@ -70,6 +73,8 @@ const kinds = [
   "unheld",
   "bump",
   "overlapping-write",
+  "series-write",
+  "increment",
 ] as const;
 /** The first of them that format 2 lacks. */
 const firstOfFormat3 = kinds.indexOf("checkpoint");
@@ -90,8 +95,9 @@ export function formatOf(step: Step): number {
 }
 
 function placeOf(step: Step): number {
-  const overlaps = step.kind === "write" && mayOverlap(step.operation);
-  return kinds.indexOf(overlaps ? "overlapping-write" : step.kind);
+  if (step.kind !== "write") return kinds.indexOf(step.kind);
+  if (isSeries(step.operation)) return kinds.indexOf("series-write");
+  return kinds.indexOf(mayOverlap(step.operation) ? "overlapping-write" : "write");
 }
 
 /** Returns `step`, or throws `invalid_argument` or `too_large`. */
@@ -100,6 +106,9 @@ export function checkStep(step: Step): Step {
   switch (step.kind) {
     case "write":
       checkOperation(step.operation);
+      break;
+    case "increment":
+      checkIncrement(step);
       break;
     case "upgrade":
     case "limit-history":
@@ -140,6 +149,14 @@ export function writeStep(writer: Writer, step: Step): void {
   switch (step.kind) {
     case "write":
       writeOperation(writer, step.operation);
+      break;
+    case "increment":
+      writer
+        .bytes(step.key)
+        .signed(step.by)
+        .number(step.ttlMs ?? 0);
+      writer.flag(step.max !== undefined);
+      if (step.max !== undefined) writer.signed(step.max);
       break;
     case "upgrade":
     case "limit-history":
@@ -199,17 +216,18 @@ export function decodeStoreCommand(bytes: Uint8Array): StoreCommand {
 export function mayGrow(step: Step | Operation): boolean {
   if (step.kind === "write") return mayGrow(step.operation);
   if (step.kind === "transaction") return step.success.some(mayGrow) || step.failure.some(mayGrow);
-  return step.kind === "put" || step.kind === "grant";
+  return step.kind === "put" || step.kind === "grant" || step.kind === "increment";
 }
 
 function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
   const kind = kindOf(reader.number(), format);
   if (kind === undefined) throw malformed("a step has an unknown kind");
   if (kind === "write") return { kind, operation: operationFrom(reader), caller };
-  if (kind === "overlapping-write") {
+  if (kind === "overlapping-write" || kind === "series-write") {
     const operation = operationFrom(reader);
-    if (operation.kind !== "transaction") throw malformed("only a transaction can overlap");
-    return { kind: "write", operation: overlapping(operation), caller };
+    if (operation.kind !== "transaction") throw malformed("this step needs a transaction");
+    const marked = kind === "series-write" ? series(operation) : overlapping(operation);
+    return { kind: "write", operation: marked, caller };
   }
   if (kind === "upgrade" && format > 2) return { kind, limits: limitsFrom(reader), format, caller };
   if (kind !== "caller") return { ...actionFrom(reader, kind), caller };
@@ -219,6 +237,14 @@ function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
 
 function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write">): Action {
   switch (kind) {
+    case "increment":
+      return {
+        kind,
+        key: reader.string(),
+        by: reader.signed(),
+        ttlMs: reader.number() || undefined,
+        max: reader.flag() ? reader.signed() : undefined,
+      };
     case "administer":
       return { kind, change: adminChangeFrom(reader) };
     case "upgrade":

@@ -36,6 +36,10 @@ export class Reader {
     throw malformed("a number is too long");
   }
 
+  signed(): number {
+    return this.flag() ? 0 - this.number() : this.number();
+  }
+
   fixed(size: number, most: number = Number.MAX_SAFE_INTEGER): number {
     let value = 0;
     for (let offset = this.#pass(size); offset < this.#offset; offset++) {

@@ -2,8 +2,10 @@ import type { LeaseId } from "../model/keys.ts";
 import { decodeStoreCommand, formatOf, type Step } from "./command.ts";
 import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.ts";
 import { questionFrom } from "./question.ts";
+import { malformed } from "./reader.ts";
+import { decodeStoreResult, type StepOutcome } from "./result.ts";
 
-// Two decoders that 0.2.0 has published. Their results are closed unions, so they know what they knew then.
+// Decoders that 0.2.0 has published. Their results are closed unions, so they know what they knew then.
 
 const questionKinds = ["format", "renew", "look", "note", "age"] as const;
 
@@ -38,6 +40,16 @@ export function decodeReleasedCommand(
   const command = decodeStoreCommand(bytes);
   if (command.kind !== "steps") return command;
   return { kind: "steps", steps: command.steps.filter(isOfFormat2) };
+}
+
+/** Decodes the result of a command of format 2. Throws `malformed` for any other. */
+export function decodeReleasedResult(
+  bytes: Uint8Array,
+): Exclude<StepOutcome, { kind: "counted" }>[] {
+  return decodeStoreResult(bytes).map((outcome) => {
+    if (outcome.kind === "counted") throw malformed("this is the result of a later format");
+    return outcome;
+  });
 }
 
 function isOfFormat2(step: Step): step is StepOfFormat2 {

@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { AccessError, type AccessErrorCode, accessErrorCodes } from "../model/access-error.ts";
 import { CompactedError } from "../model/compacted-error.ts";
+import type { Incremented } from "../model/counter.ts";
 import type { Revision } from "../model/keys.ts";
 import { adminBytesMax, resultBytesMax } from "../model/limits.ts";
 import type { OperationResult } from "../model/operations.ts";
@@ -34,9 +35,10 @@ export interface StepFailure {
 export type StepOutcome =
   | { readonly kind: "done"; readonly revision: Revision }
   | { readonly kind: "written"; readonly revision: Revision; readonly result: OperationResult }
+  | { readonly kind: "counted"; readonly revision: Revision; readonly result: Incremented }
   | StepFailure;
 
-const kinds = ["done", "written", "failed"] as const;
+const kinds = ["done", "written", "failed", "counted"] as const;
 
 /** Adds the result of a step to that of its command in `writer`, or begins one with it. */
 export function writeStepOutcome(writer: Writer, result: StepOutcome): void {
@@ -44,6 +46,23 @@ export function writeStepOutcome(writer: Writer, result: StepOutcome): void {
   writer.number(kinds.indexOf(result.kind)).number(result.revision);
   if (result.kind === "written") writeOperationResult(writer, result.result);
   else if (result.kind === "failed") writer.number(failures.indexOf(result.code));
+  else if (result.kind === "counted") writeIncremented(writer, result.result);
+}
+
+function writeIncremented(writer: Writer, result: Incremented): void {
+  const { succeeded, value, lease, isNewLease } = result;
+  writer.flag(succeeded).flag(value !== undefined);
+  if (value !== undefined) writer.signed(value);
+  writer.lease(lease).flag(isNewLease);
+}
+
+function incrementedFrom(reader: Reader): Incremented {
+  return {
+    succeeded: reader.flag(),
+    value: reader.flag() ? reader.signed() : undefined,
+    lease: reader.lease(),
+    isNewLease: reader.flag(),
+  };
 }
 
 /** The results of the steps of a command. Throws `malformed`. */
@@ -54,6 +73,7 @@ export function decodeStoreResult(bytes: Uint8Array): StepOutcome[] {
     const kind = reader.choice(kinds);
     const revision = reader.number();
     if (kind === "written") return { kind, revision, result: operationResultFrom(reader) };
+    if (kind === "counted") return { kind, revision, result: incrementedFrom(reader) };
     return kind === "done" ? { kind, revision } : { kind, revision, code: reader.choice(failures) };
   });
 }

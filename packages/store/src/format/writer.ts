@@ -24,6 +24,11 @@ export class Writer {
     return this;
   }
 
+  /** Whether it is negative, and then its magnitude. */
+  signed(value: number): this {
+    return this.flag(value < 0).number(Math.abs(value));
+  }
+
   /** A big-endian number of `size` bytes. */
   fixed(value: number, size: number): this {
     this.#reserve(size);

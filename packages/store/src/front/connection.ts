@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
-import { CallDeadline, type CallOptions, onceKeyBytesMax } from "@quorate/runtime";
-import type { ByteString } from "../model/bytes.ts";
+import { CallDeadline, type CallOptions, onceKeyBytesMax, type Timer } from "@quorate/runtime";
+import type { Increment } from "../model/counter.ts";
 import type { Operation } from "../model/operations.ts";
 import type { RawStore, RawWriteOptions } from "../model/raw-store.ts";
 import { invalid } from "./checks.ts";
@@ -21,8 +21,6 @@ export interface StoreWriteOptions extends CallOptions {
 export class Connection {
   readonly raw: RawStore;
   readonly platform: StorePlatform;
-  /** For each key that is being updated: how many updates it has, and when the last is over. */
-  readonly updates: Map<ByteString, { count: number; over: Promise<unknown> }> = new Map();
   readonly #endings = new Set<() => Promise<void> | void>();
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
@@ -56,12 +54,36 @@ export class Connection {
     return this.afterWatches(options).then((left) => this.raw.write(operation, left));
   }
 
+  increment(increment: Increment, options: RawWriteOptions): ReturnType<RawStore["increment"]> {
+    if (this.#held === undefined) return this.raw.increment(increment, options);
+    return this.afterWatches(options).then((left) => this.raw.increment(increment, left));
+  }
+
   /** Waits for the watches that are beginning, and returns what is left of `options`. */
   async afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
     if (this.#held === undefined) return options;
     const steps = new Steps(this.platform, options);
     await steps.wait("an earlier watch to begin", this.#held);
     return { ...options, ...steps.next };
+  }
+
+  /** Waits for `step` of a call, or rejects with `closed`. */
+  whileOpen(steps: Steps, what: string, step: PromiseLike<unknown>): Promise<unknown> {
+    let leave: (() => void) | undefined;
+    const ended = new Promise((resolve, reject) => {
+      step.then(resolve, reject);
+      leave = this.onClose(() => reject(new RaftError("closed", "the store was closed")));
+    });
+    return steps.wait(what, ended).finally(leave);
+  }
+
+  /** The same for `ms` to pass. */
+  async pause(steps: Steps, what: string, ms: number): Promise<void> {
+    let timer: Timer | undefined;
+    const paused = new Promise<void>((resolve) => {
+      timer = this.platform.clock.setTimer(ms, resolve);
+    });
+    await this.whileOpen(steps, what, paused).finally(() => timer?.cancel());
   }
 
   /** Calls `end` before the store is closed, until the returned function is called. Throws `closed`. */

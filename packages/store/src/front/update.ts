@@ -1,126 +1,237 @@
-import { assert, RaftError } from "@quorate/core";
-import { type CallOptions, isPromiseLike, type Timer } from "@quorate/runtime";
-import type { ByteString } from "../model/bytes.ts";
-import { noLease } from "../model/keys.ts";
-import { callFields, checkFields, invalid } from "./checks.ts";
+import { assert, at, hasCode, RaftError } from "@quorate/core";
+import { type CallOptions, isPromiseLike, whenAborted } from "@quorate/runtime";
+import type { Bytes, ByteString } from "../model/bytes.ts";
+import type { KeyValue } from "../model/keys.ts";
+import { newLeaseId } from "../model/lease-id.ts";
+import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
-import { ifUnchanged } from "./writes.ts";
+import { QueuedUpdate, type Turn, UpdateQueue } from "./update-queue.ts";
+import { Series, type SeriesLease, type SeriesTerms } from "./update-series.ts";
+import { withoutLease } from "./writes.ts";
 
-/** The most updates of one key that a store has in progress. */
-const updateCountMax = 10_000;
+/** Options of `update`. */
+export interface StoreUpdateOptions extends CallOptions {
+  /** Deletes the key no sooner than this many milliseconds after the call. @default it keeps its lease */
+  readonly ttlMs?: number | undefined;
+}
+
+type Change = (value: unknown) => unknown;
+
+const updateFields: Fields = { ttlMs: "positive", ...callFields };
 const pauseMsMax = 1000;
+/** For how long updates write alone after the group has refused a series, in milliseconds. */
+const aloneMs = 10_000;
 
-/** Changes the value of a key. Updates from one store take turns, since only one of them could win. */
+/**
+ * Changes the value of a key. Updates from one store take turns, since only one of them could win. Those that
+ * wait join the write of the first, so a key takes many updates in one round trip.
+ */
 export async function update(
   connection: Connection,
   entries: Entries,
   given: StoreKey,
-  change: (value: unknown) => unknown,
-  options: CallOptions,
+  change: Change,
+  options: StoreUpdateOptions,
 ): Promise<StoreEntry<unknown>> {
-  checkFields("the options of update", options, callFields);
+  checkFields("the options of update", options, updateFields);
   if (typeof change !== "function") {
     throw invalid("update takes a function, such as (n = 0) => n + 1");
   }
-  const { platform, updates } = connection;
-  const key = keyOf(platform, given);
-  const steps = new Steps(platform, options);
-  const queue = updates.get(key) ?? { count: 0, over: Promise.resolve() };
-  if (queue.count >= updateCountMax) {
-    throw new RaftError(
-      "busy",
-      `${updateCountMax} updates of ${entries.shown(key)} are waiting: await some`,
-    );
-  }
-  updates.set(key, queue);
-  queue.count += 1;
-  const updated = steps
-    .wait(`earlier updates of ${entries.shown(key)}`, queue.over)
-    .then(() => compareAndSet(connection, entries, key, change, steps));
-  queue.over = Promise.allSettled([queue.over, updated]).then(() => {});
-  try {
-    return await updated;
-  } finally {
-    queue.count -= 1;
-    if (queue.count === 0) updates.delete(key);
-  }
+  const key = keyOf(connection.platform, given);
+  return entries.entry(await new Update(connection, entries, key, change, options).run());
 }
 
-async function compareAndSet(
-  connection: Connection,
-  entries: Entries,
-  key: ByteString,
-  change: (value: unknown) => unknown,
-  steps: Steps,
-): Promise<StoreEntry<unknown>> {
-  const { raw, platform } = connection;
-  let [current] = (await raw.range({ key }, steps.next)).entries;
-  for (let attempt = 1; ; attempt++) {
-    let changed = change(current && entries.decode(current));
-    if (isPromiseLike(changed)) {
-      changed = await whileOpen(connection, steps, "the function of update", changed);
+class Update {
+  readonly #connection: Connection;
+  readonly #entries: Entries;
+  readonly #key: ByteString;
+  readonly #change: Change;
+  readonly #steps: Steps;
+  readonly #terms: SeriesTerms;
+  readonly #queue: UpdateQueue;
+  readonly #queued: QueuedUpdate;
+  #lease: SeriesLease | undefined;
+  /** What the function has made of a value that is written now, and that came too late for its series. */
+  #begun: { readonly current: KeyValue; readonly changed: unknown } | undefined;
+
+  constructor(
+    connection: Connection,
+    entries: Entries,
+    key: ByteString,
+    change: Change,
+    options: StoreUpdateOptions,
+  ) {
+    const { platform } = connection;
+    const { ttlMs, timeoutMs } = options;
+    this.#connection = connection;
+    this.#entries = entries;
+    this.#key = key;
+    this.#change = change;
+    this.#steps = new Steps(platform, options);
+    this.#terms = { ttlMs, timeoutMs, steps: this.#steps, calledAt: platform.clock.now() };
+    this.#queue = UpdateQueue.of(connection, key);
+    // One that awaits may act on its value, so it gets only values that were written.
+    const isAsync = Reflect.get(change, Symbol.toStringTag) === "AsyncFunction";
+    this.#queued = new QueuedUpdate(this.#terms, !isAsync);
+  }
+
+  async run(): Promise<KeyValue> {
+    const shownKey = (): string => this.#entries.shown(this.#key);
+    this.#queue.add(this.#queued, shownKey);
+    try {
+      for (;;) {
+        await this.#steps.wait(`earlier updates of ${shownKey()}`, this.#queued.untilTurn());
+        const turn = this.#queued.take();
+        assert(turn !== undefined, "it has its turn");
+        const written = await (turn === "first" ? this.#compareAndSet() : this.#follow(turn));
+        if (written !== undefined) return written;
+      }
+    } finally {
+      this.#queue.remove(this.#queued);
     }
-    if (changed === undefined) {
-      throw invalid("the function of update must return the new value, or throw");
+  }
+
+  /** Adds its value to the series of another update. Resolves with undefined if it needs another turn. */
+  async #follow(turn: Exclude<Turn, "first">): Promise<KeyValue | undefined> {
+    const { series } = turn;
+    const place = series.length;
+    let changed: unknown;
+    let failure: { readonly error: unknown } | undefined;
+    try {
+      changed = this.#change(this.#entries.decode(series.latest));
+      if (!isPromiseLike(changed)) series.add(this.#encoded(changed));
+    } catch (error) {
+      failure = { error };
     }
-    const value = entries.encode(key, changed);
-    const put = { kind: "put", key, value, keepLease: current !== undefined } as const;
-    const startMs = platform.clock.now();
-    const { revision, index, result } = await connection.write(
-      ifUnchanged(put, current?.modRevision ?? 0, false),
-      steps.next,
-    );
-    assert(result.kind === "transaction", "a transaction has the result of one");
-    const [found] = result.results;
-    if (found?.kind !== "range") {
-      const { createRevision = revision, version = 0, lease = noLease } = current ?? {};
-      return entries.entry({
-        key,
-        value,
-        modRevision: revision,
-        createRevision,
-        version: version + 1,
-        lease,
-        index,
+    const isAdded = series.length > place;
+    if (!isAdded && failure === undefined) {
+      this.#queued.mayFollow = false;
+      // If the series fails, nobody awaits it.
+      changed = Promise.resolve(changed);
+      void Promise.allSettled([changed]);
+    }
+    turn.answer(isAdded || failure !== undefined);
+    const outcome = await this.#unlessAborted(series.outcome, isAdded ? "unknown" : "not-applied");
+    if (outcome === undefined) return undefined;
+    if ("doubt" in outcome) {
+      if (isAdded) throw outcome.doubt;
+      return undefined;
+    }
+    if (isAdded) return at(outcome, place);
+    // Only now is it certain that the key has had the value which the function has refused.
+    if (failure !== undefined) throw failure.error;
+    this.#begun = { current: at(outcome, place - 1), changed };
+    return undefined;
+  }
+
+  async #compareAndSet(): Promise<KeyValue> {
+    const { clock, random } = this.#connection.platform;
+    const steps = this.#steps;
+    let current = this.#begun?.current ?? (await this.#read());
+    for (let attempt = 1; ; attempt++) {
+      const value = await this.#valueAfter(current);
+      const startMs = clock.now();
+      const tried = await this.#write(current, value);
+      if (tried.isWritten) return tried.entry;
+      if (steps.left.timeoutMs <= 1) {
+        const message = `others changed ${this.#entries.shown(this.#key)} first, ${attempt} times`;
+        throw new RaftError("unavailable", `${message}: try again`);
+      }
+      // The loser has the new value, while the winner must read before its next update: so they alternate.
+      current = tried.entry;
+      if (attempt % 2 === 1) continue;
+      const boundMs = Math.min(Math.max(1, clock.now() - startMs) * attempt, pauseMsMax);
+      const pauseMs = (boundMs * random.uint32()) / 2 ** 32;
+      await this.#connection.pause(steps, "a turn to update the key", pauseMs);
+      current = await this.#read();
+    }
+  }
+
+  async #read(): Promise<KeyValue | undefined> {
+    return (await this.#connection.raw.range({ key: this.#key }, this.#steps.next)).entries[0];
+  }
+
+  async #valueAfter(current: KeyValue | undefined): Promise<Bytes> {
+    const begun = this.#begun;
+    this.#begun = undefined;
+    const changed = begun?.changed ?? this.#change(current && this.#entries.decode(current));
+    if (!isPromiseLike(changed)) return this.#encoded(changed);
+    const what = "the function of update";
+    return this.#encoded(await this.#connection.whileOpen(this.#steps, what, changed));
+  }
+
+  #encoded(changed: unknown): Bytes {
+    if (changed !== undefined) return this.#entries.encode(this.#key, changed);
+    throw invalid("the function of update must return the new value, or throw");
+  }
+
+  /** Puts `value` and those of the updates that follow, if the key is still `current`. Says what it is. */
+  async #write(current: KeyValue | undefined, value: Bytes): Promise<Tried> {
+    const connection = this.#connection;
+    const { clock } = connection.platform;
+    const queue = this.#queue;
+    const isLeaseOld = this.#lease !== undefined;
+    this.#lease ??= await this.#grant();
+    const series = new Series(this.#key, current, this.#terms, this.#lease);
+    series.add(value);
+    const isAborted = this.#steps.left.signal?.aborted === true;
+    if (clock.now() >= queue.aloneUntil && !isAborted) await queue.gather(series);
+    // The signal of this call must not end the others.
+    const { signal, ...options } = this.#steps.next;
+    const isShared = series.length > 1;
+    const writing = connection
+      .write(series.operation(), isShared ? options : { ...options, signal })
+      .then((written): Tried => {
+        const entries = series.entriesAfter(written);
+        series.settle(entries);
+        if (entries !== undefined) return { isWritten: true, entry: at(entries, 0) };
+        const found = written.result.kind === "transaction" ? written.result.results[0] : undefined;
+        assert(found?.kind === "range", "a write that fails reads the key");
+        return { isWritten: false, entry: found.entries[0] };
+      })
+      .catch((error: unknown): Tried => {
+        const isVoid = error instanceof RaftError && error.outcome === "not-applied";
+        series.settle(isVoid ? undefined : { doubt: error });
+        if (isVoid && isShared && isOfSeries(error)) queue.aloneUntil = clock.now() + aloneMs;
+        else if (isLeaseOld && hasCode(error, "lease_not_found")) this.#lease = undefined;
+        else throw error;
+        return { isWritten: false, entry: current };
       });
-    }
-    if (steps.left.timeoutMs <= 1) {
-      const message = `others changed ${entries.shown(key)} first, ${attempt} times: try again`;
-      throw new RaftError("unavailable", message);
-    }
-    // The loser has the new value, while the winner must read before its next update: so they alternate.
-    [current] = found.entries;
-    if (attempt % 2 === 1) continue;
-    const writeMs = Math.max(1, platform.clock.now() - startMs);
-    await pause(connection, steps, Math.min(writeMs * attempt, pauseMsMax));
-    [current] = (await raw.range({ key }, steps.next)).entries;
+    return isShared ? this.#unlessAborted(writing, "unknown") : writing;
+  }
+
+  async #grant(): Promise<SeriesLease | undefined> {
+    const { ttlMs } = this.#terms;
+    if (ttlMs === undefined) return undefined;
+    const { raw, platform } = this.#connection;
+    const lease = { id: newLeaseId(platform.random), askedAt: platform.clock.now() };
+    await raw.grant(lease.id, ttlMs, { ...this.#steps.next, isHeld: false }).catch(withoutLease);
+    return lease;
+  }
+
+  /** Waits for a write that has its own deadline, but not the signal of this call. */
+  #unlessAborted<T>(step: Promise<T>, outcome: RaftError["outcome"]): Promise<T> {
+    const { signal } = this.#steps.left;
+    if (signal === undefined) return step;
+    return new Promise<T>((resolve, reject) => {
+      const abort = (): void => {
+        reject(
+          new RaftError("aborted", "the update was aborted", { outcome, cause: signal.reason }),
+        );
+      };
+      void step.then(resolve, reject).finally(whenAborted(signal, abort));
+      if (signal.aborted) abort();
+    });
   }
 }
 
-/** Waits for a random part of `boundMs`. */
-async function pause(connection: Connection, steps: Steps, boundMs: number): Promise<void> {
-  const { clock, random } = connection.platform;
-  let timer: Timer | undefined;
-  const paused = new Promise<void>((resolve) => {
-    timer = clock.setTimer((boundMs * random.uint32()) / 2 ** 32, resolve);
-  });
-  await whileOpen(connection, steps, "a turn to update the key", paused).finally(() =>
-    timer?.cancel(),
-  );
-}
+type Tried =
+  | { readonly isWritten: true; readonly entry: KeyValue }
+  | { readonly isWritten: false; readonly entry: KeyValue | undefined };
 
-function whileOpen(
-  connection: Connection,
-  steps: Steps,
-  what: string,
-  step: PromiseLike<unknown>,
-): Promise<unknown> {
-  let leave: (() => void) | undefined;
-  const ended = new Promise((resolve, reject) => {
-    step.then(resolve, reject);
-    leave = connection.onClose(() => reject(new RaftError("closed", "the store was closed")));
-  });
-  return steps.wait(what, ended).finally(leave);
+/** Whether a single value might have been taken: the group or its server is older, or has lower limits. */
+function isOfSeries({ code }: RaftError): boolean {
+  return code === "unsupported_version" || code === "invalid_argument" || code === "too_large";
 }

@@ -78,6 +78,13 @@ export function ifUnchanged(
   };
 }
 
+/** Throws the error of a put whose lease was not granted for `cause`: whatever that says, nothing was put. */
+export function withoutLease(cause: unknown): never {
+  if (!(cause instanceof RaftError) || cause.outcome === "not-applied") throw cause;
+  const message = `the key was not put, for lack of a lease: ${cause.reason}`;
+  throw new RaftError(cause.code, message, { outcome: "not-applied", cause });
+}
+
 /** The puts and deletes of a view. */
 export class Writes {
   readonly #connection: Connection;
@@ -169,16 +176,13 @@ export class Writes {
     const lease = isNamed
       ? leaseIdFor(JSON.stringify([idempotency.key, put.key, ttlMs]))
       : newLeaseId(platform.random);
-    try {
-      await raw.grant(lease, ttlMs, { ...steps.next, isHeld: false }).catch((error: unknown) => {
+    await raw
+      .grant(lease, ttlMs, { ...steps.next, isHeld: false })
+      .catch((error: unknown) => {
         if (!isNamed || !hasCode(error, "lease_exists")) throw error;
         return raw.renew(lease, steps.next);
-      });
-    } catch (cause) {
-      if (!(cause instanceof RaftError) || cause.outcome === "not-applied") throw cause;
-      const message = `the key was not put, for lack of a lease: ${cause.reason}`;
-      throw new RaftError(cause.code, message, { outcome: "not-applied", cause });
-    }
+      })
+      .catch(withoutLease);
     try {
       return await this.#write({ ...put, lease }, expected, { ...options, ...steps.next });
     } catch (error) {

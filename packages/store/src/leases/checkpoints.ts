@@ -98,6 +98,13 @@ export class Checkpoints {
     await (this.#marking ??= this.#mark());
   }
 
+  /** In a group of one, waits for the first checkpoint of an unheld lease: the process may end at once. */
+  async untilFirst(id: LeaseId, deadline: CallDeadline): Promise<void> {
+    if (this.#term === none || !this.#parts.group.isSoleVoter) return;
+    const recorded = this.markUnheld(id).then(() => Promise.allSettled(this.#proposals));
+    await deadline.wait("a checkpoint", recorded).catch(expected);
+  }
+
   /** Resolves once no checkpoint makes these leases older than `renewedAt`. For a current leader. */
   async clear(ids: readonly LeaseId[], renewedAt: number): Promise<void> {
     const { group, times } = this.#parts;

@@ -15,11 +15,18 @@ import { Writer } from "../format/writer.ts";
 import type { Alarm, Caller } from "../model/admin.ts";
 import { bumpedRevision } from "../model/bump.ts";
 import { byteStringOf } from "../model/bytes.ts";
-import { endOfKeys, type LeaseId } from "../model/keys.ts";
+import { counterIn, type Increment, type Incremented } from "../model/counter.ts";
+import { endOfKeys, type LeaseId, noLease } from "../model/keys.ts";
+import { numberedLeaseId } from "../model/lease-id.ts";
 import type { HistoryLimits } from "../model/limits.ts";
-import type { Operation, OperationResult } from "../model/operations.ts";
-import { Execution } from "../state/execution.ts";
-import { guardLease, guardOperation } from "../state/guard.ts";
+import {
+  isSeries,
+  type Operation,
+  type OperationResult,
+  type TransactionOperation,
+} from "../model/operations.ts";
+import { allHold, Execution } from "../state/execution.ts";
+import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
 import { live, plainKey, tombstone } from "../state/version.ts";
 import { checkRevision, keysOfLease, type Lease, oldestRevisionOf } from "../state/view.ts";
@@ -47,7 +54,7 @@ export class Applier {
       case "steps":
         for (const step of command.steps) {
           writeStepOutcome(this.#results, yield* this.#attempt(step, entry));
-          if (this.#slicer.spend(step.kind === "write" ? 1 : 8)) yield;
+          if (this.#slicer.spend(step.kind === "write" || step.kind === "increment" ? 1 : 8)) yield;
         }
         return this.#results.take();
       case "put":
@@ -93,9 +100,12 @@ export class Applier {
   *#guard(step: Step, caller: Caller): Work {
     const { state } = this;
     if (step.kind === "grant" || step.kind === "revoke") checkCaller(state.admin.access, caller);
-    else if (step.kind !== "write") checkRoot(state.admin.access, caller);
+    else if (step.kind !== "write" && step.kind !== "increment") {
+      checkRoot(state.admin.access, caller);
+    }
     this.#heedAlarms(step);
     if (step.kind === "write") yield* guardOperation(state, caller, step.operation, this.#slicer);
+    else if (step.kind === "increment") guardIncrement(state.admin.access, caller, step);
     else if (step.kind === "revoke") {
       yield* guardLease(state, caller, "write", step.id, this.#slicer);
     }
@@ -127,8 +137,14 @@ export class Applier {
       if (caller !== undefined && state.admin.access.isEnabled) yield* this.#guard(step, caller);
       else this.#heedAlarms(step);
       if (step.kind === "write") {
-        const result = yield* this.#write(step.operation, entry.index);
+        const result = yield* isSeries(step.operation)
+          ? this.#series(step.operation, entry.index)
+          : this.#write(step.operation, entry.index);
         return { kind: "written", revision: state.revision, result };
+      }
+      if (step.kind === "increment") {
+        const result = yield* this.#increment(step, entry.index);
+        return { kind: "counted", revision: state.revision, result };
       }
       yield* this.#perform(step, entry);
       return { kind: "done", revision: state.revision };
@@ -145,7 +161,7 @@ export class Applier {
     }
   }
 
-  *#perform(step: Exclude<Step, { kind: "write" }>, { index, term }: Entry): Work {
+  *#perform(step: Exclude<Step, { kind: "write" | "increment" }>, { index, term }: Entry): Work {
     const { state } = this;
     switch (step.kind) {
       case "upgrade":
@@ -168,13 +184,10 @@ export class Applier {
         state.setAdmin(changedAdmin(state.admin, step.change));
         this.#slicer.add(8 * (state.admin.access.users.size + state.admin.access.roles.size));
         break;
-      case "grant": {
+      case "grant":
         if (state.leases.get(step.id) !== undefined) throw new RaftError("lease_exists", "");
-        const lease = { key: step.id, ttlMs: step.ttlMs, serial: ++state.grantCount };
-        state.addLease(lease);
-        this.#observer.onGranted(lease);
+        this.#grant({ key: step.id, ttlMs: step.ttlMs, serial: ++state.grantCount });
         break;
-      }
       case "revoke": {
         const lease = state.leases.get(step.id);
         if (lease === undefined) throw new RaftError("lease_not_found", "");
@@ -197,6 +210,11 @@ export class Applier {
         this.#amend(step, { isUnheld: true });
         break;
     }
+  }
+
+  #grant(lease: Lease): void {
+    this.state.addLease(lease);
+    this.#observer.onGranted(lease);
   }
 
   /** Changes what is known of the time of a lease, unless it has ended or is of another grant. */
@@ -256,6 +274,38 @@ export class Applier {
       operation.kind === "put" ? execution.put(operation) : yield* execution.run(operation);
     yield* this.#commit(start);
     return result;
+  }
+
+  *#series(transaction: TransactionOperation, index: LogIndex): Work<OperationResult> {
+    if (!(yield* allHold(this.state, transaction, this.#slicer))) {
+      return yield* this.#write(transaction, index);
+    }
+    const results: OperationResult[] = [];
+    for (const put of transaction.success) results.push(yield* this.#write(put, index));
+    return { kind: "transaction", succeeded: true, results };
+  }
+
+  *#increment(increment: Increment, index: LogIndex): Work<Incremented> {
+    const { state } = this;
+    const { key, by, max = Number.MAX_SAFE_INTEGER, ttlMs } = increment;
+    const old = live(state.keys.get(key));
+    const before = old === undefined ? 0 : counterIn(old.value);
+    const value = (before ?? NaN) + by;
+    let lease = old?.lease ?? noLease;
+    if (!Number.isSafeInteger(value) || value > max) {
+      return { succeeded: false, value: before, lease, isNewLease: false };
+    }
+    const isNewLease = ttlMs !== undefined && lease === noLease;
+    if (isNewLease) {
+      // Revisions are not used again, not even after a restore.
+      let number = state.revision + 1;
+      while (state.leases.get((lease = numberedLeaseId(number++))) !== undefined) {
+        if (this.#slicer.spend(1)) yield;
+      }
+      this.#grant({ key: lease, ttlMs, serial: ++state.grantCount, isUnheld: true });
+    }
+    yield* this.#write({ kind: "put", key, value: String(value), lease }, index);
+    return { succeeded: true, value, lease, isNewLease };
   }
 
   *#end(lease: Lease, index: LogIndex): Work {

@@ -1,8 +1,9 @@
-import { RaftError } from "@quorate/core";
+import { none, RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
 import { AccessError } from "../model/access-error.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
+import type { Increment, Incremented } from "../model/counter.ts";
 import { endOfKeys, type KeyRange, type LeaseId, type Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Operation, OperationResult, RangeRequest } from "../model/operations.ts";
@@ -54,7 +55,8 @@ export interface RawRead {
  * A write is answered once this member has applied it too, so that local reads and new watches here begin
  * after it. Only a member that is far behind, or cut off just then, answers earlier: at half the deadline.
  *
- * - Reading, comparing and watching keys need `read`, changing them `write`, and both with `previous`.
+ * - Reading, comparing and watching keys need `read`, changing them `write`, and both with `previous`, or
+ *   to increment.
  * - To attach a key to a lease, to renew it or to revoke it needs `write` for all its keys; to list it or its
  *   keys, `read`.
  * - `compact`, `limitHistory` and `administer` need the role `root`. `close` does nothing.
@@ -127,8 +129,28 @@ export class StoreCalls implements GuardedStore {
   }
 
   write(operation: Operation, options: RawWriteOptions = {}): Promise<Written> {
-    const step: Step = { kind: "write", operation, caller: this.#caller };
+    const step = { kind: "write", operation, caller: this.#caller } as const;
     return this.#context.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
+  }
+
+  async increment(
+    { key, by, max, ttlMs }: Increment,
+    options: RawWriteOptions = {},
+  ): Promise<Written<Incremented>> {
+    const { writes, checkpoints, views, group } = this.#context.running;
+    const step = { kind: "increment", key, by, max, ttlMs, caller: this.#caller } as const;
+    if (ttlMs === undefined) return writes.submit(step, options);
+    const deadline = views.deadlineOf(options);
+    // A process that has just begun must not count in a key whose time ran out before.
+    const mayBeOverdue = checkpoints.mayBeOverdue || group.node.leader === none;
+    if (mayBeOverdue) await views.fresh(deadline.left);
+    const written = await writes.submit(
+      step,
+      mayBeOverdue ? { ...options, ...deadline.left } : options,
+    );
+    const { isNewLease, lease } = written.result;
+    if (isNewLease) await checkpoints.untilFirst(lease, deadline);
+    return written;
   }
 
   async watch(request: WatchRequest, options: CallOptions = {}): Promise<RawWatch> {

@@ -40,6 +40,11 @@ export class Views {
     return this.#machine.format > 1 && !this.#bumper.isDue;
   }
 
+  /** Whether a command of `format` may be proposed as soon as the store is open. */
+  uses(format: number): boolean {
+    return format <= 2 || format <= this.#machine.format;
+  }
+
   /** Where the store went on after its last restore, if it had one. */
   get restoredRevision(): Revision | undefined {
     return restoreOf(this.#machine.admin)?.revision;

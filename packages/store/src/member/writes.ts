@@ -3,6 +3,7 @@ import { type CallDeadline, checkCallOptions } from "@quorate/runtime";
 import { checkStep, formatOf, mayGrow, type Step, writeStep } from "../format/command.ts";
 import { decodeStoreResult, errorOf } from "../format/result.ts";
 import { Writer } from "../format/writer.ts";
+import type { Incremented } from "../model/counter.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
 import type { CompleteMemberOptions } from "./options.ts";
@@ -10,19 +11,22 @@ import type { OnceProposer } from "./proposer.ts";
 import type { Views } from "./views.ts";
 
 /** A step that was applied. One without an operation has the result of an empty transaction. */
-export type Written = RawWritten & { readonly result: OperationResult };
+export type Written<Result = OperationResult> = RawWritten & { readonly result: Result };
+
+type AnyWritten = Written<OperationResult | Incremented>;
 
 /** Steps that share an entry, and with it their fate. */
 interface Batch {
   readonly options: RawWriteOptions;
   readonly timeoutMs: number;
   readonly deadline: CallDeadline;
-  readonly format: number;
+  /** The oldest format that has all its steps. */
+  format: number;
   /** A leader without memory refuses the entry if this is so. */
   readonly mayGrow: boolean;
   /** Whether its callers are answered only once this member has applied it too. */
   isAwaitedHere: boolean;
-  readonly callers: { resolve(written: Written): void; reject(error: unknown): void }[];
+  readonly callers: { resolve(written: AnyWritten): void; reject(error: unknown): void }[];
 }
 
 /** The most steps in an entry. */
@@ -46,13 +50,22 @@ export class Writes {
     this.#options = options;
   }
 
-  submit(step: Step, options: RawWriteOptions): Promise<Written> {
+  submit(
+    step: Step & { kind: "increment" },
+    options: RawWriteOptions,
+  ): Promise<Written<Incremented>>;
+  submit(step: Step & { kind: "write" }, options: RawWriteOptions): Promise<Written>;
+  submit(step: Step, options: RawWriteOptions): Promise<RawWritten>;
+  submit(step: Step, options: RawWriteOptions): Promise<AnyWritten> {
     return new Promise((resolve, reject) => {
       const refusal = checkCallOptions(options);
       if (refusal !== undefined) throw refusal;
       checkStep(step);
-      const isAlone = options.idempotency !== undefined || returnsKeys(step) || formatOf(step) > 2;
+      const format = formatOf(step);
+      const isAlone =
+        options.idempotency !== undefined || returnsKeys(step) || !this.#views.uses(format);
       const batch = (isAlone ? undefined : this.#join(step, options)) ?? this.#begin(step, options);
+      batch.format = Math.max(batch.format, format);
       batch.isAwaitedHere ||= step.caller !== undefined || step.kind === "administer";
       if (batch.callers.push({ resolve, reject }) === batchCountMax || isAlone) this.#flush();
     });
@@ -94,7 +107,10 @@ export class Writes {
     const batch = this.#batch;
     if (batch === undefined) return;
     this.#batch = undefined;
-    this.#send(this.#writer.take(), batch).catch((error: unknown) => {
+    const command = this.#writer.take();
+    // Its first step may have begun it in an older format.
+    command[0] = batch.format;
+    this.#send(command, batch).catch((error: unknown) => {
       for (const caller of batch.callers) caller.reject(error);
     });
   }
@@ -103,7 +119,7 @@ export class Writes {
     const { options, deadline, callers } = batch;
     const { idempotency } = options;
     if (!this.#views.isOpen) await this.#untilWritable(batch);
-    if (batch.format > 2) await this.#checkFormat(batch);
+    if (!this.#views.uses(batch.format)) await this.#checkFormat(batch);
     const {
       index,
       isReplay,
@@ -118,7 +134,7 @@ export class Writes {
     const { restoredRevision } = this.#views;
     callers.forEach((caller, place) => {
       const outcome = at(outcomes, place);
-      const result = outcome.kind === "written" ? outcome.result : nothing;
+      const result = "result" in outcome ? outcome.result : nothing;
       if (outcome.kind === "failed") caller.reject(errorOf(outcome, restoredRevision));
       else caller.resolve({ revision: outcome.revision, index, isReplay, result });
     });

@@ -11,3 +11,8 @@ export function newLeaseId(random: Random): LeaseId {
   const halves = [random.uint32() >>> 1 || 1, random.uint32()];
   return halves.map((half) => half.toString(16).padStart(8, "0")).join("");
 }
+
+/** The id with this number among those that the store itself gives. A drawn one is hardly ever the same. */
+export function numberedLeaseId(number: number): LeaseId {
+  return `7f${number.toString(16).padStart(14, "0")}`;
+}

@@ -108,3 +108,21 @@ export function overlapping(transaction: TransactionOperation): OverlappingTrans
 export function mayOverlap(operation: Operation): boolean {
   return "mayOverlap" in operation;
 }
+
+/**
+ * Its `success` has puts that differ only in their values, and each gets a revision of its own. So several
+ * updates of a key share one comparison. Needs format 3.
+ */
+interface SeriesTransaction extends TransactionOperation {
+  readonly isSeries: true;
+}
+
+/** `transaction`, as such a series. It counts only for the outermost one. */
+export function series(transaction: TransactionOperation): SeriesTransaction {
+  return { ...transaction, isSeries: true };
+}
+
+/** Whether `operation` is one. */
+export function isSeries(operation: Operation): operation is SeriesTransaction {
+  return "isSeries" in operation;
+}

@@ -1,6 +1,7 @@
 import type { LogIndex } from "@quorate/core";
 import type { CallOptions, ReadOptions } from "@quorate/runtime";
 import type { ByteString } from "./bytes.ts";
+import type { Increment, Incremented } from "./counter.ts";
 import type { KeyRange, KeyValue, LeaseId, Revision } from "./keys.ts";
 import type { HistoryLimits } from "./limits.ts";
 import type { Operation, OperationResult, RangeRequest, RangeResult } from "./operations.ts";
@@ -135,6 +136,11 @@ export interface RawStore {
     operation: Operation,
     options?: RawWriteOptions,
   ): Promise<RawWritten & { readonly result: OperationResult }>;
+  /** Adds to a counter. Needs format 3. */
+  increment(
+    increment: Increment,
+    options?: RawWriteOptions,
+  ): Promise<RawWritten & { readonly result: Incremented }>;
   /** Begins to watch. `options` apply only until it has begun. */
   watch(request: WatchRequest, options?: CallOptions): Promise<RawWatch>;
   /** Forgets the history before `revision`. Rejects with `compacted` if it is gone, or `future_revision`. */

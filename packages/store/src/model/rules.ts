@@ -1,5 +1,6 @@
 import { RaftError, shown, shownForNumber } from "@quorate/core";
 import type { Bytes, ByteString } from "./bytes.ts";
+import type { Increment } from "./counter.ts";
 import { endOfKeys, isInRange, type KeyRange, type LeaseId, noLease } from "./keys.ts";
 import { isLeaseId } from "./lease-id.ts";
 import {
@@ -12,6 +13,7 @@ import {
 } from "./limits.ts";
 import {
   type Comparison,
+  isSeries,
   mayOverlap,
   type Operation,
   type PutOperation,
@@ -39,7 +41,34 @@ export function checkOperation(operation: Operation): void {
   }
   if (totalOf(operation, operationCountMax) > operationTotalMax) throw tooMany();
   checkFields(operation);
-  writesOf(operation, mayOverlap(operation));
+  if (isSeries(operation)) checkSeries(operation.success);
+  writesOf(isSeries(operation) ? { ...operation, success: [] } : operation, mayOverlap(operation));
+}
+
+/** If the first put of a series can be applied, so can all. */
+function checkSeries(puts: readonly Operation[]): void {
+  const [first] = puts;
+  const isAlike = (put: Operation): boolean =>
+    put.kind === "put" &&
+    first?.kind === "put" &&
+    put.key === first.key &&
+    (put.lease ?? noLease) === (first.lease ?? noLease) &&
+    (put.keepLease === true) === (first.keepLease === true) &&
+    put.keepValue !== true &&
+    put.previous !== true;
+  if (!puts.every(isAlike)) throw invalid("a series has puts that differ only in their values");
+}
+
+/** Checks an increment. */
+export function checkIncrement({ key, by, max = 0, ttlMs = 1 }: Increment): void {
+  checkKey(key);
+  if (!Number.isSafeInteger(by)) {
+    throw invalid(`a counter changes by a safe integer: got ${shownForNumber(by)}`);
+  }
+  if (!Number.isSafeInteger(max)) {
+    throw invalid(`max must be a safe integer: got ${shownForNumber(max)}`);
+  }
+  checkTtl(ttlMs);
 }
 
 /** Whether `operation` changes nothing, on any of its branches. */
@@ -87,6 +116,10 @@ export function checkLeaseId(id: LeaseId): void {
 /** Checks what a lease is granted with. */
 export function checkGrant(id: LeaseId, ttlMs: number): void {
   checkLeaseId(id);
+  checkTtl(ttlMs);
+}
+
+function checkTtl(ttlMs: number): void {
   checkWhole("ttlMs", ttlMs, 1, ttlMsMax);
 }
 

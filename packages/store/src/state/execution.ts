@@ -150,7 +150,8 @@ export function* inspect(
   return { kind: "transaction", succeeded, results };
 }
 
-function* allHold(
+/** Whether all comparisons of `transaction` hold. */
+export function* allHold(
   view: View,
   transaction: TransactionOperation,
   slicer: TimeSlicer,

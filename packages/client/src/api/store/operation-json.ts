@@ -1,10 +1,12 @@
 import {
   type Bytes,
   type Comparison,
+  isSeries,
   type KeyRange,
   type Operation,
   operationCountMax,
   type PutOperation,
+  series,
 } from "@quorate/store";
 import { ApiError } from "../error.ts";
 import { JsonFields } from "../json-fields.ts";
@@ -22,7 +24,11 @@ export function decodeOperation(body: Uint8Array): Operation {
   if (body.length === 0) {
     throw new ApiError("invalid_argument", 'the body is empty, must be {"if", "then", "else"}');
   }
-  return whole(JsonFields.parse(body), (fields) => operationIn(fields, 0));
+  return whole(JsonFields.parse(body), (fields) => {
+    const operation = operationIn(fields, 0);
+    const inSeries = operation.kind === "transaction" && fields.boolean("series") === true;
+    return inSeries ? series(operation) : operation;
+  });
 }
 
 /** What `take` makes of `fields`, which may have nothing else. */
@@ -113,6 +119,7 @@ export function operationJson(operation: Operation): object {
         // oxlint-disable-next-line unicorn/no-thenable -- a list, which no promise would call
         then: operation.success.map(operationJson),
         else: operation.failure.map(operationJson),
+        series: isSeries(operation) || undefined,
       };
   }
 }
@@ -122,6 +129,7 @@ function rangeJson(range: KeyRange): object {
   return Object.fromEntries(fields.map(([name, key]) => [name, base64(key)]));
 }
 
-function base64(bytes: Bytes): object {
+/** Bytes as a request has them. */
+export function base64(bytes: Bytes): object {
   return { base64: bufferOf(bytes).toString("base64") };
 }

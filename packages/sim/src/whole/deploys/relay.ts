@@ -74,6 +74,8 @@ export class Relay implements RawStore {
     this.#call(options, (raw, left) => raw.leases(after, limit, left));
   readonly write: Method<"write"> = (operation, options) =>
     this.#call(this.#once(options), (raw, left) => raw.write(operation, left));
+  readonly increment: Method<"increment"> = (increment, options) =>
+    this.#call(this.#once(options), (raw, left) => raw.increment(increment, left));
   readonly compact: Method<"compact"> = (revision, options) =>
     this.#call(this.#once(options), (raw, left) => raw.compact(revision, left));
   readonly limitHistory: Method<"limitHistory"> = (limits, options) =>

@@ -4,6 +4,7 @@ import { electionMsOf } from "../plan/plan.ts";
 import {
   administratorNumberMin,
   contestNumberMin,
+  counterNumberMin,
   hasUsers,
   isHeld,
   jobWorkloadNumber,
@@ -23,10 +24,20 @@ export function drawWorkloads<Query, Answer>(world: WholeWorld<Query, Answer>, a
   }
   if (hasUsers(plan)) drawAdministrators(world, after);
   else drawCoordination(world, after);
+  if (plan.seed % 7 === 3) drawCounters(world, after);
   for (const node of world.ids.filter((id) => isHeld(plan, id))) {
     after((plan.heldMs + draw.below(3 * electionMs)) * usPerMs, () => {
       return { kind: "close", node, downMs: draw.between(1, electionMs) };
     });
+  }
+}
+
+function drawCounters<Query, Answer>(world: WholeWorld<Query, Answer>, after: After): void {
+  const { plan } = world;
+  const draw = new Draw(plan.seed, 47);
+  for (let count = 0; count < 30; count++) {
+    const delay = 1 + draw.below(plan.lengthMs * usPerMs);
+    after(delay, () => workloadStart(world, draw, counterNumberMin + count));
   }
 }
 

@@ -36,6 +36,9 @@ export const jobWorkloadNumber = 2000;
 /** Workloads from this number on change users and roles. */
 export const administratorNumberMin = 3000;
 
+/** Workloads from this number on use counters, `update` and rate limits. */
+export const counterNumberMin = 4000;
+
 /** Whether clients change users and roles, and make their calls as users. */
 export function hasUsers({ store }: StorePlan): boolean {
   return store === 2;

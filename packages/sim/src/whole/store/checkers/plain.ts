@@ -32,7 +32,7 @@ export function checkPlainCall(
   }
   if (ending.kind !== "applied") return;
   for (const { index, command, before, state, result } of reference.steps) {
-    if (index !== ending.index || !("key" in command)) continue;
+    if (index !== ending.index || (command.kind !== "put" && command.kind !== "delete")) continue;
     if (result instanceof Refusal) {
       demand(refusalOfPlain(ending.result), result);
       continue;

@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
-import { AccessError, type OperationResult, type RawWritten } from "@quorate/store";
+import { AccessError, type RawWritten } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
-import { carryOut, type Command } from "../model/command.ts";
+import { carryOut, type Command, type Effect } from "../model/command.ts";
 import type { ReferenceStore, Step } from "../model/reference-store.ts";
 import { AccessRefusal, orRefusal, Refusal } from "../model/state.ts";
 import { agrees, textOf, verdicts } from "./call.ts";
@@ -19,7 +19,7 @@ export interface Write {
 }
 
 /** What a write that was applied is told. */
-export type Written = RawWritten & { readonly result?: OperationResult };
+export type Written = RawWritten & { readonly result?: Effect["result"] };
 
 /**
  * I18 for writes. Each one that is acknowledged has a step of its own in the reference store, between its
@@ -110,6 +110,7 @@ function answerOf({ state: { revision }, result }: Step): string {
 /** The same for a request and for its command in the log, either of which may spell out defaults. */
 function nameOf(command: Command): string {
   return textOf(command, (name, field) => {
+    if (name === "max") return false;
     if (name === "lease") return field === "";
     return name === "sortBy" ? field === "key" : field === false || field === 0;
   });

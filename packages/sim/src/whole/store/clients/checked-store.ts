@@ -5,6 +5,7 @@ import type {
   Caller,
   GuardedStore,
   HistoryLimits,
+  Increment,
   LeaseId,
   LeaseState,
   Operation,
@@ -122,6 +123,15 @@ export class CheckedStore implements RawStore {
     );
   }
 
+  increment(
+    increment: Increment,
+    options: RawWriteOptions = {},
+  ): ReturnType<RawStore["increment"]> {
+    return this.#write({ kind: "increment", ...increment }, options, () =>
+      this.#calls.increment(increment, options),
+    );
+  }
+
   compact(revision: Revision, options: RawWriteOptions = {}): Promise<RawWritten> {
     return this.#write({ kind: "compact", revision }, options, () =>
       this.#calls.compact(revision, options),
@@ -229,11 +239,12 @@ export class CheckedStore implements RawStore {
     );
     const check = (told: T | RaftError, called: Called): void => {
       writes.ended(write, told);
-      if (request.kind !== "grant" || told instanceof RaftError) return;
       // What is repeated lasts from an earlier call.
-      if (idempotency === undefined || !told.isReplay) {
-        leases.assured(called, request.id, request.ttlMs);
-      }
+      if (told instanceof RaftError || (idempotency !== undefined && told.isReplay)) return;
+      if (request.kind === "grant") leases.assured(called, request.id, request.ttlMs);
+      const { result } = told;
+      if (request.kind !== "increment" || result === undefined || !("lease" in result)) return;
+      if (result.isNewLease) leases.assured(called, result.lease, request.ttlMs ?? 0);
     };
     return this.connection.call({ what: request, options, make, check });
   }

@@ -4,11 +4,13 @@ import type { Decision } from "../../decisions/decision.ts";
 import {
   administratorNumberMin,
   contestNumberMin,
+  counterNumberMin,
   jobWorkloadNumber,
 } from "../../plan/store-plan.ts";
 import { administer } from "./administrator.ts";
 import { type Client, outcomeOf } from "./client.ts";
 import { contend } from "./contender.ts";
+import { useCounters } from "./counter.ts";
 import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
 
@@ -44,6 +46,7 @@ const workloadStream = 3_000_000;
 /** The workload with this number in the world of `seed`, and the source of its choices. */
 export function workloadOf(seed: number, number: number): Workload & { readonly draw: Draw } {
   const draw = new Draw(seed, workloadStream + number);
+  if (number >= counterNumberMin) return { label: "count", weight: 0, run: useCounters, draw };
   if (number >= administratorNumberMin) {
     return { label: "change users and roles", weight: 0, run: administer, draw };
   }

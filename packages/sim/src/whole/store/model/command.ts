@@ -2,6 +2,10 @@ import type { EntryId, LogIndex } from "@quorate/core";
 import {
   anonymous,
   byteStringOf,
+  type Increment,
+  type Incremented,
+  isSeries,
+  type Operation,
   type OperationResult,
   type PlainCommand,
   type Step,
@@ -17,7 +21,7 @@ export type Command = Step | PlainCommand;
 /** What a command has done. */
 export interface Effect {
   readonly state: State;
-  readonly result?: OperationResult;
+  readonly result?: OperationResult | Incremented | undefined;
 }
 
 /** The specification of the store: what `command` does in an entry. Throws a `Refusal`. */
@@ -27,25 +31,62 @@ export function carryOut(state: State, command: Command, entry: EntryId): Effect
   }
   if (command.kind === "administer") checkChange(command.change);
   checkRights(state, command);
-  if (command.kind === "write") {
-    const transaction = new NaiveTransaction(state, entry.index);
-    const result = transaction.run(command.operation);
+  if (command.kind === "write") return write(state, command.operation, entry.index);
+  if (command.kind === "increment") return increment(state, command, entry.index);
+  return { state: withinLimits(stateAfter(state, command, entry)) };
+}
+
+function write(state: State, operation: Operation, index: LogIndex): Effect {
+  const transaction = new NaiveTransaction(state, index);
+  const result = transaction.run(operation);
+  if (!isSeries(operation) || result.kind !== "transaction" || !result.succeeded) {
     return { state: withinLimits(transaction.state), result };
   }
-  return { state: withinLimits(stateAfter(state, command, entry)) };
+  return {
+    state: operation.success.reduce((now, put) => write(now, put, index).state, state),
+    result,
+  };
+}
+
+function increment(state: State, { key, by, max, ttlMs }: Increment, index: LogIndex): Effect {
+  const { value: text = "0", lease = "" } = state.keys.find((each) => each.key === key) ?? {};
+  const before = Number(text);
+  const isCounter = String(before) === text && Number.isSafeInteger(before);
+  const value = Number(isCounter ? BigInt(before) + BigInt(by) : NaN);
+  if (!Number.isSafeInteger(value) || value > (max ?? Infinity)) {
+    const result = {
+      succeeded: false,
+      value: isCounter ? before : undefined,
+      lease,
+      isNewLease: false,
+    };
+    return { state, result };
+  }
+  const isNewLease = ttlMs !== undefined && lease === "";
+  const id = isNewLease ? ((0x7fn << 56n) | BigInt(state.revision + 1)).toString(16) : lease;
+  const granted = isNewLease
+    ? stateAfter(state, { kind: "grant", id, ttlMs }, { term: 0, index })
+    : state;
+  return {
+    state: write(granted, { kind: "put", key, value: String(value), lease: id }, index).state,
+    result: { succeeded: true, value, lease: id, isNewLease },
+  };
 }
 
 /** A plain command cannot say who wants it. */
 function checkRights(state: State, command: Command): void {
-  const rights = new NaiveRights(state, "key" in command ? anonymous : command.caller);
+  const isPlain = command.kind === "put" || command.kind === "delete";
+  const rights = new NaiveRights(state, isPlain ? anonymous : command.caller);
   if (command.kind === "write") rights.needOperation(command.operation);
-  else if (command.kind === "revoke") rights.needLease("write", command.id);
+  else if (command.kind === "increment") {
+    rights.needOperation({ kind: "put", key: command.key, value: "", previous: true });
+  } else if (command.kind === "revoke") rights.needLease("write", command.id);
   else if (command.kind !== "grant") rights.needRoot();
 }
 
 function stateAfter(
   state: State,
-  command: Exclude<Command, { readonly kind: "write" }>,
+  command: Exclude<Command, { readonly kind: "write" | "increment" }>,
   { term, index }: EntryId,
 ): State {
   const lease = state.leases.find(({ id }) => "id" in command && id === command.id);

@@ -1,9 +1,9 @@
 import type { Entry, LogIndex } from "@quorate/core";
 import { decodeSessionCommand } from "@quorate/runtime";
-import { decodeStoreCommand, type OperationResult } from "@quorate/store";
+import { decodeStoreCommand } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
 import { NaiveSessions } from "../../apps/kv-model.ts";
-import { carryOut, type Command } from "./command.ts";
+import { carryOut, type Command, type Effect } from "./command.ts";
 import { firstState, orRefusal, Refusal, type State } from "./state.ts";
 
 /** A moment, by the clock of the world and by the `FastestClock`. */
@@ -22,7 +22,7 @@ export interface Step {
   readonly time: Time;
   readonly before: State;
   readonly state: State;
-  readonly result: OperationResult | Refusal | undefined;
+  readonly result: Effect["result"] | Refusal;
 }
 
 /**

@@ -3,6 +3,7 @@ import {
   byteStringOf,
   type Comparison,
   type DeleteOperation,
+  isSeries,
   type Operation,
   type OperationResult,
   type PutOperation,
@@ -116,7 +117,7 @@ export function isInvalid(operation: Operation, countMax = 128): boolean {
   const { comparisons, success, failure } = operation;
   const left = countMax - Math.max(comparisons.length, success.length, failure.length);
   if (left < 0 || [...success, ...failure].some((each) => isInvalid(each, left))) return true;
-  return [success, failure].some((branch) => {
+  return (isSeries(operation) ? [failure] : [success, failure]).some((branch) => {
     return branch.some((one, place) =>
       branch.some((other, at) => at !== place && clash(one, other)),
     );

@@ -1,0 +1,38 @@
+import { type Increment, type Incremented, noLease } from "@quorate/store";
+import { JsonFields } from "../json-fields.ts";
+import { base64 } from "./operation-json.ts";
+
+const least = Number.MIN_SAFE_INTEGER;
+
+/** The body of `POST /v1/increment`. Throws `invalid_argument`. */
+export function decodeIncrement(body: Uint8Array): Increment {
+  const fields = JsonFields.parse(body);
+  const increment = {
+    key: fields.require("key", fields.bytes("key")),
+    by: fields.integer("by", least) ?? 1,
+    max: fields.integer("max", least),
+    ttlMs: fields.integer("ttlMs", 1),
+  };
+  fields.finish();
+  return increment;
+}
+
+/** What `decodeIncrement` takes. */
+export function incrementJson({ key, by, max, ttlMs }: Increment): object {
+  return { key: base64(key), by, max, ttlMs };
+}
+
+/** The fields of the answer. */
+export function incrementedJson({ succeeded, value, lease, isNewLease }: Incremented): object {
+  return { succeeded, value, ...(lease !== noLease && { lease, isNewLease }) };
+}
+
+/** What `incrementedJson` has made. */
+export function incrementedIn(fields: JsonFields): Incremented {
+  return {
+    succeeded: fields.require("succeeded", fields.boolean("succeeded")),
+    value: fields.integer("value", least),
+    lease: fields.text("lease") ?? noLease,
+    isNewLease: fields.boolean("isNewLease") ?? false,
+  };
+}

@@ -1,0 +1,194 @@
+import { RaftError } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import type { ByteString } from "../model/bytes.ts";
+import { counterIn, type Incremented } from "../model/counter.ts";
+import { type LeaseId, noLease } from "../model/keys.ts";
+import {
+  callFields,
+  checkFields,
+  checkInteger,
+  type Fields,
+  invalid,
+  writeFields,
+} from "./checks.ts";
+import { type Connection, Steps, type StoreWriteOptions } from "./connection.ts";
+import type { Entries } from "./entries.ts";
+import { keyOf, type StoreKey } from "./keys.ts";
+
+/** Options of `increment`. */
+export interface IncrementOptions extends StoreWriteOptions {
+  /**
+   * Deletes the key no sooner than this many milliseconds after the call, unless it has a lease already. So
+   * the time counts from the first increment.
+   */
+  readonly ttlMs?: number | undefined;
+}
+
+/** Options of `rateLimit`. Give all callers of a key the same `windowMs`. */
+export interface RateLimitOptions extends CallOptions {
+  /** How many calls a window allows. */
+  readonly limit: number;
+  /** How long a window lasts from its first call, in milliseconds. */
+  readonly windowMs: number;
+  /** For how many calls this one counts; at most `limit`. @default 1 */
+  readonly cost?: number | undefined;
+}
+
+/** The answer of `rateLimit`. Times are in milliseconds. */
+export interface RateLimit {
+  /** If not, the call has used up nothing. */
+  readonly allowed: boolean;
+  /** The cost of this call and of those that the window has allowed: above `limit` if it is refused. */
+  readonly count: number;
+  /** How many more calls the window allows. */
+  readonly remaining: number;
+  /** How long to wait before this call may be allowed; 0 if it is. */
+  readonly retryAfterMs: number;
+  /** How long the window still lasts. */
+  readonly resetMs: number;
+}
+
+/** What a store remembers of the window of a key. It saves round trips, and decides nothing. */
+interface Window {
+  readonly lease: LeaseId;
+  value: number;
+  /** When it ends by the store's clock, as far as that is known. */
+  endMs: number;
+  /** Settles once the leader has said when. */
+  asking: Promise<void> | undefined;
+}
+
+const incrementFields: Fields = { ttlMs: "positive", ...writeFields };
+const limitFields: Fields = { limit: "other", windowMs: "other", cost: "positive", ...callFields };
+/** How many windows a store remembers. */
+const windowCountMax = 10_000;
+/** A call waits for the next window if this one has no more than so many milliseconds left. */
+const endingMs = 5;
+
+const windowsOf = new WeakMap<Connection, Map<ByteString, Window>>();
+
+/** The counters of a view, and the rate limits that are made of them. */
+export class Counters {
+  readonly #connection: Connection;
+  readonly #entries: Entries;
+  readonly #windows: Map<ByteString, Window>;
+
+  constructor(connection: Connection, entries: Entries) {
+    this.#connection = connection;
+    this.#entries = entries;
+    this.#windows = windowsOf.get(connection) ?? new Map<ByteString, Window>();
+    windowsOf.set(connection, this.#windows);
+  }
+
+  async increment(given: StoreKey, by: number, options: IncrementOptions): Promise<number> {
+    checkFields("the options of increment", options, incrementFields);
+    if (typeof by === "object") throw invalid("increment takes a key, a number, and then options");
+    const connection = this.#connection;
+    const key = keyOf(connection.platform, given);
+    const { ttlMs } = options;
+    const { result } = await connection.increment(
+      { key, by, ttlMs },
+      connection.rawOptions(options),
+    );
+    const value = this.#valueOf(key, result);
+    if (result.succeeded) return value;
+    const reason = `${this.#entries.shown(key)} is ${value}, and adding ${by} gives no safe integer`;
+    throw new RaftError("too_large", reason);
+  }
+
+  async rateLimit(given: StoreKey, options: RateLimitOptions): Promise<RateLimit> {
+    checkFields("the options of rateLimit", options, limitFields);
+    const { limit, windowMs, cost = 1 } = options;
+    checkInteger("limit", limit, 1);
+    checkInteger("windowMs", windowMs, 1);
+    if (cost > limit) throw invalid(`a cost of ${cost} is above the limit of ${limit}`);
+    const connection = this.#connection;
+    const key = keyOf(connection.platform, given);
+    const steps = new Steps(connection.platform, options);
+    const increment = { key, by: cost, max: limit, ttlMs: windowMs };
+    for (let firstLease: LeaseId | undefined; ;) {
+      const result =
+        (await this.#refusal(key, limit - cost, steps)) ??
+        (await connection.increment(increment, steps.next)).result;
+      const value = this.#valueOf(key, result);
+      const resetMs = await this.#timeLeft(key, { ...result, value }, windowMs, steps);
+      const remaining = Math.min(limit, Math.max(0, limit - value));
+      if (result.succeeded) {
+        return { allowed: true, count: value, remaining, retryAfterMs: 0, resetMs };
+      }
+      // Who has waited as long as they were told must not be refused because the key is not deleted yet.
+      firstLease ??= result.lease;
+      if (
+        resetMs > endingMs ||
+        result.lease !== firstLease ||
+        steps.left.timeoutMs <= 2 * endingMs
+      ) {
+        const retryAfterMs = Math.max(1, resetMs);
+        return { allowed: false, count: value + cost, remaining, retryAfterMs, resetMs };
+      }
+      await connection.pause(steps, "the next window", endingMs);
+    }
+  }
+
+  #valueOf(key: ByteString, { value }: Incremented): number {
+    if (value !== undefined) return value;
+    const reason = `${this.#entries.shown(key)} holds no integer: delete it, or count in another key`;
+    throw new RaftError("malformed", reason);
+  }
+
+  /** A window that was full is only read, so that a flood of refused calls writes nothing to the log. */
+  async #refusal(key: ByteString, room: number, steps: Steps): Promise<Incremented | undefined> {
+    const window = this.#windows.get(key);
+    const { raw, platform } = this.#connection;
+    if (window === undefined || window.value <= room) return undefined;
+    if (window.asking === undefined && window.endMs <= platform.clock.now()) return undefined;
+    const [entry] = (await raw.range({ key }, steps.next)).entries;
+    const value = entry && counterIn(entry.value);
+    if (entry === undefined || value === undefined || value <= room) return undefined;
+    return { succeeded: false, value, lease: entry.lease, isNewLease: false };
+  }
+
+  /** Only the leader's clock decides about a window. A store asks it once, unless it has begun the window. */
+  async #timeLeft(
+    key: ByteString,
+    { lease, isNewLease, value }: Incremented & { readonly value: number },
+    windowMs: number,
+    steps: Steps,
+  ): Promise<number> {
+    if (lease === noLease) {
+      const reason = `${this.#entries.shown(key)} is at its limit, and never expires: delete it`;
+      throw new RaftError("malformed", reason);
+    }
+    const { raw, platform } = this.#connection;
+    const { clock } = platform;
+    const window = this.#windowOf(key, lease);
+    window.value = value;
+    if (isNewLease) window.endMs = clock.now() + windowMs;
+    if (window.endMs <= clock.now()) {
+      // Other calls wait for this answer too, so it has no caller's signal.
+      window.asking ??= raw
+        .lease(lease)
+        .then((state) => void (window.endMs = clock.now() + (state?.leftMs ?? 0)))
+        .finally(() => (window.asking = undefined));
+      try {
+        await steps.wait("the end of the window", window.asking);
+      } catch (error) {
+        // The call was counted or refused all the same, and a window is never longer than this.
+        if (error instanceof RaftError) return windowMs;
+        throw error;
+      }
+    }
+    return Math.max(0, Math.ceil(window.endMs - clock.now()));
+  }
+
+  #windowOf(key: ByteString, lease: LeaseId): Window {
+    const windows = this.#windows;
+    const known = windows.get(key);
+    if (known?.lease === lease) return known;
+    windows.delete(key);
+    if (windows.size >= windowCountMax) windows.clear();
+    const window = { lease, value: 0, endMs: -Infinity, asking: undefined };
+    windows.set(key, window);
+    return window;
+  }
+}

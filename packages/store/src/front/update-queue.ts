@@ -1,0 +1,93 @@
+import { RaftError } from "@quorate/core";
+import type { ByteString } from "../model/bytes.ts";
+import type { Connection } from "./connection.ts";
+import type { Series, SeriesTerms } from "./update-series.ts";
+
+/** The most updates of one key that a store has in progress. */
+const updateCountMax = 10_000;
+
+/** What an update waits for: to be the first in its queue, or a place in the series of the first. */
+export type Turn = "first" | { readonly series: Series; answer(mayOthersFollow: boolean): void };
+
+/** An update in the queue of its key. */
+export class QueuedUpdate {
+  readonly terms: SeriesTerms;
+  /** Whether its function may be given a value that is not written yet. */
+  mayFollow: boolean;
+  #turn: Turn | undefined;
+  #wake: (() => void) | undefined;
+
+  constructor(terms: SeriesTerms, mayFollow: boolean) {
+    this.terms = terms;
+    this.mayFollow = mayFollow;
+  }
+
+  /** Resolves once `take` has something. */
+  untilTurn(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#turn === undefined) this.#wake = resolve;
+      else resolve();
+    });
+  }
+
+  take(): Turn | undefined {
+    const turn = this.#turn;
+    this.#turn = undefined;
+    return turn;
+  }
+
+  give(turn: Turn): void {
+    this.#turn = turn;
+    this.#wake?.();
+  }
+}
+
+const queues = new WeakMap<Connection, Map<ByteString, UpdateQueue>>();
+
+/** The updates of one key from one store, in the order of their calls. Only the first one writes. */
+export class UpdateQueue {
+  /** Until then, by the store's clock, each writes alone: the group has refused a series. */
+  aloneUntil: number = -Infinity;
+  readonly #updates = new Set<QueuedUpdate>();
+  readonly #onEmpty: () => void;
+
+  private constructor(onEmpty: () => void) {
+    this.#onEmpty = onEmpty;
+  }
+
+  static of(connection: Connection, key: ByteString): UpdateQueue {
+    const all = queues.get(connection) ?? new Map<ByteString, UpdateQueue>();
+    const queue = all.get(key) ?? new UpdateQueue(() => all.delete(key));
+    queues.set(connection, all.set(key, queue));
+    return queue;
+  }
+
+  /** Throws `busy`. */
+  add(update: QueuedUpdate, shownKey: () => string): void {
+    if (this.#updates.size >= updateCountMax) {
+      const message = `${updateCountMax} updates of ${shownKey()} are waiting: await some`;
+      throw new RaftError("busy", message);
+    }
+    if (this.#updates.add(update).size === 1) update.give("first");
+  }
+
+  remove(update: QueuedUpdate): void {
+    const turn = update.take();
+    if (typeof turn === "object") turn.answer(true);
+    const [first] = this.#updates;
+    this.#updates.delete(update);
+    const [next] = this.#updates;
+    if (next === undefined) this.#onEmpty();
+    else if (next !== first) next.give("first");
+  }
+
+  /** Lets those behind the first add their values to its `series`. Each does so in its own async context. */
+  async gather(series: Series): Promise<void> {
+    const updates = this.#updates.values();
+    updates.next();
+    for (const update of updates) {
+      if (!update.mayFollow || !series.admits(update.terms)) return;
+      if (!(await new Promise((answer) => update.give({ series, answer })))) return;
+    }
+  }
+}

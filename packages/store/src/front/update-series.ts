@@ -1,0 +1,119 @@
+import { assert } from "@quorate/core";
+import type { Bytes, ByteString } from "../model/bytes.ts";
+import { type KeyValue, type LeaseId, noLease } from "../model/keys.ts";
+import { operationCountMax } from "../model/limits.ts";
+import { type OperationResult, series, type TransactionOperation } from "../model/operations.ts";
+import type { RawWritten } from "../model/raw-store.ts";
+import type { Steps } from "./connection.ts";
+import { ifUnchanged } from "./writes.ts";
+
+/** The most that the keys and values of a series have together, unless it has only one. */
+const seriesBytesMax = 256 * 1024;
+
+/** What decides whether two updates can share a write. */
+export interface SeriesTerms {
+  readonly ttlMs: number | undefined;
+  readonly timeoutMs: number | undefined;
+  readonly steps: Steps;
+  /** When it was called, by the store's clock. */
+  readonly calledAt: number;
+}
+
+/** A lease for the time to live of a key, and when it was asked for. */
+export interface SeriesLease {
+  readonly id: LeaseId;
+  readonly askedAt: number;
+}
+
+/** What became of a series: the key after each of its values; a doubt; or nothing, as it was not applied. */
+export type SeriesOutcome = readonly KeyValue[] | { readonly doubt: unknown } | undefined;
+
+/** The values that consecutive updates make of a key. They are written together, or not at all. */
+export class Series {
+  readonly outcome: Promise<SeriesOutcome>;
+  readonly #key: ByteString;
+  readonly #current: KeyValue | undefined;
+  readonly #terms: SeriesTerms;
+  readonly #lease: SeriesLease | undefined;
+  readonly #values: Bytes[] = [];
+  #bytes = 0;
+  #count = 0;
+  #settle: ((outcome: SeriesOutcome) => void) | undefined;
+
+  /** `terms` are those of the first update, whose deadline the write has. */
+  constructor(
+    key: ByteString,
+    current: KeyValue | undefined,
+    terms: SeriesTerms,
+    lease: SeriesLease | undefined,
+  ) {
+    this.#key = key;
+    this.#current = current;
+    this.#terms = terms;
+    this.#lease = lease;
+    this.outcome = new Promise((resolve) => (this.#settle = resolve));
+  }
+
+  /** How many values it has. */
+  get length(): number {
+    return this.#values.length;
+  }
+
+  /** The key with the latest of them. */
+  get latest(): Pick<KeyValue, "key" | "value"> {
+    return { key: this.#key, value: this.#values.at(-1) ?? "" };
+  }
+
+  /** Whether an update with `terms` may follow. It gets all its time to live, and half its timeout. */
+  admits({ ttlMs, timeoutMs, steps, calledAt }: SeriesTerms): boolean {
+    const first = this.#terms;
+    if (++this.#count >= operationCountMax || this.#bytes >= seriesBytesMax) return false;
+    if (ttlMs !== first.ttlMs || calledAt > (this.#lease?.askedAt ?? Infinity)) return false;
+    if (timeoutMs !== first.timeoutMs) return false;
+    return timeoutMs === undefined || steps.left.timeoutMs <= 2 * first.steps.left.timeoutMs;
+  }
+
+  /** Returns false if there is no room for `value`. */
+  add(value: Bytes): boolean {
+    const bytes = this.#bytes + this.#key.length + value.length;
+    if (bytes > seriesBytesMax && this.length > 0) return false;
+    this.#bytes = bytes;
+    this.#values.push(value);
+    return true;
+  }
+
+  /** Puts the values if the key is unchanged, and otherwise reads it. */
+  operation(): TransactionOperation {
+    const lease = this.#lease?.id;
+    const keepLease = lease === undefined && this.#current !== undefined;
+    const puts = this.#values.map(
+      (value) => ({ kind: "put", key: this.#key, value, lease, keepLease }) as const,
+    );
+    assert(puts[0] !== undefined, "a series has a value");
+    const first = ifUnchanged(puts[0], this.#current?.modRevision ?? 0, false);
+    return puts.length === 1 ? first : series({ ...first, success: puts });
+  }
+
+  /** The key after each value, if `written` says that they were put. */
+  entriesAfter(written: RawWritten & { readonly result: OperationResult }): KeyValue[] | undefined {
+    const { revision, index, result } = written;
+    assert(result.kind === "transaction", "a transaction has the result of one");
+    if (!result.succeeded) return undefined;
+    const first = revision - this.length + 1;
+    const { createRevision = first, version = 0, lease = noLease } = this.#current ?? {};
+    return this.#values.map((value, place) => ({
+      key: this.#key,
+      value,
+      createRevision,
+      modRevision: first + place,
+      version: version + place + 1,
+      lease: this.#lease?.id ?? lease,
+      index,
+    }));
+  }
+
+  /** Tells the updates that follow. */
+  settle(outcome: SeriesOutcome): void {
+    this.#settle?.(outcome);
+  }
+}

@@ -1,0 +1,60 @@
+import type { Mutant } from "../mutant.ts";
+import { simulated } from "./catchers.ts";
+
+const applier = "packages/store/src/machine/applier.ts";
+const series = "packages/store/src/front/update-series.ts";
+const update = "packages/store/src/front/update.ts";
+const tested = { level: "unit", tests: ["packages/coordinate/test/counters.test.ts"] } as const;
+const counting = { rows: ["K43"], property: "LIN" } as const;
+const sharing = { rows: ["K44"], property: "LIN" } as const;
+
+/** Bugs in counters, rate limits, and updates that share a write. */
+export const counterMutants: readonly Mutant[] = [
+  {
+    id: "K43-maximum-ignored",
+    ...counting,
+    ...simulated,
+    patches: [{ file: applier, find: " || value > max) {", replace: ") {" }],
+    why: "A full window of a rate limit allows more calls.",
+  },
+  {
+    id: "K43-window-prolonged",
+    ...counting,
+    ...tested,
+    patches: [
+      {
+        file: applier,
+        find: "ttlMs !== undefined && lease === noLease",
+        replace: "ttlMs !== undefined",
+      },
+    ],
+    why: "Each increment gives its key a new lease, so a busy counter never expires.",
+  },
+  {
+    id: "K44-series-not-compared",
+    ...sharing,
+    ...simulated,
+    patches: [
+      {
+        file: series,
+        find: "...first, success: puts",
+        replace: "...first, comparisons: [], success: puts",
+      },
+    ],
+    why: "Updates that share a write undo those of another store.",
+  },
+  {
+    id: "K44-refused-on-a-guess",
+    ...sharing,
+    ...tested,
+    patches: [
+      {
+        file: update,
+        find: "    if (outcome === undefined) return undefined;",
+        replace:
+          "    if (failure) throw failure.error;\n    if (outcome === undefined) return undefined;",
+      },
+    ],
+    why: "An update fails because its function has refused a value that was never written.",
+  },
+];
