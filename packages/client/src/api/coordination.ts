@@ -36,7 +36,7 @@ export interface ListAnswer<List extends keyof ListItems> {
 }
 
 /** What can be done to a job. */
-const jobActions = ["run", "pause", "resume", "forget"] as const;
+export const jobActions = ["run", "pause", "resume", "forget"] as const;
 
 /** One of those. */
 export type JobAction = (typeof jobActions)[number];
