@@ -1,14 +1,12 @@
 import { performance } from "node:perf_hooks";
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { crc32c } from "@node-rs/crc32";
 import {
   type Entry,
   type Replica,
   type ReplicaEvent,
   startReplica,
   type StateMachine,
-  useCrc32c,
 } from "@quorate/app";
 import { BulkState } from "./bulk-state.ts";
 import {
@@ -172,8 +170,6 @@ async function handle(replica: Bench, command: Command, notes: Notes): Promise<R
 }
 
 async function main(config: ReplicaConfig): Promise<void> {
-  // As in `quorate serve`.
-  useCrc32c((bytes, seed) => crc32c(bytes, seed));
   const { isCounted = false, settings = {}, ...options } = config;
   const { state, snapshots, keepsLog = false, hasMetrics = false, ...others } = settings;
   const meters = isCounted ? new ReplicaMeters(resolve(config.dataDir)) : undefined;

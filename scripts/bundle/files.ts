@@ -29,7 +29,6 @@ export async function builtFiles(): Promise<readonly BuiltFile[]> {
 function code(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
   return filesOf({
     input: { ...sources, ...programs },
-    external: ["@node-rs/crc32"],
     plugins: [
       withoutUnused(),
       embed(texts),

@@ -3,7 +3,8 @@ import { bytesIn, observe, replace } from "./observe.ts";
 /**
  * Counts the bytes that JavaScript copies between byte arrays in this thread, by observing all functions of
  * the language and of Node.js that copy them. It does not see loops over single bytes, which the product uses
- * for a few bytes at a time, nor copies by the kernel and libuv.
+ * for a few bytes at a time, nor copies by the kernel and libuv. Nor does it count what a checksum reads
+ * into its page of WebAssembly memory.
  */
 export class CopyMeter {
   /** How many bytes have been copied. */
@@ -14,7 +15,9 @@ export class CopyMeter {
   constructor() {
     const views: unknown = Object.getPrototypeOf(Uint8Array.prototype);
     const given = (owner: unknown, name: string): (() => void) =>
-      observe(owner, name, ({ args }) => this.#add(bytesIn(args[0])));
+      observe(owner, name, ({ target, args }) => {
+        if (!isOfChecksum(target)) this.#add(bytesIn(args[0]));
+      });
     const made = (owner: unknown, name: string): (() => void) =>
       observe(owner, name, ({ result }) => this.#add(bytesIn(result)));
     const told = (owner: unknown, name: string): (() => void) =>
@@ -23,7 +26,8 @@ export class CopyMeter {
       given(views, "set"),
       made(views, "slice"),
       observe(views, "copyWithin", ({ args: [, start, end], result }) => {
-        if (result instanceof Uint8Array) this.#add(bytesBetween(result, start, end));
+        if (result instanceof Uint8Array && !isOfChecksum(result))
+          this.#add(bytesBetween(result, start, end));
       }),
       made(ArrayBuffer.prototype, "slice"),
       made(Buffer, "concat"),
@@ -52,6 +56,11 @@ export class CopyMeter {
   #add(bytes: number): void {
     this.bytes += bytes;
   }
+}
+
+/** Whether `target` is a whole page of WebAssembly. Frames and batches of the counted sizes are not. */
+function isOfChecksum(target: unknown): boolean {
+  return bytesIn(target) === 65_536;
 }
 
 const construct: (

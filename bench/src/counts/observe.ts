@@ -1,5 +1,6 @@
 /** A call that was made, and what it returned. */
 export interface ObservedCall {
+  readonly target: unknown;
   readonly args: readonly unknown[];
   readonly result: unknown;
 }
@@ -20,7 +21,7 @@ export function observe(
       // An observed function is called with the same `this` as the original.
       function observed(this: unknown, ...args: unknown[]): unknown {
         const result: unknown = Reflect.apply(original, this, args);
-        note({ args, result });
+        note({ target: this, args, result });
         return result;
       },
   );

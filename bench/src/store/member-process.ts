@@ -1,6 +1,5 @@
-import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/core";
-import { openStore, startReplica, type StateMachine, useCrc32c } from "@quorate/app";
+import { openStore, startReplica, type StateMachine } from "@quorate/app";
 import { lockTasks } from "./lock-tasks.ts";
 import { bareTasks, storeTasks } from "./tasks.ts";
 
@@ -18,8 +17,6 @@ const stateMachine: StateMachine<never, undefined> = {
   snapshots: { kind: "memory", save: () => [], restore: async () => {} },
 };
 
-// As in `quorate serve`.
-useCrc32c((bytes, seed) => crc32c(bytes, seed));
 const store = kind === "store" ? await openStore(options) : undefined;
 const tasks = store
   ? { ...storeTasks(store), ...lockTasks(store) }

@@ -59,7 +59,7 @@ export {
   recoverReplica,
 } from "@quorate/node";
 
-// Reload certificates and tokens; use faster checksums.
+// Reload certificates and tokens; replace the checksum.
 export { reloadFiles } from "@quorate/node";
 export { useCrc32c } from "@quorate/wire";
 

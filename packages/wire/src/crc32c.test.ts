@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
+import { foldBytesMin, folded } from "./crc32c-fold.ts";
 import { crc32c, crc32cBetween, useCrc32c } from "./crc32c.ts";
 
 const ascending = Uint8Array.from({ length: 32 }, (_, position) => position);
@@ -48,6 +49,20 @@ test("crc32c follows the definition for inputs that are read by words, too", () 
       expect(crc32cBetween(part, 3, part.length - 2)).toBe(naive(part.subarray(3, -2)));
     }),
   );
+});
+
+test("long inputs are folded, and keep their checksum at every length and across pieces", () => {
+  const bytes = Uint8Array.from({ length: 50_000 }, (_, at) => Math.imul(at, at + 7) >>> 5);
+  expect(folded(bytes, 0)?.length).toBe(224);
+  for (const around of [foldBytesMin, 16_384 + 224, 3 * 16_384 + 224]) {
+    for (let length = around - 17; length <= around + 33; length++) {
+      const [part, seed] = [
+        bytes.subarray(length % 5, length),
+        Math.imul(length, 0x9e3779b1) >>> 0,
+      ];
+      expect(crc32c(part, seed), `${length} bytes`).toBe(naive(part, seed));
+    }
+  }
 });
 
 test("crc32c of chunks, each seeded with the one before, is that of the whole", () => {

@@ -1,4 +1,5 @@
 import { assert, processWide } from "@quorate/core";
+import { foldBytesMin, folded } from "./crc32c-fold.ts";
 import { viewOf } from "./protobuf.ts";
 
 /** The Castagnoli polynomial, with its bits reversed. */
@@ -38,9 +39,8 @@ const nativeBytesMin = 512;
 const chosen = processWide<{ native: Crc32c | undefined }>("crc32c", () => ({ native: undefined }));
 
 /**
- * From now on, leaves the checksums of 512 bytes and more to `faster`, in the whole program. An
- * implementation that uses the processor's own instruction, such as that of `@node-rs/crc32`, takes
- * a quarter of the time. Does nothing and returns false if it gives another checksum for a sample.
+ * From now on, leaves the checksums of 512 bytes and more to `faster`, in the whole program. That helps
+ * where WebAssembly is missing, which the built-in one uses. Does nothing and returns false if it gives another checksum for a sample.
  * Undefined goes back to the built-in one.
  */
 export function useCrc32c(faster: Crc32c | undefined): boolean {
@@ -59,18 +59,18 @@ export function useCrc32c(faster: Crc32c | undefined): boolean {
  * is the checksum of both in a row. The first seed is 0, which is also the checksum of no bytes.
  */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  if (bytes.length >= nativeBytesMin && chosen.native !== undefined) {
-    return chosen.native(bytes, seed);
-  }
-  return checksum(bytes, 0, bytes.length, seed);
+  if (bytes.length < nativeBytesMin) return checksum(bytes, 0, bytes.length, seed);
+  if (chosen.native !== undefined) return chosen.native(bytes, seed);
+  const rest = bytes.length < foldBytesMin ? undefined : folded(bytes, seed);
+  return rest === undefined
+    ? checksum(bytes, 0, bytes.length, seed)
+    : checksum(rest, 0, rest.length, ~0);
 }
 
 /** The CRC-32C of the bytes from `start` up to but not including `end`; of few, without a view of them. */
 export function crc32cBetween(bytes: Uint8Array, start: number, end: number): number {
   assert(start >= 0 && start <= end && end <= bytes.length, "a part lies within the whole");
-  if (end - start >= nativeBytesMin && chosen.native !== undefined) {
-    return chosen.native(viewOf(bytes, start, end), 0);
-  }
+  if (end - start >= nativeBytesMin) return crc32c(viewOf(bytes, start, end));
   return checksum(bytes, start, end, 0);
 }
 

@@ -33,7 +33,6 @@ import { logFormat } from "../logging/format.ts";
 import { refusalLogger } from "../logging/refusals.ts";
 import { repairLogger, replicaLogger } from "../logging/replica.ts";
 import { CommandError } from "../shell/exit-status.ts";
-import { useNativeCrc32c } from "../shell/native-crc32c.ts";
 import { type Home, logFlightRecord } from "./flight-signal.ts";
 import { etcdListenError, type UrlsByFlag } from "./listen-error.ts";
 import type { NodeProcess } from "./process.ts";
@@ -91,7 +90,6 @@ export class NodeParts {
   }
 
   static async create(plan: ServingPlan, self: NodeProcess): Promise<NodeParts> {
-    await useNativeCrc32c();
     return new NodeParts(plan, self, await registeredTracer());
   }
 

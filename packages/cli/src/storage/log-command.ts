@@ -5,7 +5,6 @@ import type { Command } from "commander";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { logHelp } from "../shell/help.ts";
-import { useNativeCrc32c } from "../shell/native-crc32c.ts";
 import { checked } from "../shell/options.ts";
 import { Output } from "../shell/output.ts";
 import {
@@ -67,7 +66,6 @@ export function addLogCommands(program: Command, done: Done): void {
 
 /** Shows the log in the directory `path` while reading it. */
 async function logInspectCommand(path: string, settings: InspectSettings): Promise<number> {
-  await useNativeCrc32c();
   const output = new Output();
   const form = settings.json ? jsonLines : lines;
   try {
@@ -89,7 +87,6 @@ async function logVerifyCommand(
   path: string,
   { json }: { readonly json: boolean },
 ): Promise<number> {
-  await useNativeCrc32c();
   try {
     const found = await verifyDataDir(path);
     checkLog(found);

@@ -15,7 +15,6 @@ import { parseNodeId, parsePeerAddress } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { recoverHelp } from "../shell/help.ts";
-import { useNativeCrc32c } from "../shell/native-crc32c.ts";
 import { checked, integer } from "../shell/options.ts";
 import { print } from "../shell/output.ts";
 import { dataDirJson } from "./log-text.ts";
@@ -83,7 +82,6 @@ export function addRecover(program: Command, done: Done): void {
     .option("--json", "print the report as JSON, one line per directory", false)
     .addHelpText("after", recoverHelp)
     .action(async (settings: RecoverSettings) => {
-      await useNativeCrc32c();
       try {
         done(await (settings.report ? report(settings) : recover(settings)));
       } catch (error) {
