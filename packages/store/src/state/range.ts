@@ -52,16 +52,21 @@ export function findKey(view: View, request: RangeRequest, slicer?: TimeSlicer):
   return { entries: isShown ? [shownOf(found, request)] : [], more: false, count };
 }
 
-/** Calls `visit` for the keys of `range` until it returns false. It may change the key that it is given. */
+/**
+ * Calls `visit` for the keys of `range` until it returns false. It may change the key that it is given. Keys
+ * from before `modRevisionMin` may be left out.
+ */
 export function* eachKey(
   view: View,
-  range: KeyRange,
+  range: Pick<RangeRequest, "key" | "end" | "modRevisionMin">,
   slicer: TimeSlicer,
   visit: (version: Version) => boolean,
   revision: Revision = newest,
   descending = false,
 ): Work {
-  const skips = (part: Summary): boolean => part.weight === 0 && part.stamp <= revision;
+  const { modRevisionMin = 0 } = range;
+  const skips = (part: Summary): boolean =>
+    (part.weight === 0 && part.stamp <= revision) || part.stamp < modRevisionMin;
   const parts =
     range.end === undefined
       ? [[view.keys.get(range.key)]]
