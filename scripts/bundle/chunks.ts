@@ -18,7 +18,8 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   runtime: /packages\/runtime\/src\/index\./,
   keys: /store\/src\/model\/(keys|limits)\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
-  "store-front": /packages\/(store\/src\/(model\/|front\/|group\/activities)|coordinate\/src\/)/,
+  "store-front":
+    /packages\/(store\/src\/(model\/|front\/|mirror\/|group\/(activities|waiters))|coordinate\/src\/)/,
   store: /packages\/(store|typed)\/src\//,
   // What a client needs of the adapters.
   "node-clients": /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|common-name))/,

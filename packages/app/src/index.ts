@@ -97,6 +97,7 @@ export type {
   LeaseId,
   LeaseOptions,
   Listing,
+  Mirror,
   RateLimit,
   Revision,
   StepResult,

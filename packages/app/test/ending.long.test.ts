@@ -40,6 +40,7 @@ async function machine({ onTestFinished }: TestContext) {
 
 /** Each step would end the program early, with status 13, if it did not keep the process alive. */
 const waits = `
+const mirror = await store.mirror("");
 const watch = store.watch("a");
 later(() => store.put("a", 1));
 say((await watch.next()).value.kind);
@@ -69,9 +70,9 @@ const job = store.schedule("0 0 0 1 1 * 2999", "job", () => {});
 await new Promise(later);
 await job.stop();
 await store.put("long", 1, { ttlMs: 86_400_000 });
-void store.update("c", () => 1).then(() => say("updated"));
+void store.update("c", () => 1).then(() => say("updated " + mirror.get("c")));
 `;
-const waited = "put\ngave up\nupdated\nstatus 0";
+const waited = "put\ngave up\nupdated 1\nstatus 0";
 
 test.concurrent.for([
   "{ dataDir }",
@@ -94,6 +95,30 @@ test.concurrent("so does a client, while a store that serves it stays", async (c
   const program = start(`const store = await connectStore({ endpoints: ["http://" + second] });
     ${waits}`);
   context.expect(await program.end).toBe(waited);
+});
+
+test.concurrent("mirrors follow a server that restarts, and let a client end without one", async (context) => {
+  const { start, addresses } = await machine(context);
+  const [QUORATE_CLUSTER = "", QUORATE_HTTP = ""] = addresses;
+  const serve = (value: number) =>
+    start(`await (await defaultStore()).put("a/n", ${value});`, { QUORATE_CLUSTER, QUORATE_HTTP });
+  const first = serve(1);
+  const program = start(`const endpoints = ["http://" + second];
+    const store = await connectStore({ endpoints, timeoutMs: 60_000, onError() {} });
+    const [mirror] = await Promise.all(["a/", "b/", "c/"].map((prefix) => store.mirror(prefix)));
+    const look = () => say(mirror.get("n"));
+    mirror.onChange(look);
+    look();
+    process.stdin.resume();`);
+  await until("it has the value", () => program.output.endsWith("1\n"));
+  first.child.kill("SIGKILL");
+  await first.closed;
+  const second = serve(2);
+  await until("it has the next", () => program.output.endsWith("2\n"));
+  second.child.kill("SIGKILL");
+  await second.closed;
+  program.child.stdin?.end();
+  context.expect(await program.end).toMatch(/1\n2\nstatus 0$/);
 });
 
 test.concurrent("a script that never closes its store leaves all to the next", async (context) => {

@@ -50,7 +50,7 @@ export {
   type RateLimit,
   type RateLimitOptions,
 } from "./front/counters.ts";
-export { Entries, entryOf, type StoreEntry, type Untyped } from "./front/entries.ts";
+export { Entries, entryOf, type StoreEntry, type Untyped, withError } from "./front/entries.ts";
 export { keyOf, type KeySelection, rangeOf, type StoreKey } from "./front/keys.ts";
 export { holdLease, restoredError, type Lease, type LeaseOptions } from "./front/lease.ts";
 export {
@@ -99,6 +99,8 @@ export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machi
 export type { GuardedStore } from "./member/calls.ts";
 export { StoreMember, untilBumped } from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
+export type { Mirror } from "./mirror/mirror.ts";
+export { type MirrorOptions, openMirror } from "./mirror/open.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {
   type AccessChange,

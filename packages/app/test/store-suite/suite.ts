@@ -7,6 +7,7 @@ import { counterCases } from "./counters.ts";
 import { keyCases, updateCases } from "./keys.ts";
 import { leaseCases } from "./leases.ts";
 import { listCases, longListCases } from "./lists.ts";
+import { mirrorCases } from "./mirrors.ts";
 import { rawKeyCases, rawLeaseCases, rawWatchCases } from "./raw.ts";
 import { refusalCases } from "./refusals.ts";
 import { transactionCases } from "./transactions.ts";
@@ -24,6 +25,7 @@ const subjects = [
   transactionCases,
   watchCases,
   watchEndCases,
+  mirrorCases,
   leaseCases,
   lockCases,
   serviceCases,

@@ -45,4 +45,41 @@ export function valueCases(check: Check): void {
       expect(own?.value).toBe(1);
     },
   );
+
+  foreignValueCases(check);
+}
+
+function foreignValueCases(check: Check): void {
+  const error = { code: "malformed", message: expect.stringMatching(/"a".*not JSON/) as unknown };
+
+  check("marks a foreign value, so that loops can pass over it", ["list"], async (store) => {
+    const watch = store.watch("", { previous: true });
+    await store.as("text").put("a", "dark");
+    await store.put("b", 1);
+    const listed = await store.list().toArray();
+    const { results } = await store.transaction({ then: [{ list: "" }] });
+    const { previous } = await store.delete({ prefix: "" }, { previous: true });
+    const changes = await taken(watch, 4);
+    const deleted = changes.slice(2).flatMap((change) => change.previous ?? []);
+    for (const entries of [listed, results[0]?.entries, previous, changes.slice(0, 2), deleted]) {
+      expect(entries?.map((entry): unknown => entry.error ?? entry.value)).toMatchObject([
+        error,
+        1,
+      ]);
+    }
+    expect(listed[1]).not.toHaveProperty("error");
+    expect(() => void listed[0]?.value).toThrow("look at `error` before `value`");
+  });
+
+  check("lists and watches members beside a foreign value", ["members"], async (store) => {
+    await store.as("text").put("_quorate/members/api/a", "dark");
+    await store.join("api", 1);
+    const watched = store.members("api").watch()[Symbol.asyncIterator]();
+    const first = await watched.next();
+    for (const alive of [await store.members("api"), first.done === true ? [] : first.value]) {
+      expect(alive.map((one): unknown => one.error?.code ?? one.value)).toEqual(["malformed", 1]);
+      expect(() => void alive[0]?.value).toThrow("not JSON");
+    }
+    await watched.return?.();
+  });
 }

@@ -22,6 +22,8 @@ const lasting = new Set([
 ]);
 /** How long one request for a stream is tried, in milliseconds. Then its watches make another. */
 const openingMs = 60_000;
+/** The same if all its watches are in the background. Then they end. */
+const backgroundOpeningMs = 5000;
 
 /** What a stream needs of its store. */
 export interface StreamHost {
@@ -52,6 +54,8 @@ export class WatchStream {
   #silence: Timeout | undefined;
   /** How much has come for watches that have left. */
   #unwantedBytes = 0;
+  /** How many of its watches keep the process alive. */
+  #foregroundCount = 0;
 
   /** Unless it `isShared`, it has one watch, and a server of any version serves it. */
   constructor(host: StreamHost, watches: readonly HttpWatch[], isShared: boolean) {
@@ -61,6 +65,7 @@ export class WatchStream {
     this.#askedCount = watches.length;
     for (const [place, watch] of watches.entries()) {
       this.requestBytes += watch.requestBytes;
+      if (!watch.isBackground) this.#foregroundCount += 1;
       this.#subscriptions.set(
         place,
         watch.subscribe(() => this.#remove(place, watch)),
@@ -94,7 +99,8 @@ export class WatchStream {
         ? sharedRequest(listed, heartbeatMs)
         : ownRequest(only, heartbeatMs);
     const { signal } = this.#closing;
-    const reply = await requests.call(request, { signal, timeoutMs: openingMs, onFailure });
+    const timeoutMs = this.#foregroundCount > 0 ? openingMs : backgroundOpeningMs;
+    const reply = await requests.call(request, { signal, timeoutMs, onFailure });
     const { stream, endpoint } = reply;
     const isWatch = reply.headers["content-type"]?.startsWith(eventStreamType) === true;
     if (!isWatch || stream === undefined || signal.aborted) {
@@ -108,6 +114,7 @@ export class WatchStream {
     };
     this.#response = stream;
     this.#silence = new Timeout(silenceMs, leave);
+    if (this.#foregroundCount === 0) this.#letProcessEnd();
     stream.setEncoding("latin1").on("error", leave).on("close", leave);
     stream.on("data", (piece: string) => {
       if (signal.aborted) return;
@@ -128,7 +135,8 @@ export class WatchStream {
     else {
       // A watch that has not begun has a deadline of its own.
       const isFinal = (watch: HttpWatch): boolean =>
-        lasting.has(error.code) || (!watch.hasBegun && error.code !== "unavailable");
+        lasting.has(error.code) ||
+        (watch.hasBegun ? watch.isBackground : error.code !== "unavailable");
       this.#end("failed", (watch) => (isFinal(watch) ? error : undefined));
     }
   }
@@ -156,6 +164,14 @@ export class WatchStream {
     this.requestBytes -= watch.requestBytes;
     if (this.#subscriptions.size === 0) this.#end("unwanted");
     else this.#host.onChange();
+    if (!watch.isBackground && --this.#foregroundCount === 0) this.#letProcessEnd();
+  }
+
+  /** Only watches in the background are left. If it is still being asked for, they ask for a shorter time. */
+  #letProcessEnd(): void {
+    if (this.#response === undefined) this.#end("failed");
+    this.#response?.socket?.unref();
+    this.#silence?.unref();
   }
 
   /** The watches for which `errorOf` has an error end with it, unless another stream has them. */

@@ -44,6 +44,7 @@ export class HttpWatch implements RawWatch {
   readonly requestBytes: number;
   /** Settles once it is known where the watch begins. */
   readonly beginning: Promise<void>;
+  readonly isBackground: boolean;
   readonly #host: WatchHost;
   readonly #request: WatchRequest;
   /** From the oldest to the newest. */
@@ -63,7 +64,8 @@ export class HttpWatch implements RawWatch {
   #wake: (() => void) | undefined;
   #end: Error | "closed" | undefined;
 
-  constructor(host: WatchHost, { key, end, from = 0, only, previous }: WatchRequest) {
+  constructor(host: WatchHost, { key, end, from = 0, only, previous, isBackground }: WatchRequest) {
+    this.isBackground = isBackground === true;
     this.#host = host;
     this.#request = {
       key,

@@ -7,6 +7,7 @@ import type {
   Lease,
   LeaseOptions,
   Listing,
+  Mirror,
   RateLimit,
   RateLimitOptions,
   RawStore,
@@ -105,6 +106,28 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
     prefix: StoreKey | KeySelection,
     options: StoreWatchOptions,
   ): Watch<StoreChange<T> | UpToDate>;
+
+  /**
+   * Reads the keys with a prefix into a map that keeps itself current, and is read without `await`. Its keys
+   * lack the prefix. The signal and the timeout apply until it is loaded. Rejects with `too_large`.
+   *
+   * @example
+   * ```ts
+   * import { openStore } from "quorate";
+   *
+   * const store = await openStore({ inMemory: true });
+   * const flags = await store.mirror("flags/");
+   * await store.put("flags/theme", "dark");
+   * console.log(flags.get("theme"));
+   * ```
+   */
+  mirror<T extends Value = Value>(
+    prefix: string,
+    options?: CallOptions & {
+      /** The most bytes of keys and values, with 128 more for each key. @default 16 MiB */
+      readonly bytesMax?: number | undefined;
+    },
+  ): Promise<Mirror<T>>;
 
   /** Takes a lease, and renews it until it is revoked or lost, or the store is closed. */
   lease(options?: LeaseOptions): Promise<Lease>;

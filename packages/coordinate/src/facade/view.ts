@@ -17,6 +17,9 @@ import {
   type Lease,
   type LeaseOptions,
   type Listing,
+  type Mirror,
+  type MirrorOptions,
+  openMirror,
   PagedListing,
   rangeOf,
   type RateLimit,
@@ -164,6 +167,10 @@ class StoreView {
     options: StoreWatchOptions = noOptions,
   ): Watch<Untyped> {
     return beginWatch(this.#connection, this.#entries, keys, options);
+  }
+
+  mirror(prefix: string, options: MirrorOptions = noOptions): Promise<Mirror> {
+    return openMirror(this.#connection, this.#entries, prefix, options);
   }
 
   async lease(options: LeaseOptions = noOptions): Promise<Lease> {

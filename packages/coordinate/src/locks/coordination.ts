@@ -1,3 +1,4 @@
+import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
 import type { Disposes, PlatformSignal, Untyped } from "@quorate/store";
 
@@ -74,7 +75,10 @@ export interface Presence extends Disposes {
 /** One that has joined. */
 export interface Participant<Value = Untyped> {
   readonly id: string;
+  /** Using it throws `malformed` if there is an `error`. */
   readonly value: Value;
+  /** Why the value cannot be decoded: `join` has not written it. */
+  readonly error?: RaftError;
 }
 
 /** Those that are alive, from the oldest to the newest. */

@@ -12,6 +12,7 @@ import {
   prefixRange,
   type Revision,
   Steps,
+  withError,
 } from "@quorate/store";
 import type { Claim } from "./claim.ts";
 import type { Attempt, Claims } from "./claims.ts";
@@ -168,9 +169,11 @@ export class Presences {
   #listOf(range: KeyRange, entries: readonly KeyValue[]): Participant[] {
     return entries
       .toSorted((one, other) => one.createRevision - other.createRevision)
-      .map((entry) => ({
-        id: entry.key.slice(range.key.length),
-        value: this.#entries.decode(entry),
-      }));
+      .map((raw) => {
+        const id = raw.key.slice(range.key.length);
+        const entry = this.#entries.entry(raw);
+        if (entry.error === undefined) return { id, value: entry.value };
+        return withError({ id, value: undefined }, entry.error);
+      });
   }
 }

@@ -1,7 +1,8 @@
 import { RaftError } from "@quorate/core";
 import { CallDeadline, type CallOptions, onceKeyBytesMax, type Timer } from "@quorate/runtime";
 import type { Increment } from "../model/counter.ts";
-import type { Operation } from "../model/operations.ts";
+import type { KeyRange, Revision } from "../model/keys.ts";
+import { mayChange, type Operation } from "../model/operations.ts";
 import type { RawStore, RawWriteOptions } from "../model/raw-store.ts";
 import { invalid } from "./checks.ts";
 import { keyOf } from "./keys.ts";
@@ -17,10 +18,19 @@ export interface StoreWriteOptions extends CallOptions {
   readonly idempotencyKey?: string | Uint8Array | undefined;
 }
 
+/** Keys that this process reads without asking the store. */
+export interface LocalCopy {
+  readonly range: KeyRange;
+  /** Waits until it has `revision`, or says that it is not current. Never rejects. */
+  show(revision: Revision, options: CallOptions): Promise<void>;
+}
+
 /** What all views of a store share: the raw store, and what is in progress on it. */
 export class Connection {
   readonly raw: RawStore;
   readonly platform: StorePlatform;
+  /** Its open mirrors. */
+  readonly copies: Set<LocalCopy> = new Set();
   readonly #endings = new Set<() => Promise<void> | void>();
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
@@ -50,13 +60,31 @@ export class Connection {
   }
 
   write(operation: Operation, options: RawWriteOptions): ReturnType<RawStore["write"]> {
-    if (this.#held === undefined) return this.raw.write(operation, options);
-    return this.afterWatches(options).then((left) => this.raw.write(operation, left));
+    return this.#submit(operation, options, (left) => this.raw.write(operation, left));
   }
 
   increment(increment: Increment, options: RawWriteOptions): ReturnType<RawStore["increment"]> {
-    if (this.#held === undefined) return this.raw.increment(increment, options);
-    return this.afterWatches(options).then((left) => this.raw.increment(increment, left));
+    const effect = { kind: "put", key: increment.key, value: "" } as const;
+    return this.#submit(effect, options, (left) => this.raw.increment(increment, left));
+  }
+
+  /** Sends a write after the watches that are beginning, and lets the copies that it may change show it. */
+  #submit<Written extends { readonly revision: Revision }>(
+    effect: Operation,
+    options: RawWriteOptions,
+    send: (left: RawWriteOptions) => Promise<Written>,
+  ): Promise<Written> {
+    const writing = this.#held === undefined ? send(options) : this.afterWatches(options).then(send);
+    if (this.copies.size === 0) return writing;
+    const { clock } = this.platform;
+    const startMs = clock.now();
+    return writing.then(async (written) => {
+      const { signal, timeoutMs = Infinity } = options;
+      const left = { signal, timeoutMs: startMs + timeoutMs - clock.now() };
+      const copies = [...this.copies].filter(({ range }) => mayChange(effect, range));
+      await Promise.all(copies.map((copy) => copy.show(written.revision, left)));
+      return written;
+    });
   }
 
   /** Waits for the watches that are beginning, and returns what is left of `options`. */

@@ -18,8 +18,10 @@ export interface KeyName {
 
 /** A key with its value. */
 export interface StoreEntry<Value = Untyped> extends KeyName {
-  /** In lists, watches and results of writes, using a value that cannot be decoded throws `malformed`. */
+  /** Using it throws `malformed` if there is an `error`. */
   readonly value: Value;
+  /** Why the value cannot be decoded. Only in lists, watches and results of writes: `get` rejects instead. */
+  readonly error?: RaftError;
   /** When the key was put last. */
   readonly revision: Revision;
   /** When it was put for the first time, or the first time since it was deleted. */
@@ -54,7 +56,7 @@ export class Entries {
     try {
       return this.#codec.decode(value);
     } catch (error) {
-      throw explained("malformed", `cannot read the value of ${this.shown(key)}`, error);
+      throw this.#malformed(key, error);
     }
   }
 
@@ -78,13 +80,29 @@ export class Entries {
   /** Never throws: a foreign value must neither end a watch nor make an applied write look failed. */
   entry(raw: KeyValue): StoreEntry<unknown> {
     try {
-      return this.withValue(raw, this.decode(raw));
-    } catch {
-      return Object.defineProperty(this.withValue(raw, undefined), "value", {
-        get: () => this.decode(raw),
-      });
+      return this.withValue(raw, this.#codec.decode(raw.value));
+    } catch (cause) {
+      return withError(this.withValue(raw, undefined), this.#malformed(raw.key, cause));
     }
   }
+
+  #malformed(key: ByteString, cause: unknown): RaftError {
+    return explained("malformed", `cannot read the value of ${this.shown(key)}`, cause);
+  }
+}
+
+/** Gives `target` an `error`, and a `value` that throws. */
+export function withError<T extends { readonly value: unknown }>(target: T, error: RaftError): T {
+  const get = (): never => {
+    // A new one, whose stack leads to the code that uses the value.
+    const message = `${error.reason}. To pass over such a value, look at \`error\` before \`value\``;
+    throw new RaftError(
+      error.code,
+      message,
+      error.cause === undefined ? {} : { cause: error.cause },
+    );
+  };
+  return Object.defineProperty(Object.assign(target, { error }), "value", { get });
 }
 
 /** The entry for `raw`, whose key and value are decoded already. */

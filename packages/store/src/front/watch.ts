@@ -28,7 +28,12 @@ export type StoreChange<Value = Untyped> = {
   readonly previous?: StoreEntry<Value>;
 } & (
   | ({ readonly kind: "put" } & StoreEntry<Value>)
-  | ({ readonly kind: "delete"; readonly revision: Revision; readonly value?: undefined } & KeyName)
+  | ({
+      readonly kind: "delete";
+      readonly revision: Revision;
+      readonly value?: undefined;
+      readonly error?: undefined;
+    } & KeyName)
 );
 
 /** All changes up to `revision` have been reported, and the node that serves the watch had no later ones. */

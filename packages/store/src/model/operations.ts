@@ -1,5 +1,5 @@
 import type { Bytes, ByteString } from "./bytes.ts";
-import type { KeyRange, KeyValue, LeaseId, Revision } from "./keys.ts";
+import { endOf, type KeyRange, type KeyValue, type LeaseId, type Revision } from "./keys.ts";
 
 /** A read of keys. For all its numbers, 0 is the same as leaving them out. */
 export interface RangeRequest extends KeyRange {
@@ -93,6 +93,16 @@ export type OperationResult =
       /** One for each operation of the branch that ran. */
       readonly results: readonly OperationResult[];
     };
+
+/** Whether `operation` puts or deletes keys of `range`, on any of its branches. */
+export function mayChange(operation: Operation, range: KeyRange): boolean {
+  if (operation.kind === "range") return false;
+  if (operation.kind !== "transaction") {
+    return operation.key < endOf(range) && range.key < endOf(operation);
+  }
+  const changes = (inner: Operation): boolean => mayChange(inner, range);
+  return operation.success.some(changes) || operation.failure.some(changes);
+}
 
 /** As in etcd, its deletes without an upper end may include keys that it puts. Needs format 3. */
 interface OverlappingTransaction extends TransactionOperation {

@@ -74,6 +74,11 @@ export interface WatchRequest extends KeyRange {
   readonly only?: "put" | "delete" | undefined;
   /** Whether to report what each key was before. */
   readonly previous?: boolean | undefined;
+  /**
+   * Lets the process end while the watch is open. To look for a node would keep it alive, so on a client such
+   * a watch ends with `unavailable` once none has served it for some seconds.
+   */
+  readonly isBackground?: boolean | undefined;
 }
 
 /** A change of one key. */

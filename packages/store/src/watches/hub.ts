@@ -24,6 +24,8 @@ export class WatchHub implements WatcherHost {
   readonly #joining = new Set<Watcher>();
   /** Those that were offered a change of the revision in progress. */
   readonly #concerned = new Set<Watcher>();
+  /** Those that keep the process alive. */
+  readonly #holding = new Set<Watcher>();
   #release: (() => void) | undefined;
   #serial = 0;
 
@@ -45,7 +47,10 @@ export class WatchHub implements WatcherHost {
     }
     const watcher = new Watcher(this, ++this.#serial, { ...request }, after, review);
     this.#all.add(watcher);
-    this.#release ??= this.hold?.();
+    if (request.isBackground !== true) {
+      this.#holding.add(watcher);
+      this.#release ??= this.hold?.();
+    }
     this.listen(watcher);
     return watcher;
   }
@@ -69,7 +74,8 @@ export class WatchHub implements WatcherHost {
     this.unlisten(watcher);
     this.#joining.delete(watcher);
     this.#all.delete(watcher);
-    if (this.count > 0) return;
+    this.#holding.delete(watcher);
+    if (this.#holding.size > 0) return;
     this.#release?.();
     this.#release = undefined;
   }

@@ -1,0 +1,199 @@
+import { hasCode } from "@quorate/core";
+import { CallDeadline, type CallOptions } from "@quorate/runtime";
+import type { Connection, LocalCopy } from "../front/connection.ts";
+import type { Aborter } from "../front/platform.ts";
+import { Waiters } from "../group/waiters.ts";
+import type { KeyRange, Revision } from "../model/keys.ts";
+import type { RawWatch } from "../model/raw-store.ts";
+import { bytesOf, type Changes, type Copy } from "./copy.ts";
+import type { Standing } from "./standing.ts";
+
+/** How long a call in the background may take, and a write may wait for the copy, in milliseconds. */
+const attemptMs = 5000;
+/** How often a watch that has ended is replaced at once, from one round of checks to the next. */
+const renewalCountMax = 3;
+
+/**
+ * Keeps a copy current: one read fills it, and a watch brings the changes. A watch is as silent when it is
+ * cut off as when nothing changes, so a *check* compares the copy with a linearizable read, and reads all
+ * keys anew if the watch does not make up the difference.
+ */
+export class Follower implements LocalCopy {
+  readonly range: KeyRange;
+  readonly listeners: Set<(names: readonly string[]) => unknown> = new Set();
+  readonly #connection: Connection;
+  readonly #copy: Copy;
+  readonly #standing: Standing;
+  readonly #closing: Aborter;
+  /** They look whenever the copy has a new revision, and when the watch has ended. */
+  readonly #waiters = new Waiters();
+  #watch: RawWatch | undefined;
+  #checking: Promise<void> | undefined;
+  #renewalCount = 0;
+
+  constructor(connection: Connection, range: KeyRange, copy: Copy, standing: Standing) {
+    this.range = range;
+    this.#connection = connection;
+    this.#copy = copy;
+    this.#standing = standing;
+    this.#closing = connection.platform.newAbortController();
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  /** Fills the copy for the first time. Rejects as a read does, and with `too_large`. */
+  begin(options: CallOptions): Promise<void> {
+    const startMs = this.#connection.platform.clock.now();
+    const loading = this.#load(options).then(() => this.#standing.onConfirmed(startMs));
+    void this.#track(loading.catch(() => this.close()));
+    return loading;
+  }
+
+  /** Takes part in a round of checks. Never rejects. */
+  onRound(): Promise<void> {
+    this.#renewalCount = 0;
+    return this.#check();
+  }
+
+  async show(revision: Revision, { signal, timeoutMs = attemptMs }: CallOptions): Promise<void> {
+    const isOver = (): boolean => this.#copy.revision >= revision || this.isClosed;
+    if (isOver()) return;
+    if (!this.#standing.isResting && signal?.aborted !== true && timeoutMs >= 1) {
+      const { clock } = this.#connection.platform;
+      const deadline = new CallDeadline(clock, {
+        signal,
+        timeoutMs: Math.min(timeoutMs, attemptMs),
+      });
+      // The watch is silent about a write that has changed nothing. The first check may be older than it.
+      void this.#check().then(() => (isOver() ? undefined : this.#check()));
+      await this.#until(deadline, () => isOver() || this.#standing.isResting);
+    }
+    if (!isOver()) this.#standing.onBehind();
+  }
+
+  close(): void {
+    this.#closing.abort(undefined);
+    this.listeners.clear();
+    this.#unwatch();
+  }
+
+  /** Begins a check, unless one is under way. Never rejects. */
+  #check(): Promise<void> {
+    if (this.isClosed || this.#standing.isResting) return Promise.resolve();
+    return this.#checking ?? this.#track(this.#catchUp());
+  }
+
+  #track(check: Promise<void>): Promise<void> {
+    return (this.#checking = check.finally(() => (this.#checking = undefined)));
+  }
+
+  async #catchUp(): Promise<void> {
+    const startMs = this.#connection.platform.clock.now();
+    const options = { signal: this.#closing.signal, timeoutMs: attemptMs };
+    try {
+      if (!(await this.#confirm(options))) await this.#load(options);
+      this.#standing.onConfirmed(startMs);
+    } catch (error) {
+      if (!this.isClosed) this.#standing.onFailure(error);
+      this.#waiters.look();
+    }
+  }
+
+  /** Whether the copy has all that was written before the call, or gets it from the watch in time. */
+  async #confirm(options: CallOptions): Promise<boolean> {
+    const { raw, platform } = this.#connection;
+    const copy = this.#copy;
+    let deadline: CallDeadline | undefined;
+    for (let target = Infinity; this.#watch !== undefined;) {
+      if (copy.revision >= target) return true;
+      const { revision, newest, count } = copy;
+      const latest = { sortBy: "modRevision", descending: true, limit: 1, keysOnly: true } as const;
+      const request = { ...this.range, ...latest, modRevisionMin: newest, count: "also" } as const;
+      const page = await raw.range(request, options);
+      target = Math.min(target, page.revision);
+      // A put would have left a newer key, and without one a delete would have left fewer.
+      const isSame = page.count === count && (page.entries[0]?.modRevision ?? 0) === newest;
+      // Another store has taken the place of this one, and counts its revisions anew.
+      if (page.revision < revision || (page.revision === revision && !isSame)) return false;
+      if (isSame && copy.revision === revision) this.#commit(new Map(), page.revision);
+      deadline ??= new CallDeadline(platform.clock, options);
+      const hasMoved = (): boolean => copy.revision > revision || copy.revision >= target;
+      await this.#until(deadline, () => hasMoved() || this.#watch === undefined);
+      if (!hasMoved()) return false;
+    }
+    return false;
+  }
+
+  /** Reads all keys, and watches from their revision. Readers see the former ones until then. */
+  async #load(options: CallOptions): Promise<void> {
+    const { raw } = this.#connection;
+    const copy = this.#copy;
+    this.#unwatch();
+    const changes = copy.clearing();
+    let [revision, bytes] = [0, 0];
+    for await (const page of raw.scan(this.range, options)) {
+      for (const entry of page.entries) {
+        const decoded = copy.decode(entry);
+        copy.checkSize((bytes += bytesOf(entry.key, decoded)));
+        changes.set(entry.key, decoded);
+      }
+      revision = page.revision;
+    }
+    if (this.isClosed) return;
+    this.#commit(changes, revision);
+    const watch = await raw.watch(
+      { ...this.range, from: revision + 1, isBackground: true },
+      options,
+    );
+    if (this.isClosed) watch.close();
+    else void this.#follow((this.#watch = watch));
+  }
+
+  async #follow(watch: RawWatch): Promise<void> {
+    const copy = this.#copy;
+    try {
+      for (let batch; (batch = await watch.next()) !== undefined && this.#watch === watch;) {
+        const changes: Changes = new Map();
+        for (const { kind, entry } of batch.changes) {
+          // A check may have found that these changes cancel out.
+          if (entry.modRevision <= copy.revision) continue;
+          changes.set(entry.key, kind === "put" ? copy.decode(entry) : undefined);
+        }
+        if (batch.revision > copy.revision) this.#commit(changes, batch.revision);
+      }
+    } catch (error) {
+      // If any other cause lasts, the next read reports it.
+      if (hasCode(error, "too_large")) this.#standing.onFailure(error);
+    }
+    if (this.#watch !== watch) return;
+    this.#unwatch();
+    await this.#checking;
+    if (this.#watch === undefined && ++this.#renewalCount <= renewalCountMax) void this.#check();
+  }
+
+  #unwatch(): void {
+    this.#watch?.close();
+    this.#watch = undefined;
+    this.#waiters.look();
+  }
+
+  /** Throws `too_large`. */
+  #commit(changes: Changes, revision: Revision): void {
+    const names = Object.freeze(this.#copy.apply(changes, revision));
+    this.#waiters.look();
+    this.#standing.onKeys(this.#copy.errors);
+    if (names.length === 0) return;
+    for (const listener of Array.from(this.listeners)) {
+      const tell = async (): Promise<unknown> => this.listeners.has(listener) && listener(names);
+      tell().catch((error: unknown) => this.#standing.onListenerFailure(error));
+    }
+  }
+
+  /** Waits until something `isOver`, or the deadline is. */
+  async #until(deadline: CallDeadline, isOver: () => boolean): Promise<void> {
+    if (isOver()) return;
+    await this.#waiters.wait("a mirror", deadline, () => isOver() || undefined).catch(() => {});
+  }
+}

@@ -1,0 +1,122 @@
+import { RaftError, shown } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
+import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
+import type { Connection } from "../front/connection.ts";
+import type { Entries } from "../front/entries.ts";
+import { rangeOf } from "../front/keys.ts";
+import { disposable } from "../front/platform.ts";
+import type { Revision } from "../model/keys.ts";
+import { Copy } from "./copy.ts";
+import { Follower } from "./follower.ts";
+import type { Mirror } from "./mirror.ts";
+import { Rounds } from "./rounds.ts";
+import { Standing } from "./standing.ts";
+
+/** Options of `mirror`. */
+export interface MirrorOptions extends CallOptions {
+  readonly bytesMax?: number | undefined;
+}
+
+const mirrorFields: Fields = { bytesMax: "positive", ...callFields };
+
+/** Loads a mirror. Rejects as a read does, and with `too_large`. */
+export async function openMirror(
+  connection: Connection,
+  entries: Entries,
+  prefix: string,
+  options: MirrorOptions,
+): Promise<Mirror<unknown>> {
+  if (typeof prefix !== "string") {
+    throw invalid(`mirror takes a prefix, such as "flags/": got ${shown(prefix)}`);
+  }
+  checkFields("the options of mirror", options, mirrorFields);
+  const { bytesMax = 16 * 1024 * 1024, ...call } = options;
+  const { platform } = connection;
+  const copy = new Copy(entries, prefix, bytesMax);
+  const standing = new Standing(platform, prefix);
+  const follower = new Follower(connection, rangeOf(platform, prefix, "prefix"), copy, standing);
+  const close = Rounds.of(connection).add(follower);
+  try {
+    await follower.begin(call);
+    if (follower.isClosed) throw new RaftError("closed", "the store was closed");
+  } catch (error) {
+    close();
+    throw error;
+  }
+  return disposable(new LocalMirror(copy, standing, follower, close), async () => close());
+}
+
+/** What readers get: a map without the methods that change it. */
+class LocalMirror implements ReadonlyMap<string, unknown> {
+  readonly #copy: Copy;
+  readonly #standing: Standing;
+  readonly #follower: Follower;
+  readonly #close: () => void;
+
+  constructor(copy: Copy, standing: Standing, follower: Follower, close: () => void) {
+    this.#copy = copy;
+    this.#standing = standing;
+    this.#follower = follower;
+    this.#close = close;
+  }
+
+  get size(): number {
+    return this.#copy.values.size;
+  }
+
+  get revision(): Revision {
+    return this.#copy.revision;
+  }
+
+  get isCurrent(): boolean {
+    return !this.#follower.isClosed && this.#standing.isCurrent;
+  }
+
+  get(key: string): unknown {
+    return this.#copy.values.get(key);
+  }
+
+  has(key: string): boolean {
+    return this.#copy.values.has(key);
+  }
+
+  keys(): MapIterator<string> {
+    return this.#copy.sorted.keys();
+  }
+
+  values(): MapIterator<unknown> {
+    return this.#copy.sorted.values();
+  }
+
+  entries(): MapIterator<[string, unknown]> {
+    return this.#copy.sorted.entries();
+  }
+
+  [Symbol.iterator](): MapIterator<[string, unknown]> {
+    return this.entries();
+  }
+
+  forEach(visit: (value: unknown, key: string, map: this) => void, self?: unknown): void {
+    for (const [key, value] of this) visit.call(self, value, key, this);
+  }
+
+  onChange(listener: (keys: readonly string[]) => unknown): () => void {
+    if (typeof listener !== "function") {
+      throw invalid(`onChange takes a function: got ${shown(listener)}`);
+    }
+    const { listeners } = this.#follower;
+    // The same function may listen twice.
+    const own: typeof listener = (keys) => listener(keys);
+    listeners.add(own);
+    return () => void listeners.delete(own);
+  }
+
+  close(): void {
+    this.#close();
+  }
+
+  /** What `console.log` shows. */
+  [Symbol.for("nodejs.util.inspect.custom")](): unknown {
+    return new Map(this);
+  }
+}
