@@ -2,6 +2,7 @@ import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
 const calls = "packages/store/src/member/calls.ts";
+const follower = "packages/store/src/mirror/follower.ts";
 const home = "packages/store/src/member/context.ts";
 const watcher = "packages/store/src/watches/watcher.ts";
 
@@ -113,6 +114,14 @@ export const watchMutants: readonly Mutant[] = [
     why: "A watch from the compacted revision misses its deletes.",
   },
   {
+    id: "K15-mirror-keeps-deleted-keys",
+    rows: ["K15"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: follower, find: "copy.clearing()", replace: "new Map()" }],
+    why: "A mirror that reads its keys anew keeps those that were deleted meanwhile.",
+  },
+  {
     id: "K16-delete-without-previous",
     rows: ["K16"],
     property: "LIN",
@@ -166,6 +175,14 @@ export const watchMutants: readonly Mutant[] = [
       { file: watcher, find: "revision: modRevision - 1,", replace: "revision: view.revision," },
     ],
     why: "A batch from the history names the newest revision, although more is to come.",
+  },
+  {
+    id: "K17-mirror-check-misses-deletes",
+    rows: ["K17"],
+    property: "LIN",
+    ...simulated,
+    patches: [{ file: follower, find: "page.count === count && ", replace: "" }],
+    why: "A mirror takes a later revision if no key is newer, although some are gone.",
   },
   {
     id: "K18-slow-reader-loses-changes",

@@ -8,6 +8,7 @@ import {
   hasUsers,
   isHeld,
   jobWorkloadNumber,
+  mirrorWorkloadNumber,
 } from "../plan/store-plan.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { WholeWorld } from "../world/world.ts";
@@ -51,7 +52,7 @@ function drawAdministrators<Query, Answer>(world: WholeWorld<Query, Answer>, aft
   }
 }
 
-/** Locks and jobs, which members run in their own name. */
+/** Locks, jobs and mirrors, which members run in their own name. */
 function drawCoordination<Query, Answer>(world: WholeWorld<Query, Answer>, after: After): void {
   const { plan } = world;
   const contests = new Draw(plan.seed, 37);
@@ -65,6 +66,12 @@ function drawCoordination<Query, Answer>(world: WholeWorld<Query, Answer>, after
     after(1 + jobs.below(Math.ceil(0.4 * plan.lengthMs) * usPerMs), () => {
       return { kind: "errand", node: jobs.pick(world.born), number: jobWorkloadNumber };
     });
+  }
+  const mirrors = new Draw(plan.seed, 47);
+  if (mirrors.chance(333)) {
+    after(1 + mirrors.below(Math.ceil(0.2 * plan.lengthMs) * usPerMs), () =>
+      workloadStart(world, mirrors, mirrorWorkloadNumber),
+    );
   }
 }
 

@@ -33,6 +33,9 @@ export const contestNumberMin = 1000;
 /** The workload that schedules a job, which is long, too. */
 export const jobWorkloadNumber = 2000;
 
+/** The workload that keeps a mirror until the world is healed. */
+export const mirrorWorkloadNumber = 2500;
+
 /** Workloads from this number on change users and roles. */
 export const administratorNumberMin = 3000;
 

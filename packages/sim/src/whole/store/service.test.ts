@@ -32,7 +32,7 @@ test(
   { timeout: 0 },
   async () => {
     const kinds = storeCoverageKinds.filter((kind) =>
-      /^(store|watch|lease|lock|job|access)-/.test(kind),
+      /^(store|watch|mirror|lease|lock|job|access)-/.test(kind),
     );
     const unseen = new Set(sized([], kinds));
     unseen.delete("store-expire-in-vain");

@@ -6,11 +6,13 @@ import {
   contestNumberMin,
   counterNumberMin,
   jobWorkloadNumber,
+  mirrorWorkloadNumber,
 } from "../../plan/store-plan.ts";
 import { administer } from "./administrator.ts";
 import { type Client, outcomeOf } from "./client.ts";
 import { contend } from "./contender.ts";
 import { useCounters } from "./counter.ts";
+import { keepMirror } from "./mirror-keeper.ts";
 import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
 
@@ -51,6 +53,9 @@ export function workloadOf(seed: number, number: number): Workload & { readonly 
     return { label: "change users and roles", weight: 0, run: administer, draw };
   }
   if (number === jobWorkloadNumber) return { label: "run a job", weight: 0, run: schedule, draw };
+  if (number === mirrorWorkloadNumber) {
+    return { label: "keep a mirror", weight: 0, run: keepMirror, draw };
+  }
   if (number >= contestNumberMin) {
     return { label: "contend for a lock", weight: 0, run: contend, draw };
   }
