@@ -112,6 +112,34 @@ async function reportOnce(name: string): Promise<void> {
   expect(numbers()).toEqual([...new Set(numbers())]);
 }
 
+longTest("node-cron runs each slot once, with clocks 4 s apart", () => claimOnce("node-cron"));
+longTest("so does @nestjs/schedule", () => claimOnce("nest-cron"));
+
+/** A module that sets the time of day of its process ahead. */
+const skewed = (ms: number): string => `
+  const Real = Date, now = () => Real.now() + ${ms};
+  globalThis.Date = new Proxy(Real, {
+    construct: (_, given) => new Real(...(given.length > 0 ? given : [now()])),
+    get: (_, name) => (name === "now" ? now : Real[name]),
+  });`;
+
+async function claimOnce(name: string): Promise<void> {
+  const { port, url, start, numbers } = await machine();
+  for (const ms of [-2000, 0, 2000]) {
+    start(`${examples}/${name}.js`, {
+      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(skewed(ms))}`,
+      ...(ms === 0 && { QUORATE_HTTP: `127.0.0.1:${port}` }),
+    });
+  }
+  const store = await connectStore({ endpoints: [url], timeoutMs: 30_000, onError() {} });
+  onTestFinished(() => store.close());
+  const claims = await store.mirror<number>("cron/");
+  await until("all three ask for a slot", () => [...claims.values()].includes(3));
+  await until("one runs", () => numbers().length > 0);
+  const runCount = numbers().length;
+  expect(runCount).toBeLessThanOrEqual(await store.count("cron/"));
+}
+
 longTest("the API example's workers share a limit, also with a replacement", async () => {
   const { port, url, start, numbers } = await machine();
   start(`${examples}/api.js`, { PORT: `${port}`, WINDOW: "0 0 0 1 1 * 2999", QUORATE_CLUSTER: "" });

@@ -67,7 +67,7 @@ function drawCoordination<Query, Answer>(world: WholeWorld<Query, Answer>, after
       return { kind: "errand", node: jobs.pick(world.born), number: jobWorkloadNumber };
     });
   }
-  const mirrors = new Draw(plan.seed, 47);
+  const mirrors = new Draw(plan.seed, 53);
   if (mirrors.chance(333)) {
     after(1 + mirrors.below(Math.ceil(0.2 * plan.lengthMs) * usPerMs), () =>
       workloadStart(world, mirrors, mirrorWorkloadNumber),
