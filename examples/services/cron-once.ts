@@ -9,8 +9,13 @@ const skewMsMax = 3_600_000;
 /** As `@Cron`, but each slot runs in only one instance. A direct call of the method always runs. */
 export function CronOnce(expression: string, options: CronOptions & { readonly name: string }) {
   const { name } = options;
-  return <Method extends string>(prototype: Record<Method, () => unknown>, method: Method): void => {
-    async function tick(this: typeof prototype & { cronRegistry: SchedulerRegistry }): Promise<void> {
+  return <Method extends string>(
+    prototype: Record<Method, () => unknown>,
+    method: Method,
+  ): void => {
+    async function tick(
+      this: typeof prototype & { cronRegistry: SchedulerRegistry },
+    ): Promise<void> {
       // A job is not told its slot, and its timer may be late. But all instances agree on the next one.
       const next = this.cronRegistry.getCronJob(name).nextDate().toMillis();
       const ttlMs = Math.max(0, next - Date.now()) + skewMsMax;

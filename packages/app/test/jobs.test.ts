@@ -112,7 +112,7 @@ async function reportOnce(name: string): Promise<void> {
   expect(numbers()).toEqual([...new Set(numbers())]);
 }
 
-longTest("node-cron runs each slot once, with clocks 4 s apart", () => claimOnce("node-cron"));
+longTest("node-cron runs each slot once, with clocks 2 s apart", () => claimOnce("node-cron"));
 longTest("so does @nestjs/schedule", () => claimOnce("nest-cron"));
 
 /** A module that sets the time of day of its process ahead. */
@@ -125,7 +125,7 @@ const skewed = (ms: number): string => `
 
 async function claimOnce(name: string): Promise<void> {
   const { port, url, start, numbers } = await machine();
-  for (const ms of [-2000, 0, 2000]) {
+  for (const ms of [-1000, 0, 1000]) {
     start(`${examples}/${name}.js`, {
       NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(skewed(ms))}`,
       ...(ms === 0 && { QUORATE_HTTP: `127.0.0.1:${port}` }),

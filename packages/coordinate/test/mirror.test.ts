@@ -1,3 +1,4 @@
+/* oxlint-disable unicorn/no-thenable -- not a function */
 import { at, type RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
@@ -19,8 +20,12 @@ function program(clock: Clock, raw: RawStore) {
     },
     async watch(...given) {
       const watch = await link.raw.watch(...given);
-      const next: RawWatch["next"] = () =>
-        watch.next().finally(() => (link.isDeaf ? new Promise(() => {}) : undefined));
+      const next: RawWatch["next"] = async () => {
+        const [outcome] = await Promise.allSettled([watch.next()]);
+        if (link.isDeaf) await new Promise(() => {});
+        if (outcome.status === "rejected") throw outcome.reason;
+        return outcome.value;
+      };
       return { revision: watch.revision, next, close: () => watch.close() };
     },
   };

@@ -1,3 +1,4 @@
+/* oxlint-disable unicorn/no-thenable -- not a function */
 import { inspect } from "node:util";
 import { expect, expectTypeOf } from "vitest";
 import { z } from "zod";

@@ -1,3 +1,4 @@
+/* oxlint-disable unicorn/no-thenable -- not a function */
 import { expect, expectTypeOf } from "vitest";
 import { z } from "zod";
 import { type Check, refused, taken } from "./check.ts";

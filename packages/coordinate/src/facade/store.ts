@@ -1,4 +1,4 @@
-import type { ArgumentSchema } from "@quorate/runtime";
+import type { ArgumentSchema, CallOptions } from "@quorate/runtime";
 import type {
   Disposes,
   HistoryLimits,

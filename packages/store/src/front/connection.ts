@@ -74,7 +74,8 @@ export class Connection {
     options: RawWriteOptions,
     send: (left: RawWriteOptions) => Promise<Written>,
   ): Promise<Written> {
-    const writing = this.#held === undefined ? send(options) : this.afterWatches(options).then(send);
+    const writing =
+      this.#held === undefined ? send(options) : this.afterWatches(options).then(send);
     if (this.copies.size === 0) return writing;
     const { clock } = this.platform;
     const startMs = clock.now();
