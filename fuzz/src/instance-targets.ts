@@ -24,6 +24,7 @@ const standing = {
   last: { term: 2, index: 90 },
   leader: "10.0.0.2:7001",
   leaderlessMs: 0,
+  confState: { voters: [2, 7, 8], votersOutgoing: [1, 2, 7] },
 };
 const card = { ...empty, member: standing };
 const place = { id: 7, zone: "a", host: "grüß", isLeaving: true };

@@ -7,6 +7,7 @@ import { Instance } from "../src/forming/instance.ts";
 import { decodeQuestion, type Question } from "../src/forming/messages.ts";
 import type { InstanceOptions } from "../src/forming/options.ts";
 import type { Endpoint } from "../src/forming/ports.ts";
+import { times } from "../src/forming/rules/limits.ts";
 import { LoopbackHub } from "../src/testing/loopback-hub.ts";
 import { ManualClock } from "../src/testing/manual-clock.ts";
 import { SeededRandom } from "../src/testing/seeded-random.ts";
@@ -123,7 +124,8 @@ export class Instances extends VirtualTime {
       ask: (to, question, timeoutMs) =>
         new Promise((resolve, reject) => {
           this.questionCount += 1;
-          const timer = this.clock.setTimer(timeoutMs, () =>
+          const waitMs = this.#reaches(address, to) ? timeoutMs : times.connect;
+          const timer = this.clock.setTimer(waitMs, () =>
             reject(new RaftError("deadline_exceeded", "silence")),
           );
           this.onAsking(decodeQuestion(question));

@@ -13,6 +13,7 @@ const orderly: PlatformPlan = {
   zoneCount: 1,
   delayUs: 500,
   diskUs: 2000,
+  questionMs: 0,
   snapshotEveryCount: 100_000,
   drains: false,
   coordinates: false,

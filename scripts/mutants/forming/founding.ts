@@ -90,9 +90,7 @@ export const foundingMutants: readonly Mutant[] = [
     rows: ["F6"],
     property: "LIVE",
     ...catchers,
-    patches: [
-      patch("rules/member", "last.index === none && leaderlessMs >= times.unfinished", "false"),
-    ],
+    patches: [patch("rules/member", "isDeserted(own.member, view) ?", "false ?")],
     why: "A founder whose fellows have died forbids every other founding.",
   },
   {

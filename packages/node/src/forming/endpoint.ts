@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { at, type NodeId, none, RaftError } from "@quorate/core";
-import { type Endpoint, instanceCountMax, type Network } from "@quorate/runtime";
+import { type Endpoint, formingTimes, instanceCountMax, type Network } from "@quorate/runtime";
 import { type Address, formatAddress, isWildcard } from "../addresses/address.ts";
 import { newLookup } from "../addresses/name-lookup.ts";
 import type { RefusedConnection } from "../network/handshake.ts";
@@ -44,6 +44,7 @@ export class TcpEndpoint implements Endpoint {
     this.#listen = at(places, 0);
     const { limits } = validateTcpOptions({
       handshakeCountMax: 4 * instanceCountMax,
+      handshakeTimeoutMs: formingTimes.answer,
       ...connections,
       id: 1,
       clusterId,

@@ -1,7 +1,7 @@
 // One question to an instance takes one connection, which begins with a `call` frame instead of a hello.
 import type { LookupFunction, Socket } from "node:net";
 import { RaftError } from "@quorate/core";
-import { encodeReply, instanceMessageBytesMax, methods } from "@quorate/runtime";
+import { encodeReply, formingTimes, instanceMessageBytesMax, methods } from "@quorate/runtime";
 import {
   decodeCall,
   decodeCallResult,
@@ -39,7 +39,14 @@ export function ask(
     return Promise.reject(new RaftError("unavailable", "that is no address"));
   }
   const { tls, lookup, sockets } = asker;
-  const { socket, deadline } = dial(parseAddress(address), { tls, lookup, timeoutMs });
+  const connectMs = Math.min(timeoutMs, formingTimes.connect);
+  const dialed = dial(parseAddress(address), { tls, lookup, timeoutMs: connectMs });
+  const { socket } = dialed;
+  const deadline = setTimeout(
+    () => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)),
+    timeoutMs,
+  );
+  socket.once("connect", () => clearTimeout(dialed.deadline));
   const reader = new FrameReader({ frameBytesMax: questionFrameBytesMax });
   let result: Uint8Array | RaftError | undefined;
   const end = (outcome: Uint8Array | RaftError): void => {
@@ -64,6 +71,7 @@ export function ask(
   socket.on("error", (error: Error) => end(failureOf(error, tls)));
   return new Promise((resolve, reject) => {
     socket.once("close", () => {
+      clearTimeout(dialed.deadline);
       clearTimeout(deadline);
       sockets.delete(socket);
       if (result instanceof Uint8Array) resolve(result);

@@ -8,7 +8,7 @@ import { objectionTo, type Seeker } from "./rules/seeker.ts";
 import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
 import { Sleeper } from "./sleeper.ts";
 
-/** How long the user's `mayFound` may take, and how often the wait for it looks up, in milliseconds. */
+/** How long the user's `mayFound` may take, and how often a wait looks up, in milliseconds. */
 const hookMs = 10_000;
 const glanceMs = 250;
 
@@ -39,22 +39,14 @@ export async function propose<Query, Reply>(
     founders,
   };
   if (accepted === undefined) await folder.set({ kind: "accepted", token: own.token, founding });
-  const question: Question = { kind: "found", card: own.card, founding };
-  const refusals = await Promise.all(
-    founders.slice(1).map(async ({ address }) => {
-      const answer = await survey.ask(address, question).catch(expected);
-      const refusal = answer instanceof RaftError ? answer : answer.refusal;
-      return refusal && `${address} does not accept the founding of a group: ${refusal.reason}`;
-    }),
-  );
-  const refusal = refusals.find((each) => each !== undefined);
+  const refusal = await refusalOf(parts, founding);
   const verdict = refusal === undefined && (await verdictOn(parts, founding.origin));
   // A member may have come in sight meanwhile. The next step sees it.
   if (!parts.isRunning() || membersIn(survey.view()).length > 0) return undefined;
   if (typeof verdict === "string") {
     return waitFor("hook", 0, `no group is founded until mayFound answers: ${verdict}`);
   }
-  if (verdict) return begin(parts, founding).then(() => undefined);
+  if (verdict) return begin(parts, founding).then(() => void survey.hurry());
   await folder.set({ kind: "empty" });
   if (refusal !== undefined) return waitFor("declined", 10_000, refusal);
   return waitFor("forbidden", 0, "mayFound does not allow a new group, and no other is in sight");
@@ -86,6 +78,41 @@ export async function begin<Query, Reply>(
   );
   await replicas.open(id);
   notices.tell({ kind: "founded", origin, id });
+}
+
+/** Asks the other founders. Returns why one of them does not accept. */
+async function refusalOf<Query, Reply>(
+  { options, survey, notices, own }: InstanceParts<Query, Reply>,
+  founding: Founding,
+): Promise<string | undefined> {
+  const question: Question = { kind: "found", card: own.card, founding };
+  const owing = new Set(founding.founders.slice(1));
+  const sleeper = new Sleeper(options.clock);
+  const refusals = Promise.all(
+    Array.from(owing, async (founder) => {
+      const { address } = founder;
+      const answer = await survey.ask(address, question).catch(expected);
+      owing.delete(founder);
+      const refusal = answer instanceof RaftError ? answer : answer.refusal;
+      return refusal && `${address} does not accept the founding of a group: ${refusal.reason}`;
+    }),
+  );
+  void Promise.allSettled([refusals]).then(() => sleeper.stop());
+  while (sleeper.isRunning) {
+    const [slow] = owing;
+    notices.onWait(slow && acceptanceOf(slow.address));
+    await sleeper.sleep(glanceMs);
+  }
+  return (await refusals).find((each) => each !== undefined);
+}
+
+function acceptanceOf(address: string): Wait {
+  return waitFor(
+    "founder",
+    10_000,
+    `this instance has proposed a group, and waits for ${address} to accept that. If it lasts, see ` +
+      "whether they lack processor time, or their disks are slow",
+  );
 }
 
 /** The user's answer, or why there is none. */

@@ -7,17 +7,20 @@ import type { InstanceParts } from "./parts.ts";
 import { isOlder } from "./rules/origin.ts";
 import { isOneGroup, type Join, type Standing, type Wait, waitFor } from "./rules/view.ts";
 
-/** How long a leader may take to let an instance in, in milliseconds. */
-const joinMs = 5000;
-
-/** Asks a leader for an id. If it gets a new one, it gives up any log that it has. Returns why not. */
+/**
+ * Asks a leader for an id, for up to `timeoutMs`. If it gets a new one, it gives up any log that it has.
+ * Returns why not.
+ */
 export async function join<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   { address, origin }: Join,
+  timeoutMs: number,
 ): Promise<Wait | undefined> {
   const { options, folder, replicas, survey, own } = parts;
   const { card } = own;
-  const answer = await survey.ask(address, { kind: "join", card, origin }, joinMs).catch(expected);
+  const answer = await survey
+    .ask(address, { kind: "join", card, origin }, timeoutMs)
+    .catch(expected);
   if (answer instanceof RaftError) return refused(address, answer);
   survey.meet(answer.card);
   const {

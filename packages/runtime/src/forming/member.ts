@@ -1,4 +1,4 @@
-import { type ConfState, type NodeId, none, quorum, type RaftError } from "@quorate/core";
+import { type NodeId, none, quorum, type RaftError } from "@quorate/core";
 import type { InnerHost } from "../api/companion.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Replica } from "../api/replica.ts";
@@ -68,10 +68,6 @@ export class Member<Query, Answer> {
     return this.#autopilot?.roster ?? this.reporter.roster;
   }
 
-  get confState(): ConfState {
-    return this.#link.node.confState;
-  }
-
   /** Whether a leader has answered lately. */
   get isInTouch(): boolean {
     const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
@@ -103,7 +99,7 @@ export class Member<Query, Answer> {
   }
 
   get standing(): Standing {
-    const { id, leader, commitIndex } = this.#link.node;
+    const { id, leader, commitIndex, confState } = this.#link.node;
     // Founders take no command before their first commit, and any later entry comes with news of that.
     const isUnfounded = commitIndex === none && this.#link.restoredIndex?.() === 1;
     const address = leader === id ? this.#host.address() : this.network.addressOf(leader);
@@ -116,6 +112,7 @@ export class Member<Query, Answer> {
         ? ((leader === none ? undefined : address) ?? this.#host.address())
         : undefined,
       leaderlessMs: Math.floor(this.#leaderlessMs),
+      confState: { voters: confState.voters, votersOutgoing: confState.votersOutgoing },
     };
   }
 

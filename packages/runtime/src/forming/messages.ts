@@ -172,7 +172,14 @@ function standingOf(fields: Fields): Standing {
     last: { term: last.number("term"), index: last.number("index") },
     leader: fields.has("leader") ? fields.text("leader") : undefined,
     leaderlessMs: fields.number("leaderlessMs"),
+    confState: fields.has("confState") ? votersOf(fields.object("confState")) : undefined,
   };
+}
+
+function votersOf(fields: Fields): Standing["confState"] {
+  const idsOf = (name: string): NodeId[] =>
+    fields.list(name, (list, place) => list.number(place, 1));
+  return { voters: idsOf("voters"), votersOutgoing: idsOf("votersOutgoing") };
 }
 
 function originOf(fields: Fields): string {

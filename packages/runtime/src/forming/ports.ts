@@ -17,8 +17,9 @@ export interface Endpoint {
   discover(): Promise<readonly string[]>;
   /**
    * Asks the instance at `address`, once. Rejects with `unavailable` if nothing listens there, and with
-   * `deadline_exceeded` if there is no answer within `timeoutMs` milliseconds, for whatever reason. Any other
-   * code means that what is there is none of ours; the reason then completes "…, but".
+   * `deadline_exceeded` if there is no answer within `timeoutMs` milliseconds, for whatever reason, or no
+   * connection within `times.connect`. Any other code means that what is there is none of ours; the reason
+   * then completes "…, but".
    */
   ask(address: string, question: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   /** The network of the next replica, once the last is closed. Closing it leaves the endpoint open. */

@@ -5,16 +5,19 @@ import { writeContinuedLog } from "./logs.ts";
 import type { Member } from "./member.ts";
 import { decodeQuestion, encodeMessage, type Question } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
+import { times } from "./rules/limits.ts";
 import { otherIn, stepOfMember, stepOfReturner } from "./rules/member.ts";
 import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
-import { membersIn, type Wait, waitFor } from "./rules/view.ts";
+import { type Join, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
 /** How often an instance looks at the others while it waits, after a long wait, and as a leader. */
 const eagerMs = 250;
 const calmMs = 1000;
 const leaderMs = 2000;
 const longWaitMs = 30_000;
+/** How long a leader may take to let an instance in, at the first attempt. */
+const joinMs = 5000;
 
 const behind = waitFor(
   "behind",
@@ -34,6 +37,7 @@ export class Steps<Query, Reply> {
   /** Why the last attempt to join or to found came to nothing, and until when no other is made. */
   #setback: { readonly wait: Wait; readonly until: number } | undefined;
   #waitingSince: number;
+  #joinMs = joinMs;
   /** When it began to look at the others, with a log that it has yet to open. */
   #returnedAt: number | undefined;
 
@@ -103,7 +107,7 @@ export class Steps<Query, Reply> {
     if (this.#work !== undefined) return undefined;
     const step = stepOfSeeker(seekerOf(parts), parts.survey.view());
     if (step.kind === "wait") return step;
-    if (step.kind === "join") return this.#attempt(() => join(parts, step));
+    if (step.kind === "join") return this.#join(step);
     if (step.kind === "propose") return this.#attempt(() => propose(parts, step.founders));
     await this.#exclusively(() =>
       step.kind === "begin" ? begin(parts, step.founding) : parts.folder.set({ kind: "empty" }),
@@ -127,12 +131,12 @@ export class Steps<Query, Reply> {
     const other = (this.otherOrigin = otherIn(view, origin)?.member.origin);
     if (other !== undefined) notices.tell({ kind: "met", origin, id, other });
     const step =
-      (options.pool && poolStepOfMember(standing, member.confState, view)) ??
+      (options.pool && poolStepOfMember(standing, view)) ??
       stepOfMember({ ...own.card, member: standing }, settings.lossWaitMs, view);
     if (step.kind === "exchange") return this.#exchange();
     if (step.kind === "stay") return usual;
     if (step.kind === "wait") return step;
-    if (step.kind === "join") return this.#attempt(() => join(this.#parts, step));
+    if (step.kind === "join") return this.#join(step);
     await this.#exclusively(async () => {
       await replicas.replace();
       own.renew();
@@ -163,7 +167,7 @@ export class Steps<Query, Reply> {
     const waitedMs = now - (this.#returnedAt ??= now);
     const step = stepOfReturner(own.card.member?.origin ?? "", waitedMs, survey.view());
     if (step.kind === "wait") return step;
-    if (step.kind === "join") return this.#attempt(() => join(this.#parts, step));
+    if (step.kind === "join") return this.#join(step);
     await this.#exclusively(() => this.#resume());
     return undefined;
   }
@@ -200,6 +204,18 @@ export class Steps<Query, Reply> {
       },
     );
     return objection === undefined ? undefined : new RaftError("unavailable", objection);
+  }
+
+  /** A leader that was too slow gets twice as long the next time: each lost answer wastes an id. */
+  #join(step: Join): Promise<Wait | undefined> {
+    const { clock } = this.#parts.options;
+    return this.#attempt(async () => {
+      const beganAt = clock.now();
+      const wait = await join(this.#parts, step, this.#joinMs);
+      const tookMs = wait === undefined ? 0 : clock.now() - beganAt;
+      this.#joinMs = Math.min(Math.max(joinMs, 2 * tookMs), times.answer);
+      return wait;
+    });
   }
 
   /** Runs `work` unless the last attempt has failed a moment ago. */

@@ -31,11 +31,13 @@ export interface Scope {
 
 interface Candidate {
   outcome: Outcome;
-  /** When the kind of the outcome last changed, and when it was last confirmed. */
-  since: number;
-  notedAt: number;
+  /** For how long it has owed an answer; once it is silent, for how long it has been that. */
+  quietMs: number;
+  /** How long its answers take. One late answer adds little: that may have been a pause. */
+  answerMs: number;
   /** Counts the outcomes, so that a slow answer does not replace a newer one. */
   noteCount: number;
+  /** When the last question to it began, and once that has ended, when it did. */
   askedAt: number;
   /** When discovery or another instance last named it. */
   namedAt: number;
@@ -48,7 +50,10 @@ const askRate = 20;
 /** How many those few are, and how long one that does not answer holds up the next, in milliseconds. */
 const fewCount = 3;
 const holdMs = 250;
-const answerMs = 4000;
+/** How long a candidate may owe an answer before it is silent, unless it is usually slow. */
+const patienceMs = 4000;
+/** The longest step of time that counts as silence. The rest was a pause of this process. */
+const stepMsMax = 2000;
 /** How long an address that has turned out to be an alias is left alone, in milliseconds. */
 const aliasMs = 30_000;
 
@@ -64,6 +69,7 @@ export class Survey {
   #isDiscovering = false;
   #hasDiscovered = false;
   #stillSince: number;
+  #lookedAt = 0;
 
   constructor(host: SurveyHost) {
     this.#host = host;
@@ -85,11 +91,11 @@ export class Survey {
 
   view(): View {
     const now = this.#host.clock.now();
-    const sightings = Array.from(this.#candidates, ([address, { outcome, since, notedAt }]) => {
-      // A pause of this process is not the silence of another.
-      const forMs = notedAt - since;
-      return { ...outcome, address, forMs };
-    });
+    const sightings = Array.from(this.#candidates, ([address, { outcome, quietMs }]) => ({
+      ...outcome,
+      address,
+      forMs: quietMs,
+    }));
     return { sightings, undiscovered: this.#undiscovered, stillMs: now - this.#stillSince };
   }
 
@@ -98,6 +104,7 @@ export class Survey {
     const now = this.#host.clock.now();
     if (!this.#isDiscovering && now - this.#discoveredAt >= everyMs) void this.#discover();
     if (!this.#hasDiscovered) return;
+    this.#countSilence(now);
     const told = [...this.#candidates.values()].flatMap(({ outcome }) =>
       outcome.kind === "answered" ? outcome.card.known : [],
     );
@@ -105,18 +112,28 @@ export class Survey {
     for (const [alias, at] of this.#aliases) if (now - at >= aliasMs) this.#aliases.delete(alias);
     const skipped = new Set([...except, ...this.#aliases.keys(), this.#host.endpoint.address, ""]);
     for (const address of named) if (!skipped.has(address)) this.#candidateAt(address);
-    const pauseMs = Math.max(everyMs, (1000 * this.#candidates.size) / askRate);
+    const { size } = this.#candidates;
     const holding = [...this.#candidates.values()].filter(
-      ({ isAsked, noteCount, since }) => isAsked && noteCount === 0 && now - since < holdMs,
+      ({ isAsked, noteCount, askedAt }) => isAsked && noteCount === 0 && now - askedAt < holdMs,
     );
     let newCount = isGradual ? fewCount - holding.length : candidateCountMax;
     for (const [address, candidate] of this.#candidates) {
       if (named.has(address)) candidate.namedAt = now;
       if (skipped.has(address) || (!named.has(address) && isOver(candidate, now))) {
         this.#candidates.delete(address);
-      } else if (!candidate.isAsked && now - candidate.askedAt >= pauseMs) {
+      } else if (
+        !candidate.isAsked &&
+        now - candidate.askedAt >= pauseOf(candidate, size, everyMs)
+      ) {
         if (candidate.noteCount > 0 || newCount-- > 0) void this.#look(address, candidate);
       }
+    }
+  }
+
+  /** Has the next look ask everybody: this instance has news for them. */
+  hurry(): void {
+    for (const candidate of this.#candidates.values()) {
+      if (!candidate.isAsked) candidate.askedAt = Number.NEGATIVE_INFINITY;
     }
   }
 
@@ -138,7 +155,11 @@ export class Survey {
   }
 
   /** Asks the instance at `address`. Rejects as `Endpoint.ask` does. */
-  async ask(address: string, question: Question, timeoutMs: number = answerMs): Promise<Answer> {
+  async ask(
+    address: string,
+    question: Question,
+    timeoutMs: number = times.answer,
+  ): Promise<Answer> {
     const { endpoint, signal } = this.#host;
     let unlisten = (): void => {};
     const bytes = await new Promise<Uint8Array>((resolve, reject) => {
@@ -172,15 +193,31 @@ export class Survey {
     this.#host.onChanged();
   }
 
+  /** A question stays open when its candidate falls silent: asking again would only slow that down more. */
+  #countSilence(now: number): void {
+    const stepMs = Math.min(now - this.#lookedAt, stepMsMax);
+    this.#lookedAt = now;
+    for (const candidate of this.#candidates.values()) {
+      const { outcome, isAsked, noteCount, answerMs } = candidate;
+      const isSilent = outcome.kind === "silent";
+      if (isAsked || (isSilent && noteCount > 0)) candidate.quietMs += stepMs;
+      if (!isSilent && candidate.quietMs >= Math.max(patienceMs, 4 * answerMs)) {
+        this.#show(candidate, { kind: "silent" });
+      }
+    }
+  }
+
   async #look(address: string, candidate: Candidate): Promise<void> {
     const { noteCount } = candidate;
     candidate.isAsked = true;
-    // Its silence counts from the first question.
-    if (noteCount === 0) candidate.since = candidate.notedAt = this.#host.clock.now();
+    const beganAt = (candidate.askedAt = this.#host.clock.now());
     const { card } = this.#host.own;
     const answer = await this.ask(address, { kind: "look", card }).catch(expected);
     candidate.isAsked = false;
     candidate.askedAt = this.#host.clock.now();
+    if (!(answer instanceof RaftError)) {
+      candidate.answerMs = Math.min(candidate.askedAt - beganAt, 2 * candidate.answerMs + 100);
+    }
     if (this.#candidates.get(address) !== candidate || candidate.noteCount !== noteCount) return;
     if (answer instanceof RaftError) {
       this.#note(candidate, outcomeOf(answer));
@@ -199,8 +236,8 @@ export class Survey {
     const now = this.#host.clock.now();
     const candidate: Candidate = {
       outcome: { kind: "silent" },
-      since: now,
-      notedAt: now,
+      quietMs: 0,
+      answerMs: 0,
       noteCount: 0,
       askedAt: Number.NEGATIVE_INFINITY,
       namedAt: now,
@@ -211,24 +248,34 @@ export class Survey {
   }
 
   #note(candidate: Candidate, outcome: Outcome): void {
-    const now = this.#host.clock.now();
-    const before = candidate.outcome;
-    if (tokenOf(before) !== tokenOf(outcome)) this.#stillSince = now;
-    if (before.kind !== outcome.kind) candidate.since = now;
-    candidate.outcome = outcome;
-    candidate.notedAt = now;
     candidate.noteCount += 1;
+    this.#show(candidate, outcome);
+  }
+
+  #show(candidate: Candidate, outcome: Outcome): void {
+    const before = candidate.outcome;
+    if (tokenOf(before) !== tokenOf(outcome)) this.#stillSince = this.#host.clock.now();
+    if (before.kind !== "silent" || outcome.kind !== "silent") candidate.quietMs = 0;
+    candidate.outcome = outcome;
     if (gistOf(before) !== gistOf(outcome)) this.#host.onChanged();
   }
+}
+
+/**
+ * How long one of `count` candidates is left alone after a question. Slow answers are a sign that processors
+ * are busy, perhaps with these very handshakes: then a question is under way only half of the time.
+ */
+function pauseOf({ answerMs }: Candidate, count: number, everyMs: number): number {
+  return Math.max(everyMs, (1000 * count) / askRate, Math.min(2 * count * answerMs, times.answer));
 }
 
 /**
  * Whether a candidate that nobody names now can be forgotten. Discovery may name a silent one again in its
  * next answer, and its silence must not count from the start then.
  */
-function isOver({ outcome: { kind }, since, notedAt, namedAt }: Candidate, now: number): boolean {
+function isOver({ outcome: { kind }, quietMs, namedAt }: Candidate, now: number): boolean {
   if (kind !== "silent") return kind !== "answered";
-  return Math.min(notedAt - since, now - namedAt) >= times.silentCandidate;
+  return Math.min(quietMs, now - namedAt) >= times.silentCandidate;
 }
 
 function outcomeOf(error: RaftError): Outcome {

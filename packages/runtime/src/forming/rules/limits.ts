@@ -5,9 +5,13 @@ export const instanceCountMax = 100;
 export const times = {
   /** How long the instances in sight must stay the same before they found a group. */
   still: 1000,
+  /** How long a question waits for its connection. A machine accepts that, however slow the process is. */
+  connect: 4000,
+  /** How long it then waits for the answer, and an instance for a question that has begun to arrive. */
+  answer: 30_000,
   /** How long a candidate that neither answers nor refuses delays a founding. */
   silentCandidate: 30_000,
-  /** How long a founder waits for a silent proposer, and a member with an empty log for a leader. */
+  /** How long a founder waits for a silent proposer, and a member with an empty log for a majority. */
   unfinished: 10_000,
   /** How long a learner must be healthy to get a seat, unless a voter is leaving. */
   proven: 3000,

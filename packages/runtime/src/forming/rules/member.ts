@@ -3,12 +3,18 @@ import { shortOrigin } from "../../explain/words.ts";
 import { times } from "./limits.ts";
 import { isContinuationOf, isOlder } from "./origin.ts";
 import {
+  awaitsFounder,
   cardsIn,
+  electionOf,
+  foundingOf,
+  hasMajority,
   isOneGroup,
   type Join,
   joinsIn,
   type MemberCard,
   membersIn,
+  silentIn,
+  type Standing,
   strangerIn,
   type View,
   type Wait,
@@ -40,13 +46,12 @@ export function stepOfMember(own: MemberCard, lossWaitMs: number, view: View): M
   if (same !== undefined) return same;
   const successor = joins.find((join) => isContinuationOf(join.origin, origin));
   if (successor !== undefined && leaderlessMs >= times.stranded) return successor;
-  if (last.index === none && leaderlessMs >= times.unfinished) return { kind: "discard" };
   if (last.index === none) {
-    const reason = `the group ${shortOrigin(origin)} has sent nothing yet: this instance may start over`;
-    return waitFor("unfinished", times.unfinished, reason);
+    return isDeserted(own.member, view) ? { kind: "discard" } : foundingOf(origin);
   }
   const continues = [own, ...cardsIn(view)].some((card) => card.continues);
   if (!continues || leaderlessMs < lossWaitMs) {
+    if (hasMajority(own.member, view)) return electionOf(origin);
     return stranded(origin, continues ? lossWaitMs : undefined, otherIn(view, origin));
   }
   const [younger] = joins;
@@ -84,6 +89,15 @@ export function otherIn(view: View, origin: string): MemberCard | undefined {
   return membersIn(view).find(({ member }) => !isOneGroup(member.origin, origin));
 }
 
+/**
+ * Whether the group of a member with an empty log will not get a leader. Time alone does not show that, and
+ * founders that start over too soon strand the one that has seen their first commit.
+ */
+function isDeserted(standing: Standing, view: View): boolean {
+  if (standing.leaderlessMs < times.unfinished || hasMajority(standing, view)) return false;
+  return !awaitsFounder(standing.origin, view) && silentIn(view) === undefined;
+}
+
 /** Whether `own` leaves it to `other` to continue. Of all that see one another, one leaves it to nobody. */
 function goesFirst(other: MemberCard, own: MemberCard, lossWaitMs: number): boolean {
   const [theirs, ours] = [other.member, own.member];
@@ -96,9 +110,9 @@ function goesFirst(other: MemberCard, own: MemberCard, lossWaitMs: number): bool
 }
 
 /** One that has only just fallen silent may be a survivor with a better log. */
-function silenceIn({ sightings }: View, lossWaitMs: number): Wait | undefined {
+function silenceIn(view: View, lossWaitMs: number): Wait | undefined {
   const waitMs = Math.min(times.silentCandidate, lossWaitMs / 2);
-  const silent = sightings.find(({ kind, forMs }) => kind === "silent" && forMs < waitMs);
+  const silent = silentIn(view, waitMs);
   if (silent === undefined) return undefined;
   return waitFor(
     "silent",

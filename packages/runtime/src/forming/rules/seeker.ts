@@ -1,13 +1,17 @@
-import { at } from "@quorate/core";
+import { at, none } from "@quorate/core";
 import { shortOrigin } from "../../explain/words.ts";
 import { instanceCountMax, times } from "./limits.ts";
 import {
   type Card,
   cardsIn,
+  electionOf,
   type Founding,
+  foundingOf,
+  hasMajority,
   type Join,
   joinsIn,
   membersIn,
+  silentIn,
   strangerIn,
   type View,
   type Wait,
@@ -65,8 +69,10 @@ export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
 /** Why `seeker` does not accept `founding`; undefined if it does. */
 export function objectionTo(founding: Founding, seeker: Seeker, view: View): string | undefined {
   const { own, accepted } = seeker;
-  if (accepted !== undefined) {
-    return accepted.origin === founding.origin ? undefined : "it has accepted another founding";
+  if (accepted?.origin === founding.origin) return undefined;
+  // A proposer has one founding at a time, so it has given up the earlier one.
+  if (accepted !== undefined && at(accepted.founders, 0).token !== at(founding.founders, 0).token) {
+    return "it has accepted another founding";
   }
   const tokens = new Set(founding.founders.map(({ token }) => token));
   if (!tokens.has(own.token)) return "it is not the instance that was meant";
@@ -98,31 +104,39 @@ function stepOfFounder(token: string, founding: Founding, view: View): SeekerSte
 
 /** What forbids a founding, however many would take part. */
 function obstacleOf({ mayFound }: Seeker, view: View): Wait | undefined {
-  const [member] = membersIn(view);
-  if (member !== undefined) {
-    return waitFor(
-      "leaderless",
-      5000,
-      `${member.address} belongs to the group ${shortOrigin(member.member.origin)}, which has no leader, ` +
-        "so this instance can neither join nor found one. Bring back a majority of its voters; or accept " +
-        "a loss of writes, and start an instance with QUORATE_ON_LOSS=continue",
-    );
-  }
+  const group = leaderlessIn(view);
+  if (group !== undefined) return group;
   const stranger = strangerIn(view, "No group is founded beside it");
   if (stranger !== undefined) return stranger;
   if (view.undiscovered !== undefined) return waitFor("undiscovered", 3000, view.undiscovered);
   if (!mayFound) {
     return waitFor("forbidden", 5000, "no group is in sight, and this instance may not found one");
   }
-  const silent = view.sightings.find(
-    ({ kind, forMs }) => kind === "silent" && forMs < times.silentCandidate,
-  );
+  const silent = silentIn(view);
   if (silent === undefined) return undefined;
   return waitFor(
     "silent",
     5000,
     `${silent.address} does not answer, and may belong to a group: none is founded until it has been ` +
       `silent for ${times.silentCandidate / 1000} s. If it runs, let the instances reach one another's port`,
+  );
+}
+
+/** Any member in sight shows that there is a group. Only one that has lost its majority needs the user. */
+function leaderlessIn(view: View): Wait | undefined {
+  const members = membersIn(view);
+  const [first] = members;
+  if (first === undefined) return undefined;
+  const able = members.find(({ member }) => hasMajority(member, view));
+  if (able !== undefined) return electionOf(able.member.origin);
+  const stranded = members.find(({ member }) => member.confState && member.last.index !== none);
+  if (stranded === undefined) return foundingOf(first.member.origin);
+  return waitFor(
+    "leaderless",
+    5000,
+    `${stranded.address} belongs to the group ${shortOrigin(stranded.member.origin)}, which has no leader, ` +
+      "so this instance can neither join nor found one. Bring back a majority of its voters; or accept " +
+      "a loss of writes, and start an instance with QUORATE_ON_LOSS=continue",
   );
 }
 

@@ -23,7 +23,8 @@ function empty(name: string, rest: Partial<Card> = {}): Card {
 
 function member(name: string, standing: Partial<Standing> = {}, continues = false): MemberCard {
   const place = { origin: ours, id: 1, last: { term: 2, index: 9 }, leaderlessMs: lossWaitMs };
-  return { ...empty(name, { continues }), member: { ...place, ...standing } };
+  const confState = { voters: [1, 2, 3], votersOutgoing: [] };
+  return { ...empty(name, { continues }), member: { ...place, confState, ...standing } };
 }
 
 function led(name: string, origin: string): MemberCard {
@@ -54,6 +55,7 @@ const [a, b, c] = [empty("a"), empty("b"), empty("c")];
 const refused: Sighting = { kind: "refused", address: "a", forMs: 0 };
 const error = new RaftError("unauthenticated", "it has another secret");
 const stranger: Sighting = { kind: "stranger", error, address: "x", forMs: 0 };
+const nothing = { term: 0, index: 0 };
 const founding = { origin: ours, founders: [a, b, c] };
 
 test.each<[string, Seeker, View]>([
@@ -64,6 +66,9 @@ test.each<[string, Seeker, View]>([
   ["wait: unsettled", seeker("a"), viewOf([b, c], times.still - 1)],
   ["wait: silent", seeker("a"), viewOf([b, c, silent("x", times.silentCandidate - 1)])],
   ["wait: leaderless", seeker("a"), viewOf([b, c, member("x")])],
+  ["wait: electing", seeker("a"), viewOf([b, c, member("x"), member("y", { id: 2 })])],
+  ["wait: unfinished", seeker("a"), viewOf([b, c, member("x", { last: nothing })])],
+  ["wait: unfinished", seeker("a"), viewOf([b, c, member("x", { confState: undefined })])],
   ["wait: stranger unauthenticated", seeker("a"), viewOf([b, c, stranger])],
   ["wait: undiscovered", seeker("a"), { ...viewOf([b, c]), undiscovered: "no such name" }],
   ["wait: forbidden", seeker("a", { mayFound: false }), viewOf([b, c])],
@@ -89,7 +94,9 @@ test.each<[string, (Card | Sighting)[]]>([
 test.each<[string | undefined, Seeker, (Card | Sighting)[]]>([
   [undefined, seeker("b"), [a]],
   [undefined, seeker("b", { accepted: founding }), [a]],
-  ["another founding", seeker("b", { accepted: { ...founding, origin: older } }), [a]],
+  ["another founding", seeker("b", { accepted: { origin: older, founders: [c, b] } }), [a]],
+  // Its proposer has given that one up.
+  [undefined, seeker("b", { accepted: { ...founding, origin: older } }), [a]],
   ["not the instance", seeker("d"), [a]],
   ["also sees d", seeker("b"), [a, empty("d")]],
   ["belongs to the group", seeker("b"), [a, member("c")]],
@@ -107,8 +114,14 @@ test.each<[string, MemberCard, (Card | Sighting)[]]>([
   ["stay", led("m", ours), [member("x", { origin: older })]],
   ["join x", led("m", ours), [led("x", older)]],
   ["join y", told, [led("x", continued), led("y", ours)]],
-  ["discard", member("m", { last: { term: 0, index: 0 } }, true), []],
-  ["wait: unfinished", member("m", { last: { term: 0, index: 0 }, leaderlessMs: 6000 }), []],
+  ["discard", member("m", { last: nothing }, true), []],
+  ["discard", member("m", { last: nothing }), [member("x", { id: 4 }), silent("y", 30_000)]],
+  ["wait: unfinished", member("m", { last: nothing, leaderlessMs: 6000 }), []],
+  ["wait: unfinished", member("m", { last: nothing }), [member("x", { id: 2 })]],
+  ["wait: unfinished", member("m", { last: nothing }), [empty("x", { accepted: ours })]],
+  ["wait: unfinished", member("m", { last: nothing }), [silent("x", 29_999)]],
+  ["wait: electing", member("m"), [member("x", { id: 3 })]],
+  ["wait: stranded", member("m"), [member("x", { id: 4 })]],
   ["wait: stranded", member("m"), [a, b, c]],
   ["wait: beside", member("m"), [led("x", younger)]],
   ["join x", member("m", { leaderlessMs: times.stranded }), [led("x", continued)]],

@@ -1,4 +1,13 @@
-import type { EntryId, ErrorCode, NodeId, RaftError } from "@quorate/core";
+import {
+  type ConfState,
+  type EntryId,
+  type ErrorCode,
+  type NodeId,
+  quorum,
+  type RaftError,
+} from "@quorate/core";
+import { shortOrigin } from "../../explain/words.ts";
+import { times } from "./limits.ts";
 import { isOlder } from "./origin.ts";
 
 /** What an instance says about itself to any other that knows the secret. */
@@ -30,6 +39,8 @@ export interface Standing {
   readonly leader?: string | undefined;
   /** For how long it has been running without word from a leader, in milliseconds. */
   readonly leaderlessMs: number;
+  /** Who votes, as far as it knows. Undefined until it has opened its log. */
+  readonly confState?: Pick<ConfState, "voters" | "votersOutgoing"> | undefined;
 }
 
 /** A group that is to be founded. The founders get the ids from 1 on, and the first three vote. */
@@ -49,7 +60,7 @@ export type Outcome =
   /** It has another secret or another name, or is no instance at all. */
   | { readonly kind: "stranger"; readonly error: RaftError };
 
-/** A candidate, and for how many milliseconds the kind of its outcome has been the same. */
+/** A candidate, and if it is silent, for how many milliseconds this instance has seen that. */
 export type Sighting = Outcome & { readonly address: string; readonly forMs: number };
 
 /** What an instance knows of the others. */
@@ -104,6 +115,50 @@ export function joinsIn(view: View): Join[] {
 /** Whether two origins are those of one group. A log without one takes that of its next leader. */
 export function isOneGroup(one: string, other: string): boolean {
   return one === other || one === "" || other === "";
+}
+
+/** Whether `member` and those in sight are a majority of its voters, which can elect a leader. */
+export function hasMajority({ origin, id, confState }: Standing, view: View): boolean {
+  if (confState === undefined) return false;
+  const fellows = membersIn(view).filter(({ member }) => isOneGroup(member.origin, origin));
+  const present = [id, ...fellows.map(({ member }) => member.id)];
+  const suffice = (voters: readonly NodeId[]): boolean =>
+    voters.filter((voter) => present.includes(voter)).length >= quorum(voters.length);
+  const { voters, votersOutgoing } = confState;
+  return suffice(voters) && (votersOutgoing.length === 0 || suffice(votersOutgoing));
+}
+
+/** Whether an instance in sight has accepted the founding of `origin`, and has yet to write its log. */
+export function awaitsFounder(origin: string, view: View): boolean {
+  return cardsIn(view).some(({ accepted }) => accepted === origin);
+}
+
+/** A candidate that has been silent for less than `ms`, and may yet answer. */
+export function silentIn(
+  { sightings }: View,
+  ms: number = times.silentCandidate,
+): Sighting | undefined {
+  return sightings.find(({ kind, forMs }) => kind === "silent" && forMs < ms);
+}
+
+/** The wait for the group `origin`, whose voters are there but have no leader. */
+export function electionOf(origin: string): Wait {
+  return waitFor(
+    "electing",
+    10_000,
+    `the group ${shortOrigin(origin)} has yet to elect a leader, though a majority of its voters ` +
+      "answers. If that lasts, see whether they lack processor time, or their disks are slow or full",
+  );
+}
+
+/** The wait for the group `origin`, which has committed nothing yet. */
+export function foundingOf(origin: string): Wait {
+  return waitFor(
+    "unfinished",
+    times.unfinished,
+    `the group ${shortOrigin(origin)} is starting, and has no leader yet. If that lasts, see whether ` +
+      "its instances lack processor time: a founding starts over only if they are gone",
+  );
 }
 
 /** The wait that a stranger among the candidates causes, if there is one. */

@@ -33,6 +33,8 @@ export interface PlatformPlan {
   /** How long a packet travels, and the longest that a disk takes to write, in microseconds. */
   readonly delayUs: number;
   readonly diskUs: number;
+  /** How long a question keeps each of its two processes busy, in milliseconds: long, if they are starved. */
+  readonly questionMs: number;
   readonly snapshotEveryCount: number;
   /** Whether the application closes its store at a signal. Otherwise the signal ends it once it has left. */
   readonly drains: boolean;
@@ -71,5 +73,6 @@ export function drawFormingPlan(seed: number): FormingPlan {
     },
     instanceCount: draw.pick([3, 3, 3, 4, 5, 6]),
     episodes: Array.from({ length: draw.between(1, 3) }, () => draw.pick(formingEpisodeNames)),
+    questionMs: draw.chance(150) ? draw.pick([30, 150]) : 0,
   };
 }

@@ -16,7 +16,7 @@ import { digestOf } from "../checkers/one-log.ts";
 import { ProcessClock } from "../deploys/clock.ts";
 import { Machine } from "../deploys/machine.ts";
 import { isSlowCall, TimedDisk } from "../ports/timed-disk.ts";
-import { type Life, usPerMs } from "../ports/timeline.ts";
+import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
 import { newAbortController, platformOf } from "../store/clients/platform.ts";
 import type { Group } from "./checkers/origins.ts";
 import type { PlatformContext } from "./context.ts";
@@ -60,6 +60,7 @@ export class InstanceProcess {
   readonly #stopped = newAbortController();
   readonly #startMs: number;
   readonly #unlist: () => void;
+  #blockedUntil: Microseconds = 0;
 
   constructor(world: PlatformContext, number: number, setup: Setup) {
     const { plan, draw, timeline } = world;
@@ -77,6 +78,7 @@ export class InstanceProcess {
     this.#unlist = world.dns.add(address);
     this.endpoint = new SimulatedEndpoint(world, { address, life, clusterId });
     this.endpoint.snapshotMs = snapshotMs;
+    if (plan.questionMs > 0) this.endpoint.onQuestion = () => this.#block(plan.questionMs);
     this.#disk = new TimedDisk(folder, timeline, life, {
       latency: (call) => (isSlowCall(call) ? draw.between(plan.diskUs / 2, plan.diskUs) : 20),
       before: () => undefined,
@@ -143,11 +145,9 @@ export class InstanceProcess {
 
   /** Nothing happens in it for `ms`, though its clock goes on. */
   pause(ms: number): void {
-    const { timeline } = this.#world;
     if (this.life.isPaused) return;
     this.#world.tell(() => `${this.name} is paused for ${ms} ms`);
-    this.life.isPaused = true;
-    timeline.add(ms * usPerMs, "world", () => timeline.resume(this.life));
+    this.#block(ms);
   }
 
   /** SIGTERM, and SIGKILL when the grace is over. */
@@ -179,6 +179,16 @@ export class InstanceProcess {
     this.#disk.finish(() => draw.chance(500));
     this.folder =
       how === "kill" ? this.folder.afterKill() : this.folder.afterPowerLoss(() => draw.chance(500));
+  }
+
+  /** Its events wait for `ms` more. */
+  #block(ms: number): void {
+    const { timeline } = this.#world;
+    const until = (this.#blockedUntil = Math.max(timeline.now, this.#blockedUntil) + ms * usPerMs);
+    this.life.isPaused = true;
+    timeline.add(until - timeline.now, "world", () => {
+      if (this.#blockedUntil === until) timeline.resume(this.life);
+    });
   }
 
   #onReady(replica: Replica<KvQuery, KvAnswer>): void {

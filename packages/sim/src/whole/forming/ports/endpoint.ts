@@ -1,5 +1,5 @@
 import { type NodeId, RaftError } from "@quorate/core";
-import type { Endpoint, Network } from "@quorate/runtime";
+import { type Endpoint, formingTimes, type Network } from "@quorate/runtime";
 import type { Life } from "../../ports/timeline.ts";
 import type { Dns } from "./dns.ts";
 import { AddressNetwork, type NetworkOwner, type NetworkWorld } from "./network.ts";
@@ -19,6 +19,8 @@ export class SimulatedEndpoint implements Endpoint, NetworkOwner {
   readonly clusterId: string;
   current: AddressNetwork | undefined;
   snapshotMs = 0;
+  /** Called for each question that it asks or answers. */
+  onQuestion: () => void = () => {};
   readonly #world: EndpointWorld;
   #answer: ((question: Uint8Array) => Promise<Uint8Array>) | undefined;
 
@@ -50,10 +52,12 @@ export class SimulatedEndpoint implements Endpoint, NetworkOwner {
     const world = this.#world;
     return new Promise((resolve, reject) => {
       if (!this.life.isAlive) return;
+      this.onQuestion();
       world.wires.exchange<Uint8Array | RaftError>(
         this,
-        { address, timeoutMs },
+        { address, timeoutMs, connectMs: formingTimes.connect },
         (listener, reply) => {
+          listener.onQuestion();
           listener.#answer?.(question).then(reply, (error: unknown) => {
             if (error instanceof RaftError) reply(error);
             else world.broken(error);

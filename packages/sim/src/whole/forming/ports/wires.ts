@@ -9,6 +9,13 @@ export interface Station {
 /** Why an exchange has no answer: nothing listens there, or nothing came back in time. */
 export type Miss = "refused" | "silent";
 
+/** Where an exchange goes, and how long it waits: in all, and for a machine that is out of reach. */
+interface Call {
+  readonly address: string;
+  readonly timeoutMs: number;
+  readonly connectMs?: number;
+}
+
 /**
  * The network between addresses. An address passes from one process to the next. Without one it refuses
  * connections, unless its machine is gone too.
@@ -55,7 +62,7 @@ export class Wires<Listener extends Station> {
   /** Connects to `address`, and lets whoever listens there `serve` one request. Calls `done` once. */
   exchange<Reply>(
     from: Station,
-    { address, timeoutMs }: { readonly address: string; readonly timeoutMs: number },
+    { address, timeoutMs, connectMs = timeoutMs }: Call,
     serve: (listener: Listener, reply: (reply: Reply) => void) => void,
     done: (outcome: Reply | Miss) => void,
   ): void {
@@ -68,8 +75,10 @@ export class Wires<Listener extends Station> {
       done(outcome);
     };
     const giveUp = (): void => timeline.reach(from.life, "link", () => finish("silent"));
-    timeline.add(Math.ceil(timeoutMs * usPerMs), "link", giveUp, waiting);
-    if (!this.reaches(from, address)) return;
+    const isReached = this.reaches(from, address);
+    const waitMs = isReached ? timeoutMs : Math.min(timeoutMs, connectMs);
+    timeline.add(Math.ceil(waitMs * usPerMs), "link", giveUp, waiting);
+    if (!isReached) return;
     const listener = this.#listeners.get(address);
     if (listener === undefined) {
       timeline.add(2 * this.delayUs, "link", () => finish("refused"), from.life);
