@@ -9,7 +9,13 @@ import {
   warnOfWeakSync,
   warnThrough,
 } from "@quorate/node";
-import { type AbortSignalLike, checkWanted, type Network, type Replica } from "@quorate/runtime";
+import {
+  type AbortSignalLike,
+  checkWanted,
+  type Clock,
+  type Network,
+  type Replica,
+} from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 
 const noNetwork: Network = {
@@ -24,6 +30,7 @@ const noNetwork: Network = {
 export async function startAlone<Query, Answer>(
   dataDir: string | undefined,
   options: Omit<StartOptions<Query, Answer>, "cluster" | "dataDir">,
+  clock: Clock = new GuestClock(),
 ): Promise<Replica<Query, Answer>> {
   for (const name of ["join", "listen", "advertise", "tls"] as const) {
     if (options[name] === undefined || options[name] === false) continue;
@@ -35,7 +42,7 @@ export async function startAlone<Query, Answer>(
     clusterId,
     voters: [id],
     network: noNetwork,
-    clock: new GuestClock(),
+    clock,
   };
   const replica = await (dataDir === undefined
     ? openOnDisk(new MemoryDisk(), { segmentBytes: 256 * 1024, reserveBytes: 0, ...alone })
@@ -48,7 +55,7 @@ export async function startAlone<Query, Answer>(
   }
   const warn = warnThrough(options.onError);
   if (dataDir !== undefined) warnOfWeakSync(warn);
-  new Troubles(warn).watch(replica);
+  new Troubles(warn, clock).watch(replica);
   // A new member could never be reached, and would stay as a learner.
   Object.assign(replica.members, { add: refuse, replace: refuse, set: refuse, change: refuse });
   return replica;

@@ -73,6 +73,7 @@ function adopt({ onError: handler, onForming, discover, mayFound }: DefaultStore
 
 /** The same without waiting for a directory. If the variables are wrong, it throws instead of rejecting. */
 export function tryDefaultStore(): Promise<Store> {
+  if (shared.standIn !== undefined) return Promise.resolve(shared.standIn);
   if (shared.opening !== undefined) return shared.opening;
   const here = {
     variables: process.env,

@@ -11,9 +11,10 @@ import {
   type StartOptions,
   storeObjectBytesMax,
   storeWith,
+  UnfakedClock,
   warnThrough,
 } from "@quorate/node";
-import { checkWanted, lifeOf, type Replica } from "@quorate/runtime";
+import { checkWanted, type Clock, lifeOf, type Replica } from "@quorate/runtime";
 import { GroupOverview } from "@quorate/server/internal";
 import {
   Activities,
@@ -106,7 +107,7 @@ export async function openStore(
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
   const { history, formatMax, callTimeoutMs, isMemoryFull } = options;
   const warn = warnThrough(options.onError);
-  const clock = new GuestClock();
+  const clock = isInMemory(options) ? new UnfakedClock() : new GuestClock();
   const activities = new Activities(clock);
   const member = new StoreMember({
     clock,
@@ -132,7 +133,7 @@ export async function openStore(
     observer: overview.observer(options.observer),
   };
   try {
-    const { replica, dataDir, isAlone } = await start(options, settings);
+    const { replica, dataDir, isAlone } = await start(options, settings, clock);
     // The member knows only the replica within, which does not release the directory.
     const leave = member.close.bind(member);
     member.close = async () => {
@@ -179,6 +180,7 @@ async function start(
     ReplicaSettings,
     "stateMachine" | "companion" | "observer" | "isMemoryFull" | "leadsAlone"
   >,
+  clock: Clock,
 ): Promise<Started> {
   if (discovers(options)) {
     const { instance, dataDir } = await startInstance({ ...options, ...own });
@@ -189,9 +191,13 @@ async function start(
   const { id = 1, cluster, dataDir } = options;
   const settings = { ...options, ...own, id };
   const replica = await (cluster === undefined
-    ? startAlone(dataDir, settings)
+    ? startAlone(dataDir, settings, clock)
     : startGuest({ ...settings, cluster, dataDir }));
   return { replica, dataDir, isAlone: cluster === undefined };
+}
+
+function isInMemory(options: OpenStoreOptions | InstanceStoreOptions): boolean {
+  return "inMemory" in options && options.inMemory === true;
 }
 
 function problemOf(options: Partial<Record<keyof OpenStoreOptions, unknown>>): string | undefined {

@@ -47,7 +47,8 @@ export function schedule(cron: string, name: string, work: JobWork, options: Job
   };
   const scheduled: ScheduledJob = { copy: thisCopy, text: undefined, stop };
   shared.jobs.set(name, scheduled);
-  queueMicrotask(() => (scheduled.text = text));
+  // A test runner may have replaced `queueMicrotask`.
+  void Promise.resolve().then(() => (scheduled.text = text));
   const beginning = begin();
   return { name, stop, [Symbol.asyncDispose]: stop };
 }

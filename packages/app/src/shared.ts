@@ -17,6 +17,8 @@ export interface ScheduledJob {
 export const shared: {
   /** The default store, from when it begins to open until it closes. */
   opening?: Promise<Store> | undefined;
+  /** The store of a test group that takes its place. */
+  standIn?: Store | undefined;
   /** What `defaultStore` was last given as `onError`. */
   warn?: Warn | undefined;
   /** What it was last given for an instance. */

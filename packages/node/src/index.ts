@@ -65,6 +65,7 @@ export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest } from "./replica/start.ts";
 export { Troubles } from "./replica/troubles.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";
+export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";
 export { openFileCountMax } from "./system/open-files.ts";

@@ -1,5 +1,6 @@
 import type { StateMachine } from "@quorate/runtime";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { ManualClock } from "@quorate/runtime/testing";
+import { expect, test } from "vitest";
 import { Instances } from "../../runtime/test/instances.ts";
 import { Troubles } from "../src/replica/troubles.ts";
 
@@ -10,13 +11,12 @@ const stateMachine: StateMachine<undefined, undefined> = {
 };
 
 test("an instance prints nothing during a deploy, and each loss after it once", async () => {
-  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-  onTestFinished(() => void vi.useRealTimers());
+  const looks = new ManualClock();
   const world = new Instances();
   const join = async (count: number) => {
     const all = Array.from({ length: count }, () => world.start({ stateMachine }));
     for (const { instance, warnings } of all) {
-      new Troubles((error) => warnings.push(error)).watch(await world.done(instance.joined));
+      new Troubles((error) => warnings.push(error), looks).watch(await world.done(instance.joined));
     }
     return all;
   };
@@ -24,7 +24,7 @@ test("an instance prints nothing during a deploy, and each loss after it once", 
     for (let count = 0; count < seconds; count++) {
       const endMs = world.clock.now() + 1000;
       await world.until(() => world.clock.now() >= endMs, 100);
-      vi.advanceTimersByTime(1000);
+      looks.advance(1000);
     }
   };
   const old = await join(3);

@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { ManualClock } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster, type Member } from "../../runtime/test/cluster.ts";
@@ -10,13 +11,12 @@ const slow = { tickMs: 200 };
 /** Watches `member` by the cluster's clock. */
 function watched(cluster: Cluster, { replica }: Member) {
   const told: string[] = [];
-  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-  onTestFinished(() => void vi.useRealTimers());
-  new Troubles((error) => told.push(error.message)).watch(replica);
+  const looks = new ManualClock();
+  new Troubles((error) => told.push(error.message), looks).watch(replica);
   const run = async (seconds: number): Promise<string[]> => {
     for (let count = 0; count < seconds; count++) {
       await cluster.run(1000);
-      vi.advanceTimersByTime(1000);
+      looks.advance(1000);
     }
     return told.splice(0);
   };

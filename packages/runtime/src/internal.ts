@@ -63,6 +63,7 @@ export {
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallDeadline } from "./time/call-deadline.ts";
+export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
 export type { FormatStatus } from "./api/status.ts";
 export { voterRefusal } from "./versions/words.ts";
 export { decodeAbilities, encodeAbilities } from "./versions/codec.ts";

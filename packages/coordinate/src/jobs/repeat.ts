@@ -1,5 +1,5 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
-import { type Clock, whenAborted } from "@quorate/runtime";
+import { type Clock, retrying, routinely, whenAborted } from "@quorate/runtime";
 import type { PlatformSignal } from "@quorate/store";
 
 /** What a healthy group answers for a moment, as when its leader changes. */
@@ -47,7 +47,7 @@ export async function repeat<T>(
   return undefined;
 }
 
-/** Waits for `ms`, or until `signal` aborts. */
+/** Waits for `ms` before another attempt, or until `signal` aborts. */
 export function pause(clock: Clock, signal: PlatformSignal, ms: number): Promise<void> {
   if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {
@@ -56,7 +56,7 @@ export function pause(clock: Clock, signal: PlatformSignal, ms: number): Promise
       unlisten();
       resolve();
     };
-    const timer = clock.setTimer(ms, end);
+    const timer = routinely(clock.setTimer(ms, end), retrying);
     const unlisten = whenAborted(signal, end);
   });
 }

@@ -1,5 +1,5 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
-import { CallDeadline, type Timer } from "@quorate/runtime";
+import { CallDeadline, type Routine, routinely, type Timer } from "@quorate/runtime";
 import {
   type ByteString,
   Connection,
@@ -81,6 +81,10 @@ class Scheduler implements Host {
   #timer: { readonly at: number; readonly timer: Timer } | undefined;
   /** How far the time of day was ahead of the monotonic clock. */
   #wallAheadMs: number | undefined;
+  readonly #routine: Routine = {
+    until: () =>
+      [...this.#groupOf.keys()].reduce((at, one) => Math.min(at, this.#wakeAtOf(one)), Infinity),
+  };
 
   constructor(store: Connection) {
     this.#store = store;
@@ -301,6 +305,7 @@ class Scheduler implements Host {
     this.#wallAheadMs ??= clock.wall() - now;
     this.#timer?.timer.cancel();
     this.#timer = { at, timer: clock.setTimer(Math.max(at - now, 1), () => this.#tick()) };
+    routinely(this.#timer.timer, this.#routine);
   }
 
   #tick(): void {

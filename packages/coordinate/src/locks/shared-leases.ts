@@ -1,5 +1,5 @@
 import { hasCode } from "@quorate/core";
-import type { Clock, Timer } from "@quorate/runtime";
+import { type Clock, type Routine, routinely, type Timer } from "@quorate/runtime";
 import {
   Connection,
   holdLease,
@@ -97,6 +97,9 @@ class StallMeter {
   readonly #periodMs: number;
   /** How late each of the timers of the last time to live was, in milliseconds. */
   readonly #latenesses: number[] = [];
+  readonly #routine: Routine = {
+    onSkipped: () => void (this.#dueMs = Math.max(this.#dueMs, this.#clock.now())),
+  };
   #dueMs = 0;
   #timer: Timer | undefined;
 
@@ -125,6 +128,7 @@ class StallMeter {
       if (this.#latenesses.length > samplesPerTtl) this.#latenesses.shift();
       this.#wait();
     });
+    routinely(this.#timer, this.#routine);
     // A claim that is lost may never be released.
     this.#timer.keepAlive?.(false);
   }

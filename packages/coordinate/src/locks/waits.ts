@@ -1,5 +1,12 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
-import { type AbortSignalLike, type Clock, whenAborted } from "@quorate/runtime";
+import {
+  type AbortSignalLike,
+  type Clock,
+  retrying,
+  type Routine,
+  routinely,
+  whenAborted,
+} from "@quorate/runtime";
 import type { Connection, RawChange, WatchRequest } from "@quorate/store";
 
 /** How long a caller waits for a key or a lease to be removed, in milliseconds. */
@@ -49,9 +56,15 @@ export function unlessAborted<T>(signal: AbortSignalLike, step: Promise<T>): Pro
 }
 
 /** Waits for `step` to settle either way, but at most `ms`. */
-export function atMost(clock: Clock, ms: number, step: Promise<unknown>): Promise<void> {
+export function atMost(
+  clock: Clock,
+  ms: number,
+  step: Promise<unknown>,
+  routine?: Routine,
+): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.setTimer(ms, resolve);
+    if (routine !== undefined) routinely(timer, routine);
     const end = (): void => {
       timer.cancel();
       resolve();
@@ -61,9 +74,15 @@ export function atMost(clock: Clock, ms: number, step: Promise<unknown>): Promis
 }
 
 /** Waits for `ms`. Throws the reason of `signal` as soon as it aborts. */
-export async function sleep(clock: Clock, ms: number, signal: AbortSignalLike): Promise<void> {
+export async function sleep(
+  clock: Clock,
+  ms: number,
+  signal: AbortSignalLike,
+  routine?: Routine,
+): Promise<void> {
   let unlisten: (() => void) | undefined;
-  await atMost(clock, ms, new Promise((wake) => void (unlisten = onAbort(signal, wake))));
+  const aborted = new Promise((wake) => void (unlisten = onAbort(signal, wake)));
+  await atMost(clock, ms, aborted, routine);
   unlisten?.();
   checkSignal(signal);
 }
@@ -81,7 +100,7 @@ export async function persist<T>(
       checkSignal(signal);
       if (!isPassing(error)) throw error;
     }
-    await sleep(clock, delayMs, signal);
+    await sleep(clock, delayMs, signal, retrying);
   }
 }
 

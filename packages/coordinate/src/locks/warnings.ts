@@ -1,5 +1,5 @@
 import { isDiskFull, messageOf, RaftError } from "@quorate/core";
-import type { Timer } from "@quorate/runtime";
+import { routinely, type Timer } from "@quorate/runtime";
 import type { PlatformSignal, Revision, StorePlatform } from "@quorate/store";
 
 /** Losses of a lease that are further apart than this are no trouble, in milliseconds. */
@@ -58,10 +58,14 @@ export class Warnings {
   unlessPlaced(subject: string, progress: Progress): Timer {
     const { clock } = this.#platform;
     let missCount = 0;
+    const isPlaced = ({ claim }: Progress): boolean =>
+      claim !== undefined && claim.revision > 0 && !claim.signal.aborted;
+    const until = (): number =>
+      isPlaced(progress) || missCount >= missCountMax ? Infinity : clock.now();
     const check = (): void => {
-      const { claim, failure } = progress;
-      timer = clock.setTimer(checkMs, check);
-      if (claim !== undefined && claim.revision > 0 && !claim.signal.aborted) {
+      const { failure } = progress;
+      timer = routinely(clock.setTimer(checkMs, check), { until });
+      if (isPlaced(progress)) {
         missCount = 0;
         this.onPlaced();
       } else if (++missCount === missCountMax) {

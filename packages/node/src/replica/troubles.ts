@@ -1,5 +1,6 @@
 import { type ErrorCode, type NodeId, none, RaftError } from "@quorate/core";
 import {
+  type Clock,
   explain,
   type Finding,
   type FindingCode,
@@ -8,6 +9,7 @@ import {
   type ReplicaStatus,
 } from "@quorate/runtime";
 import type { RefusedConnection } from "../network/handshake.ts";
+import { GuestClock } from "../system/clock.ts";
 
 /** Waits are counted in looks, so a process that was suspended has not waited meanwhile. */
 const lookMs = 1000;
@@ -69,6 +71,7 @@ type Watched = Pick<Replica<never, unknown>, "status" | "subscribe">;
 /** Tells what keeps a replica from making progress, with the remedy: once, and again only if it was over. */
 export class Troubles {
   readonly #warn: (error: RaftError) => void;
+  readonly #clock: Clock;
   readonly #troubles = new Map<string, Trouble>();
   /** The reasons of refusals, by peer and code, until the peer connects. */
   readonly #refusals = new Map<string, string>();
@@ -79,8 +82,9 @@ export class Troubles {
   #calmCount = 0;
   #hasEnded = false;
 
-  constructor(warn: (error: RaftError) => void) {
+  constructor(warn: (error: RaftError) => void, clock: Clock = new GuestClock()) {
     this.#warn = warn;
+    this.#clock = clock;
   }
 
   /** Looks at `replica` until it ends. Keeps no process alive. */
@@ -142,13 +146,15 @@ export class Troubles {
 
   /** Holds `replica` weakly, since it may be closed long before the next look. */
   #keepLooking(replica: WeakRef<Watched>): void {
-    const timer = setInterval(() => {
+    const timer = this.#clock.setTimer(lookMs, () => {
       this.#calmCount = this.#troubles.size === 0 ? this.#calmCount + 1 : 0;
-      if (this.#calmCount > calmLooks && this.#calmCount % calmLooks !== 0) return;
-      const status = replica.deref()?.status();
-      if (status !== undefined) this.#look(status);
-      if (status === undefined || this.#hasEnded) clearInterval(timer);
-    }, lookMs).unref();
+      const watched = replica.deref();
+      if (watched === undefined) return;
+      const isDue = this.#calmCount <= calmLooks || this.#calmCount % calmLooks === 0;
+      if (isDue) this.#look(watched.status());
+      if (!this.#hasEnded) this.#keepLooking(replica);
+    });
+    timer.keepAlive?.(false);
   }
 
   /** Members that come back empty, one after the other, begin anew once the last has forgotten. */

@@ -12,6 +12,7 @@ import type { Deadlines } from "../time/deadlines.ts";
 import type { Forwarding, RequestId } from "./forwarding.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { CallOptions } from "../api/replica.ts";
+import { retrying, routinely } from "../time/routine.ts";
 
 /** How many calls may be pending; more are refused as `busy`. */
 export const callCountMax = 1024;
@@ -282,6 +283,7 @@ export class Calls {
       this.#retry = undefined;
       this.#host.resume(() => this.retry());
     });
+    routinely(this.#retry, retrying);
   }
 
   #settle(call: Call, result: Uint8Array | RaftError): void {

@@ -27,6 +27,7 @@ import {
 } from "./proposal.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
+import { retrying, routinely } from "../time/routine.ts";
 
 /** How much may be pending at once, and how long refused commands wait. */
 export interface ProposalLimits {
@@ -374,6 +375,7 @@ export class Proposals {
       this.#retry = undefined;
       this.#host.resume(() => this.retry());
     });
+    routinely(this.#retry, retrying);
   }
 
   #settle(proposal: Proposal, result: Applied | RaftError): void {

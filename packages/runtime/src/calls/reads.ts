@@ -15,6 +15,7 @@ import type { Clock, Timer } from "../api/ports.ts";
 import { clockTrustOf, leaseMsOf, type LeaseTerms } from "../options/read-lease.ts";
 import { type ReadDemand, readDemandOf } from "../options/read.ts";
 import type { AbortSignalLike, Answered, ReadOptions } from "../api/replica.ts";
+import { retrying, routinely } from "../time/routine.ts";
 
 /** How many reads may wait, how long refused ones wait, and what the length of a lease depends on. */
 export interface ReadLimits extends LeaseTerms {
@@ -338,5 +339,6 @@ export class Reads<Query, Answer> {
       this.#retry = undefined;
       this.#host.resume(() => this.#host.wake());
     });
+    routinely(this.#retry, retrying);
   }
 }

@@ -1,6 +1,7 @@
 import { type ErrorCode, type NodeId, none, RaftError } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
+import { retrying, routinely } from "../time/routine.ts";
 import { decodeSessionResult, type SessionResult } from "./result.ts";
 
 /** Accepts commands: a replica whose state machine is wrapped in `exactlyOnce`. */
@@ -150,6 +151,7 @@ class Series {
       if (this.#host.replica.status?.().leader === none) this.#repeatIfSilent(leftMs / 2);
       else this.attempt();
     });
+    routinely(this.#next, retrying);
   }
 }
 

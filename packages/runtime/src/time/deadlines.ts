@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../api/ports.ts";
+import { type Routine, routinely } from "./routine.ts";
 
 /** Something that must not wait forever. */
 export interface Expiring {
@@ -44,6 +45,7 @@ export class Deadlines {
   #timer: Timer | undefined;
   /** When the timer fires. */
   #timerAt: number = Number.POSITIVE_INFINITY;
+  readonly #routine: Routine = { until: () => (this.#count === 0 ? Infinity : this.#timerAt) };
 
   /** `resume` runs what the timer delayed, as a separate event. */
   constructor(clock: Clock, resume: (work: () => void) => void) {
@@ -114,6 +116,7 @@ export class Deadlines {
     this.#timerAt = at;
     const delayMs = Math.min(Math.max(0, at - now), timerMsMax);
     this.#timer = this.#clock.setTimer(delayMs, () => this.#resume(() => this.#fire()));
+    routinely(this.#timer, this.#routine);
   }
 
   #fire(): void {

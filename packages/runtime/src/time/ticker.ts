@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../api/ports.ts";
+import { type Routine, routinely } from "./routine.ts";
 
 /**
  * Turns time into ticks: one every `tickMs`, on a schedule that does not drift.
@@ -18,6 +19,7 @@ export class Ticker {
   #lastAt: number;
   #stopped = false;
   #keepsAlive = true;
+  readonly #routine: Routine = { onSkipped: (ms) => void (this.#lastAt += ms) };
 
   /**
    * Calls `tick` with the number of ticks that have passed, 1 to `catchUpMax`, and how late they are: the
@@ -53,6 +55,7 @@ export class Ticker {
   #arm(): void {
     const delayMs = Math.max(0, this.#lastAt + this.#tickMs - this.#clock.now());
     this.#timer = this.#clock.setTimer(delayMs, () => this.#clock.defer(() => this.#count()));
+    routinely(this.#timer, this.#routine);
     if (!this.#keepsAlive) this.#timer.keepAlive?.(false);
   }
 

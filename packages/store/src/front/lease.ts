@@ -1,5 +1,12 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
-import { type CallOptions, type Clock, type Timer, whenAborted } from "@quorate/runtime";
+import {
+  type CallOptions,
+  type Clock,
+  type Routine,
+  routinely,
+  type Timer,
+  whenAborted,
+} from "@quorate/runtime";
 import { CompactedError } from "../model/compacted-error.ts";
 import { type LeaseId, noLease, type Revision } from "../model/keys.ts";
 import { isLeaseId, newLeaseId } from "../model/lease-id.ts";
@@ -88,6 +95,7 @@ class HeldLease {
   readonly #connection: Connection;
   readonly #aborter: Aborter;
   readonly #leave: () => void;
+  readonly #routine: Routine;
   /** The time since the newest request was sent that the group has confirmed. */
   #age: () => number;
   #timer: Timer | undefined;
@@ -103,6 +111,8 @@ class HeldLease {
     this.ttlMs = ttlMs;
     this.#connection = connection;
     this.#age = age;
+    const onSkipped = (): void => void (this.#age = stopwatch(connection.platform.clock));
+    this.#routine = { lease: id, onSkipped };
     this.#aborter = connection.platform.newAbortController(() => void this.#isHeld());
     const close = (): void =>
       this.#end(new RaftError("closed", `the store of lease ${id} was closed`));
@@ -152,6 +162,7 @@ class HeldLease {
     this.#timer = this.#connection.platform.clock.setTimer(Math.max(delayMs, 0.001), () =>
       this.#tick(),
     );
+    routinely(this.#timer, this.#routine);
     // Whoever uses the lease says so with `hold`.
     this.#timer.keepAlive?.(false);
     if (ageMs >= this.ttlMs * renewalShare) void this.#renew();

@@ -14,6 +14,8 @@ import {
   type LibraryHost,
   type ProposalOptions,
   type ReadOptions,
+  type Routine,
+  routinely,
 } from "@quorate/runtime";
 import { encodeStoreCommand, type Step } from "../format/command.ts";
 import { decodeNumbers, encodeQuestion, type Question } from "../format/question.ts";
@@ -150,7 +152,7 @@ export class Group {
   }
 
   /** Resolves after `ms` milliseconds, or at the next `wake`. */
-  sleep(ms: number): Promise<void> {
+  sleep(ms: number, routine?: Routine): Promise<void> {
     if (this.end !== undefined) return Promise.resolve();
     return new Promise((resolve) => {
       const wake = (): void => {
@@ -159,6 +161,7 @@ export class Group {
         resolve();
       };
       const timer = this.clock.setTimer(ms, wake);
+      if (routine !== undefined) routinely(timer, routine);
       this.#sleepers.add(wake);
     });
   }

@@ -1,5 +1,5 @@
 import { expected, none, type Term } from "@quorate/core";
-import type { CallDeadline, Timer } from "@quorate/runtime";
+import { type CallDeadline, routinely, type Timer } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
@@ -151,7 +151,7 @@ export class Checkpoints {
     if (this.#isWorking) return;
     if (this.#term === none || !this.#isNeeded) this.#new.clear();
     else if (this.#new.size > 0 || this.#sweepAt <= clock.now()) void this.#work();
-    else this.#timer = clock.setTimer(this.#sweepAt - clock.now(), () => this.#plan());
+    else this.#timer = routinely(clock.setTimer(this.#sweepAt - clock.now(), () => this.#plan()));
     this.#timer?.keepAlive?.(false);
   }
 

@@ -1,5 +1,5 @@
 import { expected, type LogIndex, none, type Term } from "@quorate/core";
-import type { Timer } from "@quorate/runtime";
+import { routinely, type Timer } from "@quorate/runtime";
 import type { Answers, Group } from "../group/group.ts";
 import { lastRenewedAt, type LeaseTimes, provenAt, type Timing } from "./times.ts";
 
@@ -47,7 +47,8 @@ export class Expiry {
     this.#timerAt = dueAt;
     if (dueAt === Infinity) return;
     const delayMs = Math.min(delayMsMax, Math.max(1, dueAt - clock.now()));
-    this.#timer = clock.setTimer(delayMs, () => void this.#work());
+    // Whoever skips time stops where a lease runs out: see `LeaseKeeper`.
+    this.#timer = routinely(clock.setTimer(delayMs, () => void this.#work()));
     this.#timer.keepAlive?.(false);
   }
 

@@ -1,5 +1,5 @@
 import { expected, none, RaftError } from "@quorate/core";
-import type { CallDeadline } from "@quorate/runtime";
+import { type CallDeadline, retrying } from "@quorate/runtime";
 import { type Question, questionLeaseCountMax } from "../format/question.ts";
 import type { Group } from "../group/group.ts";
 import type { LeaseId } from "../model/keys.ts";
@@ -53,7 +53,7 @@ export class Renewals {
         const verdict = (await deadline.wait(what, answer))[place] ?? verdicts.askAgain;
         if (verdict === verdicts.over) return undefined;
         if (verdict >= verdicts.lasts) return verdict - verdicts.lasts;
-        await deadline.wait(what, this.#group.sleep(retryMs));
+        await deadline.wait(what, this.#group.sleep(retryMs, retrying));
       }
       throw this.#group.end;
     } finally {

@@ -55,6 +55,17 @@ export class LeaseTimes {
     return this.#heap[0]?.dueAt ?? Infinity;
   }
 
+  /** The same for all leases but these. */
+  dueAtExcept(ids: ReadonlySet<LeaseId>): number {
+    const below = (place: number): number => {
+      const timing = this.#heap[place];
+      if (timing === undefined) return Infinity;
+      if (!ids.has(timing.key)) return timing.dueAt;
+      return Math.min(below(2 * place + 1), below(2 * place + 2));
+    };
+    return below(0);
+  }
+
   get count(): number {
     return this.#byId.weight;
   }

@@ -1,5 +1,6 @@
 import { recognizeCopies } from "@quorate/core";
 import { type CallOptions, type Companion, exactlyOnce, type StateMachine } from "@quorate/runtime";
+import type { LeaseKeeper } from "../leases/keeper.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { Admin, Caller } from "../model/admin.ts";
 import type { Revision } from "../model/keys.ts";
@@ -81,6 +82,11 @@ export class StoreMember extends StoreCalls {
   status(): StoreStatus {
     return this.#context.status();
   }
+}
+
+/** The leases of `member`, for a clock that skips time. Undefined until its replica has started. */
+export function leaseKeeperOf(member: StoreMember): LeaseKeeper | undefined {
+  return contexts.get(member)?.parts?.keeper;
 }
 
 /**

@@ -1,0 +1,212 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { RaftError, shown } from "@quorate/core";
+import { type AbortSignalLike, whenAborted } from "@quorate/runtime";
+import type { Driver, Work } from "./driver.ts";
+import type { TestProcess } from "./process.ts";
+
+type Method = (...given: unknown[]) => unknown;
+
+/** A function of the user's that a store has called. */
+interface Flow extends Work {
+  /** Whether it is part of a job or a lead, which no test awaits. Then its calls move no time. */
+  readonly isBackground: boolean;
+}
+
+/** A call, while it may go back and forth between the group and a function of the user's. */
+interface Turns {
+  /** It waits for the group. */
+  begin(): void;
+  end(): void;
+  /** Rejects if it is stuck. */
+  readonly stuck: Promise<never>;
+}
+
+/** Those methods of what a store hands out, such as a lock, a job or a list, that wait for the group. */
+const handleMethods = ["release", "leave", "revoke", "stop", "toArray", Symbol.asyncDispose];
+
+/** Tells the driver when the user's code waits for the group, and when the group waits for that code. */
+export class Callers {
+  readonly #driver: Driver;
+  readonly #storage = new AsyncLocalStorage<Flow>();
+  readonly #flows = new Set<Flow>();
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  /** The process in whose job, lock or lead the running code is. */
+  get process(): TestProcess | undefined {
+    return this.#storage.getStore()?.process;
+  }
+
+  /** Forgets the work of `process`, which may never end. */
+  onEnded(process: TestProcess): void {
+    for (const flow of this.#flows) if (flow.process === process) this.#leave(flow);
+  }
+
+  /** Lets time pass for the running code, until `passing` has settled. */
+  waitFor(passing: Promise<void>): Promise<void> {
+    return passing.finally(this.#wait(this.#storage.getStore()));
+  }
+
+  /** Calls a method of `store`, which is a view of that of `process`. */
+  call(
+    process: TestProcess,
+    store: unknown,
+    name: PropertyKey,
+    given: readonly unknown[],
+  ): unknown {
+    const invoke = (all: readonly unknown[]): unknown => callOn(store, name, all);
+    const [first, second, third] = given;
+    if (name === "schedule" && isMethod(third)) {
+      const work = this.#asWork(process, `job ${shown(second)}`, "schedule", third);
+      return this.#adopt(process, invoke(given.with(2, work)));
+    }
+    const timeoutMs = propertyOf(given.at(-1), "timeoutMs");
+    const isLock = name === "lock" || name === "withLock";
+    const turns = this.#turns(process, {
+      // These may wait for ever, by design.
+      isEndless: name === "lead" || (isLock && timeoutMs === Infinity),
+      lockTimeoutMs: isLock ? Number(timeoutMs ?? Infinity) : undefined,
+    });
+    if (!isMethod(second) || !(name === "lead" || name === "withLock" || name === "update")) {
+      return this.#follow(process, turns, invoke(given), name !== "watch");
+    }
+    const subject = `the function of ${name}(${shown(first)})`;
+    const work = name === "update" ? second : this.#asWork(process, subject, name, second);
+    const inTurn: Method = async (...all) => {
+      turns.end();
+      try {
+        return await work(...all);
+      } finally {
+        turns.begin();
+      }
+    };
+    return this.#settle(process, turns, Promise.resolve(invoke(given.with(1, inTurn))));
+  }
+
+  /** Returns `result`, or if that is a promise, one that may move the time. */
+  #follow(process: TestProcess, turns: Turns, result: unknown, mayEnd = true): unknown {
+    if (!isPromise(result)) return this.#adopt(process, result, mayEnd);
+    const adopted = result.then((value) => this.#adopt(process, value));
+    const settled = this.#settle(process, turns, adopted);
+    // That of `members` has a method, whose caller need not await it.
+    const watch = propertyOf(result, "watch");
+    if (watch === undefined) return settled;
+    settled.catch(() => {});
+    return Object.assign(settled, { watch });
+  }
+
+  #settle(process: TestProcess, turns: Turns, call: Promise<unknown>): Promise<unknown> {
+    turns.begin();
+    const settled: Promise<unknown> = Promise.race([call, turns.stuck]).finally(() => {
+      turns.end();
+      // A process that has crashed has no unhandled rejections.
+      if (process.hasCrashed) settled.catch(() => {});
+    });
+    return settled;
+  }
+
+  /** Follows the calls of a lock, a lease, a job, a list or a watch, too. */
+  #adopt(process: TestProcess, handle: unknown, mayEnd = true): unknown {
+    const isHandle = [Symbol.asyncDispose, Symbol.asyncIterator].some((key) =>
+      isMethod(propertyOf(handle, key)),
+    );
+    if (!isHandle || typeof handle !== "object" || handle === null) return handle;
+    const ready = propertyOf(handle, "ready");
+    if (isPromise(ready)) this.#settle(process, this.#turns(process), ready).catch(() => {});
+    const isListing = mayEnd && !isMethod(propertyOf(handle, Symbol.asyncDispose));
+    for (const name of [...handleMethods, ...(isListing ? [Symbol.asyncIterator, "next"] : [])]) {
+      const method = propertyOf(handle, name);
+      if (!isMethod(method)) continue;
+      const value: Method = (...given) => {
+        const result = method.apply(handle, given);
+        return result === handle ? result : this.#follow(process, this.#turns(process), result);
+      };
+      Reflect.defineProperty(handle, name, { value, writable: true, configurable: true });
+    }
+    return handle;
+  }
+
+  #turns(
+    process: TestProcess,
+    { isEndless, lockTimeoutMs }: { isEndless?: boolean; lockTimeoutMs?: number | undefined } = {},
+  ): Turns {
+    const flow = this.#storage.getStore();
+    const movesTime = isEndless !== true && flow?.isBackground !== true;
+    let onStuck: (() => void) | undefined;
+    const stuck = new Promise<never>((_, reject) => {
+      if (process.clock.isPaused && flow === undefined) onStuck = () => reject(paused(process));
+    });
+    let ends: (() => void)[] = [];
+    const end = (): void => {
+      for (const one of ends.splice(0)) one();
+    };
+    const begin = (): void => {
+      end();
+      ends = [this.#wait(flow)];
+      if (movesTime) ends.push(this.#driver.serve({ process, lockTimeoutMs, onStuck }));
+    };
+    return { begin, end, stuck };
+  }
+
+  /** The clock waits for a job from its start, and for a holder from when it is told to end. */
+  #asWork(process: TestProcess, subject: string, caller: string, body: Method): Method {
+    return async (...given) => {
+      const isBackground = caller !== "withLock" || this.#storage.getStore()?.isBackground === true;
+      const flow = { subject, process, waitCount: 0, isBackground };
+      const signal = propertyOf(given[0], "signal");
+      const ends: (() => void)[] = [];
+      const attend = (): void => void ends.push(this.#driver.attend(flow));
+      if (caller === "schedule") attend();
+      else if (isAbortable(signal)) ends.push(whenAborted(signal, attend));
+      this.#flows.add(flow);
+      try {
+        return await this.#storage.run(flow, body, ...given);
+      } finally {
+        for (const end of ends) end();
+        this.#leave(flow);
+      }
+    };
+  }
+
+  /** Before Node.js 24, a storage that is enabled slows down every promise of the process. */
+  #leave(flow: Flow): void {
+    if (this.#flows.delete(flow) && this.#flows.size === 0) this.#storage.disable();
+  }
+
+  /** Says that `work` waits for the group, until the returned function is called, once. */
+  #wait(work: Work | undefined): () => void {
+    if (work === undefined) return () => {};
+    work.waitCount += 1;
+    this.#driver.wake();
+    return () => void (work.waitCount -= 1);
+  }
+}
+
+/** Calls the method `name` of `target`. */
+export function callOn(target: unknown, name: PropertyKey, given: readonly unknown[]): unknown {
+  const method = propertyOf(target, name);
+  return isMethod(method) ? method.apply(target, [...given]) : undefined;
+}
+
+function paused({ instance }: TestProcess): RaftError {
+  const message = `instance ${instance} is paused, and answers only after group.resume(${instance})`;
+  return new RaftError("unavailable", message, { outcome: "unknown" });
+}
+
+function propertyOf(target: unknown, name: PropertyKey): unknown {
+  return typeof target === "object" && target !== null ? Reflect.get(target, name) : undefined;
+}
+
+function isMethod(value: unknown): value is Method {
+  return typeof value === "function";
+}
+
+function isAbortable(value: unknown): value is AbortSignalLike {
+  return isMethod(propertyOf(value, "addEventListener"));
+}
+
+function isPromise(value: unknown): value is Promise<unknown> {
+  return isMethod(propertyOf(value, "then"));
+}

@@ -1,0 +1,216 @@
+import type { Store } from "@quorate/coordinate";
+import { RaftError, shownForNumber } from "@quorate/core";
+import type { Warn } from "@quorate/node";
+import { disposable, type Disposes, invalid } from "@quorate/store";
+import { shared } from "../shared.ts";
+import { forgetJobs, standIn } from "./as-default.ts";
+import { Callers } from "./callers.ts";
+import { Timeline } from "./clock.ts";
+import { Driver } from "./driver.ts";
+import { Instances } from "./instances.ts";
+import { lastingStore } from "./lasting-store.ts";
+import { durationOf, type GroupSettings, settingsOf, type TestGroupOptions } from "./options.ts";
+
+/**
+ * Instances of an application in one process, with a clock of their own. An `instance` is a place in `stores`.
+ * A duration is a number of milliseconds, or a text such as `"500ms"`, `"10s"`, `"1h30m"` or `"7d"`. Methods
+ * reject with `invalid_argument`, and with `closed` after `close`.
+ */
+export interface TestGroup extends Disposes {
+  /**
+   * The store of each instance, also across restarts. A call that cannot end without time passing, as during an
+   * election or without a majority, moves the clock as far as it needs.
+   */
+  readonly stores: readonly [Store, Store, Store, ...Store[]];
+  /** The group's time, in milliseconds since 1970. */
+  readonly now: number;
+
+  /** Lets time pass. Resolves when all that was due has happened, and the work of jobs has ended. */
+  advance(duration: number | string): Promise<void>;
+  /**
+   * For work that takes time: resolves when the clock has been moved by `duration`, which it does not do itself.
+   * In the work of a job, a lock or a lead, it is paused with its instance, and never resolves after its end.
+   */
+  sleep(duration: number | string): Promise<void>;
+
+  /**
+   * Ends an instance without a word to the others: its locks last until their leases run out. Its signals abort,
+   * and its calls reject with `closed`.
+   */
+  crash(instance: number): Promise<void>;
+  /**
+   * Starts an instance again with its data, but without its jobs, locks and watches. If it runs, its store is
+   * closed first, as in a deploy.
+   */
+  restart(instance: number): Promise<void>;
+  /** Freezes an instance, as a blocked event loop would: none of its timers fire, and it answers nobody. */
+  pause(instance: number): Promise<void>;
+  /** Undoes `pause`. */
+  resume(instance: number): Promise<void>;
+  /** Cuts an instance off from all others, also across restarts. It goes on running. */
+  cutOff(instance: number): Promise<void>;
+  /** Undoes `cutOff`. */
+  reconnect(instance: number): Promise<void>;
+
+  /**
+   * Points `defaultStore` and `schedule` at an instance, by default 0, until the group is closed. Throws
+   * `invalid_options` if there is a default store already.
+   */
+  useAsDefault(instance?: number): void;
+  /** Ends all instances at once, as `crash` does. Safe to call again. */
+  close(): Promise<void>;
+}
+
+/** How long before its start time a group is made, so that it has a leader by then. */
+const formingMs = 60_000;
+
+/**
+ * Starts a group for a test. It runs the real code without ports, files or real timers, so it works beside any
+ * test runner's fake timers, and keeps no process alive. Rejects with `invalid_options`.
+ *
+ * @example
+ * ```ts
+ * import { testGroup } from "quorate/testing";
+ *
+ * const group = await testGroup({ instances: 3 });
+ * for (const store of group.stores) store.schedule("0 3 * * *", "report", () => console.log("once"));
+ * await group.advance("24h");
+ * await group.close();
+ * ```
+ */
+export async function testGroup(options: TestGroupOptions = {}): Promise<TestGroup> {
+  const group = new Group(settingsOf(options));
+  await group.open();
+  return group.facade();
+}
+
+class Group {
+  readonly #settings: GroupSettings;
+  readonly #timeline = new Timeline();
+  readonly #instances: Instances;
+  readonly #driver: Driver;
+  readonly #callers: Callers;
+  readonly #stores: Store[] = [];
+  #default: { readonly instance: number; readonly undo: () => void } | undefined;
+  /** Changes of instances happen one after the other. */
+  #changed: Promise<unknown> = Promise.resolve();
+  #closing: Promise<void> | undefined;
+
+  constructor(settings: GroupSettings) {
+    this.#settings = settings;
+    this.#timeline.wallAheadMs = settings.startMs - formingMs;
+    this.#instances = new Instances(this.#timeline, settings, (instance) => this.#warnOf(instance));
+    this.#driver = new Driver(this.#timeline, this.#instances, settings);
+    this.#callers = new Callers(this.#driver);
+    this.#instances.onEnded = (process) => {
+      this.#callers.onEnded(process);
+      if (process.instance === this.#default?.instance) forgetJobs();
+    };
+  }
+
+  async open(): Promise<void> {
+    const { instanceCount, onTime } = this.#settings;
+    for (let instance = 0; instance < instanceCount; instance++) {
+      await this.#instances.start(instance);
+      this.#stores.push(lastingStore(this.#callers, () => this.#instances.processOf(instance)));
+    }
+    await this.#driver.advance(formingMs);
+    this.#driver.onMoved = () => onTime?.(this.#timeline.wall);
+    this.#driver.onMoved();
+  }
+
+  /** Its methods need no `this`. */
+  facade(): TestGroup {
+    const [instances, timeline] = [this.#instances, this.#timeline];
+    const change = (act: (instance: number) => unknown) => (instance: number) =>
+      this.#change(instance, act);
+    const close = (): Promise<void> => (this.#closing ??= this.#close());
+    const group = {
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- so that stores[0] needs no check
+      stores: Object.freeze([...this.#stores]) as TestGroup["stores"],
+      get now() {
+        return timeline.wall;
+      },
+      advance: (duration: number | string) => this.#advance(duration),
+      sleep: (duration: number | string) => this.#sleep(duration),
+      crash: change((instance) => instances.crash(instance)),
+      restart: change((instance) => this.#restart(instance)),
+      pause: change((instance) => instances.setPaused(instance, true)),
+      resume: change((instance) => instances.setPaused(instance, false)),
+      cutOff: change((instance) => instances.setCutOff(instance, true)),
+      reconnect: change((instance) => instances.setCutOff(instance, false)),
+      useAsDefault: (instance = 0) => {
+        this.#default = { instance, undo: standIn(this.#storeOf(instance)) };
+      },
+      close,
+    };
+    return disposable(group, close);
+  }
+
+  async #advance(duration: number | string): Promise<void> {
+    const ms = durationOf(duration);
+    this.#checkOpen();
+    await this.#callers.waitFor(this.#driver.advance(ms));
+  }
+
+  async #sleep(duration: number | string): Promise<void> {
+    const ms = durationOf(duration);
+    const { process } = this.#callers;
+    const clock = process?.clock ?? this.#instances.ownClock;
+    const sleeping = new Promise<void>((resolve) => {
+      clock.setTimer(ms, () => process?.hasEnded === true || resolve());
+    });
+    await this.#callers.waitFor(sleeping);
+  }
+
+  async #change(instance: number, act: (instance: number) => unknown): Promise<void> {
+    this.#storeOf(instance);
+    const changed = this.#changed.then(() => this.#closing ?? act(instance));
+    this.#changed = changed.catch(() => {});
+    await this.#callers.waitFor(changed.then(() => this.#driver.advance(0)));
+  }
+
+  async #restart(instance: number): Promise<void> {
+    const instances = this.#instances;
+    instances.setPaused(instance, false);
+    const process = instances.processOf(instance);
+    await process.store.close().finally(this.#driver.serve({ process }));
+    instances.crash(instance);
+    await instances.start(instance);
+  }
+
+  async #close(): Promise<void> {
+    const crashAll = (): void => this.#stores.forEach((_, one) => this.#instances.crash(one));
+    crashAll();
+    this.#default?.undo();
+    this.#default = undefined;
+    this.#driver.onMoved = () => {};
+    // A restart may be under way.
+    await this.#changed;
+    crashAll();
+    await this.#driver.advance(0);
+  }
+
+  /** Throws `invalid_argument` or `closed`. */
+  #storeOf(instance: number): Store {
+    const store = typeof instance === "number" ? this.#stores[instance] : undefined;
+    if (store === undefined) {
+      const last = this.#stores.length - 1;
+      throw invalid(`an instance is a number from 0 to ${last}: got ${shownForNumber(instance)}`);
+    }
+    this.#checkOpen();
+    return store;
+  }
+
+  #checkOpen(): void {
+    if (this.#closing !== undefined) throw new RaftError("closed", "the test group is closed");
+  }
+
+  /** The application may have told `defaultStore` where its warnings go. */
+  #warnOf(instance: number): Warn {
+    return (error, job) => {
+      const own = instance === this.#default?.instance ? shared.warn : undefined;
+      (own ?? this.#settings.warn)(error, job);
+    };
+  }
+}

@@ -1,0 +1,118 @@
+import type { JobTrouble } from "@quorate/coordinate";
+import { messageOf, RaftError, shown, shownForNumber } from "@quorate/core";
+import { type Warn, warnThrough } from "@quorate/node";
+import { checkFields, checkWhole, invalid } from "@quorate/store";
+
+/** Options of `testGroup`. */
+export interface TestGroupOptions {
+  /** How many instances there are, 1 to 9. Each is a member that votes. @default 3 */
+  readonly instances?: number | undefined;
+  /**
+   * The time at the start: a `Date`, milliseconds since 1970, or ISO 8601 with a zone or an offset.
+   *
+   * @default "2030-01-01T00:00:00Z"
+   */
+  readonly now?: Date | number | string | undefined;
+  /** Decides all that is left to chance, such as who is elected: 0 to 2^32 - 1. @default 1 */
+  readonly seed?: number | undefined;
+  /**
+   * How long the clock stands still for work that waits for something outside the group, in real
+   * milliseconds. Then time goes on beside it.
+   *
+   * @default 2000, with a warning when they are over
+   */
+  readonly workWaitMs?: number | undefined;
+  /** Called with the time at the start and whenever it has moved: to set a test runner's `Date`. */
+  readonly onTime?: ((now: number) => unknown) | undefined;
+  /**
+   * Told the warnings of all instances, and the errors of each `job` that has no `onError`.
+   *
+   * @default they are printed on standard error
+   */
+  readonly onError?: ((error: Error, job?: JobTrouble) => unknown) | undefined;
+}
+
+/** The same with their defaults. */
+export interface GroupSettings {
+  readonly instanceCount: number;
+  readonly startMs: number;
+  readonly seed: number;
+  readonly workWaitMs: number;
+  /** Whether the user is told when that is over. */
+  readonly warnsOfWork: boolean;
+  readonly onTime: TestGroupOptions["onTime"];
+  readonly warn: Warn;
+}
+
+const unitsMs: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+const durationPart = /(\d+(?:\.\d+)?) ?(ms|s|m|h|d) ?/g;
+const durationMsMax = 100 * 366 * 86_400_000;
+/** The start of the year 3000. */
+const startMsMax = 32_503_680_000_000;
+/** Without a zone, a time would be another on each machine. */
+const zonedTime = /^\d{4}-\d\d-\d\d(T[\d:.]+(Z|[+-]\d\d:\d\d))?$/;
+
+/** Fills in the defaults. Throws `invalid_options`. */
+export function settingsOf(options: TestGroupOptions): GroupSettings {
+  try {
+    checkFields("the options of testGroup", options, {
+      instances: "positive",
+      now: "other",
+      seed: "whole",
+      workWaitMs: "whole",
+      onTime: "other",
+      onError: "other",
+    });
+    const { instances = 3, now = "2030-01-01", seed = 1, workWaitMs, onTime } = options;
+    checkWhole("instances", instances, 1, 9);
+    checkWhole("seed", seed, 0, 2 ** 32 - 1);
+    if (onTime !== undefined && typeof onTime !== "function") {
+      throw invalid("onTime must be a function");
+    }
+    return {
+      instanceCount: instances,
+      startMs: timeOf(now),
+      seed,
+      workWaitMs: workWaitMs ?? 2000,
+      warnsOfWork: workWaitMs === undefined,
+      onTime,
+      warn: warnThrough(options.onError),
+    };
+  } catch (error) {
+    const reason = error instanceof RaftError ? error.reason : messageOf(error);
+    throw new RaftError("invalid_options", reason);
+  }
+}
+
+/** In whole milliseconds. Throws `invalid_argument`. */
+export function durationOf(given: number | string): number {
+  let ms = typeof given === "number" ? given : NaN;
+  if (typeof given === "string" && given !== "" && given.replaceAll(durationPart, "") === "") {
+    ms = 0;
+    for (const [, count, unit = ""] of given.matchAll(durationPart)) {
+      ms += Number(count) * (unitsMs[unit] ?? NaN);
+    }
+  }
+  if (ms >= 0 && ms <= durationMsMax) return Math.round(ms);
+  throw invalid(
+    'a duration is a number of milliseconds, or a text such as "500ms", "10s", "1h30m" or "7d", of up ' +
+      `to 100 years: got ${shownForNumber(given)}`,
+  );
+}
+
+function timeOf(now: Date | number | string): number {
+  // A test runner may have replaced the class `Date`.
+  const given: unknown = now?.valueOf();
+  const ms = typeof given === "string" && zonedTime.test(given) ? Date.parse(given) : given;
+  if (typeof ms === "number" && ms >= 0 && ms < startMsMax) return Math.floor(ms);
+  throw invalid(
+    'now must be a Date, milliseconds or a text with a zone, such as "2030-01-01T09:00:00+01:00", ' +
+      `from 1970 to 2999: got ${shown(now)}`,
+  );
+}

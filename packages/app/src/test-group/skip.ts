@@ -1,0 +1,48 @@
+import type { Routine } from "@quorate/runtime";
+import { leaseKeeperOf } from "@quorate/store";
+import type { Timeline } from "./clock.ts";
+import type { TestProcess } from "./process.ts";
+
+/** A group that is calm, and has nothing to do at this moment. */
+export interface Scene {
+  readonly timeline: Timeline;
+  /** Those that have not ended, and are not paused. */
+  readonly running: readonly TestProcess[];
+  /** Those of them that are in touch with the leader; none if there is no leader. */
+  readonly majority: readonly TestProcess[];
+}
+
+/**
+ * Moves the time, up to `limit`, over a stretch in which there would be only routine: ticks, heartbeats, and
+ * renewals that would succeed. It ends at the first other timer, or where a lease runs out that is not renewed.
+ * Returns false, and does nothing, unless that is after the `next` timer.
+ */
+export function skip({ timeline, running, majority }: Scene, next: number, limit: number): boolean {
+  const keepers = majority.flatMap(({ member }) => leaseKeeperOf(member) ?? []);
+  const routines: Routine[] = [];
+  const kept = new Set<string>();
+  let end = limit;
+  for (const process of running) {
+    const isServed = majority.includes(process);
+    const isRenewed = (lease: string): boolean =>
+      isServed && keepers.some((keeper) => keeper.wouldRenew(lease));
+    for (const timer of process.clock.timers) {
+      const { at, routine } = timer;
+      const { lease, isRetry } = routine ?? {};
+      if (routine === undefined || isRetry === true || (lease !== undefined && !isRenewed(lease))) {
+        end = Math.min(end, process.clock.dueAt(timer));
+        continue;
+      }
+      end = Math.min(end, Math.max(at, Math.ceil(routine.until?.() ?? Infinity)));
+      routines.push(routine);
+      if (lease !== undefined) kept.add(lease);
+    }
+  }
+  for (const keeper of keepers) end = Math.min(end, Math.ceil(keeper.dueAt(kept)));
+  if (end <= next) return false;
+  const skippedMs = end - timeline.now;
+  timeline.now = end;
+  for (const keeper of keepers) keeper.renew(kept);
+  for (const routine of routines) routine.onSkipped?.(skippedMs);
+  return true;
+}

@@ -1,0 +1,32 @@
+import type { Timer } from "../api/ports.ts";
+
+/**
+ * What a timer does again and again, only to keep things as they are. While a group is calm, the clock of a
+ * test skips such work: it goes straight to the next other timer, and fires this one there, late.
+ */
+export interface Routine {
+  /** When there is more to do than that, by the monotonic clock. @default never */
+  until?(): number;
+  /** Called after `ms` were skipped, before any timer fires. Acts as if the work had been done meanwhile. */
+  onSkipped?(ms: number): void;
+  /** The lease that it renews. It is routine only while that would succeed. */
+  readonly lease?: string;
+  /** Whether it tries again what needs a majority. That is never skipped, but may wait while there is none. */
+  readonly isRetry?: boolean;
+}
+
+/** A timer of a clock that can skip time. */
+export interface SkippableTimer extends Timer {
+  setRoutine?(routine: Routine): void;
+}
+
+const plain: Routine = {};
+
+/** The routine of a call that waits for a leader. */
+export const retrying: Routine = { isRetry: true };
+
+/** Says that `timer` is routine, and returns it. Real clocks ignore that. */
+export function routinely(timer: SkippableTimer, routine: Routine = plain): Timer {
+  timer.setRoutine?.(routine);
+  return timer;
+}
