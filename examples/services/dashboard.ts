@@ -34,5 +34,6 @@ const server = app.listen(port, "127.0.0.1", (error) => {
   console.log(`open http://127.0.0.1:${port}/login/${secret}`);
 });
 const close = async (): Promise<void> => (await defaultStore()).close();
-for (const signal of ["SIGINT", "SIGTERM"])
+for (const signal of ["SIGINT", "SIGTERM"]) {
   process.once(signal, () => server.close(() => void close()));
+}

@@ -28,7 +28,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   node: /packages\/node\/src\/(?!index|addresses\/free-ports)/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
-    /client\/src\/(api\/(loopback|relay|text|user)|calls\/tls|store\/connect)\.|server\/src\/(http\/\w+\/tokens|version)\./,
+    /client\/src\/\w+\/(loopback|relay|text|user|tls|connect)\.|server\/src\/(http\/\w+\/tokens|version)\./,
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,

@@ -1,32 +1,80 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
+import { startApplication } from "./application.ts";
 import { type Served, withGroup } from "./group.ts";
 import { root } from "../tree.ts";
 
-// `npm run pictures`: takes the pictures of the manual from the real page, with a real group behind it.
-await withGroup(3, async (browser, nodes) => {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, locale: "en-GB" });
-  const base = nodes[0]?.url ?? "";
-  await page.goto(`${base}#story=figure-8`);
+// `npm run pictures -- [NAME…]`: takes the manual's pictures of the real page, with a real group behind it.
+const pictures: Readonly<Record<string, () => Promise<void>>> = {
+  story: () => withGroup(1, takeStory),
+  failure: () => withGroup(1, takeFailure),
+  live: () => withGroup(3, takeLive),
+  jobs: () => withGroup(3, takeJobs),
+  forming: () => withGroup(7, takeForming, ["west", "north", "east"]),
+};
+
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(pictures)) {
+  const picture = pictures[name];
+  if (picture === undefined) {
+    throw new Error(`${name} is none of ${Object.keys(pictures).join(", ")}`);
+  }
+  await picture();
+}
+
+async function opened(browser: Browser, height: number, url: string): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width: 1280, height }, locale: "en-GB" });
+  await page.goto(url);
+  return page;
+}
+
+async function takeStory(browser: Browser, [node]: readonly Served[]): Promise<void> {
+  const page = await opened(browser, 800, `${node?.url ?? ""}#story=figure-8`);
   await page.getByLabel("Speed").selectOption("64");
   for (let chapter = 0; chapter < 4; chapter++) {
     await page.getByRole("button", { name: /^(Show me|Continue)$/ }).click();
     await delay(1000);
   }
   await take(page, "story");
-  await page.goto(`${base}#seed=7&flaw=lying-disk`);
+}
+
+async function takeFailure(browser: Browser, [node]: readonly Served[]): Promise<void> {
+  const page = await opened(browser, 800, `${node?.url ?? ""}#seed=7&flaw=lying-disk`);
   await page.getByText("Failed at this step").waitFor();
   await take(page, "failure");
-  await takeLive(page, nodes);
-});
+}
 
-await withGroup(7, takeForming, ["west", "north", "east"]);
+/** The jobs of an application, one of which has begun to fail, and its locks. */
+async function takeJobs(browser: Browser, nodes: readonly Served[]): Promise<void> {
+  const processes = startApplication(nodes.map(({ url }) => url));
+  try {
+    const base = nodes[0]?.url ?? "";
+    const page = await opened(browser, 616, `${base}#jobs&name=send+invoices`);
+    await page.locator(".runs").waitFor();
+    for (const [action, name] of [
+      ["run", "backup"],
+      ["pause", "newsletter"],
+    ] as const) {
+      await page.request.post(`${base}v1/coordination/jobs/${action}`, {
+        data: { name },
+        failOnStatusCode: true,
+      });
+    }
+    await page.locator(".runs").getByText("ETIMEDOUT").nth(2).waitFor({ timeout: 120_000 });
+    await page.locator(".bars .is-failed").nth(2).waitFor();
+    await take(page, "jobs");
+    await page.setViewportSize({ width: 1280, height: 726 });
+    await page.goto(`${base}#locks`);
+    await page.getByText("Show its keys").first().waitFor();
+    await take(page, "locks");
+  } finally {
+    for (const each of processes) each.kill("SIGKILL");
+  }
+}
 
 /** A group that forms itself, with five voters, one of whose standbys has stopped. */
 async function takeForming(browser: Browser, nodes: readonly Served[]): Promise<void> {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, locale: "en-GB" });
-  await page.goto(nodes[0]?.url ?? "");
+  const page = await opened(browser, 720, nodes[0]?.url ?? "");
   await page.getByText("5 voters, 2 standbys").waitFor({ timeout: 120_000 });
   for (const { url, process } of nodes.slice(1)) {
     if (!/^quorate_instance_voter 0$/m.test(await (await fetch(`${url}metrics`)).text())) continue;
@@ -39,7 +87,7 @@ async function takeForming(browser: Browser, nodes: readonly Served[]): Promise<
 }
 
 /** A group under a load that comes and goes, one of whose followers has stopped. */
-async function takeLive(page: Page, nodes: readonly Served[]): Promise<void> {
+async function takeLive(browser: Browser, nodes: readonly Served[]): Promise<void> {
   const statuses = await Promise.all(
     nodes.map(async ({ url }) => (await fetch(`${url}v1/status`)).text()),
   );
@@ -49,8 +97,7 @@ async function takeLive(page: Page, nodes: readonly Served[]): Promise<void> {
   if (shown === undefined || stopped === undefined) {
     throw new Error("the group has no two followers");
   }
-  await page.setViewportSize({ width: 1280, height: 1000 });
-  await page.goto(shown.url);
+  const page = await opened(browser, 1000, shown.url);
   await write(shown.url, 50);
   stopped.process.kill("SIGSTOP");
   await Promise.all([write(shown.url, 12), delay(10_000).then(() => take(page, "live"))]);

@@ -33,7 +33,7 @@ export const packageRules: readonly PackageRule[] = [
   impure("server", [...raft, "store", "coordinate", "node", "client", "etcd"]),
   impure("app", [...raft, "typed", "store", "coordinate", "node", "client", "server"], []),
   impure("cli", [...raft, "store", "coordinate", "sim", "node", "client", "etcd", "server"]),
-  impure("dashboard", ["core", "runtime", "sim"]),
+  impure("dashboard", ["core", "runtime", "coordinate", "sim"]),
 ];
 
 function pure(name: string, above: readonly string[]): PackageRule {

@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { createDashboard, type Dashboard } from "@quorate/server";
 import { expect, test, vi } from "vitest";
+import { until } from "../../node/test/until.ts";
 import { connected, shown } from "../../server/test/served-store.ts";
 import { control } from "../../server/test/users.ts";
 import { askerOf, byCookie, firstUpdate, listening, memoryStore } from "./mounts.ts";
@@ -15,7 +16,7 @@ async function mounted(store?: Parameters<typeof createDashboard>[0]) {
 }
 
 test("without access, only the readiness check answers", async () => {
-  const ask = askerOf(base, createDashboard(memoryStore()));
+  const ask = askerOf(base, createDashboard(await memoryStore()));
   for (const path of [
     "",
     "/",
@@ -28,7 +29,7 @@ test("without access, only the readiness check answers", async () => {
     expect([path, (await ask(path, "change")).status]).toEqual([path, 403]);
   }
   expect((await ask("/v1/transaction", "change", put)).status).toBe(403);
-  await expect.poll(async () => (await ask("/readyz")).json()).toEqual({ status: "ready" });
+  await until("it is ready", async () => (await ask("/readyz")).ok);
 });
 
 test("the application decides between nothing, reading and changing", async () => {
@@ -93,7 +94,7 @@ test("readiness follows the store, and a function is called again only after a f
   expect(open).not.toHaveBeenCalled();
   const failed = await askerOf(base, page)("/readyz");
   expect([failed.status, await failed.json()]).toEqual([503, { status: "not ready" }]);
-  await expect.poll(page.isReady).toBe(true);
+  await until("it is ready", page.isReady);
   await store.close();
   expect(await page.isReady()).toBe(false);
   expect([open.mock.calls.length, errors.map(({ message }) => message)]).toEqual([2, ["a secret"]]);
@@ -102,7 +103,7 @@ test("readiness follows the store, and a function is called again only after a f
 test("a client shows its group with its own credentials, and gives none away", async () => {
   const { url, member } = await shown();
   await control(member);
-  const ask = await mounted(connected([url], { user: { name: "ann", password: "secret" } }));
+  const ask = await mounted(await connected([url], { user: { name: "ann", password: "secret" } }));
   const update = await firstUpdate(
     await ask("/v1/group", "read", undefined, { authorization: "x" }),
   );
@@ -111,7 +112,7 @@ test("a client shows its group with its own credentials, and gives none away", a
   expect((await ask("/v1/transaction", "change", put)).status).toBe(200);
   expect(await (await ask("/v1/kv", "read")).json()).toMatchObject({ code: "permission_denied" });
   expect((await ask("/v1/login", "change")).status).toBe(401);
-  expect((await ask("/readyz")).status).toBe(200);
+  await until("it is ready", async () => (await ask("/readyz")).ok);
 });
 
 test("open streams let the server close, and end when their viewer has left", async () => {
@@ -123,7 +124,7 @@ test("open streams let the server close, and end when their viewer has left", as
     const left = await asker("/v1/watch?prefix=a", "read");
     expect(store.status().watchCount).toBe(1);
     await left.body?.cancel();
-    await expect.poll(() => store.status().watchCount).toBe(0);
+    await until("the watch has ended", () => store.status().watchCount === 0);
   }
   const streams = [await ask("/v1/group", "read"), await ask("/v1/watch?prefix=a", "read")];
   const texts = Promise.all(streams.map((stream) => stream.text()));

@@ -28,7 +28,7 @@ export async function listening(
   return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-/** Sends a request below a mount, with the cookie of somebody who `may` do that. With a body, it is a POST. */
+/** Sends a request below a mount, for somebody who `may` do that. With a body, it is a POST. */
 export type Ask = (
   path: string,
   may?: string,

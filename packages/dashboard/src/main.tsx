@@ -1,4 +1,5 @@
 import { render } from "preact";
+import { isLiveTab } from "./live/view.tsx";
 import { servedBy } from "./parts/served.ts";
 import { App } from "./shell/app.tsx";
 import { Router } from "./shell/route.ts";
@@ -17,7 +18,7 @@ function take(event: Event, data: DataTransfer | null): void {
   const [file, text] = [data?.files.item(0), data?.getData("text/plain") ?? ""];
   const { kind } = router.route.value;
   const isField = target instanceof Element && target.matches("input:not([type=file]), textarea");
-  if (!file && (isField || text.trim() === "" || kind === "live" || kind === "keys")) return;
+  if (!file && (isField || text.trim() === "" || isLiveTab(kind))) return;
   event.preventDefault();
   router.open(file ?? new Blob([text]), file?.name ?? "the text");
 }

@@ -50,7 +50,7 @@ import {
 import { closedError, storeErrorOf } from "./errors.ts";
 import { checkConnectOptions, type ConnectStoreOptions } from "./options.ts";
 import { Pages, type Step } from "./pages.ts";
-import { relayThrough } from "./relay.ts";
+import { relayThrough } from "./relayed.ts";
 import { ClientWatches } from "./watches.ts";
 
 /** What the requests of a store have in common. */

@@ -5,7 +5,7 @@ import { type CallError, callErrorOf, logIn } from "./calls/call.ts";
 import { keepToken, login } from "./calls/token.ts";
 import { sentence } from "./calls/words.ts";
 
-/** What is shown instead of the keys while the store controls access and nobody is logged in. */
+/** What is shown instead of jobs, locks and keys while the store controls access and nobody is logged in. */
 export function LoginForm(): VNode {
   const [user, setUser] = useState("");
   const [password, setPassword] = useState("");

@@ -6,8 +6,10 @@ import { Logs } from "../parts/logs.tsx";
 import { GroupMap } from "../parts/map.tsx";
 import { timeOfDay } from "./calls/words.ts";
 import { Charts } from "./charts.tsx";
+import { jobLink } from "./coordination/job-state.ts";
 import { FormingCards } from "./forming-cards.tsx";
 import { type GroupHistory, type MemberEvent, narrowed } from "./history.ts";
+import { visibleText } from "./keys/escapes.ts";
 import { Members } from "./members.tsx";
 import { sceneOf } from "./scene.ts";
 import type { Verdict } from "./verdict.ts";
@@ -73,12 +75,15 @@ function Findings({ findings }: { readonly findings: readonly Finding[] }): VNod
     <section class="card">
       <h2>Findings</h2>
       <ul class="findings">
-        {findings.map(({ code, severity, message, remedy }) => (
+        {findings.map(({ code, severity, message, remedy, subject }) => (
           <li>
             <Level severity={severity} />
             <div>
               <p>
-                {message} <code class="muted">{code}</code>
+                {visibleText(message)} <code class="muted">{code}</code>{" "}
+                {code.startsWith("job_") && (
+                  <a href={subject === undefined ? "#jobs" : jobLink(subject)}>See the runs</a>
+                )}
               </p>
               {remedy !== "" && (
                 <p class="muted">

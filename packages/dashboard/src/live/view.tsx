@@ -3,6 +3,10 @@ import { servedBy } from "../parts/served.ts";
 import type { CallError } from "./calls/call.ts";
 import { isDenial } from "./calls/stream.ts";
 import { counted, sentence, timeOfDay } from "./calls/words.ts";
+import { jobLink, type JobTroubles, jobTroublesIn } from "./coordination/job-state.ts";
+import { Jobs } from "./coordination/jobs.tsx";
+import { Locks } from "./coordination/locks.tsx";
+import { Name } from "./coordination/parts.tsx";
 import type { FormingGroup } from "./forming.ts";
 import { ForgetToken, Gate } from "./gate.tsx";
 import type { GroupHistory } from "./history.ts";
@@ -12,8 +16,19 @@ import { Overview } from "./overview.tsx";
 import { useSource } from "./source.ts";
 import { type Verdict, verdictOf } from "./verdict.ts";
 
-/** The group of the node that serves the page: how it is doing, or its keys. */
-export function LiveView({ tab }: { readonly tab: "live" | "keys" }): VNode {
+/** The tabs that need a live group. */
+export const liveTabs = ["live", "jobs", "locks", "keys"] as const;
+
+/** One of those. */
+export type LiveTab = (typeof liveTabs)[number];
+
+/** Whether `name` is one. */
+export function isLiveTab(name: string | undefined): name is LiveTab {
+  return liveTabs.some((tab) => tab === name);
+}
+
+/** The group of the node that serves the page: how it is doing, or what applications do with it. */
+export function LiveView({ tab }: { readonly tab: LiveTab }): VNode {
   const { history, error } = useSource();
   if (error && isDenial(error)) return <Gate error={error} />;
   if (history === undefined) {
@@ -29,7 +44,10 @@ export function LiveView({ tab }: { readonly tab: "live" | "keys" }): VNode {
       <div class={error ? "stack old" : "stack"}>
         <Headline history={history} verdict={verdict} isOld={error !== undefined} />
         {tab === "live" && <Overview history={history} verdict={verdict} mayWrite={mayOperate} />}
-        {tab === "keys" && (isStranger ? <LoginForm /> : <Keys mayWrite={mayWrite} />)}
+        {tab !== "live" && isStranger && <LoginForm />}
+        {tab === "jobs" && !isStranger && <Jobs mayWrite={mayWrite && !error} />}
+        {tab === "locks" && !isStranger && <Locks />}
+        {tab === "keys" && !isStranger && <Keys mayWrite={mayWrite} />}
       </div>
     </div>
   );
@@ -62,6 +80,27 @@ function rolesIn({ instances }: FormingGroup): string {
   return leavingCount === 0 ? roles : `${roles}; ${leavingCount} leaving`;
 }
 
+function JobWords({ jobs: { named, hasOthers } }: { readonly jobs: JobTroubles }): VNode {
+  return (
+    <>
+      {named.map(({ name, text }) => (
+        <strong key={name}>
+          Job{" "}
+          <a href={jobLink(name)}>
+            <Name name={name} />
+          </a>{" "}
+          {text}.{" "}
+        </strong>
+      ))}
+      {hasOthers && (
+        <strong>
+          <a href="#jobs">{named.length > 0 ? "More jobs" : "Jobs"}</a> need attention.{" "}
+        </strong>
+      )}
+    </>
+  );
+}
+
 interface HeadlineProps {
   readonly history: GroupHistory;
   readonly verdict: Verdict;
@@ -73,6 +112,7 @@ function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode
   const leads = leader === undefined ? "No leader" : `Node ${leader} leads`;
   const up = `${upCount} of ${update.members.length} up`;
   const named = troubles.map(({ id }) => id).join(", ");
+  const jobs = jobTroublesIn(update.findings);
   return (
     <section class={`card verdict is-${isOld ? "old" : tone}`} aria-label="Verdict">
       <span class="sign" aria-hidden="true">
@@ -85,6 +125,7 @@ function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode
             Node {id} {text}.{" "}
           </strong>
         ))}
+        <JobWords jobs={jobs} />
         <span>
           {leads} in term {term}.{" "}
         </span>
@@ -97,6 +138,7 @@ function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode
       {/* Without the numbers that change every second. */}
       <p role="status" class="spoken">
         {leads}, {up}.{named && ` Down or lagging: node ${named}.`}
+        {(jobs.named.length > 0 || jobs.hasOthers) && " A job needs attention."}
       </p>
       <p class="row muted origin">
         <span>

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import { LiveView } from "../live/view.tsx";
+import { isLiveTab, LiveView } from "../live/view.tsx";
 import { Unopened } from "../player/view.tsx";
 import { OpenPage, StoryList } from "./pages.tsx";
 import type { Route, Router } from "./route.ts";
@@ -8,6 +8,8 @@ import { RunView } from "./run-view.tsx";
 
 const tabs = {
   live: ["Live", "#live"],
+  jobs: ["Jobs", "#jobs"],
+  locks: ["Locks", "#locks"],
   keys: ["Keys", "#keys"],
   group: ["Simulate", "#nodes=5"],
   stories: ["Stories", "#stories"],
@@ -27,7 +29,7 @@ export function App({ router }: { readonly router: Router }): JSX.Element {
         <h1>Quorate</h1>
         <nav>
           {Object.entries(tabs)
-            .filter(([tab]) => router.hasGroup || (tab !== "live" && tab !== "keys"))
+            .filter(([tab]) => router.hasGroup || !isLiveTab(tab))
             .map(([tab, [label, href]]) => (
               <a key={tab} href={href} aria-current={tab === current ? "page" : undefined}>
                 {label}
@@ -43,6 +45,8 @@ export function App({ router }: { readonly router: Router }): JSX.Element {
 function viewOf(route: Route, router: Router): JSX.Element {
   switch (route.kind) {
     case "live":
+    case "jobs":
+    case "locks":
     case "keys":
       return <LiveView tab={route.kind} />;
     case "stories":

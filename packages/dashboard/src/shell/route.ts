@@ -1,5 +1,6 @@
 import { type Signal, signal } from "@preact/signals";
 import { messageOf } from "@quorate/core";
+import { isLiveTab, type LiveTab, liveTabs } from "../live/view.tsx";
 import type { PlayerLocation } from "../player/player.ts";
 import type { Origin } from "../runs/run.ts";
 import { placeOf } from "./address.ts";
@@ -7,7 +8,7 @@ import { type Opened, opened } from "./files.ts";
 
 /** What the page shows. */
 export type Route =
-  | { readonly kind: "live" | "keys" | "stories" | "open" }
+  | { readonly kind: LiveTab | "stories" | "open" }
   | { readonly kind: "unopened"; readonly error: string | undefined }
   | { readonly kind: "run"; readonly parameters: URLSearchParams; readonly place: PlayerLocation };
 
@@ -61,8 +62,8 @@ export class Router {
 
   async #routeOf(parameters: URLSearchParams): Promise<Route> {
     const has = (name: string): boolean => parameters.has(name);
-    const kind = (["live", "keys", "stories", "open"] as const).find(has);
-    if ((kind === "live" || kind === "keys") && !this.hasGroup) {
+    const kind = ([...liveTabs, "stories", "open"] as const).find(has);
+    if (isLiveTab(kind) && !this.hasGroup) {
       throw new RangeError(
         "no node serves this page: for a live group, open the HTTP address of one",
       );

@@ -37,8 +37,8 @@ export class HttpPage {
   }
 
   /**
-   * The answer with `file`, a path from the page. Rejects with `unknown_path` if there is no such file. If the
-   * page's address has no final slash, `folder` is its last segment.
+   * The answer with `file`, a path from the page. Rejects with `unknown_path` if there is no such file. If
+   * the page's address has no final slash, `folder` is its last segment.
    */
   async answer(
     request: Pick<IncomingMessage, "headers">,

@@ -89,7 +89,8 @@ function webStreamOf(body: Readable): ReadableStream<Uint8Array> {
   const chunks: AsyncIterator<Uint8Array, undefined> = body[Symbol.asyncIterator]();
   return new ReadableStream({
     async pull(controller) {
-      const { value } = await chunks.next();
+      // The page notices a body that is cut short. A server would log an error for every tab that is closed.
+      const { value } = await chunks.next().catch(() => ({ value: undefined }));
       if (value === undefined) controller.close();
       else controller.enqueue(value);
     },

@@ -22,10 +22,13 @@ export interface CallRoute {
 /** One of those, or the readiness check. */
 export type Route = FileRoute | CallRoute | { readonly kind: "readiness" };
 
-/** All that the page uses. Reads end before the page gives up, so that it can show why they have failed. */
+/** A read ends before the page gives up, so that it can show why it has failed. */
+const read = { method: "GET", timeoutMs: 4000 } as const;
+
+/** All that the page uses, besides single leases. */
 const calls = new Map<string, Pick<CallRoute, "method" | "timeoutMs">>([
   ...["/v1/group", "/v1/kv", "/v1/watch", "/v1/login", ...Object.values(listPaths)].map(
-    (path) => [path, { method: "GET", timeoutMs: 4000 }] as const,
+    (path) => [path, read] as const,
   ),
   ...["/v1/transaction", "/v1/leader", ...jobActions.map(jobActionPath)].map(
     (path) => [path, { method: "POST", timeoutMs: 10_000 }] as const,
@@ -39,7 +42,7 @@ export function routeOf(path: string): Route {
   const [, file] = /\/(assets\/[\w.-]+\.(?:js|css|svg))$/.exec(path) ?? [];
   if (file !== undefined) return { kind: "file", file, folder: "" };
   const end = path.slice(Math.max(0, path.lastIndexOf("/v1/")));
-  const call = calls.get(end);
+  const call = /^\/v1\/leases\/\w+$/.test(end) ? read : calls.get(end);
   if (call !== undefined) return { kind: "call", path: end, ...call };
   return { kind: "file", file: "index.html", folder: path.slice(path.lastIndexOf("/") + 1) };
 }

@@ -22,3 +22,42 @@ export function timeOfDay(atMs: number): string {
 export function sentence(clause: string): string {
   return clause.charAt(0).toUpperCase() + clause.slice(1) + (clause.endsWith(".") ? "" : ".");
 }
+
+/** The time of day where the viewer is, with as much of the date as differs from that of `nowMs`. */
+export function dateAndTime(atMs: number, nowMs: number): string {
+  const [date, now] = [new Date(atMs), new Date(nowMs)];
+  if (date.toDateString() === now.toDateString()) return timeOfDay(atMs);
+  const year = date.getFullYear() === now.getFullYear() ? undefined : "numeric";
+  const day = date.toLocaleDateString("en-GB", { day: "numeric", month: "short", year });
+  return `${day}, ${timeOfDay(atMs)}`;
+}
+
+const units = [
+  ["d", 86_400],
+  ["h", 3600],
+  ["min", 60],
+  ["s", 1],
+] as const;
+
+/** `seconds` in the largest unit that it has, and in the one below. */
+function partsOf(seconds: number): string[] {
+  const largest = units.findIndex(([, length]) => seconds >= length);
+  return units.slice(largest, largest + 2).flatMap(([unit, length], place) => {
+    const count = Math.floor(
+      (place === 0 ? seconds : seconds % (units[largest]?.[1] ?? 1)) / length,
+    );
+    return count === 0 ? [] : [`${formatCount(count)} ${unit}`];
+  });
+}
+
+/** "120 ms", "1.4 s", "2 min 5 s". */
+export function duration(ms: number): string {
+  if (Math.round(ms) < 1000) return `${Math.max(0, Math.round(ms))} ms`;
+  return ms < 10_000 ? `${Math.round(ms / 100) / 10} s` : partsOf(Math.round(ms / 1000)).join(" ");
+}
+
+/** "in 3 s", "2 h ago". */
+export function distance(atMs: number, nowMs: number): string {
+  const [part] = partsOf(Math.round(Math.abs(atMs - nowMs) / 1000));
+  return part === undefined ? "now" : atMs > nowMs ? `in ${part}` : `${part} ago`;
+}

@@ -69,3 +69,8 @@ export function endOf(prefix: Bytes): Bytes | undefined {
   if (stem === "") return undefined;
   return stem.slice(0, -1) + String.fromCharCode(stem.charCodeAt(stem.length - 1) + 1);
 }
+
+/** The address of `key` on this page, among the others of its folder. */
+export function keyLink(key: Bytes): string {
+  return `#keys&${queryOf({ prefix: key.slice(0, key.lastIndexOf("/") + 1), key })}`;
+}

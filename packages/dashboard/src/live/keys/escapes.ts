@@ -28,6 +28,11 @@ export function spelledValue(value: Bytes): string {
   return spelled(value, hiddenInValue);
 }
 
+/** A text that is only read, with `\xNN` for what would not show, or reorder the text around it. */
+export function visibleText(text: string): string {
+  return text.replaceAll(hiddenInValue, (character) => escapes(utf8Of(character)));
+}
+
 /** The bytes that are spelled so. A backslash that begins no escape stands for itself. */
 export function unspelled(text: string): Bytes {
   return utf8Of(text).replaceAll(/\\(?:\\|x([\da-fA-F]{2}))/g, (_, hex?: string) =>

@@ -8,10 +8,11 @@ afterEach(() => {
 
 test("watchedRange has the page and the chosen key", () => {
   const range = (key: string, more: boolean) => {
-    const entries = [{ key: "p/m", value: "", createRevision: 1, modRevision: 1, version: 1 }];
+    const entry = { key: "p/m", value: "", createRevision: 1, modRevision: 1, version: 1 };
+    const rows = [{ folder: undefined, entry, count: 1 }];
     const place = { prefix: "p/", from: "p/f", key };
     return Object.values(
-      watchedRange({ place, page: { revision: 1, entries, more }, entry: undefined }),
+      watchedRange({ place, page: { revision: 1, rows, more }, entry: undefined }),
     );
   };
   expect([range("", true), range("", false), range("a", true), range("z", false)]).toEqual([

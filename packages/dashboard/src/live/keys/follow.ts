@@ -1,25 +1,26 @@
 import type { CallError } from "../calls/call.ts";
 import { eventsAt, keepTrying, pause } from "../calls/stream.ts";
 import { type Bytes, endOf, queryOf } from "./bytes.ts";
-import { type Entry, entryOf, type KeysLocation, type Page, pageAt, startOf } from "./store.ts";
+import { after, pageAt, type Rows, startOf } from "./folders.ts";
+import { type Entry, entryOf, type KeysLocation } from "./store.ts";
 
 /** What there is to see at a place. */
 export interface KeysView {
   readonly place: KeysLocation;
-  readonly page: Page;
+  readonly page: Rows;
   /** The chosen key; undefined if there is none, or it has no value. */
   readonly entry: Entry | undefined;
 }
 
-/** The least time between two looks, in milliseconds. */
+/** The least time between two looks, in milliseconds. Slow looks, as at many large folders, lengthen it. */
 const lookMsMin = 500;
 const heartbeatMs = 5000;
 
 /** The one range with all keys whose changes would show: a browser has only six connections to a host. */
 export function watchedRange({ place, page }: KeysView): { from: Bytes; to: Bytes | undefined } {
-  const last = page.more ? page.entries.at(-1) : undefined;
+  const last = page.more ? page.rows.at(-1) : undefined;
   const from = startOf(place);
-  const to = last ? `${last.key}\0` : endOf(place.prefix);
+  const to = last ? after(last) : endOf(place.prefix);
   const { key } = place;
   if (key === "") return { from, to };
   return { from: key < from ? key : from, to: to !== undefined && key >= to ? `${key}\0` : to };
@@ -38,12 +39,13 @@ export function follow(
 ): Promise<void> {
   let entry: Entry | undefined;
   const attempt = async (onWorking: () => void): Promise<void> => {
+    const beganMs = performance.now();
     const page = await pageAt(place, signal);
     entry = place.key === "" ? undefined : await entryOf(place.key, entry, signal);
     if (signal.aborted) return;
     const sight = { place, page, entry };
     on.sight(sight);
-    const rested = pause(lookMsMin, signal);
+    const rested = pause(Math.max(lookMsMin, 2 * (performance.now() - beganMs)), signal);
     const query = queryOf({ ...watchedRange(sight), fromRevision: page.revision + 1, heartbeatMs });
     for await (const { event } of eventsAt(`v1/watch?${query}`, signal, 3 * heartbeatMs)) {
       onWorking();

@@ -1,12 +1,14 @@
 import type { VNode } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { formatCount } from "../../parts/format.ts";
 import { useAttempt } from "../calls/dialog.tsx";
+import { Pager } from "../calls/pager.tsx";
 import { counted, sentence } from "../calls/words.ts";
 import type { Bytes } from "./bytes.ts";
 import { spelledKey, unspelled } from "./escapes.ts";
+import { after, type Row, startBefore, startOf } from "./folders.ts";
 import type { KeysView } from "./follow.ts";
-import { type KeysLocation, startBefore, startOf } from "./store.ts";
+import type { KeysLocation } from "./store.ts";
 
 /** The field for the prefix, which is spelled like a key. */
 export function PrefixField(props: {
@@ -43,28 +45,44 @@ interface ListProps {
   readonly go: (change: Partial<KeysLocation>) => void;
 }
 
-/** A page of keys, and the way to the pages around it. */
+/** A page of keys and folders, and the way to the pages and folders around it. */
 export function KeyList({ sight: { place, page }, chosen, go }: ListProps): VNode {
-  const { entries, more, revision } = page;
+  const { rows, more, revision } = page;
   const { error, start } = useAttempt();
-  const isFirst = startOf(place) === place.prefix;
+  const crumbs = useRef<HTMLElement>(null);
+  const last = more ? rows.at(-1) : undefined;
   const back = (): void => start(async (signal) => go({ from: await startBefore(place, signal) }));
-  const forth = (): void => go({ from: `${entries.at(-1)?.key ?? ""}\0` });
+  const open = (prefix: Bytes): void => {
+    // The button that has the focus is about to disappear.
+    crumbs.current?.focus();
+    history.pushState(history.state, "", location.href);
+    go({ prefix, from: "" });
+  };
+  const keyCount = rows.reduce((sum, { count }) => sum + count, 0);
   return (
     <>
-      {entries.length > 0 && (
+      <nav class="row crumbs" aria-label="Folders" ref={crumbs} tabIndex={-1}>
+        {foldersOf(place.prefix).map(([folder, name]) => (
+          <button
+            key={folder}
+            type="button"
+            class="small"
+            aria-current={folder === place.prefix}
+            onClick={() => open(folder)}
+          >
+            {folder === "" ? "All keys" : <bdi class="bytes">{spelledKey(name)}</bdi>}
+          </button>
+        ))}
+      </nav>
+      {rows.length > 0 && (
         <ul class="keys" key={startOf(place)} aria-label="Keys">
-          {entries.map(({ key, modRevision, lease }) => (
-            <li key={key}>
-              <button type="button" aria-current={key === chosen} onClick={() => go({ key })}>
-                <bdi class="bytes">{spelledKey(key)}</bdi>{" "}
-                <small class="muted">
-                  {lease !== undefined && "leased, "}rev. {formatCount(modRevision)}
-                </small>
-              </button>
-            </li>
+          {rows.map((row) => (
+            <KeyRow key={row.folder ?? row.entry.key} {...{ row, chosen, go, open }} />
           ))}
         </ul>
+      )}
+      {rows.length === 0 && startOf(place) === "" && (
+        <pre class="hint">await store.put("config/limit", 10);</pre>
       )}
       {error && (
         <p role="alert" class="notice error">
@@ -73,30 +91,52 @@ export function KeyList({ sight: { place, page }, chosen, go }: ListProps): VNod
       )}
       <div class="row titled">
         <small class="muted">
-          {entries.length === 0 ? "No keys" : counted(entries.length, "key")}
+          {keyCount === 0 ? "No keys" : counted(keyCount, "key")}
           {more && " and more"}, at revision {formatCount(revision)}
         </small>
-        {(more || !isFirst) && (
-          <>
-            <button
-              type="button"
-              class="small"
-              aria-disabled={isFirst}
-              onClick={() => !isFirst && back()}
-            >
-              Previous
-            </button>
-            <button
-              type="button"
-              class="small"
-              aria-disabled={!more}
-              onClick={() => more && forth()}
-            >
-              Next
-            </button>
-          </>
-        )}
+        <Pager
+          back={startOf(place) === place.prefix ? undefined : back}
+          forth={last && (() => go({ from: after(last) }))}
+        />
       </div>
     </>
+  );
+}
+
+/** The folders that lead to `prefix`, from the top, each with its own name. */
+function foldersOf(prefix: Bytes): [folder: Bytes, name: Bytes][] {
+  const names = [...prefix.matchAll(/[^/]*\//g)];
+  return [
+    ["", ""],
+    ...names.map(({ 0: name, index }): [Bytes, Bytes] => [prefix.slice(0, index) + name, name]),
+  ];
+}
+
+interface RowProps extends Omit<ListProps, "sight"> {
+  readonly row: Row;
+  readonly open: (folder: Bytes) => void;
+}
+
+/** A folder with one key is shown as that key. */
+function KeyRow({ row: { folder, entry, count }, chosen, go, open }: RowProps): VNode {
+  const { key, modRevision, lease } = entry;
+  return (
+    <li>
+      {folder !== undefined && count > 1 ? (
+        <button type="button" onClick={() => open(folder)}>
+          <bdi class="bytes folder">{spelledKey(folder)}</bdi>{" "}
+          <small class="muted">
+            {counted(count, "key")} <span aria-hidden="true">›</span>
+          </small>
+        </button>
+      ) : (
+        <button type="button" aria-current={key === chosen} onClick={() => go({ key })}>
+          <bdi class="bytes">{spelledKey(key)}</bdi>{" "}
+          <small class="muted">
+            {lease !== undefined && "leased, "}rev. {formatCount(modRevision)}
+          </small>
+        </button>
+      )}
+    </li>
   );
 }

@@ -1,5 +1,5 @@
 import { call } from "../calls/call.ts";
-import { type Bytes, bytesIn, type BytesJson, endOf, jsonOf, queryOf } from "./bytes.ts";
+import { type Bytes, bytesIn, type BytesJson, jsonOf, queryOf } from "./bytes.ts";
 
 // Keys go into queries and bodies, never into a path, where a browser would resolve `.` and `..`.
 
@@ -18,6 +18,8 @@ export interface Page<B = Bytes> {
   readonly revision: number;
   readonly entries: readonly Entry<B>[];
   readonly more: boolean;
+  /** How many keys the range has, if that was asked. */
+  readonly count?: number;
 }
 
 /** Where the viewer is among the keys. What is not chosen is empty. */
@@ -29,35 +31,17 @@ export interface KeysLocation {
   readonly key: Bytes;
 }
 
-/** How many keys a page has. */
-export const pageLength = 50;
-
 function entryIn(json: Entry<BytesJson>): Entry {
   return { ...json, key: bytesIn(json.key), value: bytesIn(json.value) };
 }
 
-async function list(query: Parameters<typeof queryOf>[0], signal: AbortSignal): Promise<Page> {
+/** The keys that `query` selects. */
+export async function list(
+  query: Parameters<typeof queryOf>[0],
+  signal: AbortSignal,
+): Promise<Page> {
   const page = await call<Page<BytesJson>>(`v1/kv?${queryOf(query)}`, signal);
   return { ...page, entries: page.entries.map(entryIn) };
-}
-
-/** Where the page at `place` begins. */
-export function startOf({ prefix, from }: KeysLocation): Bytes {
-  return from.startsWith(prefix) ? from : prefix;
-}
-
-/** The page at `place`, without values. */
-export function pageAt(place: KeysLocation, signal: AbortSignal): Promise<Page> {
-  const range = { from: startOf(place), to: endOf(place.prefix) };
-  return list({ ...range, limit: pageLength, keysOnly: "true" }, signal);
-}
-
-/** Where the page before the one at `place` begins; empty if that is the first. */
-export async function startBefore(place: KeysLocation, signal: AbortSignal): Promise<Bytes> {
-  const range = { from: place.prefix, to: startOf(place) };
-  const query = { ...range, limit: pageLength, keysOnly: "true", descending: "true" };
-  const { entries, more } = await list(query, signal);
-  return more ? (entries.at(-1)?.key ?? "") : "";
 }
 
 /** `key` with its value; undefined if it has none. The value of `known` is not fetched again. */

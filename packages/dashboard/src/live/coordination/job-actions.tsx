@@ -1,0 +1,73 @@
+import type { JobStatus } from "@quorate/coordinate";
+import type { VNode } from "preact";
+import { call } from "../calls/call.ts";
+import { Dialog } from "../calls/dialog.tsx";
+import { Name } from "./parts.tsx";
+
+/** What a viewer can do to a job. */
+export type JobAction = "run" | "pause" | "resume" | "forget";
+
+/** The label of each. */
+export const labels: Readonly<Record<JobAction, string>> = {
+  run: "Run now",
+  pause: "Pause",
+  resume: "Resume",
+  forget: "Forget",
+};
+
+const texts = {
+  run: {
+    title: "Run this job now",
+    what: "runs once, in one of the processes that schedule it. Its slots stay as they are.",
+    done: "The run was requested.",
+  },
+  pause: {
+    title: "Pause this job",
+    what: "starts no slot in any process until it is resumed. A run that is under way goes on.",
+    done: "The job is paused.",
+  },
+  resume: {
+    title: "Resume this job",
+    what: "goes on with its next slot. Those that have passed meanwhile do not run.",
+    done: "The job goes on.",
+  },
+  forget: {
+    title: "Forget this job",
+    what: "leaves the list, with its runs. It comes back if a process schedules it again.",
+    done: "The job is forgotten.",
+  },
+};
+
+/** Those that make sense for `job`. */
+export function actionsFor({ processes, pausedAt, findings }: JobStatus): JobAction[] {
+  const isScheduled = processes.length > 0;
+  if (findings.some(({ code }) => code === "job_damaged")) return isScheduled ? [] : ["forget"];
+  const toggle = pausedAt === undefined ? "pause" : "resume";
+  return isScheduled ? ["run", toggle] : [toggle, "forget"];
+}
+
+interface JobDialogProps {
+  readonly name: string;
+  readonly action: JobAction;
+  readonly onChange: () => void;
+  readonly onClose: () => void;
+}
+
+/** Asks before it does `action` to a job. */
+export function JobDialog({ name, action, onChange, onClose }: JobDialogProps): VNode {
+  const { title, what, done } = texts[action];
+  const run = async (signal: AbortSignal): Promise<string> => {
+    await call(`v1/coordination/jobs/${action}`, signal, { name }).finally(onChange);
+    return done;
+  };
+  return (
+    <Dialog action={labels[action]} isDangerous={action === "forget"} {...{ title, run, onClose }}>
+      <p>
+        <b>
+          <Name name={name} />
+        </b>{" "}
+        {what}
+      </p>
+    </Dialog>
+  );
+}
