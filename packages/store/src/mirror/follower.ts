@@ -153,6 +153,7 @@ export class Follower implements LocalCopy {
 
   async #follow(watch: RawWatch): Promise<void> {
     const copy = this.#copy;
+    let isUnreachable = false;
     try {
       for (let batch; (batch = await watch.next()) !== undefined && this.#watch === watch;) {
         const changes: Changes = new Map();
@@ -166,9 +167,12 @@ export class Follower implements LocalCopy {
     } catch (error) {
       // If any other cause lasts, the next read reports it.
       if (hasCode(error, "too_large")) this.#standing.onFailure(error);
+      isUnreachable = hasCode(error, "unavailable");
     }
     if (this.#watch !== watch) return;
     this.#unwatch();
+    // It has tried for some seconds already. Until the next round, the process can end.
+    if (isUnreachable) return;
     await this.#checking;
     if (this.#watch === undefined && ++this.#renewalCount <= renewalCountMax) void this.#check();
   }
