@@ -44,6 +44,7 @@ export const floorPlan: FloorPlan = {
     "leases/",
     "member/",
     "front/",
+    "mirror/",
   ],
   coordinate: ["locks/", "jobs/", "facade/"],
   sim: [

@@ -97,7 +97,7 @@ test.concurrent("so does a client, while a store that serves it stays", async (c
   context.expect(await program.end).toBe(waited);
 });
 
-test.concurrent("mirrors follow a server that restarts, and let a client end without one", async (context) => {
+test.concurrent("mirrors outlast a restart, and let a client end without a server", async (context) => {
   const { start, addresses } = await machine(context);
   const [QUORATE_CLUSTER = "", QUORATE_HTTP = ""] = addresses;
   const serve = (value: number) =>

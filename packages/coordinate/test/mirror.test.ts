@@ -1,4 +1,3 @@
-/* oxlint-disable unicorn/no-thenable -- not a function */
 import { at, type RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
@@ -95,6 +94,7 @@ test("one that is cut off says so once, and catches up over a compaction", async
   mirror.onChange((keys) => heard.push(keys));
   const { id } = members.followers[0];
   members.hub.isolate(id);
+  // oxlint-disable-next-line unicorn/no-thenable -- not a function
   await members.done(writer.transaction({ then: [{ delete: "f/a" }, { put: "f/b", value: 2 }] }));
   await members.done(writer.compact((await members.done(writer.put("other", 1))).revision));
   await members.run(5000);
@@ -137,6 +137,7 @@ test("a write that its mirror does not show in time succeeds, and the mirror say
 test("one that outgrows its limit keeps its last revision, until the keys fit again", async () => {
   const { members, store, mirror, shown, told, link } = await mirrored([1], 1000);
   const large = { put: "f/large", value: "x".repeat(1000) };
+  // oxlint-disable-next-line unicorn/no-thenable -- not a function
   await members.done(store.transaction({ then: [{ put: "f/a", value: 2 }, large] }));
   expect([shown(), mirror.isCurrent]).toEqual([{ a: 1 }, false]);
   await members.run(40_000);

@@ -1,4 +1,3 @@
-/* oxlint-disable unicorn/no-thenable -- not a function */
 import { inspect } from "node:util";
 import { expect, expectTypeOf } from "vitest";
 import { z } from "zod";
@@ -18,6 +17,7 @@ export function mirrorCases(check: Check): void {
     await store.update("flägs/größe", (n = 0) => n + 1);
     expect(inspect(flags)).toBe("Map(2) { 'größe' => 3, 'theme' => 'dark' }");
     await store.put("flägs/größe", 3);
+    // oxlint-disable-next-line unicorn/no-thenable -- not a function
     await store.transaction({ then: [{ delete: "flägs/theme" }, { put: "flägs/a", value: null }] });
     await store.delete({ prefix: "" });
     expect(heard).toEqual([

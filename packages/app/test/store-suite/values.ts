@@ -1,4 +1,3 @@
-/* oxlint-disable unicorn/no-thenable -- not a function */
 import { expect, expectTypeOf } from "vitest";
 import { z } from "zod";
 import { type Check, refused, taken } from "./check.ts";
@@ -58,6 +57,7 @@ function foreignValueCases(check: Check): void {
     await store.as("text").put("a", "dark");
     await store.put("b", 1);
     const listed = await store.list().toArray();
+    // oxlint-disable-next-line unicorn/no-thenable -- not a function
     const { results } = await store.transaction({ then: [{ list: "" }] });
     const { previous } = await store.delete({ prefix: "" }, { previous: true });
     const changes = await taken(watch, 4);

@@ -12,7 +12,7 @@ import { administer } from "./administrator.ts";
 import { type Client, outcomeOf } from "./client.ts";
 import { contend } from "./contender.ts";
 import { useCounters } from "./counter.ts";
-import { keepMirror } from "./mirror-keeper.ts";
+import { keepMirror } from "./mirror.ts";
 import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
 

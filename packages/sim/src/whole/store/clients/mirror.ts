@@ -73,7 +73,7 @@ async function write({ draw }: Client, store: Store<Uint8Array>): Promise<Revisi
   return written instanceof RaftError ? 0 : written.revision;
 }
 
-/** A store outside of the nodes, whose calls go wherever the client is, with the usual timeout of the world. */
+/** A store outside of the nodes, whose calls go wherever the client is, with the usual timeout. */
 function storeOf(client: Client): Store<Uint8Array> {
   let watchCount = 0;
   const calls: Pick<RawStore, "range" | "scan" | "write" | "watch" | "close"> = {
