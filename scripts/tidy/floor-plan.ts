@@ -3,8 +3,8 @@ export type FloorPlan = Readonly<Record<string, readonly string[]>>;
 
 /**
  * The rooms of each package that has outgrown one folder, from the ground up. A room is a folder below
- * `src/` without the folders inside it, or a single file directly in `src/`. It imports only from rooms
- * above it. docs/ARCHITECTURE.md says what each one is for.
+ * `src/` without the folders inside it, a single file directly in `src/`, or `./` for all such files. It
+ * imports only from rooms above it. docs/ARCHITECTURE.md says what each one is for.
  */
 export const floorPlan: FloorPlan = {
   wal: ["files/", "segments/", "snapshots/", "log/", "repair/", "testing/"],
@@ -124,6 +124,7 @@ export const floorPlan: FloorPlan = {
     "mount/",
     "metrics/",
   ],
+  app: ["./", "test-group/"],
   cli: [
     "shell/",
     "logging/",

@@ -10,10 +10,11 @@ const planFile = "scripts/tidy/floor-plan.ts";
 const pageFile = "docs/ARCHITECTURE.md";
 
 /** The package of a source file, and its room as the floor plan would name it. */
-function placeOf(path: string): { readonly name: string; readonly room: string } {
+function placeOf(path: string, plan: FloorPlan): { readonly name: string; readonly room: string } {
   const [, name = "", , ...below] = path.split("/");
   const file = below.join("/");
-  return { name, room: below.length > 1 ? `${posix.dirname(file)}/` : file };
+  const isInFolder = below.length > 1 || (plan[name]?.includes("./") && !entryFiles.includes(file));
+  return { name, room: isInFolder ? `${posix.dirname(file)}/` : file };
 }
 
 /**
@@ -23,7 +24,7 @@ function placeOf(path: string): { readonly name: string; readonly room: string }
 export function roomOrder(file: SourceText, plan: FloorPlan = floorPlan): readonly Finding[] {
   if (!isShipped(file)) return [];
   const { path } = file;
-  const { name, room } = placeOf(path);
+  const { name, room } = placeOf(path, plan);
   const rooms = plan[name] ?? [];
   if (entryFiles.includes(room) || (rooms.length === 0 && !room.endsWith("/"))) return [];
   const rule = "room-order";
@@ -33,7 +34,7 @@ export function roomOrder(file: SourceText, plan: FloorPlan = floorPlan): readon
   const allowed = rooms.slice(0, rooms.indexOf(room) + 1);
   return importsOf(file).flatMap(({ specifier, line, kind }) => {
     if (kind !== "import" || !specifier.startsWith(".")) return [];
-    const other = placeOf(resolveRelative(path, specifier)).room;
+    const other = placeOf(resolveRelative(path, specifier), plan).room;
     if (allowed.includes(other)) return [];
     return [{ path, line, rule, message: `${room} imports from ${other}, which is not above it` }];
   });
@@ -45,7 +46,7 @@ export function roomsExist(
   plan: FloorPlan = floorPlan,
 ): readonly Finding[] {
   if (!files.some(({ path }) => path === planFile)) return [];
-  const places = files.filter(isShipped).map(({ path }) => placeOf(path));
+  const places = files.filter(isShipped).map(({ path }) => placeOf(path, plan));
   return Object.entries(plan).flatMap(([name, rooms]) =>
     rooms
       .filter((room) => !places.some((place) => place.name === name && place.room === room))

@@ -1,6 +1,6 @@
 /**
- * For tests: a group with a clock of its own; free ports; disk, network, clock and randomness in memory; suites
- * that your own must pass.
+ * For tests: a group with a clock of its own; free ports; disk, network, clock and randomness in memory;
+ * suites that your own must pass.
  */
 export { type TestGroup, testGroup } from "./test-group/group.ts";
 export type { TestGroupOptions } from "./test-group/options.ts";

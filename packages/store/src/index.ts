@@ -97,7 +97,7 @@ export { Activities, type Activity } from "./group/activities.ts";
 export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
-export { StoreMember, leaseKeeperOf, untilBumped } from "./member/member.ts";
+export { StoreMember, skippedRenewalsOf, untilBumped } from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
 export type { Mirror } from "./mirror/mirror.ts";
 export { type MirrorOptions, openMirror } from "./mirror/open.ts";

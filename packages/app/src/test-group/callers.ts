@@ -10,13 +10,16 @@ type Method = (...given: unknown[]) => unknown;
 interface Flow extends Work {
   /** Whether it is part of a job or a lead, which no test awaits. Then its calls move no time. */
   readonly isBackground: boolean;
+  /** The one whose call waits for it, and so for all that it waits for. */
+  readonly caller: Flow | undefined;
 }
 
 /** A call, while it may go back and forth between the group and a function of the user's. */
 interface Turns {
-  /** It waits for the group. */
+  /** It waits for the group, unless it has settled. */
   begin(): void;
   end(): void;
+  onSettled(): void;
   /** Rejects if it is stuck. */
   readonly stuck: Promise<never>;
 }
@@ -39,9 +42,9 @@ export class Callers {
     return this.#storage.getStore()?.process;
   }
 
-  /** Forgets the work of `process`, which may never end. */
-  onEnded(process: TestProcess): void {
-    for (const flow of this.#flows) if (flow.process === process) this.#leave(flow);
+  /** Forgets all work, which may never end. */
+  close(): void {
+    for (const flow of this.#flows) this.#leave(flow);
   }
 
   /** Lets time pass for the running code, until `passing` has settled. */
@@ -67,13 +70,13 @@ export class Callers {
     const turns = this.#turns(process, {
       // These may wait for ever, by design.
       isEndless: name === "lead" || (isLock && timeoutMs === Infinity),
-      lockTimeoutMs: isLock ? Number(timeoutMs ?? Infinity) : undefined,
+      lockTimeoutMs: isLock ? (typeof timeoutMs === "number" ? timeoutMs : Infinity) : undefined,
     });
     if (!isMethod(second) || !(name === "lead" || name === "withLock" || name === "update")) {
       return this.#follow(process, turns, invoke(given), name !== "watch");
     }
     const subject = `the function of ${name}(${shown(first)})`;
-    const work = name === "update" ? second : this.#asWork(process, subject, name, second);
+    const work = this.#asWork(process, subject, name, second);
     const inTurn: Method = async (...all) => {
       turns.end();
       try {
@@ -100,7 +103,7 @@ export class Callers {
   #settle(process: TestProcess, turns: Turns, call: Promise<unknown>): Promise<unknown> {
     turns.begin();
     const settled: Promise<unknown> = Promise.race([call, turns.stuck]).finally(() => {
-      turns.end();
+      turns.onSettled();
       // A process that has crashed has no unhandled rejections.
       if (process.hasCrashed) settled.catch(() => {});
     });
@@ -142,23 +145,31 @@ export class Callers {
     const end = (): void => {
       for (const one of ends.splice(0)) one();
     };
+    let isSettled = false;
+    const onSettled = (): void => {
+      isSettled = true;
+      end();
+    };
     const begin = (): void => {
       end();
+      if (isSettled) return;
       ends = [this.#wait(flow)];
       if (movesTime) ends.push(this.#driver.serve({ process, lockTimeoutMs, onStuck }));
     };
-    return { begin, end, stuck };
+    return { begin, end, onSettled, stuck };
   }
 
-  /** The clock waits for a job from its start, and for a holder from when it is told to end. */
-  #asWork(process: TestProcess, subject: string, caller: string, body: Method): Method {
+  /** The clock waits for a job or a change from its start, and for a holder from when it is told to end. */
+  #asWork(process: TestProcess, subject: string, method: string, body: Method): Method {
+    const isAwaited = method === "withLock" || method === "update";
+    const caller = isAwaited ? this.#storage.getStore() : undefined;
+    const isBackground = !isAwaited || caller?.isBackground === true;
     return async (...given) => {
-      const isBackground = caller !== "withLock" || this.#storage.getStore()?.isBackground === true;
-      const flow = { subject, process, waitCount: 0, isBackground };
+      const flow = { subject, process, waitCount: 0, isBackground, caller };
       const signal = propertyOf(given[0], "signal");
       const ends: (() => void)[] = [];
       const attend = (): void => void ends.push(this.#driver.attend(flow));
-      if (caller === "schedule") attend();
+      if (method === "schedule" || method === "update") attend();
       else if (isAbortable(signal)) ends.push(whenAborted(signal, attend));
       this.#flows.add(flow);
       try {
@@ -175,12 +186,14 @@ export class Callers {
     if (this.#flows.delete(flow) && this.#flows.size === 0) this.#storage.disable();
   }
 
-  /** Says that `work` waits for the group, until the returned function is called, once. */
-  #wait(work: Work | undefined): () => void {
-    if (work === undefined) return () => {};
-    work.waitCount += 1;
+  /** Says that `flow` waits for the group, until the returned function is called, once. */
+  #wait(flow: Flow | undefined): () => void {
+    const count = (change: number): void => {
+      for (let one = flow; one !== undefined; one = one.caller) one.waitCount += change;
+    };
+    count(1);
     this.#driver.wake();
-    return () => void (work.waitCount -= 1);
+    return () => count(-1);
   }
 }
 

@@ -43,8 +43,8 @@ export class ProcessClock implements Clock {
   readonly timers: Set<SetTimer> = new Set();
   /** How far it has run on alone, after its process has ended. */
   aheadMs = 0;
-  /** How late those timers are that try again what needs a majority. */
-  retryLateMs = 0;
+  /** How late those timers are that would ask the group in vain. */
+  askingLateMs = 0;
   readonly #timeline: Timeline;
   /** What waits for the end of a pause. */
   #held: (() => void)[] | undefined;
@@ -66,7 +66,7 @@ export class ProcessClock implements Clock {
 
   /** When `timer` fires. */
   dueAt({ at, routine }: SetTimer): number {
-    return routine?.isRetry === true ? at + this.retryLateMs : at;
+    return routine?.asks === true ? at + this.askingLateMs : at;
   }
 
   now(): number {

@@ -8,8 +8,9 @@ import type { TestProcess } from "./process.ts";
 /** How far one call may move the time by itself. */
 const callMsMax = 3_600_000;
 
-/** More turns than the group itself ever takes at one moment. */
-const busyTurnCountMax = 20_000;
+/** More turns than the group takes for a fault, and than it ever takes at one moment. */
+const faultTurnCountMax = 500;
+const busyTurnCountMax = 10_000;
 
 /** Code of the user's that takes none of the group's time, so that the clock waits for it. */
 export interface Work {
@@ -30,7 +31,8 @@ export interface Call {
 }
 
 interface Goal {
-  readonly at: number;
+  /** Undefined if it waits neither for time nor for work. */
+  readonly at: number | undefined;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -59,6 +61,8 @@ export class Driver {
   onMoved: () => void = () => {};
   /** Since when, and for how many turns, there has always been something to do while time was to pass. */
   #busy: { readonly realAt: number; turnCount: number } | undefined;
+  /** The real time at which a call or work last began or ended, as when a lock has changed hands. */
+  #stirredAt = 0;
   #resume: (() => void) | undefined;
 
   constructor(timeline: Timeline, instances: Instances, settings: GroupSettings) {
@@ -72,10 +76,12 @@ export class Driver {
 
   /** Resolves when `ms` have passed, and all is done that is due by then. */
   advance(ms: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#goals.add({ at: this.#timeline.now + ms, resolve, reject });
-      this.wake();
-    });
+    return this.#reach(this.#timeline.now + ms);
+  }
+
+  /** Resolves when the group has done what is due now. The user's work may still run. */
+  settle(): Promise<void> {
+    return this.#reach(undefined);
   }
 
   /** Lets `call` move the time, until the returned function is called. */
@@ -91,12 +97,23 @@ export class Driver {
   /** Something has changed that it may have waited for. */
   readonly wake = (): void => this.#resume?.();
 
+  #reach(at: number | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#goals.add({ at, resolve, reject });
+      this.wake();
+    });
+  }
+
   #note<Item, Value>(all: Map<Item, Value>, item: Item, value: Value): () => void {
+    const stir = (): void => {
+      this.#stirredAt = this.#real.now();
+      this.wake();
+    };
     all.set(item, value);
-    this.wake();
+    stir();
     return () => {
       all.delete(item);
-      this.wake();
+      stir();
     };
   }
 
@@ -119,19 +136,26 @@ export class Driver {
   /** Nothing is due. Returns for how many real milliseconds there is nothing to do, unless it is woken. */
   #step(): number {
     const { now } = this.#timeline;
-    const goals = [...this.#goals];
-    const wanted =
-      goals.length > 0
-        ? { limit: Math.min(...goals.map(({ at }) => at)), restMs: 0 }
-        : this.#want();
-    const restMs = wanted.restMs > 0 ? wanted.restMs : this.#patienceMs();
+    if (this.#resolve(undefined)) return 0;
+    const times = [...this.#goals].map(({ at = now }) => at);
+    const wanted = times.length > 0 ? { limit: Math.min(...times), restMs: 0 } : this.#want();
+    const restMs = wanted.restMs > 0 ? wanted.restMs : this.#workLeftMs();
     if (restMs > 0) return restMs;
-    if (wanted.limit > now) {
+    if (!this.#resolve(now)) {
       this.#instances.move(wanted.limit);
       this.onMoved();
     }
-    for (const goal of goals) if (goal.at <= now && this.#goals.delete(goal)) goal.resolve();
     return 0;
+  }
+
+  /** Ends the goals that are `at`, and returns whether there were any. */
+  #resolve(at: number | undefined): boolean {
+    const reached = [...this.#goals].filter((goal) => goal.at === at);
+    for (const goal of reached) {
+      this.#goals.delete(goal);
+      goal.resolve();
+    }
+    return reached.length > 0;
   }
 
   /** How far the calls may move the time, or how long they wait before that. */
@@ -143,35 +167,38 @@ export class Driver {
       if (process.clock.isPaused) onStuck?.();
       const isBeyondHelp = process.hasEnded || at + callMsMax <= this.#timeline.now;
       if (process.clock.isPaused || isBeyondHelp) continue;
-      const graceMs =
-        isHeld && majority.includes(process)
-          ? Math.min(lockTimeoutMs, this.#settings.workWaitMs)
-          : 0;
-      restMs = Math.min(restMs, realAt + graceMs - this.#real.now());
+      const graceEnd = Math.min(
+        realAt + lockTimeoutMs,
+        this.#stirredAt + this.#settings.workWaitMs,
+      );
+      const isGraced = isHeld && majority.includes(process);
+      restMs = Math.min(restMs, isGraced ? graceEnd - this.#real.now() : 0);
       if (restMs <= 0) return { limit: at + callMsMax, restMs: 0 };
     }
     return { limit: 0, restMs };
   }
 
   /** For how many more real milliseconds the clock waits for work. */
-  #patienceMs(): number {
+  #workLeftMs(): number {
     const { workWaitMs } = this.#settings;
-    let patienceMs = 0;
+    let leftMs = 0;
     for (const [work, waitedMs] of this.#works) {
       if (work.process.hasEnded) this.#works.delete(work);
       else if (!isOnItsOwn(work)) continue;
       else if (waitedMs >= workWaitMs) this.#giveUp(work);
-      else patienceMs = Math.max(patienceMs, workWaitMs - waitedMs);
+      else leftMs = Math.max(leftMs, workWaitMs - waitedMs);
     }
-    return patienceMs;
+    return leftMs;
   }
 
   /** Calls take no time, so a loop of them would stop the clock for good. Throws `deadline_exceeded`. */
   #checkBusy(): void {
     if (this.#goals.size === 0) return void (this.#busy = undefined);
     const busy = (this.#busy ??= { realAt: this.#real.now(), turnCount: 0 });
-    if (++busy.turnCount < busyTurnCountMax) return;
+    if (++busy.turnCount % faultTurnCountMax === 0) this.#resolve(undefined);
+    if (busy.turnCount < busyTurnCountMax || this.#goals.size === 0) return;
     if (this.#real.now() - busy.realAt < this.#settings.workWaitMs) return;
+    this.#busy = undefined;
     const message =
       "no time can pass, since calls of the stores follow one another without a pause: await " +
       "group.sleep in a loop that does not end, and raise workWaitMs for one that does";
@@ -185,8 +212,8 @@ export class Driver {
     this.#warnedOf.add(work.subject);
     const message =
       `${work.subject} still runs after ${workWaitMs} ms of real time, so the group's time goes on ` +
-      "beside it. For work that is meant to last, await group.sleep in it, or set workWaitMs to 0; " +
-      "for slow work, raise workWaitMs";
+      "beside it. If it waits for a fake timer or is meant to last, await group.sleep in it, or set " +
+      "workWaitMs to 0; if it is slow, raise workWaitMs";
     warn(new RaftError("deadline_exceeded", message));
   }
 

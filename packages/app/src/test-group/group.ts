@@ -12,14 +12,14 @@ import { lastingStore } from "./lasting-store.ts";
 import { durationOf, type GroupSettings, settingsOf, type TestGroupOptions } from "./options.ts";
 
 /**
- * Instances of an application in one process, with a clock of their own. An `instance` is a place in `stores`.
- * A duration is a number of milliseconds, or a text such as `"500ms"`, `"10s"`, `"1h30m"` or `"7d"`. Methods
- * reject with `invalid_argument`, and with `closed` after `close`.
+ * Instances of an application in one process, with a clock of their own. An `instance` is a place in
+ * `stores`. A duration is a number of milliseconds, or a text such as `"500ms"`, `"10s"`, `"1h30m"` or
+ * `"7d"`. Methods reject with `invalid_argument`, and with `closed` after `close`.
  */
 export interface TestGroup extends Disposes {
   /**
-   * The store of each instance, also across restarts. A call that cannot end without time passing, as during an
-   * election or without a majority, moves the clock as far as it needs.
+   * The store of each instance, also across restarts. A call that cannot end without time passing, as during
+   * an election or without a majority, moves the clock as far as it needs.
    */
   readonly stores: readonly [Store, Store, Store, ...Store[]];
   /** The group's time, in milliseconds since 1970. */
@@ -28,14 +28,15 @@ export interface TestGroup extends Disposes {
   /** Lets time pass. Resolves when all that was due has happened, and the work of jobs has ended. */
   advance(duration: number | string): Promise<void>;
   /**
-   * For work that takes time: resolves when the clock has been moved by `duration`, which it does not do itself.
-   * In the work of a job, a lock or a lead, it is paused with its instance, and never resolves after its end.
+   * For work that takes time: resolves when the clock has been moved by `duration`, which it does not do
+   * itself. In the work of a job, a lock or a lead, it is paused with its instance, and never resolves after
+   * its end.
    */
   sleep(duration: number | string): Promise<void>;
 
   /**
-   * Ends an instance without a word to the others: its locks last until their leases run out. Its signals abort,
-   * and its calls reject with `closed`.
+   * Ends an instance without a word to the others: its locks last until their leases run out. Its signals
+   * abort, and its calls reject with `closed`.
    */
   crash(instance: number): Promise<void>;
   /**
@@ -65,8 +66,8 @@ export interface TestGroup extends Disposes {
 const formingMs = 60_000;
 
 /**
- * Starts a group for a test. It runs the real code without ports, files or real timers, so it works beside any
- * test runner's fake timers, and keeps no process alive. Rejects with `invalid_options`.
+ * Starts a group for a test. It runs the real code without ports, files or real timers, so it works beside
+ * any test runner's fake timers, and keeps no process alive. Rejects with `invalid_options`.
  *
  * @example
  * ```ts
@@ -103,7 +104,6 @@ class Group {
     this.#driver = new Driver(this.#timeline, this.#instances, settings);
     this.#callers = new Callers(this.#driver);
     this.#instances.onEnded = (process) => {
-      this.#callers.onEnded(process);
       if (process.instance === this.#default?.instance) forgetJobs();
     };
   }
@@ -167,7 +167,7 @@ class Group {
     this.#storeOf(instance);
     const changed = this.#changed.then(() => this.#closing ?? act(instance));
     this.#changed = changed.catch(() => {});
-    await this.#callers.waitFor(changed.then(() => this.#driver.advance(0)));
+    await this.#callers.waitFor(changed.then(() => this.#driver.settle()));
   }
 
   async #restart(instance: number): Promise<void> {
@@ -188,7 +188,8 @@ class Group {
     // A restart may be under way.
     await this.#changed;
     crashAll();
-    await this.#driver.advance(0);
+    await this.#driver.settle();
+    this.#callers.close();
   }
 
   /** Throws `invalid_argument` or `closed`. */

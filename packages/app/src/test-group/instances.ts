@@ -33,6 +33,7 @@ export class Instances {
   /** The latest of each instance. */
   readonly #processes: TestProcess[] = [];
   readonly #windingUp = new Set<ProcessClock>();
+  readonly #toldInVain = new Set<string>();
   /** When a process last began, ended, or had a fault or the end of one. */
   #disturbedAt = 0;
   /** Whether nothing would change if all ticks and heartbeats were left out. */
@@ -75,7 +76,13 @@ export class Instances {
       clock: new ProcessClock(this.#timeline),
       disk: place.disk,
       network: this.#hub.network(instance + 1),
-      warn: this.#warn(instance),
+      warn: (error, job) => {
+        // Attempts that thin out would make a lasting trouble look new each time.
+        const key = `${instance} ${job?.name} ${job?.slot} ${String(error)}`;
+        if (process.clock.askingLateMs > 0 && this.#toldInVain.has(key)) return;
+        if (process.clock.askingLateMs > 0) this.#toldInVain.add(key);
+        this.#warn(instance)(error, job);
+      },
       onEnded: () => {
         this.#windingUp.add(process.clock);
         this.#disturb();
@@ -127,7 +134,7 @@ export class Instances {
     for (const process of running) {
       // Each attempt would fail as the last did. They thin out, but still come, with their warnings.
       const isInVain = this.#isCalm && !majority.includes(process);
-      process.clock.retryLateMs = isInVain ? Math.floor(quietMs / 4) : 0;
+      process.clock.askingLateMs = isInVain ? Math.floor(quietMs / 4) : 0;
     }
     const next = Math.min(limit, ...this.#clocks.map(({ nextAt }) => nextAt));
     const end = Math.min(limit, this.ownClock.nextAt);
@@ -145,7 +152,8 @@ export class Instances {
   #disturb(): void {
     this.#disturbedAt = this.#timeline.now;
     this.#isCalm = false;
-    for (const { clock } of this.#processes) clock.retryLateMs = 0;
+    this.#toldInVain.clear();
+    for (const { clock } of this.#processes) clock.askingLateMs = 0;
   }
 
   /** A process that has ended finishes closing on its own time, so that this takes none of the group's. */

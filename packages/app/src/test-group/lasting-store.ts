@@ -2,7 +2,9 @@ import type { Store } from "@quorate/coordinate";
 import { type Callers, callOn } from "./callers.ts";
 import type { TestProcess } from "./process.ts";
 
-/** A store that outlasts restarts: each call goes to the process that is `current`, with `format` if given. */
+/**
+ * A store that outlasts restarts: each call goes to the process that is `current`, with `format` if given.
+ */
 export function lastingStore(
   callers: Callers,
   current: () => TestProcess,

@@ -112,8 +112,8 @@ export class TestProcess {
   }
 
   /**
-   * Call this once it can reach neither the others nor the disk of its successor. Code cannot be killed, so its
-   * store is closed, which tells that code to end.
+   * Call this once it can reach neither the others nor the disk of its successor. Code cannot be killed, so
+   * its store is closed, which tells that code to end.
    */
   crash(): void {
     if (this.hasEnded) return;

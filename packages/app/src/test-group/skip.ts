@@ -1,5 +1,5 @@
 import type { Routine } from "@quorate/runtime";
-import { leaseKeeperOf } from "@quorate/store";
+import { skippedRenewalsOf } from "@quorate/store";
 import type { Timeline } from "./clock.ts";
 import type { TestProcess } from "./process.ts";
 
@@ -14,35 +14,38 @@ export interface Scene {
 
 /**
  * Moves the time, up to `limit`, over a stretch in which there would be only routine: ticks, heartbeats, and
- * renewals that would succeed. It ends at the first other timer, or where a lease runs out that is not renewed.
- * Returns false, and does nothing, unless that is after the `next` timer.
+ * renewals that would succeed. It ends at the first other timer, or where a lease runs out that is not
+ * renewed. Returns false, and does nothing, unless that is after the `next` timer.
  */
 export function skip({ timeline, running, majority }: Scene, next: number, limit: number): boolean {
-  const keepers = majority.flatMap(({ member }) => leaseKeeperOf(member) ?? []);
+  const renewals = majority.flatMap(({ member }) => skippedRenewalsOf(member) ?? []);
   const routines: Routine[] = [];
   const kept = new Set<string>();
   let end = limit;
   for (const process of running) {
     const isServed = majority.includes(process);
     const isRenewed = (lease: string): boolean =>
-      isServed && keepers.some((keeper) => keeper.wouldRenew(lease));
+      isServed && renewals.some((one) => one.wouldRenew(lease));
     for (const timer of process.clock.timers) {
       const { at, routine } = timer;
-      const { lease, isRetry } = routine ?? {};
-      if (routine === undefined || isRetry === true || (lease !== undefined && !isRenewed(lease))) {
+      const { lease, asks = false } = routine ?? {};
+      const wouldFail = lease === undefined ? asks && !isServed : !isRenewed(lease);
+      if (routine === undefined || wouldFail) {
         end = Math.min(end, process.clock.dueAt(timer));
         continue;
       }
-      end = Math.min(end, Math.max(at, Math.ceil(routine.until?.() ?? Infinity)));
+      // What waits in a majority may need the next tick. Elsewhere, it can only run out of time.
+      const until = Math.ceil(routine.until?.() ?? Infinity);
+      end = Math.min(end, isServed ? until : Math.max(at, until));
       routines.push(routine);
       if (lease !== undefined) kept.add(lease);
     }
   }
-  for (const keeper of keepers) end = Math.min(end, Math.ceil(keeper.dueAt(kept)));
+  for (const one of renewals) end = Math.min(end, Math.ceil(one.dueAt(kept)));
   if (end <= next) return false;
   const skippedMs = end - timeline.now;
   timeline.now = end;
-  for (const keeper of keepers) keeper.renew(kept);
+  for (const one of renewals) one.renew(kept);
   for (const routine of routines) routine.onSkipped?.(skippedMs);
   return true;
 }

@@ -2,8 +2,8 @@ import { performance } from "node:perf_hooks";
 import { scheduler } from "node:timers/promises";
 import type { Clock, Timer } from "@quorate/runtime";
 
-// Test runners replace the global timers and the exports of the timers' modules, perhaps before this module is
-// loaded. They leave alone the prototype of `scheduler`, and the `performance` of `node:perf_hooks`.
+// Test runners replace the global timers and the exports of the timers' modules, perhaps before this module
+// is loaded. They leave alone the prototype of `scheduler`, and the `performance` of `node:perf_hooks`.
 
 /** The longest delay that a timer supports, in milliseconds. */
 const delayMsMax = 2 ** 31 - 1;
@@ -18,7 +18,7 @@ function wait(delayMs: number, ref: boolean, callback: () => void): () => void {
   const cancelling = new AbortController();
   const { signal } = cancelling;
   const real: unknown = Reflect.get(Reflect.getPrototypeOf(scheduler) ?? {}, "wait");
-  const given = [Math.min(Math.ceil(delayMs), delayMsMax), { signal, ref }];
+  const given = [Math.min(Math.max(Math.ceil(delayMs), 1), delayMsMax), { signal, ref }];
   const waiting: unknown = Reflect.apply(
     typeof real === "function" ? real : Reflect.get(scheduler, "wait"),
     scheduler,
@@ -31,10 +31,21 @@ function wait(delayMs: number, ref: boolean, callback: () => void): () => void {
   return () => cancelling.abort("cancelled");
 }
 
-/** A clock for tests, whose timers take real time beside fake ones. Its time of day is that of `Date`. */
+interface Alarm {
+  readonly at: number;
+  readonly callback: () => void;
+}
+
+/**
+ * A clock for tests, whose timers take real time beside fake ones. Its time of day is that of `Date`. A wait
+ * is costly to cancel, so all timers share one, and another keeps the process alive.
+ */
 export class UnfakedClock implements Clock {
-  /** How many timers keep the process alive. One wait does that for all, since none can change its mind. */
-  #keepingCount = 0;
+  readonly #alarms = new Set<Alarm>();
+  /** Those of them that keep the process alive. */
+  readonly #keeping = new Set<Alarm>();
+  /** Ends no later than the first alarm is due. */
+  #wait: { readonly at: number; readonly cancel: () => void } | undefined;
   #release: (() => void) | undefined;
   #isReviewDue = false;
 
@@ -51,40 +62,45 @@ export class UnfakedClock implements Clock {
   }
 
   setTimer(delayMs: number, callback: () => void): Required<Timer> {
-    const due = this.now() + delayMs;
-    let [isSet, isKeeping] = [true, false];
-    const keepAlive = (keeps: boolean): void => {
-      if (!isSet || keeps === isKeeping) return;
-      isKeeping = keeps;
-      this.#count(keeps ? 1 : -1);
+    const alarm = { at: this.now() + delayMs, callback };
+    this.#alarms.add(alarm);
+    this.#keep(alarm, true);
+    this.#wakeBy(alarm.at);
+    return {
+      cancel: () => void this.#remove(alarm),
+      keepAlive: (keeps) => this.#keep(alarm, keeps && this.#alarms.has(alarm)),
     };
-    const end = (): void => {
-      keepAlive(false);
-      isSet = false;
-    };
-    const fire = (): void => {
-      const leftMs = due - this.now();
-      if (leftMs > 0) return void (stop = wait(leftMs, false, fire));
-      end();
-      callback();
-    };
-    let stop = wait(Math.max(delayMs, 0), false, fire);
-    keepAlive(true);
-    const cancel = (): void => {
-      end();
-      stop();
-    };
-    return { keepAlive, cancel };
   }
 
-  /** Each call of a store changes the count twice, so it is looked at only once in a turn. */
-  #count(change: number): void {
-    this.#keepingCount += change;
-    if (this.#isReviewDue || this.#keepingCount > 0 === (this.#release !== undefined)) return;
+  #remove(alarm: Alarm): boolean {
+    this.#keep(alarm, false);
+    return this.#alarms.delete(alarm);
+  }
+
+  #wakeBy(at: number): void {
+    if (at >= (this.#wait?.at ?? Infinity)) return;
+    this.#wait?.cancel();
+    this.#wait = { at, cancel: wait(at - this.now(), false, () => this.#ring()) };
+  }
+
+  #ring(): void {
+    const now = this.now();
+    const all = [...this.#alarms].sort((one, other) => one.at - other.at);
+    this.#wait = undefined;
+    this.#wakeBy(all.find(({ at }) => at > now)?.at ?? Infinity);
+    for (const alarm of all) if (alarm.at <= now && this.#remove(alarm)) alarm.callback();
+  }
+
+  /** Each call of a store changes this twice, so it takes effect only once in a turn. */
+  #keep(alarm: Alarm, keeps: boolean): void {
+    if (keeps) this.#keeping.add(alarm);
+    else this.#keeping.delete(alarm);
+    const isKept = this.#release !== undefined;
+    if (this.#isReviewDue || isKept === this.#keeping.size > 0) return;
     this.#isReviewDue = true;
     this.defer(() => {
       this.#isReviewDue = false;
-      if (this.#keepingCount > 0) return void (this.#release ??= wait(delayMsMax, true, () => {}));
+      if (this.#keeping.size > 0) return void (this.#release ??= wait(delayMsMax, true, () => {}));
       this.#release?.();
       this.#release = undefined;
     });

@@ -11,8 +11,8 @@ export interface Routine {
   onSkipped?(ms: number): void;
   /** The lease that it renews. It is routine only while that would succeed. */
   readonly lease?: string;
-  /** Whether it tries again what needs a majority. That is never skipped, but may wait while there is none. */
-  readonly isRetry?: boolean;
+  /** Whether it asks the group. Without a majority, it is not skipped, but may come less often. */
+  readonly asks?: boolean;
 }
 
 /** A timer of a clock that can skip time. */
@@ -22,8 +22,8 @@ export interface SkippableTimer extends Timer {
 
 const plain: Routine = {};
 
-/** The routine of a call that waits for a leader. */
-export const retrying: Routine = { isRetry: true };
+/** That of another attempt after a failure: nothing to skip, but in vain without a majority. */
+export const retrying: Routine = { asks: true, until: () => 0 };
 
 /** Says that `timer` is routine, and returns it. Real clocks ignore that. */
 export function routinely(timer: SkippableTimer, routine: Routine = plain): Timer {

@@ -47,7 +47,7 @@ export class Expiry {
     this.#timerAt = dueAt;
     if (dueAt === Infinity) return;
     const delayMs = Math.min(delayMsMax, Math.max(1, dueAt - clock.now()));
-    // Whoever skips time stops where a lease runs out: see `LeaseKeeper`.
+    // Whoever skips time stops where a lease runs out: see `SkippedRenewals`.
     this.#timer = routinely(clock.setTimer(delayMs, () => void this.#work()));
     this.#timer.keepAlive?.(false);
   }

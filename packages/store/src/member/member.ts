@@ -1,6 +1,6 @@
 import { recognizeCopies } from "@quorate/core";
 import { type CallOptions, type Companion, exactlyOnce, type StateMachine } from "@quorate/runtime";
-import type { LeaseKeeper } from "../leases/keeper.ts";
+import type { SkippedRenewals } from "../leases/skipped-renewals.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { Admin, Caller } from "../model/admin.ts";
 import type { Revision } from "../model/keys.ts";
@@ -85,8 +85,8 @@ export class StoreMember extends StoreCalls {
 }
 
 /** The leases of `member`, for a clock that skips time. Undefined until its replica has started. */
-export function leaseKeeperOf(member: StoreMember): LeaseKeeper | undefined {
-  return contexts.get(member)?.parts?.keeper;
+export function skippedRenewalsOf(member: StoreMember): SkippedRenewals | undefined {
+  return contexts.get(member)?.parts?.skippedRenewals;
 }
 
 /**

@@ -6,7 +6,7 @@ import { Group } from "../group/group.ts";
 import { Checkpoints } from "../leases/checkpoints.ts";
 import { Clocks } from "../leases/clocks.ts";
 import { Expiry } from "../leases/expiry.ts";
-import { LeaseKeeper } from "../leases/keeper.ts";
+import { SkippedRenewals } from "../leases/skipped-renewals.ts";
 import { Renewals } from "../leases/renewals.ts";
 import type { LeaseTimes } from "../leases/times.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
@@ -38,7 +38,7 @@ export class MemberParts {
   readonly expiry: Expiry;
   readonly renewals: Renewals;
   readonly checkpoints: Checkpoints;
-  readonly keeper: LeaseKeeper;
+  readonly skippedRenewals: SkippedRenewals;
   readonly #clocks: Clocks;
   readonly departure: Departure;
   readonly #proposer: OnceProposer;
@@ -71,7 +71,7 @@ export class MemberParts {
     this.#proposer = new OnceProposer(this.group, () => this.views.isOpen);
     this.writes = new Writes(this.views, this.#proposer, options);
     this.renewals = new Renewals(this.group, times, this.checkpoints);
-    this.keeper = new LeaseKeeper(this.group, times, this.checkpoints);
+    this.skippedRenewals = new SkippedRenewals(this.group, times, this.checkpoints);
     this.departure = new Departure(this.group, options);
     host.replica.subscribe((event) => {
       const { kind } = event;

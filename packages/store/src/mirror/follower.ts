@@ -20,10 +20,10 @@ const renewalCountMax = 3;
  */
 export class Follower implements LocalCopy {
   readonly range: KeyRange;
+  readonly standing: Standing;
   readonly listeners: Set<(names: readonly string[]) => unknown> = new Set();
   readonly #connection: Connection;
   readonly #copy: Copy;
-  readonly #standing: Standing;
   readonly #closing: Aborter;
   /** They look whenever the copy has a new revision, and when the watch has ended. */
   readonly #waiters = new Waiters();
@@ -35,7 +35,7 @@ export class Follower implements LocalCopy {
     this.range = range;
     this.#connection = connection;
     this.#copy = copy;
-    this.#standing = standing;
+    this.standing = standing;
     this.#closing = connection.platform.newAbortController();
   }
 
@@ -46,7 +46,7 @@ export class Follower implements LocalCopy {
   /** Fills the copy for the first time. Rejects as a read does, and with `too_large`. */
   begin(options: CallOptions): Promise<void> {
     const startMs = this.#connection.platform.clock.now();
-    const loading = this.#load(options).then(() => this.#standing.onConfirmed(startMs));
+    const loading = this.#load(options).then(() => this.standing.onConfirmed(startMs));
     void this.#track(loading.catch(() => this.close()));
     return loading;
   }
@@ -60,7 +60,7 @@ export class Follower implements LocalCopy {
   async show(revision: Revision, { signal, timeoutMs = attemptMs }: CallOptions): Promise<void> {
     const isOver = (): boolean => this.#copy.revision >= revision || this.isClosed;
     if (isOver()) return;
-    if (!this.#standing.isResting && signal?.aborted !== true && timeoutMs >= 1) {
+    if (!this.standing.isResting && signal?.aborted !== true && timeoutMs >= 1) {
       const { clock } = this.#connection.platform;
       const deadline = new CallDeadline(clock, {
         signal,
@@ -68,9 +68,9 @@ export class Follower implements LocalCopy {
       });
       // The watch is silent about a write that has changed nothing. The first check may be older than it.
       void this.#check().then(() => (isOver() ? undefined : this.#check()));
-      await this.#until(deadline, () => isOver() || this.#standing.isResting);
+      await this.#until(deadline, () => isOver() || this.standing.isResting);
     }
-    if (!isOver()) this.#standing.onBehind();
+    if (!isOver()) this.standing.onBehind();
   }
 
   close(): void {
@@ -81,7 +81,7 @@ export class Follower implements LocalCopy {
 
   /** Begins a check, unless one is under way. Never rejects. */
   #check(): Promise<void> {
-    if (this.isClosed || this.#standing.isResting) return Promise.resolve();
+    if (this.isClosed || this.standing.isResting) return Promise.resolve();
     return this.#checking ?? this.#track(this.#catchUp());
   }
 
@@ -94,9 +94,9 @@ export class Follower implements LocalCopy {
     const options = { signal: this.#closing.signal, timeoutMs: attemptMs };
     try {
       if (!(await this.#confirm(options))) await this.#load(options);
-      this.#standing.onConfirmed(startMs);
+      this.standing.onConfirmed(startMs);
     } catch (error) {
-      if (!this.isClosed) this.#standing.onFailure(error);
+      if (!this.isClosed) this.standing.onFailure(error);
       this.#waiters.look();
     }
   }
@@ -166,7 +166,7 @@ export class Follower implements LocalCopy {
       }
     } catch (error) {
       // If any other cause lasts, the next read reports it.
-      if (hasCode(error, "too_large")) this.#standing.onFailure(error);
+      if (hasCode(error, "too_large")) this.standing.onFailure(error);
       isUnreachable = hasCode(error, "unavailable");
     }
     if (this.#watch !== watch) return;
@@ -187,11 +187,11 @@ export class Follower implements LocalCopy {
   #commit(changes: Changes, revision: Revision): void {
     const names = Object.freeze(this.#copy.apply(changes, revision));
     this.#waiters.look();
-    this.#standing.onKeys(this.#copy.errors);
+    this.standing.onKeys(this.#copy.errors);
     if (names.length === 0) return;
     for (const listener of Array.from(this.listeners)) {
       const tell = async (): Promise<unknown> => this.listeners.has(listener) && listener(names);
-      tell().catch((error: unknown) => this.#standing.onListenerFailure(error));
+      tell().catch((error: unknown) => this.standing.onListenerFailure(error));
     }
   }
 

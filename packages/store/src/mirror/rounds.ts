@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { Timer } from "@quorate/runtime";
+import { type Routine, routinely, type Timer } from "@quorate/runtime";
 import type { Connection } from "../front/connection.ts";
 import type { Follower } from "./follower.ts";
 
@@ -19,6 +19,11 @@ export class Rounds {
   readonly #followers = new Set<Follower>();
   /** Stays during the round that it begins. */
   #timer: Timer | undefined;
+  readonly #routine: Routine = {
+    asks: true,
+    until: () => ([...this.#followers].every(({ standing }) => standing.isCurrent) ? Infinity : 0),
+    onSkipped: (ms) => this.#followers.forEach(({ standing }) => standing.onSkipped(ms)),
+  };
 
   private constructor(connection: Connection) {
     this.#connection = connection;
@@ -60,6 +65,6 @@ export class Rounds {
     };
     const timer = this.#connection.platform.clock.setTimer(pauseMs, () => void check());
     timer.keepAlive?.(false);
-    this.#timer = timer;
+    this.#timer = routinely(timer, this.#routine);
   }
 }

@@ -52,6 +52,11 @@ export class Standing {
     this.#isTold = false;
   }
 
+  /** The clock of a test has skipped `ms`, in which all checks would have succeeded. */
+  onSkipped(ms: number): void {
+    this.#confirmedMs += ms;
+  }
+
   /** It lacks something. Only a check that begins later can make up for that. */
   onBehind(): void {
     this.#doubtedMs = this.#platform.clock.now();

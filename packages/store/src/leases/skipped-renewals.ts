@@ -5,7 +5,7 @@ import type { Checkpoints } from "./checkpoints.ts";
 import type { LeaseTimes } from "./times.ts";
 
 /** Keeps the leases of a member through time that the clock of a test skips, with all renewals in it. */
-export class LeaseKeeper {
+export class SkippedRenewals {
   readonly #group: Group;
   readonly #times: LeaseTimes;
   readonly #checkpoints: Checkpoints;

@@ -1,0 +1,183 @@
+import { setTimeout as realSleep } from "node:timers/promises";
+import { describe, expect, test, vi } from "vitest";
+import { day, everywhere, forever, hour, minute, open, second, start } from "./groups.ts";
+
+describe("time", () => {
+  test.each([1, 2, 3])("%i instances run a daily job once a day, on time", async (instances) => {
+    const { group } = await open({ instances });
+    const runs = everywhere(group, "0 3 * * *");
+    await group.advance("24h");
+    expect(runs).toMatchObject([{ slot: 3 * hour, time: 3 * hour }]);
+    expect(group.now).toBe(start + day);
+  });
+
+  test("a week takes a few steps a day, and loses no lock, lead, presence or lease", async () => {
+    let stepCount = 0;
+    const { group, a, b, c } = await open({ onTime: () => stepCount++ });
+    const runs = everywhere(group, "0 3 * * *");
+    const lead = vi.fn(forever);
+    for (const store of group.stores) void store.lead("boss", lead);
+    const [lock, lease] = [await a.lock("x"), await b.lease({ ttlMs: hour })];
+    await b.put("k", 1, { lease });
+    await c.join("all");
+    const flags = await c.mirror("flags/");
+    await group.advance("7d");
+    expect(runs).toHaveLength(7);
+    expect([lock.signal.aborted, lease.signal.aborted]).toEqual([false, false]);
+    expect(await c.tryLock("x")).toBeUndefined();
+    expect([await a.count("k"), (await a.members("all")).length]).toEqual([1, 1]);
+    expect([lead.mock.calls.length, flags.isCurrent]).toEqual([1, true]);
+    expect(stepCount).toBeLessThan(100);
+  });
+
+  test("a slot at the very end runs, and a zone changes its offset", async () => {
+    const { group } = await open({ now: "2030-03-30T09:00:00+01:00" });
+    const runs = everywhere(group, "0 9 * * *", undefined, { timezone: "Europe/Berlin" });
+    await group.advance("22h 59m 59.999s");
+    expect(runs).toEqual([]);
+    await group.advance(1);
+    expect(runs.map(({ slot }) => new Date(start + slot).toJSON())).toEqual([
+      "2030-03-31T07:00:00.000Z",
+    ]);
+  });
+
+  test("plain calls take no time, and a key expires when it would", async () => {
+    const { group, a, b, c } = await open();
+    const watch = c.watch("k");
+    await watch.ready;
+    await a.put("k", 1, { ttlMs: hour });
+    expect((await watch.next()).value).toMatchObject({ kind: "put", value: 1 });
+    await b.withLock("x", () => b.update("n", (n = 0) => n + 1));
+    expect(await c.list("").toArray()).toHaveLength(2);
+    expect(group.now).toBe(start);
+    await group.advance(hour - 1);
+    expect(await b.count("k")).toBe(1);
+    await group.advance(1);
+    expect((await watch.next()).value).toMatchObject({ kind: "delete" });
+  });
+
+  test("after skipped time, a read that needs a recent heartbeat gets one", async () => {
+    const { group } = await open();
+    for (const store of group.stores) {
+      await group.advance("1h");
+      await store.get("k", { consistency: "local", stalenessMsMax: 500 });
+    }
+    expect(group.now).toBeLessThan(start + 3 * hour + second);
+  });
+
+  test("counters, rate limits and mirrors follow the group's time", async () => {
+    const { group, a, b, c } = await open();
+    const flags = await c.mirror("flags/");
+    await a.put("flags/dark", true, { ttlMs: hour });
+    await b.increment("visits", 1, { ttlMs: hour });
+    const limit = { limit: 1, windowMs: hour };
+    const allowed = async () => (await a.rateLimit("api", limit)).allowed;
+    await group.advance("1m");
+    expect([await allowed(), await allowed(), flags.size]).toEqual([true, false, 1]);
+    await group.advance("2h");
+    expect([await allowed(), await b.count("visits"), flags.size]).toEqual([true, 0, 0]);
+  });
+
+  test("a seed gives the same run, and another seed another", async () => {
+    const story = async (seed: number): Promise<string> => {
+      const { group, b } = await open({ seed, onError() {} });
+      const runs = everywhere(group, "*/5 * * * * *");
+      await group.crash(0);
+      const { id } = await b.lease();
+      await group.advance("20s");
+      return JSON.stringify([id, runs, group.now]);
+    };
+    expect(await story(7)).toBe(await story(7));
+    expect(await story(7)).not.toBe(await story(8));
+  });
+});
+
+describe("work", () => {
+  test("real timers in it take none of the group's time", async () => {
+    const { group } = await open();
+    let doneCount = 0;
+    const runs = everywhere(group, "* * * * *", () => realSleep(2).then(() => doneCount++));
+    await group.advance("5m");
+    expect(runs.map(({ time }) => time / minute)).toEqual([1, 2, 3, 4, 5]);
+    expect(doneCount).toBe(5);
+  });
+
+  test("a sleep in it does", async () => {
+    const { group } = await open({ onError() {} });
+    const runs = everywhere(group, "* * * * *", () => group.sleep("90s"), { overlap: "skip" });
+    await group.advance("6m");
+    expect(runs.map(({ time }) => time / minute)).toEqual([1, 3, 5]);
+  });
+
+  test("also within a lock", async () => {
+    const { group, a } = await open();
+    const end = vi.fn<(time: number) => void>();
+    everywhere(group, "0 3 * * *", async () => {
+      await a.withLock("x", () => group.sleep("1h"));
+      end(group.now - start);
+    });
+    await group.advance("24h");
+    expect(end.mock.calls).toEqual([[4 * hour]]);
+  });
+
+  test("an update does not time out behind one whose change does real work", async () => {
+    const { group, a } = await open();
+    await Promise.all([1, 2, 3].map(() => a.update("n", (n = 0) => realSleep(5, n + 1))));
+    expect([(await a.get("n"))?.value, group.now]).toEqual([3, start]);
+  });
+
+  test("what it throws is told and recorded, and it is retried", async () => {
+    const { group, told, a } = await open();
+    const fail = (): Promise<never> => Promise.reject(new Error("no mail"));
+    const runs = everywhere(group, "0 3 * * *", fail, { retries: 1, retryDelayMs: 10 * minute });
+    await group.advance("24h");
+    expect(runs.map(({ time }) => time)).toEqual([3 * hour, 3 * hour + 10 * minute]);
+    expect(told.splice(0)).toContain("no mail");
+    expect(JSON.stringify(await a.jobs())).toContain("no mail");
+  });
+
+  test("time goes on beside work that never ends", async () => {
+    const { group, told } = await open({ workWaitMs: 5 });
+    const runs = everywhere(group, "0 * * * *", forever, { timeoutMs: minute });
+    await group.advance("2h1m");
+    expect(runs).toHaveLength(2);
+    expect(told.splice(0).join()).toContain("longer than its timeoutMs");
+  });
+
+  test("a loop of calls that leaves no room for time is told", async () => {
+    const { group, a } = await open({ instances: 1, workWaitMs: 0 });
+    void a.lead("boss", async ({ signal }) => {
+      while (!signal.aborted) await a.get("k");
+    });
+    await group.cutOff(0);
+    await expect(group.advance("1s")).rejects.toThrow("no time can pass");
+  });
+
+  test("a leader that is told to end gets real time for that", async () => {
+    const { group, a } = await open({ onError() {} });
+    let hasEnded = false;
+    void a.lead("boss", async ({ signal }) => {
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      await realSleep(30);
+      hasEnded = true;
+    });
+    await group.advance("1s");
+    await group.cutOff(0);
+    await group.advance("10s");
+    expect(hasEnded).toBe(true);
+  });
+
+  test("a wait for a lock does not time out while its holder does real work", async () => {
+    const { group } = await open();
+    const all = group.stores.map((store) => store.withLock("x", () => realSleep(5, "done")));
+    expect(await Promise.all(all)).toEqual(["done", "done", "done"]);
+    expect(group.now).toBe(start);
+  });
+
+  test("but it does if the holder stays", async () => {
+    const { group, a, b } = await open();
+    await a.lock("x");
+    await expect(b.lock("x", { timeoutMs: 20 })).rejects.toMatchObject({ code: "unavailable" });
+    expect(group.now).toBe(start + 20);
+  });
+});
