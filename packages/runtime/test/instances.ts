@@ -1,4 +1,4 @@
-import { hexOf, type NodeId, RaftError } from "@quorate/core";
+import { assert, hexOf, type NodeId, RaftError } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import type { FormingEvent } from "../src/api/forming.ts";
 import type { Network, Peer } from "../src/api/ports.ts";
@@ -92,6 +92,14 @@ export class Instances extends VirtualTime {
     node?.hub.kill(node.id);
     void instance.close();
     return disk.afterKill();
+  }
+
+  /** The instance that says it is at `address` answers only at `to` from now on, and asks nobody. */
+  move(address: string, to: string): void {
+    const answer = this.#listening.get(address);
+    assert(answer !== undefined, "it listens");
+    this.#listening.delete(address);
+    this.#listening.set(to, answer);
   }
 
   /** Cuts these addresses off from all others, in place of those that were. */

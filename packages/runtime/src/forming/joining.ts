@@ -40,7 +40,8 @@ export async function join<Query, Reply>(
   // Its own group has found a leader meanwhile, and the younger one may be about to join that.
   const isBack = replicas.member?.isInTouch === true && isOlder(old?.origin ?? "", leader.origin);
   if (isBack || !parts.isRunning()) return undefined;
-  if (old !== undefined) await giveUp(parts, old, leader.origin);
+  // Its log may have got entries while the question was under way.
+  if (old !== undefined) await giveUp(parts, own.card.member ?? old, leader.origin);
   const owner = { id, origin: leader.origin };
   await folder.becomeMember(() => writeJoinerLog(options, id, owner.origin).then(() => owner));
   const member = await replicas.open(id);

@@ -44,6 +44,12 @@ interface Candidate {
   isAsked: boolean;
 }
 
+/** Who has answered at an address that is not its own, and when. */
+interface Alias {
+  readonly card: Card;
+  readonly at: number;
+}
+
 const candidateCountMax = 4 * instanceCountMax;
 /** How many questions an instance asks in a second at most, once it has asked every candidate. */
 const askRate = 20;
@@ -62,7 +68,7 @@ export class Survey {
   readonly #host: SurveyHost;
   readonly #candidates = new Map<string, Candidate>();
   /** Other addresses of instances that are known by their own, or of this one. */
-  readonly #aliases = new Map<string, number>();
+  readonly #aliases = new Map<string, Alias>();
   #discovered: readonly string[] = [];
   #undiscovered: string | undefined = "discovery has not answered yet";
   #discoveredAt = Number.NEGATIVE_INFINITY;
@@ -109,7 +115,7 @@ export class Survey {
       outcome.kind === "answered" ? outcome.card.known : [],
     );
     const named = new Set([...also, ...this.#discovered, ...told]);
-    for (const [alias, at] of this.#aliases) if (now - at >= aliasMs) this.#aliases.delete(alias);
+    this.#reviewAliases(now);
     const skipped = new Set([...except, ...this.#aliases.keys(), this.#host.endpoint.address, ""]);
     for (const address of named) if (!skipped.has(address)) this.#candidateAt(address);
     const { size } = this.#candidates;
@@ -140,6 +146,7 @@ export class Survey {
   /** Forgets all that was seen: it is not kept up to date from now on. */
   clear(): void {
     this.#candidates.clear();
+    this.#aliases.clear();
     this.#stillSince = this.#host.clock.now();
   }
 
@@ -193,6 +200,19 @@ export class Survey {
     this.#host.onChanged();
   }
 
+  /** An instance that does not answer at its own address must not drop out of sight: it may have a group. */
+  #reviewAliases(now: number): void {
+    for (const [alias, { card, at }] of this.#aliases) {
+      const proper = this.#candidates.get(card.address);
+      const isLost = proper !== undefined && tokenOf(proper.outcome) !== card.token;
+      if (isLost || now - at >= aliasMs) this.#aliases.delete(alias);
+      const candidate = isLost ? this.#candidateAt(alias) : undefined;
+      if (candidate === undefined) continue;
+      candidate.askedAt = at;
+      this.#note(candidate, { kind: "answered", card });
+    }
+  }
+
   /** A question stays open when its candidate falls silent: asking again would only slow that down more. */
   #countSilence(now: number): void {
     const stepMs = Math.min(now - this.#lookedAt, stepMsMax);
@@ -223,8 +243,14 @@ export class Survey {
       this.#note(candidate, outcomeOf(answer));
       return;
     }
-    if (answer.card.token === card.token || answer.card.address !== address) {
-      this.#aliases.set(address, candidate.askedAt);
+    const { token, address: proper } = answer.card;
+    const isOwn = token === card.token || token === this.#host.own.token;
+    if (!isOwn && proper === card.address) {
+      this.#note(candidate, { kind: "stranger", error: twin(proper) });
+      return;
+    }
+    if (isOwn || proper !== address) {
+      this.#aliases.set(address, { card: answer.card, at: candidate.askedAt });
       this.#candidates.delete(address);
     }
     this.meet(answer.card);
@@ -281,6 +307,13 @@ function isOver({ outcome: { kind }, quietMs, namedAt }: Candidate, now: number)
 function outcomeOf(error: RaftError): Outcome {
   if (error.code === "unavailable") return { kind: "refused" };
   return error.code === "deadline_exceeded" ? { kind: "silent" } : { kind: "stranger", error };
+}
+
+function twin(address: string): RaftError {
+  return new RaftError(
+    "invalid_options",
+    `that gives its address as ${address}, as this instance does: give each its own QUORATE_ADVERTISE`,
+  );
 }
 
 function tokenOf(outcome: Outcome): string | undefined {
