@@ -39,7 +39,9 @@ export function stepOfMember(own: MemberCard, lossWaitMs: number, view: View): M
     (join) => !isOneGroup(join.origin, origin) && isOlder(join.origin, origin),
   );
   if (older !== undefined) return older;
-  if (leader !== undefined) return strangerIn(view, "It is left out") ?? { kind: "stay" };
+  // Only a leader keeps looking. A follower may have seen its fixed fellows before it was connected.
+  const stranger = leader === own.address ? strangerIn(view, "It is left out") : undefined;
+  if (leader !== undefined) return stranger ?? { kind: "stay" };
 
   // The leader tells it whether it is still a member.
   const same = joins.find((join) => isOneGroup(join.origin, origin));

@@ -112,6 +112,8 @@ const ahead = member("x", { last: { term: 3, index: 5 } });
 test.each<[string, MemberCard, (Card | Sighting)[]]>([
   ["stay", led("m", ours), [led("x", younger), led("y", continued)]],
   ["stay", led("m", ours), [member("x", { origin: older })]],
+  ["wait: stranger unauthenticated", led("m", ours), [stranger]],
+  ["stay", member("m", { leader: "x" }), [stranger]],
   ["join x", led("m", ours), [led("x", older)]],
   ["join y", told, [led("x", continued), led("y", ours)]],
   ["discard", member("m", { last: nothing }, true), []],
