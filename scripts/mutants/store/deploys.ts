@@ -269,4 +269,36 @@ export const deployMutants: readonly Mutant[] = [
     patches: [{ file: `${jobs}/reports.ts`, find: "times.set(kind, now);", replace: "" }],
     why: "Each call that fails for want of a majority is reported.",
   },
+  {
+    id: "K31-request-kept",
+    rows: ["K31"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      { file: `${jobs}/moves.ts`, find: "...state, requested, open:", replace: "...state, open:" },
+    ],
+    why: "A run that was asked for stays asked for once it is claimed, and holds up every slot.",
+  },
+  {
+    id: "K31-pause-spends-nothing",
+    rows: ["K31"],
+    property: "LIN",
+    ...deployed,
+    patches: [{ file: `${jobs}/controls.ts`, find: "spent: [[0, endOfTime]], ", replace: "" }],
+    why: "A pause only moves the next slot away, and schedulers turn the job back to the present.",
+  },
+  {
+    id: "K39-pause-made-up-for",
+    rows: ["K39"],
+    property: "LIVE",
+    ...deployed,
+    patches: [
+      {
+        file: `${jobs}/controls.ts`,
+        find: "Math.max(time, agreedTime(times, time))",
+        replace: "state.paused.at",
+      },
+    ],
+    why: "After a pause, its slots are run, or reported as missed.",
+  },
 ];

@@ -40,17 +40,17 @@ export class WorkFailure extends Error {}
 /** The code of the user's in one process: it uses the store as the guides say, and tells the checkers. */
 export class Application {
   readonly runs: Set<RunUnderWay> = new Set();
+  readonly store: Store;
   isLeading = false;
   readonly #world: DeployContext;
   readonly #host: Host;
-  readonly #store: Store;
   readonly #jobs: Job[] = [];
   #isClosing = false;
 
   constructor(world: DeployContext, host: Host, store: Store) {
     this.#world = world;
     this.#host = host;
-    this.#store = store;
+    this.store = store;
     const { taskBlockMs, takesLocks, leaseTtlsMs, keyTtlMs } = world.plan;
     for (const [job, checker] of world.checkers.jobs) this.#schedule(job, checker);
     if (taskBlockMs !== undefined) this.#spawn(this.#lead());
@@ -63,7 +63,7 @@ export class Application {
   async stop(): Promise<void> {
     await Promise.all(this.#jobs.map((job) => job.stop()));
     this.#isClosing = true;
-    await this.#store.close();
+    await this.store.close();
   }
 
   #schedule(job: JobPlan, checker: SlotChecker): void {
@@ -74,7 +74,7 @@ export class Application {
     const options = { retries, retryDelayMs: 1000, lateMsMax, ttlMs, onError };
     const work = (run: JobRun): Promise<void> => this.#work(job, checker, run);
     this.#jobs.push(
-      this.#store.schedule(String(periodOf(job, this.#host.version)), name, work, options),
+      this.store.schedule(String(periodOf(job, this.#host.version)), name, work, options),
     );
   }
 
@@ -126,7 +126,7 @@ export class Application {
       await this.#hold("the lead", checkers.lead, tenure, abortOf(tenure.signal));
       this.isLeading = false;
     };
-    await this.#store.lead("mailer", task).finally(leave);
+    await this.store.lead("mailer", task).finally(leave);
   }
 
   async #takeLocks(): Promise<void> {
@@ -137,7 +137,7 @@ export class Application {
         this.#world.count("lock-held");
         return this.#hold("the lock", checkers.lock, tenure, this.#sleep(draw.between(1, 1000)));
       };
-      await outcomeOf(this.#store.withLock("invoices", work, { timeoutMs: Infinity }));
+      await outcomeOf(this.store.withLock("invoices", work, { timeoutMs: Infinity }));
       leave();
       await this.#sleep(draw.between(1, 6000));
     }
@@ -165,7 +165,7 @@ export class Application {
     const { conditions, expiry } = this.#world;
     for (; !this.#isClosing; await this.#sleep(1000)) {
       const calledMs = conditions.now();
-      const lease = await outcomeOf(this.#store.lease({ ttlMs }));
+      const lease = await outcomeOf(this.store.lease({ ttlMs }));
       if (lease instanceof RaftError) continue;
       expiry.promised(lease.id, calledMs + ttlMs);
       await abortOf(lease.signal);
@@ -184,7 +184,7 @@ export class Application {
     for (let count = 1; !this.#isClosing; count++) {
       const key = `sessions/${this.#host.name}/${count}`;
       const calledMs = conditions.now();
-      if (!((await outcomeOf(this.#store.put(key, count, { ttlMs }))) instanceof RaftError)) {
+      if (!((await outcomeOf(this.store.put(key, count, { ttlMs }))) instanceof RaftError)) {
         expiry.put(key, calledMs, ttlMs);
         return;
       }

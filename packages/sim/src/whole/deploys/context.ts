@@ -14,6 +14,8 @@ const eventKinds = [
   "job-started",
   "job-retried",
   "job-reported",
+  "job-requested",
+  "job-paused",
   "lock-held",
   "lock-led",
   "lock-lost",

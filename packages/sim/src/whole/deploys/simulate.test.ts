@@ -20,6 +20,7 @@ const idle: DeployPlan = {
   leaseTtlsMs: [],
   keyTtlMs: undefined,
   episodes: [],
+  hasOperator: false,
 };
 const oneMachine = { sharesMachine: true, hasProcesses: true };
 const poll: JobPlan = {
@@ -139,6 +140,15 @@ const situations: readonly Situation[] = [
     "a rolling deploy misses no slot, and leaves no lock free",
     { jobs: [poll], takesLocks: true, episodes: ["new-version"] },
     "lock-held",
+  ],
+  [
+    "a run that is asked for starts once, and a pause holds, while a new version is deployed",
+    {
+      jobs: [{ ...poll, runMs: 200, lateMsMax: 3000 }],
+      hasOperator: true,
+      episodes: ["new-version"],
+    },
+    "job-paused",
   ],
 ];
 

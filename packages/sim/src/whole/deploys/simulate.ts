@@ -2,6 +2,7 @@ import type { DeployCoverageKind } from "./context.ts";
 import { episodes } from "./episodes.ts";
 import { type EpisodeRun, runExplained, type Writer } from "./explained.ts";
 import { type DeployPlan, drawDeployPlan } from "../plan/deploy-plan.ts";
+import { JobOperator } from "./operator.ts";
 import { DeployWorld } from "./world.ts";
 
 type DeployRun = EpisodeRun<DeployCoverageKind>;
@@ -15,10 +16,19 @@ export async function runDeploys(plan: DeployPlan, writer?: Writer): Promise<Dep
   world.trace.line(() => JSON.stringify(plan));
   await world.start(world.instances);
   await world.pass(world.draw.between(8000, 25_000));
+  const operated = plan.hasOperator ? [...world.checkers.jobs] : [];
+  const operators = operated.map(([job, checker]) => new JobOperator(world, job, checker));
   for (const name of plan.episodes) {
     world.tell(() => `episode ${name}`);
     world.count(name);
     await episodes[name](world);
+    await world.pass(restMs);
+  }
+  if (operators.length > 0) {
+    for (const operator of operators) operator.retire();
+    await world.demand("call-not-settled", 2 * restMs, () =>
+      operators.every((one) => one.isRetired),
+    );
     await world.pass(restMs);
   }
   world.checkers.finish();

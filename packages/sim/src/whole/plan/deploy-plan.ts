@@ -63,6 +63,8 @@ export interface DeployPlan {
   /** Each process puts a key with this time to live when it starts; undefined for none. */
   readonly keyTtlMs: number | undefined;
   readonly episodes: readonly EpisodeName[];
+  /** Whether somebody runs, pauses and resumes the jobs meanwhile. */
+  readonly hasOperator: boolean;
 }
 
 /** The time between two slots of a job in a version of the service. */
@@ -93,6 +95,7 @@ export function drawDeployPlan(seed: number): DeployPlan {
     leaseTtlsMs: [4000, 60_000].filter(() => draw.chance(600)),
     keyTtlMs: draw.pick([undefined, 5000, 30_000, 60_000]),
     episodes,
+    hasOperator: draw.chance(300),
   };
 }
 

@@ -4,6 +4,7 @@ import { JobChecker, type Start } from "../../store/checkers/jobs.ts";
 import type { State } from "../../store/model/state.ts";
 import { type JobPlan, periodOf } from "../../plan/deploy-plan.ts";
 import { type Conditions, recoveryMs } from "./conditions.ts";
+import { ControlChecker, isManual } from "./controls.ts";
 import { quietMs } from "./reports.ts";
 
 /** How many calls may come between two starts, one after the other. */
@@ -11,11 +12,17 @@ const callCount = 10;
 /** How many must fit into `lateMsMax` for any slot to start. */
 const startCallCount = 8;
 
+interface StoredState {
+  readonly open: readonly { readonly process: string }[];
+  readonly paused?: unknown;
+}
+
 /**
  * L7: slots start while nothing is in their way; one that never does is reported, and had a reason. Also
  * checks I23. Slots are given in the world's time.
  */
 export class SlotChecker {
+  readonly controls: ControlChecker;
   readonly #conditions: Conditions;
   readonly #job: JobPlan;
   readonly #once: JobChecker;
@@ -30,17 +37,20 @@ export class SlotChecker {
   #callMs = 0;
   /** The processes that the state of the job has a run of. */
   #claimants: readonly string[] = [];
+  #isPaused = false;
   #stateRevision = 0;
 
   constructor(conditions: Conditions, job: JobPlan) {
     this.#conditions = conditions;
     this.#job = job;
+    this.controls = new ControlChecker(conditions, job);
     this.#once = new JobChecker(job.retries);
   }
 
   started(start: Start): void {
     this.#once.started(start, 0);
-    this.#started.add(start.slot);
+    this.controls.started(start.slot);
+    if (!isManual(start.slot)) this.#started.add(start.slot);
     this.#owed.delete(start.slot);
     this.#busyMs = this.#conditions.now() + this.#job.runMs;
     this.#callMs = 0;
@@ -61,7 +71,9 @@ export class SlotChecker {
       if (this.#started.size > 0 && !this.#started.has(slot)) this.#owed.add(slot);
     }
     this.#seenMs = nowMs;
+    const wasPaused = this.#isPaused;
     this.#read(state);
+    if (wasPaused || this.#isPaused) this.#forgive();
     // Only a run holds up the others: a dead process that had none is in nobody's way.
     const deaths = conditions.deaths.filter(({ process }) => this.#claimants.includes(process));
     const isHopeless = startCallCount * conditions.callMs > lateMsMax;
@@ -79,6 +91,7 @@ export class SlotChecker {
   finish(): void {
     const conditions = this.#conditions;
     const { name, lateMsMax, ttlMs, runMs, hasOnError } = this.#job;
+    this.controls.finish();
     const started = [...this.#started].filter((slot) => slot <= conditions.now());
     const last = Math.max(...started);
     for (const slot of this.#owed) {
@@ -102,12 +115,21 @@ export class SlotChecker {
     }
   }
 
+  /** A pause gives up the slots that have not started. */
+  #forgive(): void {
+    const nowMs = this.#conditions.now();
+    const last = Math.max(...[...this.#started].filter((slot) => slot <= nowMs));
+    for (const slot of this.#owed) if (slot > last) this.#owed.delete(slot);
+    this.#busyMs = Math.max(this.#busyMs, nowMs);
+  }
+
   #read({ keys }: State): void {
     const key = keys.find((each) => each.key === `_quorate/jobs/${this.#job.name}/`);
     if (key === undefined || key.modRevision === this.#stateRevision) return;
     this.#stateRevision = key.modRevision;
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- released schedulers fix this format
-    const { open } = JSON.parse(byteStringOf(key.value)) as { open: { process: string }[] };
+    const { open, paused } = JSON.parse(byteStringOf(key.value)) as StoredState;
+    this.#isPaused = paused !== undefined;
     this.#claimants = open.map(({ process }) => process);
   }
 }
