@@ -1,4 +1,5 @@
 import { newBackupTargets } from "./backup-targets.ts";
+import { coordinationTargets } from "./coordination-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
 import { etcdPortTargets } from "./etcd-port-targets.ts";
 import { flightTargets } from "./flight-targets.ts";
@@ -35,6 +36,7 @@ export async function tryDecoders(
     ...etcdPortTargets,
     ...nodeTargets,
     ...serverTargets,
+    ...coordinationTargets,
     ...simTargets,
   ];
   let shares = 0;

@@ -172,3 +172,34 @@ test("a job of fixed members catches up with a slot from before their restore", 
   await world.members.until(() => slots.length > 0);
   expect(slots[0]).toBeLessThanOrEqual(lostAt);
 });
+
+test.for([false, true])(
+  "a run that waited in a backup does not start after the restore; paused first: %s",
+  async (pauses) => {
+    const world = new World(await Members.ready());
+    const [period, options] = [String(10 ** 13), { ttlMs: 1000 }];
+    let end = (): void => {};
+    const held = new Promise<void>((resolve) => void (end = resolve));
+    const store = world.client();
+    const job = store.schedule(period, "job", () => held, options);
+    await world.members.run(200);
+    await world.done(store.runJob("job"));
+    await world.members.run(200);
+    await world.done(store.runJob("job"));
+    const stopped = job.stop();
+    end();
+    await world.done(stopped);
+    expect((await world.done(store.job("job")))?.requested).toHaveLength(1);
+    const backup = await backUp(world.members);
+    await world.members.run(200);
+    await world.restore(backup);
+    const slots: number[] = [];
+    const later = world.client();
+    if (pauses) await world.done(later.pauseJob("job"));
+    later.schedule(period, "job", ({ slot }) => void slots.push(slot), options);
+    await world.done(later.job("job"));
+    await world.members.run(3000);
+    expect(slots).toEqual([]);
+    expect((await world.done(later.job("job")))?.requested).toEqual([]);
+  },
+);

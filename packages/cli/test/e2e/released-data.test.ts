@@ -44,7 +44,9 @@ test.each(releases.map(({ name }) => name))("the data of release %s opens whole"
 
   await until("the group knows where it began, and all is well", async () => {
     const status = await leader.status();
-    return status?.origin?.founders.join() === "1,2,3" && status.findings.length === 0;
+    // No process schedules the stored job.
+    const isWell = status?.findings.every(({ code }) => code === "job_unscheduled") === true;
+    return status?.origin?.founders.join() === "1,2,3" && isWell;
   });
   if (hasStore) await expectStore(cluster);
   if (hasStore) await expectUsers(cluster, etcd);

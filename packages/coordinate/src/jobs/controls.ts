@@ -16,7 +16,7 @@ import type { JobStatus } from "./job.ts";
 import { isSameSchedule } from "./moves.ts";
 import { isBeforeOrigin } from "./origins.ts";
 import { jobKey, type JobRecords, type JobState, never, type SeenHeartbeat } from "./records.ts";
-import { pauseMsAfter } from "./repeat.ts";
+import { pause, pauseMsAfter } from "./repeat.ts";
 import { agreedTime, freeSlotAfter } from "./slots.ts";
 import { JobReader, slotsOf } from "./status.ts";
 
@@ -170,7 +170,10 @@ export class JobControls {
     if (this.#steps.left.timeoutMs <= ms + 1) {
       throw this.#refusal("unavailable", `was changed by others first, ${count} times: try again`);
     }
-    await new Promise<void>((resolve) => void clock.setTimer(ms, resolve));
+    const closing = this.#connection.platform.newAbortController();
+    const leave = this.#connection.onClose(() => closing.abort(undefined));
+    await pause(clock, closing.signal, ms);
+    leave();
   }
 
   #refusal(code: RaftError["code"], why: string): RaftError {

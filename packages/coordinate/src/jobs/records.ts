@@ -187,7 +187,10 @@ function isClaim(value: unknown): boolean {
 }
 
 function isPast(value: unknown): boolean {
-  return Array.isArray(value) && outcomes.has(value[4]) && has(value, ["2"], ["0", "1", "3"]);
+  if (!Array.isArray(value) || typeof value[2] !== "string" || !outcomes.has(value[4]))
+    return false;
+  const { isSafeInteger } = Number;
+  return isSafeInteger(value[0]) && isSafeInteger(value[1]) && isSafeInteger(value[3]);
 }
 
 function isSpan(value: unknown): boolean {
