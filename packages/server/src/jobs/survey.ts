@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import {
   type JobFindingCode,
   jobFindingCodes,
@@ -20,11 +21,12 @@ import {
 
 /** How many jobs are named for each code. */
 const namedCountMax = 3;
-/** For how long a survey stands, in milliseconds; longer if surveys would take more than a 20th of the time. */
+/** For how long a survey stands, in milliseconds: about 20 times as long as it took. */
 const freshMs = 1000;
+const freshMsMax = 30_000;
 const restFactor = 20;
-/** A state that is not at hand is not waited for: the status must come in any case. */
-const readMs = 200;
+/** The status must come in any case, so after so long the survey before is used. */
+const waitMs = 1000;
 
 /** A member's own store. */
 export type SurveyedStore = RawStore & Pick<StoreMember, "status" | "admin">;
@@ -36,10 +38,15 @@ export interface JobSurvey {
   readonly found: ReadonlyMap<JobFindingCode, { count: number; readonly first: Finding[] }>;
 }
 
-const latest = new WeakMap<
-  SurveyedStore,
-  { until: number; survey: Promise<JobSurvey | undefined> }
->();
+/** The latest survey of a store, and until when it stands. */
+interface Latest {
+  until: number;
+  result: JobSurvey | undefined;
+  /** Settles when the result is there, or has been waited for long enough. */
+  ready: Promise<unknown>;
+}
+
+const surveys = new WeakMap<SurveyedStore, Latest>();
 
 /**
  * The jobs as this member has them; undefined if it cannot tell. Nothing is read unless somebody asks, and all who
@@ -51,16 +58,24 @@ export async function surveyJobs(
 ): Promise<JobSurvey | undefined> {
   // Without a leader, what it has may be old, and every job is late for a reason that is told elsewhere.
   if (leader === none || (state !== "running" && state !== "full")) return undefined;
+  const latest = surveys.get(store) ?? { until: 0, result: undefined, ready: Promise.resolve() };
+  surveys.set(store, latest);
+  if (performance.now() >= latest.until) {
+    latest.ready = Promise.race([renew(latest, store), delay(waitMs, undefined, { ref: false })]);
+  }
+  await latest.ready;
+  return latest.result;
+}
+
+async function renew(latest: Latest, store: SurveyedStore): Promise<void> {
   const startMs = performance.now();
-  const known = latest.get(store);
-  if (known !== undefined && startMs < known.until) return known.survey;
-  const survey = read(store).finally(() => {
+  latest.until = Infinity;
+  try {
+    latest.result = await read(store);
+  } finally {
     const endMs = performance.now();
-    fresh.until = endMs + Math.max(freshMs, restFactor * (endMs - startMs));
-  });
-  const fresh = { until: Infinity, survey };
-  latest.set(store, fresh);
-  return survey;
+    latest.until = endMs + Math.min(Math.max(freshMs, restFactor * (endMs - startMs)), freshMsMax);
+  }
 }
 
 /** The findings about jobs, in bounded number. Jobs are only counted unless `caller` may read the keys of all. */
@@ -101,7 +116,7 @@ async function read(store: SurveyedStore): Promise<JobSurvey | undefined> {
   if (store.status().format.used < 2) return { jobCount, found };
   const reader = new JobReader(new Connection(store, storePlatform()));
   try {
-    for await (const jobs of reader.all({ consistency: "local", timeoutMs: readMs })) {
+    for await (const jobs of reader.all({ consistency: "local", timeoutMs: waitMs })) {
       jobCount += jobs.length;
       const findings = jobs.flatMap((job) => job.findings);
       for (const [code, known] of found) {
