@@ -1,6 +1,6 @@
 import { oversightOn } from "@quorate/coordinate";
 import { storePlatform } from "@quorate/node";
-import { Connection, isInRange, type KeyRange, type RawStore } from "@quorate/store";
+import { Connection, type KeyRange, type RawStore } from "@quorate/store";
 import { type Target, textTarget } from "./target.ts";
 
 const lease = "00000000000000a1";
@@ -45,7 +45,7 @@ async function listCoordination(text: string): Promise<unknown> {
     )
     .map((entry) => ({ ...entry, createRevision: 2, modRevision: 2, version: 1, lease, index: 2 }));
   const range = async (asked: KeyRange) => {
-    const found = entries.filter(({ key }) => isInRange(asked, key));
+    const found = entries.filter(({ key }) => key >= asked.key && key < (asked.end ?? ""));
     return { entries: found, more: false, count: found.length, revision: 2 };
   };
   const raw: Partial<RawStore> = {

@@ -11,8 +11,8 @@ export interface ListItems {
 }
 
 /**
- * Where to `GET` each list. The query may have `name` or `prefix`, `limit` (100, and at most 1000) and `cursor`. With
- * users, a list needs the right to read its keys, or those of the names that are asked for.
+ * Where to `GET` each list. The query may have `name` or `prefix`, `limit` (100, and at most 1000) and
+ * `cursor`. With users, a list needs the right to read its keys, or those of the names that are asked for.
  */
 export const listPaths: Readonly<Record<keyof ListItems, string>> = {
   jobs: "/v1/coordination/jobs",
@@ -44,8 +44,8 @@ export type JobAction = (typeof jobActions)[number];
 /**
  * Where to `POST` the JSON `{ "name": … }`. Refusals: `key_not_found` (404) for an unknown job;
  * `precondition_failed` (412) to run one that no process schedules, or to forget one that some process does;
- * `busy` (429) if `overlap` is "skip" and it runs, or too many runs wait; `unsupported_version` (501) to run one
- * that only processes of 0.2.0 schedule.
+ * `busy` (429) if `overlap` is "skip" and it runs, or too many runs wait; `unsupported_version` (501) to run
+ * one that only processes of 0.2.0 schedule.
  */
 export function jobActionPath(action: JobAction): string {
   return `${listPaths.jobs}/${action}`;

@@ -13,8 +13,8 @@ import type {
 } from "../locks/status.ts";
 
 /**
- * What all processes do with jobs, locks, leaders, presence and leases, for any process to see and to steer. A
- * call that changes a job rejects with `key_not_found` if there is none of that name.
+ * What all processes do with jobs, locks, leaders, presence and leases, for any process to see and to steer.
+ * A call that changes a job rejects with `key_not_found` if there is none of that name.
  */
 export interface Oversight {
   /** All jobs of the group, with their recent runs, their next slot, and what is wrong with them. */
@@ -24,13 +24,15 @@ export interface Oversight {
   job(name: string, options?: CallOptions): Promise<JobStatus | undefined>;
 
   /**
-   * Asks for one more run, in one process, as soon as `overlap` allows; also during a pause. Resolves with its
-   * slot, without waiting for it. Rejects with `precondition_failed` if no process schedules the job, and with
-   * `busy` if `overlap` is "skip" and a run is under way.
+   * Asks for one more run, in one process, as soon as `overlap` allows; also during a pause. Resolves with
+   * its slot, without waiting for it. Rejects with `precondition_failed` if no process schedules the job, and
+   * with `busy` if `overlap` is "skip" and a run is under way.
    */
   runJob(name: string, options?: CallOptions): Promise<number>;
 
-  /** Lets no slot start, in any process, until `resumeJob`. A run that has begun goes on, with its retries. */
+  /**
+   * Lets no slot start, in any process, until `resumeJob`. A run that has begun goes on, with its retries.
+   */
   pauseJob(name: string, options?: CallOptions): Promise<JobStatus>;
 
   /** Goes on with the next slot from now. Those in between are neither run nor reported. */

@@ -28,7 +28,9 @@ const endOfTime = 1e15;
 /** Makes the next state of a job from what has been read; the same if there is nothing to do. */
 type Change = (state: JobState, living: readonly SeenHeartbeat[], time: number) => JobState;
 
-/** What can be done to a job from any process. Each changes its state by compare and set, as schedulers do. */
+/**
+ * What can be done to a job from any process. Each changes its state by compare and set, as schedulers do.
+ */
 export class JobControls {
   readonly #connection: Connection;
   readonly #reader: JobReader;

@@ -5,7 +5,9 @@ import { shortened } from "./history.ts";
 import type { JobAttempt, JobStatus } from "./job.ts";
 
 const minuteMs = 60_000;
-/** A slot that has waited for so long is overdue: longer than any deploy, election or lost lease holds it up. */
+/**
+ * A slot that has waited for so long is overdue: longer than any deploy, election or lost lease holds it up.
+ */
 const overdueMs = 2 * minuteMs;
 /** A run may take so many times as long as the longest recent one that succeeded. */
 const slowdownMax = 5;

@@ -6,8 +6,8 @@ const attemptCountMax = 10;
 const errorLengthMax = 160;
 
 /**
- * The attempts of `state` that have ended, the newest first, once `ended` has too. A process of 0.2.0 keeps the
- * history as it finds it, and replaces only `last`.
+ * The attempts of `state` that have ended, the newest first, once `ended` has too. A process of 0.2.0 keeps
+ * the history as it finds it, and replaces only `last`.
  */
 export function historyWith(
   { history = [], last }: JobState,

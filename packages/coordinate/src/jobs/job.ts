@@ -90,7 +90,10 @@ export interface JobStatus {
   readonly last: JobAttempt | undefined;
   /** Those that schedule the job now. */
   readonly processes: readonly string[];
-  /** Up to ten attempts that have ended, from `last` backwards. The others have no result, and less of an error. */
+  /**
+   * Up to ten attempts that have ended, from `last` backwards. The others have no result, and less of an
+   * error.
+   */
   readonly recent: readonly JobAttempt[];
   /** When it was paused; undefined unless it is. */
   readonly pausedAt: number | undefined;

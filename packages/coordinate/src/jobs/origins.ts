@@ -49,8 +49,8 @@ export function skipToOrigin(
   if (!skips && request === undefined) return undefined;
   const error = new RaftError(
     "unavailable",
-    `${skips ? "slots from this one on" : "runs that were asked for"} are left out: the store was restored, ` +
-      "recovered or replaced by another group since, and they may have run before that",
+    `${skips ? "slots from this one on" : "runs that were asked for"} are left out: the store was ` +
+      "restored, recovered or replaced by another group since, and they may have run before that",
   );
   const nextSlot = skips
     ? freeSlotAfter(job.slotAfter, state.spent, originOf(current, time))

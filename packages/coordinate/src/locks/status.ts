@@ -27,8 +27,8 @@ export interface LockPlace {
   /** The host name and the process id; undefined for a process of 0.2.0, and for a foreign value. */
   readonly process: string | undefined;
   /**
-   * Since when it holds or waits, to a second, by its own clock. For a holder of 0.2.0, since when it has asked.
-   * Undefined for a foreign key.
+   * Since when it holds or waits, to a second, by its own clock. For a holder of 0.2.0, since when it has
+   * asked. Undefined for a foreign key.
    */
   readonly since: number | undefined;
   /** The fence that it has, or will have. */
@@ -56,7 +56,9 @@ export interface PresentMember {
   readonly id: string;
   /** Undefined if it is no JSON, or has more than 1024 bytes. */
   readonly value: Untyped;
-  /** The host name and the process id, and when it joined by its own clock; undefined for a process of 0.2.0. */
+  /**
+   * The host name and the process id, and when it joined by its own clock; undefined for a process of 0.2.0.
+   */
   readonly process: string | undefined;
   readonly since: number | undefined;
   readonly lease: LeaseId;

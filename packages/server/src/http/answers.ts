@@ -106,17 +106,14 @@ export class Answers {
     const method = request.method ?? "";
     if (!allowed.includes(method)) return methodNotAllowed(method, allowed);
     refuseUnsupported(request, resource.kind);
-    const { users } = this.#options;
+    const { users, groupStreams } = this.#options;
 
     switch (resource.kind) {
       case "status":
         return this.#answerWithStatus(statusIndexOf(query));
       case "group":
         refuseQuery(query);
-        return this.#options.groupStreams.answer(
-          response,
-          await users.anybody(request, { signal }),
-        );
+        return groupStreams.answer(response, await users.anybody(request, { signal }));
       case "health":
         refuseQuery(query);
         return this.#answerAboutHealth();

@@ -49,8 +49,8 @@ interface Latest {
 const surveys = new WeakMap<SurveyedStore, Latest>();
 
 /**
- * The jobs as this member has them; undefined if it cannot tell. Nothing is read unless somebody asks, and all who
- * ask share one read.
+ * The jobs as this member has them; undefined if it cannot tell. Nothing is read unless somebody asks, and
+ * all who ask share one read.
  */
 export async function surveyJobs(
   { state, leader }: ReplicaStatus,
@@ -78,7 +78,9 @@ async function renew(latest: Latest, store: SurveyedStore): Promise<void> {
   }
 }
 
-/** The findings about jobs, in bounded number. Jobs are only counted unless `caller` may read the keys of all. */
+/**
+ * The findings about jobs, in bounded number. Jobs are only counted unless `caller` may read the keys of all.
+ */
 export async function jobFindingsFor(
   replica: { status(): ReplicaStatus },
   store: SurveyedStore | undefined,

@@ -13,8 +13,8 @@ interface Pause {
 }
 
 /**
- * I23 and L7 for what an operator does to a job: each call of `runJob` starts one run, and no slot of a pause ever
- * starts. It knows only the calls and the starts. Slots are given in the world's time.
+ * I23 and L7 for what an operator does to a job: each call of `runJob` starts one run, and no slot of a pause
+ * ever starts. It knows only the calls and the starts. Slots are given in the world's time.
  */
 export class ControlChecker {
   readonly #conditions: Conditions;
