@@ -77,8 +77,9 @@ test("the commands show and steer all that, and let no control character through
   const { url } = await withFailure();
   const say = async (...words: string[]): Promise<string> => {
     const { exit, stdout, stderr } = await runHere([...words, "--endpoints", url]);
-    for (const part of ["\u001B[2J", "\u009B", "\u202E"])
+    for (const part of ["\u001B[2J", "\u009B", "\u202E"]) {
       expect(stdout + stderr).not.toContain(part);
+    }
     return `${exit.status} ${stdout}${stderr}`.trimEnd();
   };
   expect(await say("status")).toMatch(/job_failing: Job "ré\/port" has failed.*no \\u001b/);

@@ -187,8 +187,9 @@ function isClaim(value: unknown): boolean {
 }
 
 function isPast(value: unknown): boolean {
-  if (!Array.isArray(value) || typeof value[2] !== "string" || !outcomes.has(value[4]))
+  if (!Array.isArray(value) || typeof value[2] !== "string" || !outcomes.has(value[4])) {
     return false;
+  }
   const { isSafeInteger } = Number;
   return isSafeInteger(value[0]) && isSafeInteger(value[1]) && isSafeInteger(value[3]);
 }

@@ -49,8 +49,9 @@ export class ControlChecker {
 
   /** `resumeJob` is called. */
   resuming(): void {
-    for (const pause of this.#pauses)
+    for (const pause of this.#pauses) {
       pause.untilMs = Math.min(pause.untilMs, this.#conditions.now());
+    }
   }
 
   started(slot: number): void {
