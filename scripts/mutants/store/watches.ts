@@ -2,7 +2,7 @@ import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
 const calls = "packages/store/src/member/calls.ts";
-const follower = "packages/store/src/mirror/follower.ts";
+const tracker = "packages/store/src/mirror/tracker.ts";
 const home = "packages/store/src/member/context.ts";
 const watcher = "packages/store/src/watches/watcher.ts";
 
@@ -118,7 +118,7 @@ export const watchMutants: readonly Mutant[] = [
     rows: ["K15"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: follower, find: "copy.clearing()", replace: "new Map()" }],
+    patches: [{ file: tracker, find: "copy.clearing()", replace: "new Map()" }],
     why: "A mirror that reads its keys anew keeps those that were deleted meanwhile.",
   },
   {
@@ -182,7 +182,7 @@ export const watchMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: ["packages/coordinate/test/mirror.test.ts"],
-    patches: [{ file: follower, find: "page.count === count && ", replace: "" }],
+    patches: [{ file: tracker, find: "page.count === count && ", replace: "" }],
     why: "A mirror takes a later revision if no key is newer, although some are gone.",
   },
   {

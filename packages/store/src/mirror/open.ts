@@ -7,7 +7,7 @@ import { rangeOf } from "../front/keys.ts";
 import { disposable } from "../front/platform.ts";
 import type { Revision } from "../model/keys.ts";
 import { Copy } from "./copy.ts";
-import { Follower } from "./follower.ts";
+import { Tracker } from "./tracker.ts";
 import type { Mirror } from "./mirror.ts";
 import { Rounds } from "./rounds.ts";
 import { Standing } from "./standing.ts";
@@ -34,29 +34,29 @@ export async function openMirror(
   const { platform } = connection;
   const copy = new Copy(entries, prefix, bytesMax);
   const standing = new Standing(platform, prefix);
-  const follower = new Follower(connection, rangeOf(platform, prefix, "prefix"), copy, standing);
-  const close = Rounds.of(connection).add(follower);
+  const tracker = new Tracker(connection, rangeOf(platform, prefix, "prefix"), copy, standing);
+  const close = Rounds.of(connection).add(tracker);
   try {
-    await follower.begin(call);
-    if (follower.isClosed) throw new RaftError("closed", "the store was closed");
+    await tracker.begin(call);
+    if (tracker.isClosed) throw new RaftError("closed", "the store was closed");
   } catch (error) {
     close();
     throw error;
   }
-  return disposable(new LocalMirror(copy, standing, follower, close), async () => close());
+  return disposable(new LocalMirror(copy, standing, tracker, close), async () => close());
 }
 
 /** What readers get: a map without the methods that change it. */
 class LocalMirror implements ReadonlyMap<string, unknown> {
   readonly #copy: Copy;
   readonly #standing: Standing;
-  readonly #follower: Follower;
+  readonly #tracker: Tracker;
   readonly #close: () => void;
 
-  constructor(copy: Copy, standing: Standing, follower: Follower, close: () => void) {
+  constructor(copy: Copy, standing: Standing, tracker: Tracker, close: () => void) {
     this.#copy = copy;
     this.#standing = standing;
-    this.#follower = follower;
+    this.#tracker = tracker;
     this.#close = close;
   }
 
@@ -69,7 +69,7 @@ class LocalMirror implements ReadonlyMap<string, unknown> {
   }
 
   get isCurrent(): boolean {
-    return !this.#follower.isClosed && this.#standing.isCurrent;
+    return !this.#tracker.isClosed && this.#standing.isCurrent;
   }
 
   get(key: string): unknown {
@@ -104,7 +104,7 @@ class LocalMirror implements ReadonlyMap<string, unknown> {
     if (typeof listener !== "function") {
       throw invalid(`onChange takes a function: got ${shown(listener)}`);
     }
-    const { listeners } = this.#follower;
+    const { listeners } = this.#tracker;
     // The same function may listen twice.
     const own: typeof listener = (keys) => listener(keys);
     listeners.add(own);

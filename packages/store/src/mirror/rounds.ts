@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { type Routine, routinely, type Timer } from "@quorate/runtime";
 import type { Connection } from "../front/connection.ts";
-import type { Follower } from "./follower.ts";
+import type { Tracker } from "./tracker.ts";
 
 /** The time from the end of a round of checks to the next, in milliseconds. */
 const pauseMs = 2000;
@@ -16,13 +16,13 @@ const ofConnection = new WeakMap<Connection, Rounds>();
  */
 export class Rounds {
   readonly #connection: Connection;
-  readonly #followers = new Set<Follower>();
+  readonly #trackers = new Set<Tracker>();
   /** Stays during the round that it begins. */
   #timer: Timer | undefined;
   readonly #routine: Routine = {
     asks: true,
-    until: () => ([...this.#followers].every(({ standing }) => standing.isCurrent) ? Infinity : 0),
-    onSkipped: (ms) => this.#followers.forEach(({ standing }) => standing.onSkipped(ms)),
+    until: () => ([...this.#trackers].every(({ standing }) => standing.isCurrent) ? Infinity : 0),
+    onSkipped: (ms) => this.#trackers.forEach(({ standing }) => standing.onSkipped(ms)),
   };
 
   private constructor(connection: Connection) {
@@ -35,32 +35,32 @@ export class Rounds {
     return rounds;
   }
 
-  /** Returns what closes `follower`, as closing the store does. Throws `busy` or `closed`. */
-  add(follower: Follower): () => void {
+  /** Returns what closes `tracker`, as closing the store does. Throws `busy` or `closed`. */
+  add(tracker: Tracker): () => void {
     const connection = this.#connection;
-    if (this.#followers.size >= mirrorCountMax) {
+    if (this.#trackers.size >= mirrorCountMax) {
       const remedy = "make each one once, when the program starts, or close it after use";
       throw new RaftError("busy", `${mirrorCountMax} mirrors are open: ${remedy}`);
     }
     const close = (): void => {
       unlisten();
-      follower.close();
-      connection.copies.delete(follower);
-      this.#followers.delete(follower);
-      if (this.#followers.size > 0) return;
+      tracker.close();
+      connection.copies.delete(tracker);
+      this.#trackers.delete(tracker);
+      if (this.#trackers.size > 0) return;
       this.#timer?.cancel();
       this.#timer = undefined;
     };
     const unlisten = connection.onClose(close);
-    connection.copies.add(follower);
-    this.#followers.add(follower);
+    connection.copies.add(tracker);
+    this.#trackers.add(tracker);
     if (this.#timer === undefined) this.#plan();
     return close;
   }
 
   #plan(): void {
     const check = async (): Promise<void> => {
-      await Promise.all(Array.from(this.#followers, (follower) => follower.onRound()));
+      await Promise.all(Array.from(this.#trackers, (tracker) => tracker.onRound()));
       if (this.#timer === timer) this.#plan();
     };
     const timer = this.#connection.platform.clock.setTimer(pauseMs, () => void check());

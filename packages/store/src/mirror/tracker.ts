@@ -18,7 +18,7 @@ const renewalCountMax = 3;
  * cut off as when nothing changes, so a *check* compares the copy with a linearizable read, and reads all
  * keys anew if the watch does not make up the difference.
  */
-export class Follower implements LocalCopy {
+export class Tracker implements LocalCopy {
   readonly range: KeyRange;
   readonly standing: Standing;
   readonly listeners: Set<(names: readonly string[]) => unknown> = new Set();
@@ -47,7 +47,7 @@ export class Follower implements LocalCopy {
   begin(options: CallOptions): Promise<void> {
     const startMs = this.#connection.platform.clock.now();
     const loading = this.#load(options).then(() => this.standing.onConfirmed(startMs));
-    void this.#track(loading.catch(() => this.close()));
+    void this.#asCheck(loading.catch(() => this.close()));
     return loading;
   }
 
@@ -82,10 +82,10 @@ export class Follower implements LocalCopy {
   /** Begins a check, unless one is under way. Never rejects. */
   #check(): Promise<void> {
     if (this.isClosed || this.standing.isResting) return Promise.resolve();
-    return this.#checking ?? this.#track(this.#catchUp());
+    return this.#checking ?? this.#asCheck(this.#catchUp());
   }
 
-  #track(check: Promise<void>): Promise<void> {
+  #asCheck(check: Promise<void>): Promise<void> {
     return (this.#checking = check.finally(() => (this.#checking = undefined)));
   }
 
