@@ -36,19 +36,21 @@ export function JobDetail({ name, mayWrite, turn, onChange }: DetailProps): VNod
           </h2>
           {job && <StateBadge job={job} />}
         </div>
-        {mayWrite &&
-          job &&
-          actionsFor(job).map((each) => (
-            // One button for both, so that it has the focus again after its dialog.
-            <button
-              key={each === "resume" ? "pause" : each}
-              type="button"
-              class="small"
-              onClick={() => setAction(each)}
-            >
-              {labels[each]}…
-            </button>
-          ))}
+        {mayWrite && job && (
+          <div class="row">
+            {actionsFor(job).map((each) => (
+              // One button for both, so that it has the focus again after its dialog.
+              <button
+                key={each === "resume" ? "pause" : each}
+                type="button"
+                class="small"
+                onClick={() => setAction(each)}
+              >
+                {labels[each]}…
+              </button>
+            ))}
+          </div>
+        )}
       </div>
       {error && (
         <p class="warning">

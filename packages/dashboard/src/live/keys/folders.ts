@@ -20,8 +20,8 @@ export interface Rows {
 
 /** How many rows a page has. */
 const pageLength = 50;
-/** How many keys are read at once. A folder costs at most one such read, however large it is. */
-const readLength = 200;
+/** How many keys are read at once, and among large folders. A folder costs at most one read of its own. */
+const readLengths = { usual: 200, amongLarge: 10 };
 
 /** Where the page at `place` begins. */
 export function startOf({ prefix, from }: KeysLocation): Bytes {
@@ -53,8 +53,11 @@ async function rowsIn(
 ): Promise<Rows> {
   const rows: Row[] = [];
   let revision: number | undefined;
+  let limit = readLengths.usual;
   for (let unreadCount = 0; ;) {
-    const query = { ...range, revision, limit: readLength, keysOnly: "true", count: "also" };
+    // Any node that has the revision of the first read can answer the others by itself.
+    const same = revision && { revision, atLeastRevision: revision, consistency: "local" };
+    const query = { ...range, ...same, limit, keysOnly: "true", count: "also" };
     const { entries, more, count = 0, ...read } = await list(query, signal);
     revision ??= read.revision;
     let last = rows.at(-1);
@@ -68,6 +71,7 @@ async function rowsIn(
       else rows.push((last = { folder, entry, count: 1 }));
     }
     if (!more || last === undefined) return { revision, rows, more: false };
+    limit = last.count < entries.length ? readLengths.usual : readLengths.amongLarge;
     unreadCount = count - entries.length;
     if (range.descending === undefined) range.from = after(last);
     else range.to = last.folder ?? last.entry.key;
