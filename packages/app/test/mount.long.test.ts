@@ -1,7 +1,13 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { freePorts } from "@quorate/node";
 import { createDashboard, type Dashboard } from "@quorate/server";
 import express from "express";
 import { fastify } from "fastify";
 import { expect, onTestFinished, test } from "vitest";
+import { until } from "../../node/test/until.ts";
+import { openStore } from "../src/open-store.ts";
 import { askerOf, byCookie, firstUpdate, listening, memoryStore } from "./mounts.ts";
 
 /** Each mounts a page at `/admin/quorate`, and gives its origin and the way to close it. */
@@ -28,14 +34,37 @@ test.each(Object.entries(frameworks))("%s serves the page, and closes", async (_
   // oxlint-disable-next-line unicorn/no-thenable -- a list, which no promise would call
   await ask("/v1/transaction", "change", { then: [{ put: { key: "k", value: '"grüß"' } }] });
   expect((await store.get("k"))?.value).toBe("grüß");
-  expect(await firstUpdate(await ask("/v1/group", "read"))).toMatchObject({ reporter: 1 });
   const open = await ask("/v1/group", "read");
   expect(open.headers.get("cache-control")).toContain("no-transform");
-  await Promise.all([open.text(), close()]);
+  // No request is aborted: `fetch` would open a spare connection, which a closing server waits for.
+  const [text] = await Promise.all([open.text(), close()]);
+  expect(text).toContain('"reporter":1');
 });
 
 test("a stream ends by itself where the server cannot be seen", async () => {
   const page = createDashboard(await memoryStore(), { access: byCookie });
   const response = await askerOf("http://app.test", page)("/v1/group", "read");
   expect(await response.text()).toContain("event: group");
+});
+
+test("a member shows the others, which have mounted nothing, and is not ready without them", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "quorate-mount-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const [one = 0, two = 0] = await freePorts(2);
+  const cluster = { 1: `127.0.0.1:${one}`, 2: `127.0.0.1:${two}` };
+  const open = async (id: number) => {
+    const store = await openStore({ id, cluster, dataDir: join(folder, String(id)), onError() {} });
+    onTestFinished(() => store.close());
+    return store;
+  };
+  const page = createDashboard(await open(1), { access: byCookie });
+  const ask = askerOf("http://app.test", page);
+  expect(await page.isReady()).toBe(false);
+  await until("it reads its own state", async () => (await ask("/readyz?consistency=local")).ok);
+  await open(2);
+  await until("it is ready", page.isReady);
+  await until("both have reported", async () => {
+    const { members } = await firstUpdate(await ask("/v1/group", "read"));
+    return (members as object[]).filter((member) => "version" in member).length === 2;
+  });
 });
