@@ -31,7 +31,7 @@ test("the first load of a simulated or a live group takes at most 150 kB", async
     // The code of the charts comes last.
     if (view === "#live") await page.locator("main canvas").first().waitFor({ state: "attached" });
     const files = requests.map((each) => each.url()).filter((each) => !each.includes("/v1/"));
-    expect(files.some((each) => each.includes("/assets/core-"))).toBe(view !== "#live");
+    expect(files.some((each) => each.includes("/assets/dashboard-worker"))).toBe(view !== "#live");
     // Without TLS, browsers accept brotli only from their own machine.
     for (const encoding of ["br", "gzip"]) {
       let bytes = 0;
