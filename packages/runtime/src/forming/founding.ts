@@ -46,7 +46,7 @@ export async function propose<Query, Reply>(
   if (typeof verdict === "string") {
     return waitFor("hook", 0, `no group is founded until mayFound answers: ${verdict}`);
   }
-  if (verdict) return begin(parts, founding).then(() => void survey.hurry());
+  if (verdict) return begin(parts, founding).then(() => undefined);
   await folder.set({ kind: "empty" });
   if (refusal !== undefined) return waitFor("declined", 10_000, refusal);
   return waitFor("forbidden", 0, "mayFound does not allow a new group, and no other is in sight");
@@ -69,7 +69,7 @@ export async function begin<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
 ): Promise<void> {
-  const { options, folder, replicas, notices, own } = parts;
+  const { options, folder, replicas, survey, notices, own } = parts;
   const id = founding.founders.findIndex(({ token }) => token === own.token) + 1;
   assert(id > 0, "an instance accepts only a founding that names it");
   const { origin } = founding;
@@ -78,6 +78,8 @@ export async function begin<Query, Reply>(
   );
   await replicas.open(id);
   notices.tell({ kind: "founded", origin, id });
+  // The other founders wait for this, and may look only rarely.
+  if (id === 1) survey.hurry();
 }
 
 /** Asks the other founders. Returns why one of them does not accept. */

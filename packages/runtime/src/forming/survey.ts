@@ -57,7 +57,7 @@ const askRate = 20;
 const fewCount = 3;
 const holdMs = 250;
 /** How long a candidate may owe an answer before it is silent, unless it is usually slow. */
-const patienceMs = 4000;
+const silenceMs = 4000;
 /** The longest step of time that counts as silence. The rest was a pause of this process. */
 const stepMsMax = 2000;
 /** How long an address that has turned out to be an alias is left alone, in milliseconds. */
@@ -221,7 +221,7 @@ export class Survey {
       const { outcome, isAsked, noteCount, answerMs } = candidate;
       const isSilent = outcome.kind === "silent";
       if (isAsked || (isSilent && noteCount > 0)) candidate.quietMs += stepMs;
-      if (!isSilent && candidate.quietMs >= Math.max(patienceMs, 4 * answerMs)) {
+      if (!isSilent && candidate.quietMs >= Math.max(silenceMs, 4 * answerMs)) {
         this.#show(candidate, { kind: "silent" });
       }
     }
