@@ -6,7 +6,7 @@ import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
 import { linksResolve } from "./tidy/links.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
-import { coreNeverWaits, mathByMembers } from "./tidy/purity.ts";
+import { coreNeverWaits, errorsOfAnyRealm, mathByMembers } from "./tidy/purity.ts";
 import { folderSize, roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
 import { fileSize, functionSize, lineSize } from "./tidy/size.ts";
 import {
@@ -27,6 +27,7 @@ const fileRules: readonly FileRule[] = [
   plainForms,
   coreNeverWaits,
   mathByMembers,
+  errorsOfAnyRealm,
   (file) => importRows(file),
   (file) => roomOrder(file),
   packageOrder,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { coreNeverWaits, mathByMembers } from "./purity.ts";
+import { coreNeverWaits, errorsOfAnyRealm, mathByMembers } from "./purity.ts";
 
 const path = "packages/core/src/x.ts";
 
@@ -29,4 +29,10 @@ test.each(["const { random } = Math;", "f(Math);", 'Math["random"]();', "const m
 test("mathByMembers accepts a member, and packages that are not pure", () => {
   expect(mathByMembers({ path, text: "Math.max(1, 2);" })).toEqual([]);
   expect(mathByMembers({ path: "packages/server/src/x.ts", text: "f(Math);" })).toEqual([]);
+});
+
+test("errorsOfAnyRealm refuses instanceof Error in the library, but not in the command", () => {
+  const text = "a instanceof RaftError;\nb instanceof Error;";
+  expect(errorsOfAnyRealm({ path, text })).toMatchObject([{ line: 2 }]);
+  expect(errorsOfAnyRealm({ path: "packages/cli/src/x.ts", text })).toEqual([]);
 });

@@ -38,3 +38,14 @@ export function mathByMembers(file: SourceText): readonly Finding[] {
   });
   return findings;
 }
+
+/** The library may run in a sandbox, such as Jest's, whose `Error` is not that of Node.js. */
+export function errorsOfAnyRealm(file: SourceText): readonly Finding[] {
+  const isLibrary = isShipped(file) && !/^packages\/(cli|dashboard)\//.test(file.path);
+  if (!isLibrary || file.path === "packages/core/src/errors.ts") return [];
+  return file.text.split("\n").flatMap((text, at) => {
+    if (!/(?<!prototype) instanceof (Aggregate)?Error\b/.test(text)) return [];
+    const message = "use isError or asError of the core, which know the errors of other realms";
+    return [{ path: file.path, line: at + 1, rule: "errors-of-any-realm", message }];
+  });
+}

@@ -233,9 +233,21 @@ export function isDiskFull(error: unknown): error is RaftError {
   return hasCode(error, "disk_full");
 }
 
+/** Whether `value` is an error of any realm. Under Jest, those that Node.js makes are of another. */
+export function isError(value: unknown): value is Error {
+  if (value instanceof Error) return true;
+  const tag = Object.prototype.toString.call(value);
+  return tag === "[object Error]" || tag === "[object DOMException]";
+}
+
+/** Whatever was thrown, as an error. */
+export function asError(thrown: unknown): Error {
+  return isError(thrown) ? thrown : new Error(String(thrown));
+}
+
 /** The message of whatever was thrown. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return isError(error) ? error.message : String(error);
 }
 
 /** Returns an error that trouble in the group explains, and throws any other. */

@@ -1,5 +1,6 @@
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
+import { isError } from "@quorate/core";
 import { connectionFailure } from "@quorate/node";
 import { type CallOptions, whenAborted } from "@quorate/runtime";
 import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
@@ -200,7 +201,7 @@ export async function download(
   } catch (error) {
     if (taking) throw error;
     const cause = reason ?? error;
-    throw new ExchangeError(cause instanceof Error ? describe(cause) : String(cause), true);
+    throw new ExchangeError(isError(cause) ? describe(cause) : String(cause), true);
   } finally {
     timer.cancel();
     unlisten?.();

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { RaftError } from "@quorate/core";
+import { asError, RaftError } from "@quorate/core";
 import { ApiError } from "../api/error.ts";
 import { keyRangeFields } from "../api/store/key-range.ts";
 import { targetOf } from "../api/store/query-fields.ts";
@@ -129,7 +129,7 @@ export class WatchStream {
   }
 
   #onRefusal(thrown: unknown): void {
-    const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+    const error = asError(thrown);
     if (!(error instanceof ApiError)) this.#end("failed", () => error);
     else if (this.#isShared && lacksResource(error.status)) this.#end("unsupported");
     else {

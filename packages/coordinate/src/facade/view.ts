@@ -1,3 +1,4 @@
+import { asError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import {
   beginWatch,
@@ -107,7 +108,7 @@ class StoreView {
         return bytes === key ? entryOf(bytes, found, value) : entries.withValue(found, value);
       });
     } catch (error) {
-      return Promise.reject(error instanceof Error ? error : new Error(String(error)));
+      return Promise.reject(asError(error));
     }
   }
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { RaftError } from "@quorate/core";
+import { isError, RaftError } from "@quorate/core";
 import { seedDataDir, type SeedOptions } from "@quorate/node";
 import { indexFor, type Revision } from "@quorate/store";
 import { withFile } from "../bolt/file.ts";
@@ -49,7 +49,7 @@ export async function importEtcd(options: ImportOptions): Promise<Imported | und
     if (error instanceof RaftError) {
       throw new RaftError(error.code, `cannot import ${from}: ${error.reason}`, { cause: error });
     }
-    if (!(error instanceof Error && "syscall" in error)) throw error;
+    if (!(isError(error) && "syscall" in error)) throw error;
     throw new RaftError("storage_failed", `cannot import ${from}: ${error.message}`, {
       cause: error,
     });
@@ -142,7 +142,7 @@ async function namesIn(directory: string): Promise<string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return [];
+    if (isError(error) && "code" in error && error.code === "ENOENT") return [];
     throw error;
   }
 }

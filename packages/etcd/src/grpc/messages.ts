@@ -1,4 +1,5 @@
 import { gunzipSync } from "node:zlib";
+import { isError } from "@quorate/core";
 import {
   type DescField,
   type DescMessage,
@@ -71,7 +72,7 @@ export class MessageReader {
     try {
       return gunzipSync(message, { maxOutputLength: this.#bytesMax });
     } catch (error) {
-      if (!(error instanceof RangeError)) {
+      if (!isError(error) || error.name !== "RangeError") {
         throw new EtcdError(Code.internal, "grpc: failed to decompress the received message");
       }
       const text = `grpc: received message after decompression larger than max ${this.#bytesMax}`;

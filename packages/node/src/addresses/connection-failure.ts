@@ -1,3 +1,4 @@
+import { isError } from "@quorate/core";
 import { systemCode } from "../system/storage-error.ts";
 
 /**
@@ -6,7 +7,7 @@ import { systemCode } from "../system/storage-error.ts";
  */
 export function connectionFailure(error: Error & { readonly code?: string }): string {
   const causes = causesOf(error).flatMap((cause) =>
-    cause instanceof Error && cause.message !== "" ? [cause.message] : [],
+    isError(cause) && cause.message !== "" ? [cause.message] : [],
   );
   if (causes.length === 0) return error.code ?? "the connection failed";
   return [...new Set(causes)].join("; ");
@@ -18,5 +19,5 @@ export function wasRefused(error: Error): boolean {
 }
 
 function causesOf(error: Error): readonly unknown[] {
-  return error instanceof AggregateError ? error.errors : [error];
+  return "errors" in error && Array.isArray(error.errors) ? error.errors : [error];
 }

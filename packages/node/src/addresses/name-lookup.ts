@@ -1,5 +1,6 @@
 import { ADDRCONFIG, promises as dns } from "node:dns";
 import type { LookupFunction } from "node:net";
+import { asError } from "@quorate/core";
 import { Names } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
 
@@ -18,7 +19,7 @@ export function newLookup(): LookupFunction {
         if (all) callback(null, addresses);
         else callback(null, first?.address ?? "", first?.family);
       },
-      (error: unknown) => callback(error instanceof Error ? error : new Error(String(error)), ""),
+      (error: unknown) => callback(asError(error), ""),
     );
   };
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { isError } from "@quorate/core";
 import { systemCode } from "../system/storage-error.ts";
 
 /** The pauses between attempts, in milliseconds: 2.55 s in all. */
@@ -31,5 +32,5 @@ export async function despiteReaders(
 
 /** Whether `error`, from `storageError`, may be that of opening a file which was removed a moment ago. */
 export function isRemoved(error: unknown): boolean {
-  return error instanceof Error && (systemCode(error.cause) === "ENOENT" || isBusy(error.cause));
+  return isError(error) && (systemCode(error.cause) === "ENOENT" || isBusy(error.cause));
 }

@@ -1,6 +1,6 @@
 import fs from "node:fs/promises";
 import { join } from "node:path";
-import { type ErrorCode, RaftError } from "@quorate/core";
+import { asError, type ErrorCode, RaftError } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
 import { storageError, systemCode } from "../system/storage-error.ts";
 
@@ -87,12 +87,8 @@ export function recordFailure(
     if (record === undefined) return;
     writing = writeFlightRecord(directory, record).then(
       (path) => onResult({ kind: "written", path }),
-      (error: unknown) => onResult({ kind: "lost", error: errorOf(error) }),
+      (error: unknown) => onResult({ kind: "lost", error: asError(error) }),
     );
   });
   return () => writing;
-}
-
-function errorOf(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }

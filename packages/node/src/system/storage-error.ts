@@ -1,11 +1,9 @@
 import { constants } from "node:os";
-import { messageOf, RaftError } from "@quorate/core";
+import { isError, messageOf, RaftError } from "@quorate/core";
 
 /** The code of an error of the operating system, such as `ENOENT`; empty for any other error. */
 export function systemCode(error: unknown): string {
-  return error instanceof Error && "code" in error && typeof error.code === "string"
-    ? error.code
-    : "";
+  return isError(error) && "code" in error && typeof error.code === "string" ? error.code : "";
 }
 
 /**
@@ -30,7 +28,7 @@ export function syncError(path: string, cause: unknown): RaftError {
 /** Node.js has no name for `EDQUOT`, only its number. Deno has that only in its message. */
 function isUnnamedQuotaError(error: unknown): boolean {
   const { EDQUOT } = constants.errno;
-  if (!(error instanceof Error)) return false;
+  if (!isError(error)) return false;
   return (
     ("errno" in error && error.errno === -EDQUOT) || error.message.includes(`(os error ${EDQUOT})`)
   );

@@ -1,5 +1,5 @@
 import type { JobTrouble } from "@quorate/coordinate";
-import { RaftError } from "@quorate/core";
+import { isError, RaftError } from "@quorate/core";
 
 /** Tells the user of an error that no call can reject with; `job` if it concerns one. Never throws. */
 export type Warn = (error: unknown, job?: JobTrouble) => void;
@@ -18,7 +18,7 @@ export function printWarning(error: unknown, job?: JobTrouble): void {
 function partsOf(error: unknown): unknown[] {
   if (!(error instanceof RaftError)) return [error];
   const { code, message, cause } = error;
-  return code === "state_machine_failed" && cause instanceof Error ? [message, cause] : [message];
+  return code === "state_machine_failed" && isError(cause) ? [message, cause] : [message];
 }
 
 /**
@@ -34,7 +34,7 @@ export function warnThrough(
   }
   const tell = async (thrown: unknown, job?: JobTrouble): Promise<void> => {
     try {
-      const error = thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
+      const error = isError(thrown) ? thrown : new Error(String(thrown), { cause: thrown });
       await (job === undefined ? onError(error) : onError(error, job));
     } catch (failure) {
       printWarning(thrown, job);

@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { RaftError } from "@quorate/core";
+import { isError, RaftError } from "@quorate/core";
 
 /** The content of a PEM file, and what to call it in messages. */
 export interface Pem {
@@ -89,6 +89,6 @@ function missing({ name, content }: Pem, wanted: string, found: readonly Block[]
 }
 
 function problem(message: string, cause?: unknown): RaftError {
-  const reason = cause instanceof Error ? `: ${cause.message}` : "";
+  const reason = isError(cause) ? `: ${cause.message}` : "";
   return new RaftError("invalid_options", message + reason, { cause });
 }

@@ -1,4 +1,4 @@
-import { type NodeId, RaftError, type RoleKind, type Term } from "@quorate/core";
+import { isError, type NodeId, RaftError, type RoleKind, type Term } from "@quorate/core";
 import type {
   Answered,
   Applied,
@@ -247,5 +247,5 @@ function failSpan(span: Span, error: unknown): void {
     span.setAttribute("quorate.code", error.code);
     span.setAttribute("quorate.outcome", error.outcome);
   }
-  span.setStatus({ code: failed, message: error instanceof Error ? error.message : "" });
+  span.setStatus({ code: failed, message: isError(error) ? error.message : "" });
 }

@@ -2,6 +2,7 @@ import {
   describeReady,
   describeStatus,
   type EntryId,
+  isError,
   type Message,
   type NodeId,
   RaftError,
@@ -318,5 +319,5 @@ export class FlightReplay {
 }
 
 function textOf(error: unknown): string {
-  return error instanceof Error ? failureText(error) : String(error);
+  return isError(error) ? failureText(error) : String(error);
 }

@@ -1,4 +1,4 @@
-import { expected, hasCode, messageOf, type NodeId, RaftError } from "@quorate/core";
+import { asError, expected, hasCode, type NodeId, RaftError } from "@quorate/core";
 import type { FormingEvent, FormingStatus } from "../api/forming.ts";
 import type { Replica } from "../api/replica.ts";
 import { whenAborted } from "../options/abort-signal.ts";
@@ -261,9 +261,7 @@ export class Instance<Query, Answer> {
     const isQuiet = this.#failure === undefined || hasCode(error, "aborted");
     this.#sleeper.stop();
     this.#stopped.abort();
-    this.#facade.end(
-      isQuiet ? undefined : error instanceof Error ? error : new Error(messageOf(error)),
-    );
+    this.#facade.end(isQuiet ? undefined : asError(error));
   }
 
   async #end(): Promise<void> {

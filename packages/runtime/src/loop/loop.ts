@@ -1,4 +1,5 @@
 import {
+  asError,
   type Message,
   type NodeId,
   none,
@@ -232,7 +233,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   /** An error that an event throws is a broken invariant: the replica stops. */
   #onBroken(error: unknown): void {
-    this.#end({ kind: "failed", error: error instanceof Error ? error : new Error(String(error)) });
+    this.#end({ kind: "failed", error: asError(error) });
   }
 
   #onTicks(count: number, lateMs: number): void {

@@ -3,6 +3,7 @@ import {
   checkStep,
   type Entry,
   fingerprintMessage,
+  isError,
   type Message,
   type NodeId,
   none,
@@ -158,7 +159,7 @@ class MutableHost {
     try {
       this.#raft.step(message);
     } catch (error) {
-      if (!(error instanceof Error) || error.name !== "RaftError") throw error;
+      if (!isError(error) || error.name !== "RaftError") throw error;
       const { id } = this.#raft;
       throw new Violation("contract", `node ${id} refuses a correct message: ${error.message}`);
     }

@@ -1,4 +1,4 @@
-import { AssertionError, RaftError } from "@quorate/core";
+import { AssertionError, isError, RaftError } from "@quorate/core";
 import { drawCast } from "../stage/cast.ts";
 import { Draw } from "../engine/draw.ts";
 import type { Flaw } from "../plan/flaw.ts";
@@ -36,7 +36,7 @@ export function nameFailure(error: unknown): string {
   if (error instanceof Violation) return error.invariant;
   if (error instanceof LivenessFailure) return `liveness ${error.stall}`;
   if (error instanceof AssertionError) return `assertion ${error.message}`;
-  return error instanceof Error ? error.name : String(error);
+  return isError(error) ? error.name : String(error);
 }
 
 /**
@@ -52,7 +52,7 @@ export async function shrink(
   if (recorded === undefined) return undefined;
   const smallest = await shrinkScenario(recorded, options);
   const { error, lines } = play(smallest);
-  const message = error instanceof Error ? error.message.split("\n")[0] : undefined;
+  const message = isError(error) ? error.message.split("\n")[0] : undefined;
   const comments = [message ?? nameFailure(error), `Found with seed ${seed}.`];
   const told: Scenario = { ...smallest, comments, lines };
   // The result describes what really happened, unless that text would lead to a different run.

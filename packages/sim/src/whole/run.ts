@@ -1,3 +1,4 @@
+import { asError } from "@quorate/core";
 import type { App } from "./apps/app.ts";
 import { checkApart } from "./checks/apart.ts";
 import { checkDisks } from "./checks/power-loss.ts";
@@ -54,7 +55,7 @@ export async function runWhole<Query, Answer>(
   try {
     await play(world, options).finally(() => world.observerFeed?.report());
   } catch (error) {
-    failure = error instanceof Error ? error : new Error(String(error));
+    failure = asError(error);
   }
   return {
     hash: world.trace.hash,

@@ -1,4 +1,4 @@
-import type { RaftOptions } from "@quorate/core";
+import { isError, type RaftOptions } from "@quorate/core";
 import type { CoverageKind } from "../plan/coverage.ts";
 import { demandLiveness, drawHealing } from "./liveness.ts";
 import type { Observer } from "../checking/checker.ts";
@@ -97,5 +97,5 @@ function explain(seed: number, options: SimOptions, error: unknown): string {
 }
 
 function textOf(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  return isError(error) ? `${error.name}: ${error.message}` : String(error);
 }

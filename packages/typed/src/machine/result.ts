@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { isError, RaftError } from "@quorate/core";
 import { decodeData } from "../values/decoder.ts";
 import { encodeData } from "../values/encoder.ts";
 import { fieldOf, isObject, itemsOf } from "../values/plain.ts";
@@ -36,7 +36,7 @@ export function encodeThrown(
   classes: ReadonlyMap<string, ErrorClass>,
 ): Uint8Array {
   try {
-    return thrown instanceof Error ? encodeError(thrown, classes) : padded([kinds.thrown, thrown]);
+    return isError(thrown) ? encodeError(thrown, classes) : padded([kinds.thrown, thrown]);
   } catch {
     return encodeError(new Error("the command threw something that cannot be sent"), classes);
   }

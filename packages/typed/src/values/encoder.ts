@@ -76,7 +76,7 @@ export class DataEncoder {
     this.#memoryBytes += kind === "object" || kind === "array" ? 32 : 160;
     this.#varint(tags[kind]);
     const value = this.#earlier?.get(object) ?? object;
-    if (isDate(value)) this.#number(value.getTime());
+    if (kind === "date" && isDate(value)) this.#number(value.getTime());
     else if (value instanceof Uint8Array) {
       this.#varint(value.length);
       this.#raw(value);

@@ -19,9 +19,18 @@ export function itemsOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** Whether `value` is a `Date`. */
+/** Whether `value` is a `Date` of any realm. */
 export function isDate(value: unknown): value is InstanceType<typeof Moment> {
-  return value instanceof Moment;
+  return value instanceof Moment || hasTag(value, "Date");
+}
+
+/** Under Jest, what `structuredClone` returns is of another realm. A copy of it is of this one. */
+function hasTag(value: unknown, tag: string): boolean {
+  return Object.prototype.toString.call(value) === `[object ${tag}]`;
+}
+
+function isCollection(_: object, kind: Kind): _ is Map<unknown, unknown> | Set<unknown> {
+  return kind === "map" || kind === "set";
 }
 
 /** The `Date` that is `ms` after 1970. */
@@ -39,6 +48,8 @@ export function kindOf(value: object): Kind {
   if (value instanceof Set) return "set";
   if (value instanceof Uint8Array) return "bytes";
   if (isDate(value)) return "date";
+  if (hasTag(value, "Map")) return "map";
+  if (hasTag(value, "Set")) return "set";
   throw notPlain(`an instance of ${prototype.constructor.name}`);
 }
 
@@ -70,7 +81,7 @@ export function contentsOf(value: object, kind: Kind): unknown[] {
   } else if (Array.isArray(value)) {
     checkLength(value.length);
     for (const item of value) contents.push(item);
-  } else if (value instanceof Map || value instanceof Set) {
+  } else if (isCollection(value, kind)) {
     value.forEach((item: unknown, key: unknown) => {
       checkKey(key);
       if (kind === "map") contents.push(key);
@@ -91,7 +102,7 @@ export function emptyOf(kind: Kind): object {
 /** A copy of `value` without its contents. */
 function shellOf(value: object, kind: Kind): object {
   if (value instanceof Uint8Array) return new Uint8Array(value);
-  return isDate(value) ? dateAt(value.getTime()) : emptyOf(kind);
+  return kind === "date" && isDate(value) ? dateAt(value.getTime()) : emptyOf(kind);
 }
 
 /** Adds `contents`, as `contentsOf` gives them, to `target`. */
@@ -156,7 +167,7 @@ export function isSame(first: unknown, second: unknown): boolean {
     const kind = kindOf(a);
     if (partners.has(a) || kind !== kindOf(b)) return false;
     partners.set(a, b);
-    if (isDate(a) && isDate(b) && !Object.is(a.getTime(), b.getTime())) return false;
+    if (kind === "date" && !Object.is(Number(a), Number(b))) return false;
     if (a instanceof Uint8Array && b instanceof Uint8Array && !sameBytes(a, b)) return false;
     const [these, those] = [contentsOf(a, kind), contentsOf(b, kind)];
     if (these.length !== those.length) return false;

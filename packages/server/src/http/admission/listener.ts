@@ -9,6 +9,7 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import { type AddressInfo, createServer as createNetServer, Server as NetServer } from "node:net";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:tls";
 import { ApiError } from "@quorate/client";
+import { isError } from "@quorate/core";
 import { handOverTo, isBun, type TlsChange, TlsCredentials, type TlsSource } from "@quorate/node";
 import type { UsedCertificate } from "@quorate/runtime";
 
@@ -177,6 +178,6 @@ function portOf(address: AddressInfo | string | null): number {
 
 /** Whether `error` says that this machine does not have the address. */
 function isMissingAddress(error: unknown): boolean {
-  const code = error instanceof Error && "code" in error ? error.code : undefined;
+  const code = isError(error) && "code" in error ? error.code : undefined;
   return code === "EADDRNOTAVAIL" || code === "EAFNOSUPPORT";
 }

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { asError, RaftError } from "@quorate/core";
 import { CallDeadline, type CallOptions, type Clock, whenAborted } from "@quorate/runtime";
 import type {
   RawPage,
@@ -202,7 +202,7 @@ export class Relay implements RawStore {
       };
       const fail = (error: unknown): void => {
         if (error instanceof RaftError && error.code === "closed") lose();
-        else answer(() => reject(error instanceof Error ? error : new Error(String(error))));
+        else answer(() => reject(asError(error)));
       };
       const ask = (): void => void make().then((told) => answer(() => resolve(told)), fail);
       server.endings.add(lose);

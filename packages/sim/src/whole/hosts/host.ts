@@ -1,4 +1,4 @@
-import { type NodeId, RaftError, SeededRandom } from "@quorate/core";
+import { isError, type NodeId, RaftError, SeededRandom } from "@quorate/core";
 import { openReplica, type Replica } from "@quorate/runtime";
 import { type DiskFault, MemoryDisk, type UnsyncedPart } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
@@ -295,7 +295,7 @@ export class Host<Query, Answer> {
     const { coverage } = this.#world;
     const code = error instanceof RaftError ? error.code : "";
     coverage.count("start-failed");
-    if (error instanceof Error) this.#world.refused(this.id, error);
+    if (isError(error)) this.#world.refused(this.id, error);
     if (this.rotCase !== undefined && code === "corrupt") {
       this.rotCase.refused();
       this.#end(process, 0);

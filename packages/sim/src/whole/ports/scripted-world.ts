@@ -1,3 +1,4 @@
+import { asError } from "@quorate/core";
 import { Trace } from "../../engine/trace.ts";
 import { Timeline, usPerMs } from "./timeline.ts";
 
@@ -32,6 +33,6 @@ export class ScriptedWorld<Kind> {
 
   /** Ends the run: `pass` throws the first such error. */
   broken(error: unknown): void {
-    this.#broken ??= error instanceof Error ? error : new Error(String(error));
+    this.#broken ??= asError(error);
   }
 }

@@ -1,4 +1,12 @@
-import { assert, confStateOf, type Entry, type Message, type NodeId, none } from "@quorate/core";
+import {
+  asError,
+  assert,
+  confStateOf,
+  type Entry,
+  type Message,
+  type NodeId,
+  none,
+} from "@quorate/core";
 import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import { messageKinds } from "../../engine/message-kind.ts";
@@ -275,7 +283,7 @@ export class WholeWorld<Query, Answer> {
 
   /** Something happened that must never happen; `advance` throws the first of these errors. */
   broken(error: unknown): void {
-    this.#broken ??= error instanceof Error ? error : new Error(String(error));
+    this.#broken ??= asError(error);
   }
 
   // Called by the network.
