@@ -85,6 +85,12 @@ test("the page finds its files with and without the final slash", async () => {
   expect([status, headers.get("cache-control")]).toEqual([200, "private, no-cache"]);
 });
 
+test("a web Response is not compressed, since Next.js would drop the header that says so", async () => {
+  const page = createDashboard(await memoryStore(), { access: byCookie });
+  const response = await askerOf(base, page)("/", "read", undefined, { "accept-encoding": "gzip" });
+  expect(await response.text()).toMatch(/^<!doctype html>/);
+});
+
 test("readiness follows the store, and a function is called again only after a failure", async () => {
   const store = await memoryStore();
   const open = vi.fn<() => Promise<typeof store>>().mockResolvedValue(store);

@@ -72,7 +72,12 @@ export async function serveWeb(host: Host, request: Request): Promise<Response> 
     request,
     method: request.method,
     target: pathname + search,
-    headers: { host: new URL(request.url).host, ...Object.fromEntries(request.headers) },
+    headers: {
+      host: new URL(request.url).host,
+      ...Object.fromEntries(request.headers),
+      // Compressing is left to the server: Next.js 16 drops the `content-encoding` of a `Response`.
+      "accept-encoding": "identity",
+    },
     signal: request.signal,
     isClosing: undefined,
     body: () => request.body ?? [],
