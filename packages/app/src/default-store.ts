@@ -14,10 +14,11 @@ import {
 } from "./environment.ts";
 import { orTemporary } from "./instance-directory.ts";
 import { beforeClose, openMember } from "./member.ts";
+import { absentStore, isBuilding } from "./next.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
 import { onError, shared } from "./shared.ts";
 import { overviewOf } from "./shown-member.ts";
-import { misconfigured, type ProcessEnvironment } from "./variables.ts";
+import { misconfigured, type ProcessEnvironment, variable } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
 export const claimWaitMs = 30_000;
@@ -84,6 +85,8 @@ export function tryDefaultStore(): Promise<Store> {
       );
     },
   };
+  const isAbsent = isBuilding() && variable(here, "ENDPOINTS") === undefined;
+  if (isAbsent) return Promise.resolve(absentStore());
   shared.opening = open(here, planOf(here, shared.hooks)).then(
     (store) => beforeClose(store, forget),
     (error: unknown) => {

@@ -8,10 +8,12 @@ import {
 import { RaftError } from "@quorate/core";
 import { jobPlatform } from "@quorate/node";
 import { tryDefaultStore } from "./default-store.ts";
+import { isBuilding, isReloading } from "./next.ts";
 import { onceOpen } from "./once-open.ts";
 import { onError, type ScheduledJob, shared } from "./shared.ts";
 
 const thisCopy = {};
+const nothing = (): Promise<void> => Promise.resolve();
 
 /**
  * Runs `work` at the times of `cron`, in one of all the processes that schedule `name`: `schedule` of the
@@ -30,9 +32,11 @@ const thisCopy = {};
 export function schedule(cron: string, name: string, work: JobWork, options: JobOptions = {}): Job {
   const platform = { ...jobPlatform(), print: onError };
   const { report, hasOnError } = jobSettingsOf(platform, [cron, name, work, options]);
+  if (isBuilding()) return { name, stop: nothing, [Symbol.asyncDispose]: nothing };
   const text = `${cron}\n${String(work)}`;
   const earlier = shared.jobs.get(name);
-  if (earlier?.copy === thisCopy) checkRepetition(name, earlier.text === text);
+  const isEdit = earlier?.text !== undefined && isReloading();
+  if (earlier?.copy === thisCopy && !isEdit) checkRepetition(name, earlier.text === text);
   tryDefaultStore().catch(() => {});
   const stopping = new AbortController();
   const begin = async (): Promise<Job | undefined> => {

@@ -10,6 +10,12 @@ const say = (line) => process.stdout.write(`${line}\n`);
 const patiently = { timeoutMs: 120_000 };
 
 if (has("handler")) process.once("SIGTERM", () => say("draining"));
+if (has("next")) {
+  // What the server of Next.js does when it has no requests.
+  process.title = "next-server (v16)";
+  // oxlint-disable-next-line unicorn/no-process-exit -- that is the point
+  process.on("SIGTERM", () => setImmediate(() => process.exit(143)));
+}
 if (has("passive")) {
   // What the package signal-exit does: it ends the process only if nobody else listens.
   const emitter = (globalThis[Symbol.for("signal-exit emitter")] = { count: 1 });

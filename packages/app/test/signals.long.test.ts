@@ -33,6 +33,16 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
     context.expect(await other.process.closed).toEqual([0, null]);
   });
 
+  test("gives up its seat before the server of Next.js exits", async (context) => {
+    const { start } = await newMachine(context);
+    const leaver = await start(local, "next").ready();
+    const other = await start(local).ready();
+    await other.seesVoters(2);
+    context.expect(await leaver.end("SIGTERM")).toEqual([143, null]);
+    context.expect(leaver.process.output).toMatch(/^left /m);
+    await other.seesVoters(1);
+  });
+
   test("takes another copy of the library for no handler", async (context) => {
     const { start, directory } = await newMachine(context);
     await cp(join(import.meta.dirname, "../../../dist"), join(directory, "dist"), {

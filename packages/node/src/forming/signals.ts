@@ -47,8 +47,11 @@ export function leaveAtSignals(leaver: Leaver): () => void {
 
 async function onSignal(signal: NodeJS.Signals): Promise<void> {
   shared.signalCount += 1;
-  if (process.listenerCount(signal) - passiveListenerCount() > 1) return drain();
-  const leaving = Promise.all(Array.from(shared.leavers, (leaver) => leaver.finish()));
+  if (process.listenerCount(signal) - passiveListenerCount() > 1) {
+    if (shared.signalCount === 1 && process.title.startsWith("next-server")) finishBeforeExit();
+    return drain();
+  }
+  const leaving = finishAll();
   // A further signal ends the process at once. Not in this turn, in which passive listeners count the others.
   setImmediate(unlisten);
   // A handler that has removed itself may have sent this one, at once.
@@ -57,6 +60,23 @@ async function onSignal(signal: NodeJS.Signals): Promise<void> {
   process.kill(process.pid, signal);
   // The first process of a container survives a signal for which it has no handler.
   if (process.pid === 1) setTimeout(() => process.exit(128 + constants.signals[signal]), 100);
+}
+
+function finishAll(): Promise<unknown> {
+  return Promise.all(Array.from(shared.leavers, (leaver) => leaver.finish()));
+}
+
+/**
+ * The handler of Next.js ends with `process.exit`, and lets an application close nothing before. So that one
+ * call waits for the seats: to the group, the process would otherwise have been killed.
+ */
+function finishBeforeExit(): void {
+  const exit = process.exit.bind(process);
+  Reflect.set(process, "exit", (code?: number): void => {
+    process.exit = exit;
+    if (shared.leavers.size === 0) exit(code);
+    void finishAll().then(() => exit(code));
+  });
 }
 
 /** By now the worker's servers have closed, and it would end if it were not for its instances. */

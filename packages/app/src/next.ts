@@ -1,0 +1,48 @@
+// What the default store and `schedule` do differently under Next.js.
+import type { Store } from "@quorate/coordinate";
+import { guestStore } from "@quorate/node";
+import type { RawStore } from "@quorate/store";
+import { onError } from "./shared.ts";
+import { misconfigured } from "./variables.ts";
+
+/** Whether this is the server of `next dev`, which evaluates an edited module again, but not the library. */
+export function isReloading(): boolean {
+  return process.title.startsWith("next-server") && process.env["NODE_ENV"] === "development";
+}
+
+/**
+ * Whether this process is part of `next build`, which loads an application's modules in several processes.
+ * None may become a member or run a job, and the variables may be set only where the application runs.
+ */
+export function isBuilding(): boolean {
+  return process.env["NEXT_PHASE"] === "phase-production-build";
+}
+
+/** A store that a module can keep, but whose calls reject: an empty one would put wrong data into pages. */
+export function absentStore(): Store {
+  const raw: RawStore = {
+    range: refuse,
+    scan: () => ({ [Symbol.asyncIterator]: () => ({ next: refuse }) }),
+    write: refuse,
+    increment: refuse,
+    watch: refuse,
+    compact: refuse,
+    limitHistory: refuse,
+    grant: refuse,
+    renew: refuse,
+    revoke: refuse,
+    lease: refuse,
+    leases: refuse,
+    close: () => Promise.resolve(),
+  };
+  return guestStore(raw, { warn: onError });
+}
+
+function refuse(): Promise<never> {
+  return Promise.reject(
+    misconfigured(
+      'there is no store during "next build": call it only for a request, and in a page after ' +
+        '"await connection()" of next/server',
+    ),
+  );
+}
