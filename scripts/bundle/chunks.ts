@@ -12,11 +12,12 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
     /packages\/sim\/src\/(engine|checking|checkers|behaviour|plan|stage|world|scenarios)\//,
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
-  calls: /runtime\/src\/\w+\/(abort-signal|names|sequence-window)\./,
+  // Small modules that import next to nothing.
+  small:
+    /\/(abort-signal|sequence-window|network\/names|model\/(keys|limits)|api\/(duration|version))\./,
   "runtime-clients":
     /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/call-deadline)\./,
   runtime: /packages\/runtime\/src\/index\./,
-  keys: /store\/src\/model\/(keys|limits)\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":
     /packages\/(store\/src\/(model\/|front\/|mirror\/|group\/(activities|waiters))|coordinate\/src\/)/,
@@ -32,14 +33,15 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
-  http: /packages\/server\/src\/(http|mount)\/(?!packed-page)/,
+  http: /packages\/server\/src\/(http|mount)\//,
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|native)|keys\/(single|arguments|lines|with))/,
   "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/|campaigns\/settings)/,
-  "key-commands": /cli\/src\/keys\/(?!jobs)/,
+  "key-commands": /cli\/src\/keys\//,
+  "oversight-commands": /cli\/src\/oversight\//,
   // `--help` loads what describes these commands, but not the simulator.
   "sim-options": /cli\/src\/(sim|flight)\/(commands|check-settings|record-command)\./,
-  "node-commands": /cli\/src\/(storage|dashboard)\//,
+  "node-commands": /cli\/src\/(storage\/|dashboard\/|serve\/secret-command)/,
   server: /packages\/server\/src\/index\./,
 });
 

@@ -51,7 +51,7 @@ async function packedPage(): Promise<Embedded> {
     JSON.stringify({ ...page.files, ...worker.files }),
   );
   return {
-    path: "packages/server/src/http/packed-page.ts",
+    path: "packages/server/src/packed-page.ts",
     name: "packedPage",
     text: packed.toString("base64"),
     libraries: [...page.libraries, ...worker.libraries],

@@ -125,9 +125,21 @@ function bothForms(): Plugin {
         if (!chunk.isEntry || !(chunk.name in sources)) continue;
         const source = `export { ${chunk.exports.join(", ")} } from "./${chunk.fileName}";\n`;
         this.emitFile({ type: "asset", fileName: `${chunk.name}.js`, source });
+        if (chunk.name !== "index") continue;
+        this.emitFile({ type: "asset", fileName: "edge.js", source: forEdge(chunk.exports) });
       }
     },
   };
+}
+
+/** Next.js compiles instrumentation.ts also for its edge runtime, where names are imported but not used. */
+function forEdge(names: readonly string[]): string {
+  const message =
+    "Quorate needs Node.js, and this is an edge runtime: in instrumentation.ts, call it only if " +
+    'process.env.NEXT_RUNTIME === "nodejs"; in a route or middleware, choose the runtime "nodejs"';
+  const error = `Object.assign(new Error(${JSON.stringify(message)}), { code: "invalid_options" })`;
+  const list = names.map((name) => `refuse as ${name}`).join(", ");
+  return `function refuse() {\n  throw ${error};\n}\nexport { ${list} };\n`;
 }
 
 function notices(texts: readonly Embedded[]): Plugin {

@@ -11,25 +11,48 @@ import { runStages, type Stage, type Tally, totalOf, type Verdict, verdictOn } f
 import { root } from "../tree.ts";
 import { browserScript } from "./browser.ts";
 import { bun, offline, ownRuntime, type Runtime, runtimes } from "./runtimes.ts";
+import { tryBundlers } from "./tools/bundlers.ts";
+import { tryNest } from "./tools/nest.ts";
+import { tryNextBuild, tryNextDev } from "./tools/next.ts";
 import { anywhere, trials } from "./trials.ts";
 
 const here = join(root, "scripts/platforms");
 const timeoutMs = 180_000;
 
+const next15 = "next@15.5.31";
+
 /** Each installs the package outside the repository, and tries it in one place where it should work. */
 export const platforms: readonly Stage[] = [
+  // These begin by installing, and so come first.
+  tool("next-16-build", (folder) => tryNextBuild(folder, {})),
+  tool("next-15-dev", (folder) => tryNextDev(folder, { version: next15 })),
+  tool("nest", tryNest),
+  tool("bundlers", tryBundlers),
+  tool("next-16-dev", (folder) => tryNextDev(folder, {})),
   ...runtimes.map((runtime) =>
     stage(runtime.name, packed, (folder) => tryRuntime(runtime, folder)),
   ),
   stage("browser", packed, tryBrowser),
 ];
 
-/** Installs the last commit, which npm builds by itself. */
-export const fromGit: Stage = stage(
-  "git",
-  () => Promise.resolve(`git+${pathToFileURL(root).href}`),
-  (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder),
-);
+const turbopack = { version: next15, flags: ["--turbopack"] };
+const webpack = { flags: ["--webpack"] };
+
+/** Those that `npm run test:all` has no time for. */
+export const morePlatforms: readonly Stage[] = [
+  // The last commit, which npm builds by itself.
+  stage(
+    "git",
+    () => Promise.resolve(`git+${pathToFileURL(root).href}`),
+    (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder),
+  ),
+  tool("next-15-build", (folder) => tryNextBuild(folder, { version: next15 })),
+  tool("next-15-build-turbopack", (folder) => tryNextBuild(folder, turbopack)),
+  tool("next-15-dev-turbopack", (folder) => tryNextDev(folder, turbopack)),
+  tool("next-16-build-webpack", (folder) => tryNextBuild(folder, webpack)),
+  tool("next-16-dev-webpack", (folder) => tryNextDev(folder, webpack)),
+  tool("jest-29", (folder) => tryNest(folder, "jest@29.7.0")),
+];
 
 /** Runs `stages` side by side; more than there are processors, since they often wait. */
 export async function runPlatforms(
@@ -45,7 +68,12 @@ async function packed(): Promise<string> {
   return (await tarballs()).quorate;
 }
 
-/** A stage with a project of its own, which has installed `source` and holds the programs. */
+/** A stage that passes unless `tryIn` rejects. */
+function tool(name: string, tryIn: (folder: string) => Promise<void>): Stage {
+  return stage(name, packed, (folder) => tryIn(folder).then(() => verdictOn([])));
+}
+
+/** A stage with a project of its own, which has installed `source`. */
 function stage(
   name: string,
   source: () => Promise<string>,
@@ -57,12 +85,6 @@ function stage(
       const folder = mkdtempSync(join(tmpdir(), `quorate ${name} `));
       try {
         await newProject(folder, [await source()]);
-        cpSync(join(here, "programs"), folder, { recursive: true });
-        await build({
-          input: join(root, "packages/node/test/certificates.ts"),
-          platform: "node",
-          output: { file: join(folder, "certificates.mjs") },
-        });
         return await tryIn(folder);
       } finally {
         rmSync(folder, { recursive: true, force: true });
@@ -71,7 +93,17 @@ function stage(
   };
 }
 
+async function addPrograms(folder: string): Promise<void> {
+  cpSync(join(here, "programs"), folder, { recursive: true });
+  await build({
+    input: join(root, "packages/node/test/certificates.ts"),
+    platform: "node",
+    output: { file: join(folder, "certificates.mjs") },
+  });
+}
+
 async function tryRuntime(runtime: Runtime, folder: string): Promise<Verdict> {
+  await addPrograms(folder);
   const program = await runtime.program();
   const fitting = trials.filter(
     ({ v8Flag }) => v8Flag === undefined || runtime.v8Flag !== undefined,
@@ -91,6 +123,7 @@ async function tryRuntime(runtime: Runtime, folder: string): Promise<Verdict> {
 }
 
 async function tryBrowser(folder: string): Promise<Verdict> {
+  await addPrograms(folder);
   const content = await browserScript(folder);
   const browser = await chromium.launch(await chromiumOptions());
   try {

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { programs, subpaths, workers } from "../bundle/subpaths.ts";
 import { importsOf, resolveRelative } from "./imports.ts";
 import { readManifest } from "./manifest.ts";
-import { type Finding, isTest, isTypeScript, type SourceText } from "./source.ts";
+import { type Finding, isOfOtherTool, isTest, isTypeScript, type SourceText } from "./source.ts";
 
 /**
  * Every source file is reachable from an entry point: an export of a package, a command, a script in the root
@@ -32,7 +32,7 @@ function entryPointsOf(
   byPath: ReadonlyMap<string, SourceText>,
 ): readonly string[] {
   if (/^examples\/[^/]+\/[^/]+\.ts$/.test(file.path)) return [file.path];
-  if (/^[^/]+\.config\.ts$/.test(file.path)) return [file.path];
+  if (isOfOtherTool(file) || /^[^/]+\.config\.ts$/.test(file.path)) return [file.path];
   // index.html loads it.
   if (file.path === "packages/dashboard/src/main.tsx") return [file.path];
   if (posix.basename(file.path) !== "package.json") return [];

@@ -116,6 +116,7 @@ export const floorPlan: FloorPlan = {
   ],
   server: [
     "version.ts",
+    "packed-page.ts",
     "store/",
     "overview/",
     "jobs/",

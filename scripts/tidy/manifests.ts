@@ -1,13 +1,15 @@
 import { posix } from "node:path";
 import { type Manifest, readManifest, readReferences } from "./manifest.ts";
-import type { Finding, SourceText } from "./source.ts";
+import { type Finding, isOfOtherTool, type SourceText } from "./source.ts";
 import { packageNames, packageOf, packageRules } from "./workspace.ts";
 
 /**
  * Manifests are consistent with each other, with the order of packages, and with the compiler's references.
  */
 export function manifestsAgree(files: readonly SourceText[]): readonly Finding[] {
-  const manifests = files.filter(({ path }) => posix.basename(path) === "package.json");
+  const manifests = files.filter(
+    (file) => posix.basename(file.path) === "package.json" && !isOfOtherTool(file),
+  );
   const versions = new Map<string, string | undefined>();
   for (const file of manifests) {
     const { name, version } = readManifest(file);

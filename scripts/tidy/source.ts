@@ -86,6 +86,11 @@ export function isTest({ path }: SourceText): boolean {
   return /\.test\.ts$|(^|\/)test\/|^scripts\/suite\/effort\.ts$/.test(path);
 }
 
+/** Whether a file is of a project for a tool that is not installed here, and follows its customs. */
+export function isOfOtherTool({ path }: SourceText): boolean {
+  return /^(examples\/(next|nest)|scripts\/platforms\/tools\/programs)\//.test(path);
+}
+
 /** Whether a file contains code that a package ships. */
 export function isShipped(file: SourceText): boolean {
   return /^packages\/[^/]+\/src\//.test(file.path) && isTypeScript(file) && !isTest(file);

@@ -1,5 +1,13 @@
+import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { type ErrorCode, isErrorCode, type Outcome, RaftError } from "./errors.ts";
+import {
+  asError,
+  type ErrorCode,
+  isErrorCode,
+  messageOf,
+  type Outcome,
+  RaftError,
+} from "./errors.ts";
 
 /** What a caller may conclude from each code. A `Record`, so that a new code does not compile here. */
 const outcomes: Record<ErrorCode, Outcome> = {
@@ -81,4 +89,14 @@ test("RaftError is an Error with a name, the leader if known, and the cause if g
   const bare = new RaftError("busy", "text");
   expect(bare.leader).toBe(0);
   expect("cause" in bare).toBe(false);
+});
+
+test("an error of another realm is an error, and what only looks like one is not", () => {
+  const foreign: unknown = runInNewContext('new TypeError("foreign")');
+  expect(asError(foreign)).toBe(foreign);
+  expect([foreign, { message: "no" }, null].map(messageOf)).toEqual([
+    "foreign",
+    "[object Object]",
+    "null",
+  ]);
 });

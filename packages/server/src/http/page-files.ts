@@ -9,7 +9,7 @@ export type PageGroup = "here" | "mounted" | "none";
 
 /** Unpacks the files. They are in a module, so an application that is bundled has them too. */
 export async function loadPageFiles(group: PageGroup): Promise<PageFiles> {
-  const { packedPage } = await import("./packed-page.ts");
+  const { packedPage } = await import("../packed-page.ts");
   const json = await promisify(brotliDecompress)(Buffer.from(packedPage, "base64"));
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it is part of this package
   const texts = JSON.parse(json.toString()) as Readonly<Record<string, string>>;

@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DataDecoder, decodeData } from "./decoder.ts";
@@ -69,4 +70,11 @@ test("decodeData finds every cut, and bytes after the end", () => {
     expect(() => decodeData(bytes.subarray(0, end))).toThrow("cut short");
   }
   expect(() => decodeData(Uint8Array.of(...bytes, 0))).toThrow("after its end");
+});
+
+test("maps, sets and dates of another realm are plain data, and their copies are of this one", () => {
+  const foreign: unknown = runInNewContext('new Map([["a", [new Set([1]), new Date(2)]]])');
+  const own = new Map([["a", [new Set([1]), new Date(2)]]]);
+  expect(copyOf(foreign)).toStrictEqual(own);
+  expect(encodeData(foreign)).toEqual(encodeData(own));
 });

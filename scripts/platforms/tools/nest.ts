@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { copyFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { specifierOf, subpaths } from "../../bundle/subpaths.ts";
+import { addPackages } from "./packages.ts";
+import { copyExample, node, programs, withApp } from "./project.ts";
+import { checkFailingJob, checkPage, checkRateLimit } from "./visits.ts";
+
+const runner = "node_modules/jest/bin/jest.js";
+
+/** Tests, builds and runs examples/nest in `folder`, with another version of Jest if one is given. */
+export async function tryNest(folder: string, jest?: string): Promise<void> {
+  const packages = copyExample("nest", folder);
+  await addPackages(
+    folder,
+    packages.map((each) => (each.startsWith("jest@") ? (jest ?? each) : each)),
+  );
+
+  copyFileSync(join(programs, "sandbox.cjs"), join(folder, "src/sandbox.spec.ts"));
+  const tested = await node(folder, runner, "--runInBand", "--no-cache");
+  assert.match(tested, /^Test Suites: 2 passed, 2 total/m);
+  assert.doesNotMatch(tested, /did not exit|after the Jest environment|after tests are done/);
+
+  const plain = join(folder, "testing");
+  copyExample("testing", plain);
+  assert.match(
+    await node(plain, `../${runner}`, "jest.test.js", "--no-cache"),
+    /^Tests: +2 passed/m,
+  );
+
+  // Projects that were made before NestJS 11 resolve modules in a way that knows no `exports`.
+  const all = subpaths.map((each, at) => `export * as part${at} from "${specifierOf(each)}";\n`);
+  writeFileSync(join(folder, "src/sandbox.spec.ts"), all.join(""));
+  const older = ["--module", "commonjs", "--moduleResolution", "node10"];
+  await node(folder, "node_modules/typescript/bin/tsc", ...older);
+
+  const env = { QUORATE_DISCOVER: "local" };
+  await withApp({ folder, args: ["dist/main.js"], env }, async (app) => {
+    await checkRateLimit(app);
+    await checkPage(app);
+    await checkFailingJob(app);
+    assert.equal((await fetch(`${app.origin}/readyz`)).status, 200);
+    await app.stop();
+  });
+}
