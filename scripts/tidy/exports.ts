@@ -1,6 +1,7 @@
 import ts from "typescript";
 import {
   type Finding,
+  isOfOtherTool,
   isShipped,
   isTypeScript,
   lineAt,
@@ -56,7 +57,7 @@ function hasDocComment(tree: ts.SourceFile, node: ts.Node): boolean {
 
 /** Finds forms of the language that this project does not use, by their syntax. */
 export function plainForms(file: SourceText): readonly Finding[] {
-  if (!isTypeScript(file)) return [];
+  if (!isTypeScript(file) || isOfOtherTool(file)) return [];
   const tree = parse(file);
   const findings: Finding[] = [];
   walk(tree, (node) => {

@@ -88,7 +88,7 @@ export function isTest({ path }: SourceText): boolean {
 
 /** Whether a file is of a project for a tool that is not installed here, and follows its customs. */
 export function isOfOtherTool({ path }: SourceText): boolean {
-  return /^(examples\/(next|nest)|scripts\/platforms\/tools\/programs)\//.test(path);
+  return /^(examples\/(next|nest|testing)|scripts\/platforms\/tools\/programs)\//.test(path);
 }
 
 /** Whether a file contains code that a package ships. */

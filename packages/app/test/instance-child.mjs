@@ -13,7 +13,6 @@ if (has("handler")) process.once("SIGTERM", () => say("draining"));
 if (has("next")) {
   // What the server of Next.js does when it has no requests.
   process.title = "next-server (v16)";
-  // oxlint-disable-next-line unicorn/no-process-exit -- that is the point
   process.on("SIGTERM", () => setImmediate(() => process.exit(143)));
 }
 if (has("passive")) {

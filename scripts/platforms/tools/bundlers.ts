@@ -7,8 +7,9 @@ import { node, programs } from "./project.ts";
 /** Bundles an application in `folder` with webpack and esbuild, and runs it where nothing is installed. */
 export async function tryBundlers(folder: string): Promise<void> {
   await addPackages(folder, ["esbuild@0.28.2", "webpack@5.114.3"]);
-  for (const name of ["bundle.mjs", "bundled.mjs"])
+  for (const name of ["bundle.mjs", "bundled.mjs"]) {
     copyFileSync(join(programs, name), join(folder, name));
+  }
   const alone = mkdtempSync(`${folder}alone`);
   try {
     assert.equal(await node(folder, "bundle.mjs", alone), "", "a bundler warns");

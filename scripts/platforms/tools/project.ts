@@ -108,8 +108,10 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
     },
     async stop() {
       child.kill("SIGTERM");
-      const [, signal]: unknown[] = await ended;
-      if (signal === "SIGKILL") throw new Error("the application does not end at SIGTERM");
+      await ended;
+      if (child.signalCode === "SIGKILL") {
+        throw new Error("the application does not end at SIGTERM");
+      }
     },
   };
   try {

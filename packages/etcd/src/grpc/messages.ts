@@ -1,5 +1,4 @@
 import { gunzipSync } from "node:zlib";
-import { isError } from "@quorate/core";
 import {
   type DescField,
   type DescMessage,
@@ -8,7 +7,7 @@ import {
   ScalarType,
 } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { messageOf } from "@quorate/core";
+import { isError, messageOf } from "@quorate/core";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import { fieldCountMax } from "../calls/methods.ts";
 
