@@ -87,9 +87,9 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/loop.ts",
-        find: "const passing = leadership.isFrozen ? 0 : count;",
+        find: "const passing = leadership.isFrozen ? 0 : unheld;",
         replace:
-          "const passing = leadership.isFrozen || this.#parts.members.founded !== undefined ? 0 : count;",
+          "const passing = leadership.isFrozen || this.#parts.members.founded !== undefined ? 0 : unheld;",
       },
     ],
     why: "A founder that waits for its group owes a lease for ever, and the rest cannot elect anybody.",

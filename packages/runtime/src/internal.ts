@@ -10,6 +10,7 @@ export { noMemory } from "./calls/memory-guard.ts";
 export { instancesOf, type NextLoss, nextLoss, type SeatedInstance } from "./explain/loss.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
+export { overdueMs } from "./explain/words.ts";
 export { Folder as InstanceFolder, stateName as instanceFileName } from "./forming/folder.ts";
 export { Instance } from "./forming/instance.ts";
 export { warningOf as formingWarningOf } from "./forming/notices.ts";

@@ -65,6 +65,8 @@ export interface Probe {
   readonly prompt: boolean;
   /** Makes the frame larger, and has no meaning. */
   readonly padding: Uint8Array;
+  /** Whether the connection may be confirmed less often from now on, while it carries little. */
+  readonly spare?: boolean;
 }
 
 /** The most padding to send in a `Probe`, in bytes: any receiver accepts a frame of 1 KiB. */
@@ -223,22 +225,24 @@ function speakerProblem({
 }
 
 /** The payload of a `probe` frame, as chunks. */
-export function encodeProbe({ prompt, padding }: Probe): Uint8Array[] {
-  return encodeRecord([prompt ? 1 : 0, padding]);
+export function encodeProbe({ prompt, padding, spare }: Probe): Uint8Array[] {
+  return encodeRecord([prompt ? 1 : 0, padding, spare === true ? 1 : undefined]);
 }
 
 /** The `Probe` in the payload of a frame; its padding aliases it. Throws `malformed`. */
 export function decodeProbe(payload: Uint8Array): Probe {
   const reader = new ProtoReader(payload);
   let prompt = false;
+  let spare = false;
   let padding = viewOf(payload, 0, 0);
   while (reader.more) {
     const tag = reader.tag();
     if (tag === 0x08) prompt = reader.number() !== 0;
     else if (tag === 0x12) padding = reader.bytes();
-    else reader.skipUnknown(tag, 2);
+    else if (tag === 0x18) spare = reader.number() !== 0;
+    else reader.skipUnknown(tag, 3);
   }
-  return { prompt, padding };
+  return spare ? { prompt, padding, spare } : { prompt, padding };
 }
 
 /**

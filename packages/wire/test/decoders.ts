@@ -113,7 +113,11 @@ export const decoders: Record<string, Decoder> = {
   decodeProbe: {
     decode: decodeProbe,
     valid: fc
-      .record({ prompt: fc.boolean(), padding: fc.uint8Array({ maxLength: 9 }) })
+      .record({
+        prompt: fc.boolean(),
+        padding: fc.uint8Array({ maxLength: 9 }),
+        spare: fc.boolean(),
+      })
       .map((probe) => joined(encodeProbe(probe))),
     codes: malformedOnly,
   },

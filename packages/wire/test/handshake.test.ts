@@ -53,6 +53,8 @@ test("decodeProbe reads what encodeProbe made", () => {
     fc.property(fc.boolean(), fc.uint8Array({ maxLength: paddingBytesMax }), (prompt, padding) => {
       const decoded = decodeProbe(joined(encodeProbe({ prompt, padding })));
       expect(decoded).toEqual({ prompt, padding });
+      const spare = { prompt, padding, spare: true };
+      expect(decodeProbe(joined(encodeProbe(spare)))).toEqual(spare);
     }),
   );
 });

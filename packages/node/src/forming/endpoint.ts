@@ -112,7 +112,7 @@ export class TcpEndpoint implements Endpoint {
     return ask(this.#asker, address, question, timeoutMs);
   }
 
-  network(id: NodeId): Network {
+  network(id: NodeId, isSpare?: (peer: NodeId) => boolean): Network {
     const { clusterId, connections, onRefused } = this.#options;
     const { address } = this;
     let own: OnCaller | undefined;
@@ -138,7 +138,7 @@ export class TcpEndpoint implements Endpoint {
         peers: new Map(),
         onRefused,
       },
-      { listener, tls: this.#asker.tls },
+      { listener, tls: this.#asker.tls, isSpare },
     );
   }
 

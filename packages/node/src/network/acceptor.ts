@@ -2,7 +2,6 @@ import type net from "node:net";
 import { at, type NodeId, none, RaftError } from "@quorate/core";
 import {
   type Admission,
-  confirmMs,
   type Introduction,
   type PeerBook,
   pieceBytesMax,
@@ -16,18 +15,22 @@ import {
   introductionOf,
   refusalFrame,
   type RefusedConnection,
+  spareFactor,
   welcomeFrame,
 } from "./handshake.ts";
 import type { Listener } from "./listener.ts";
 import type { PendingConnection } from "./pending-handshakes.ts";
 import type { PeerTls } from "../tls/peers.ts";
 import type { TcpLimits } from "./options.ts";
+import type { Pulse } from "./pulse.ts";
 
 /** What an `Acceptor` needs to know. */
 export interface AcceptorOptions {
   readonly own: Identity;
   readonly limits: TcpLimits;
   readonly listener: Listener;
+  /** Beats every `confirmMs`. */
+  readonly pulse: Pulse;
   /** Of how many confirmations in a row a connection that carries little gets one. */
   readonly calmCount: number;
   /** How connections are secured; undefined if they are not. */
@@ -58,6 +61,8 @@ interface Accepted {
   eagerCount: number;
   /** Whether the peer waits for confirmation before it sends more. */
   isPrompt: boolean;
+  /** Whether it has said that it can wait longer for one. */
+  isSpare: boolean;
   /** Runs while the connection of a departing peer lingers. */
   leaving: NodeJS.Timeout | undefined;
 }
@@ -70,7 +75,7 @@ interface Accepted {
 export class Acceptor {
   readonly #options: AcceptorOptions;
   readonly #accepted = new Map<NodeId, Accepted>();
-  #welcomes: NodeJS.Timeout | undefined;
+  #endWelcomes: (() => void) | undefined;
   #roundCount = 0;
   #isClosed = false;
 
@@ -86,14 +91,13 @@ export class Acceptor {
       caller.leave();
       this.#accept(caller.socket, caller.address, node);
     });
-    if (!this.#isClosed) this.#welcomes = setInterval(() => this.#repeatWelcomes(), confirmMs);
+    if (!this.#isClosed) this.#endWelcomes = this.#options.pulse.add(() => this.#repeatWelcomes());
     return port;
   }
 
   /** Once it listens: only connections keep the process alive. */
   unref(): void {
     this.#options.listener.unref();
-    this.#welcomes?.unref();
   }
 
   /** Whether there is a connection from `node`. */
@@ -111,7 +115,7 @@ export class Acceptor {
   async close(): Promise<void> {
     this.silence();
     for (const { node } of this.#accepted.values()) this.#drop(node.id);
-    clearInterval(this.#welcomes);
+    this.#endWelcomes?.();
     await this.#options.listener.close();
   }
 
@@ -180,6 +184,7 @@ export class Acceptor {
       confirmed: 0,
       eagerCount,
       isPrompt: false,
+      isSpare: false,
       leaving: undefined,
     };
     const isCurrent = (): boolean => this.#accepted.get(id) === accepted;
@@ -195,7 +200,7 @@ export class Acceptor {
           const frame = at(frames, i);
           if (!isCurrent() || this.#isClosed) return;
           checkFrame(frame);
-          if (frame.type === "probe") accepted.isPrompt = decodeProbe(frame.payload).prompt;
+          if (frame.type === "probe") onProbe(accepted, frame);
           else receiver.onFrame(id, frame);
         }
         if (accepted.isPrompt) confirm(accepted);
@@ -231,12 +236,21 @@ export class Acceptor {
 
   /** Tells peers that this node is alive, and what has arrived. */
   #repeatWelcomes(): void {
-    const isForAll = ++this.#roundCount % this.#options.calmCount === 0;
+    const { calmCount } = this.#options;
+    const round = ++this.#roundCount;
     for (const accepted of this.#accepted.values()) {
       const isBusy = accepted.received - accepted.confirmed >= pieceBytesMax;
-      if (accepted.eagerCount-- > 0 || isBusy || isForAll) confirm(accepted);
+      const isDue = round % (calmCount * (accepted.isSpare ? spareFactor : 1)) === 0;
+      if (accepted.eagerCount-- > 0 || isBusy || isDue) confirm(accepted);
     }
   }
+}
+
+/** Throws `malformed`. */
+function onProbe(accepted: Accepted, { payload }: Frame): void {
+  const { prompt, spare = false } = decodeProbe(payload);
+  accepted.isPrompt = prompt;
+  accepted.isSpare = spare;
 }
 
 /** Tells a peer what has arrived. If it does not read, only one message waits for it. */

@@ -120,6 +120,14 @@ export function promptFrame(): readonly Uint8Array[] {
   return encodeFrame("probe", encodeProbe({ prompt: true, padding: new Uint8Array(0) }));
 }
 
+/** How many times less often a spare connection is confirmed and checked. */
+export const spareFactor = 6;
+
+/** The frame that tells the other side whether the connection is spare from now on. */
+export function spareFrame(spare: boolean): readonly Uint8Array[] {
+  return encodeFrame("probe", encodeProbe({ prompt: false, padding: new Uint8Array(0), spare }));
+}
+
 /** The frame with which `own`, if it says who it is, refuses a connection because of `error`. */
 export function refusalFrame(error: RaftError, own: Partial<Identity> = {}): Uint8Array {
   const { incarnation, origin } = own;

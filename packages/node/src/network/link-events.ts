@@ -1,5 +1,5 @@
 import type net from "node:net";
-import type { RaftError } from "@quorate/core";
+import type { NodeId, RaftError } from "@quorate/core";
 import type { Refusal, Welcome } from "@quorate/wire";
 import type { Identity, RefusedConnection } from "./handshake.ts";
 import type { PeerTls } from "../tls/peers.ts";
@@ -18,6 +18,8 @@ export interface LinkSettings {
   readonly pulse: Pulse;
   /** See `AcceptorOptions.calmCount`. */
   readonly calmCount: number;
+  /** Whether it may take longer to find out that the connection to `peer` is broken. */
+  readonly isSpare: ((peer: NodeId) => boolean) | undefined;
 }
 
 /** Reports what happens to a link. */

@@ -1,6 +1,6 @@
 import type net from "node:net";
 import { type NodeId, RaftError } from "@quorate/core";
-import { type LinkHealth, LinkProbe, pieceBytesMax } from "@quorate/runtime";
+import { LinkProbe, pieceBytesMax } from "@quorate/runtime";
 import { decodeRefusal, decodeWelcome, type Frame, FrameReader } from "@quorate/wire";
 import { type Address, formatAddress, sameAddress } from "../addresses/address.ts";
 import { backoffMs } from "./backoff.ts";
@@ -15,6 +15,7 @@ import {
   promptFrame,
   readRefusal,
 } from "./handshake.ts";
+import { newCheck } from "./link-check.ts";
 import type { LinkEvents, LinkSettings } from "./link-events.ts";
 import { type PeerTls, tlsFailure } from "../tls/peers.ts";
 import { type Lane, SendQueue } from "./send-queue.ts";
@@ -80,6 +81,7 @@ export class OutgoingLink {
   readonly #lookup: net.LookupFunction;
   readonly #linkProbe: LinkProbe;
   readonly #pulse: Pulse;
+  readonly #isSpare: LinkSettings["isSpare"];
   /** Where the peer may be, best guess first. */
   #addresses: readonly Address[] = [];
   /**
@@ -94,7 +96,7 @@ export class OutgoingLink {
   #failureCount = 0;
 
   constructor(peer: NodeId, settings: LinkSettings, events: LinkEvents) {
-    const { identity, limits, tls, lookup, pulse, calmCount } = settings;
+    const { identity, limits, tls, lookup, pulse, calmCount, isSpare } = settings;
     this.#peer = peer;
     this.#identity = identity;
     this.#limits = limits;
@@ -102,6 +104,7 @@ export class OutgoingLink {
     this.#lookup = lookup;
     this.#events = events;
     this.#pulse = pulse;
+    this.#isSpare = isSpare;
     const retryMs = narrowMsMin * (1 + Math.random());
     this.#linkProbe = new LinkProbe(limits.deadConnectionMs, retryMs, calmCount);
   }
@@ -305,7 +308,7 @@ export class OutgoingLink {
     received: number | undefined,
     roundTripMs: number,
   ): void {
-    const { sendQueueBytesMax, snapshotQueueBytesMax, deadConnectionMs } = this.#limits;
+    const { sendQueueBytesMax, snapshotQueueBytesMax } = this.#limits;
     const limits = { urgent: sendQueueBytesMax, bulk: snapshotQueueBytesMax };
     const linkProbe = this.#linkProbe;
     const sinceMs = performance.now();
@@ -317,10 +320,11 @@ export class OutgoingLink {
       queue.push(linkProbe.isNarrow ? promptFrame() : probeFrames(), "urgent");
     }
     socket.on("data", () => linkProbe.heard());
-    const endChecks = this.#pulse.add(() => {
-      const health = linkProbe.check(queue, performance.now());
-      if (health !== "works") socket.destroy(new Error(reasons[health](deadConnectionMs)));
-    });
+    const mayBeSpare = received !== undefined && !linkProbe.isNarrow;
+    const isSpare = (): boolean => mayBeSpare && this.#isSpare?.(this.#peer) === true;
+    const endChecks = this.#pulse.add(
+      newCheck({ socket, queue, linkProbe, isSpare }, this.#limits),
+    );
     this.#reachedAt = address;
     this.#state = { kind: "open", address, socket, queue, endChecks, sinceMs };
   }
@@ -380,11 +384,3 @@ export class OutgoingLink {
     return error;
   }
 }
-
-/** Why a connection is given up that a check found unfit, after `deadMs` if that is what it took. */
-const reasons: Readonly<Record<Exclude<LinkHealth, "works">, (deadMs: number) => string>> = {
-  silent: (deadMs) => `nothing was received from the peer for ${deadMs} ms`,
-  stuck: (deadMs) => `the peer received nothing of what was sent for ${deadMs} ms`,
-  "probe-lost": () => "large packets do not reach the peer, so only small ones are sent",
-  "worth-a-try": () => "made anew to find out whether large packets reach the peer again",
-};

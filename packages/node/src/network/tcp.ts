@@ -48,6 +48,8 @@ interface Opened {
 interface Shared {
   readonly listener: Listener;
   readonly tls: PeerTls | undefined;
+  /** See `LinkSettings.isSpare`. */
+  readonly isSpare?: ((peer: NodeId) => boolean) | undefined;
 }
 
 const sharedOf = new WeakMap<TcpNetworkOptions, Shared>();
@@ -141,6 +143,7 @@ export class TcpNetwork implements Network {
     const onRefused = (refusal: RefusedConnection): void => this.#refusals.refused(refusal);
     this.#acceptor = new Acceptor({
       own: identity,
+      pulse: this.#pulse,
       calmCount: this.#calmCount,
       limits,
       listener:
@@ -250,6 +253,7 @@ export class TcpNetwork implements Network {
       lookup: this.#lookup,
       pulse: this.#pulse,
       calmCount: this.#calmCount,
+      isSpare: this.#shared?.isSpare,
     };
     const link = new OutgoingLink(id, settings, {
       onReached: (welcome) => this.#onReached(id, welcome, receiver),

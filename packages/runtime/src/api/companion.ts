@@ -63,6 +63,8 @@ export interface LibraryHost<Query, Answer> extends CompanionHost<Query, Answer>
 /** The same within this package, where a companion sees the whole node. */
 export interface InnerHost<Query, Answer> extends LibraryHost<Query, Answer> {
   readonly node: RaftNode;
+  /** The same as in a status, without the cost of one. */
+  readonly connected: () => readonly NodeId[];
   /** On the leader: whether the learner `id` is known to be refused as a voter. */
   readonly isUnfit: (id: NodeId) => boolean;
 }
@@ -73,4 +75,6 @@ export interface InnerCompanion<Query, Answer> extends Pick<
   "answer" | "stop" | "checkVoter"
 > {
   readonly start: (host: InnerHost<Query, Answer>) => void;
+  /** Whether all members are well and none is leaving, as far as it knows. Must cost next to nothing. */
+  readonly isCalm: () => boolean;
 }

@@ -5,6 +5,8 @@ import type { CallReply } from "./call.ts";
 import { type CallsHost, encodeReply } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
 
+type Linked<Query, Answer> = Omit<InnerCompanion<Query, Answer>, "isCalm">;
+
 /** How many questions may wait for one member. */
 const questionCountMax = 256;
 
@@ -15,16 +17,12 @@ const questionCountMax = 256;
 export class CompanionLink<Query, Answer> {
   readonly #host: CallsHost;
   readonly #method: number;
-  readonly #companion: InnerCompanion<Query, Answer> | undefined;
+  readonly #companion: Linked<Query, Answer> | undefined;
   readonly #asked = new Map<NodeId, Map<RequestId, CallReply>>();
   #isRunning = false;
 
   /** Its questions are calls of `method`. */
-  constructor(
-    method: number,
-    companion: InnerCompanion<Query, Answer> | undefined,
-    host: CallsHost,
-  ) {
+  constructor(method: number, companion: Linked<Query, Answer> | undefined, host: CallsHost) {
     this.#method = method;
     this.#companion = companion;
     this.#host = host;

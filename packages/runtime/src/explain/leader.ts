@@ -1,7 +1,16 @@
 import { type NodeId, none, quorum } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainElection } from "./election.ts";
-import { contactOf, counted, lost, majoritiesOf, nodes, span, votersIn } from "./words.ts";
+import {
+  contactOf,
+  counted,
+  lost,
+  majoritiesOf,
+  nodes,
+  overdueMs,
+  span,
+  votersIn,
+} from "./words.ts";
 import type { Finding } from "../api/finding.ts";
 
 /** How many election timeouts a leader may be silent before this is reported. */
@@ -23,11 +32,13 @@ export function explainLeader(status: ReplicaStatus): readonly Finding[] {
 
 function leaderSilent(status: ReplicaStatus): readonly Finding[] {
   const { id, leader, leaderHeard, electionTimeoutMs } = status;
-  if (leaderHeard?.leader !== leader || leaderHeard.agoMs <= electionTimeoutMs) return [];
+  if (leaderHeard?.leader !== leader) return [];
+  const lateMs = overdueMs(status, id, leaderHeard.agoMs);
+  if (lateMs <= electionTimeoutMs) return [];
   return [
     {
       code: "leader_silent",
-      severity: leaderHeard.agoMs > graceTimeouts * electionTimeoutMs ? "warning" : "info",
+      severity: lateMs > graceTimeouts * electionTimeoutMs ? "warning" : "info",
       message:
         `Node ${id} follows node ${leader} and has not heard from it for ` +
         `${span(leaderHeard.agoMs)}.`,

@@ -6,6 +6,7 @@ import {
   isSentSnapshot,
   lost,
   nodes,
+  overdueMs,
   received,
   spareVoters,
   span,
@@ -59,7 +60,7 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
   // Followers do not talk to one another.
   if (role !== "leader") return [];
   const silentMs = heardAgoMs ?? forMs;
-  if (silentMs > 2 * electionTimeoutMs) {
+  if (overdueMs(status, other, silentMs) > 2 * electionTimeoutMs) {
     return [
       {
         code: "peer_silent",

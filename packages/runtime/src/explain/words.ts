@@ -1,6 +1,16 @@
 import { type ConfState, membersOf, type NodeId, quorum } from "@quorate/core";
 import type { PeerContact } from "../api/observations.ts";
 import type { ReplicaStatus, SnapshotSending } from "../api/status.ts";
+import { usualSilenceMs } from "../time/idle.ts";
+
+/** How much of `silentMs` between the leader and `id` is more than their group allows while it is idle. */
+export function overdueMs(
+  status: Pick<ReplicaStatus, "forming" | "confState" | "electionTimeoutMs">,
+  id: NodeId,
+  silentMs: number,
+): number {
+  return status.forming === undefined ? silentMs : silentMs - usualSilenceMs(status, id);
+}
 
 /** A duration in words. */
 export function span(ms: number): string {

@@ -4,6 +4,7 @@ import type { InnerHost } from "../api/companion.ts";
 import type { InstanceView } from "../api/forming.ts";
 import type { Clock } from "../api/ports.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { isLarge } from "../time/idle.ts";
 import { Admissions, lastIdOf } from "./admissions.ts";
 import { Health, instanceViewOf } from "./health.ts";
 import { encodeMessage, type Receipt, type Report, type Roster } from "./messages.ts";
@@ -21,9 +22,10 @@ export interface AutopilotHost extends Pick<
   otherOrigin(): string | undefined;
 }
 
-/** How often the leader looks at its members, and how often while all are well, in milliseconds. */
+/** How often the leader looks at its members, while all are well, and at many such, in milliseconds. */
 const turnMs = 250;
 const calmMs = 1000;
+const largeMs = 2000;
 /** How long it waits for more leavers after the first, and for the first reports of its term. */
 const gatherMs = 30;
 const firstReportsMs = 300;
@@ -66,13 +68,19 @@ export class Autopilot {
     return this.#roster;
   }
 
+  /** Whether all members have been well for a while, and none is leaving. */
+  get isCalm(): boolean {
+    return this.#isCalm;
+  }
+
   /** Resolves once it is stopped. */
   async run(): Promise<void> {
-    const { clock } = this.#host;
+    const { clock, node } = this.#host;
     while (this.#sleeper.isRunning) {
       const isUnderWay = await this.#turn().catch(expected);
       this.#answerHeld();
-      const pauseMs = isUnderWay === true ? 10 : this.#isCalm ? calmMs : turnMs;
+      const idleMs = isLarge(node.confState) ? largeMs : calmMs;
+      const pauseMs = isUnderWay === true ? 10 : this.#isCalm ? idleMs : turnMs;
       const asleepAt = clock.now();
       await this.#sleeper.sleep(pauseMs);
       if (clock.now() - asleepAt > pauseMs + 1000) this.#health.restart(clock.now());
@@ -168,16 +176,16 @@ export class Autopilot {
     }
     const isNew = this.#host.clock.now() - this.#startedAt < firstReportsMs;
     const viewOf = (member: SeenMember): InstanceView => {
-      const before = this.#roster.instances.find(({ id }) => id === member.id);
       const view = instanceViewOf(member);
-      if (before === undefined || this.#health.hasReported(member.id)) return view;
+      if (member.hasReported) return view;
+      const before = this.#roster.instances.find(({ id }) => id === member.id);
+      if (before === undefined) return view;
       return isNew ? before : { ...before, health: view.health };
     };
-    this.#roster = {
-      instances: members.map(viewOf),
-      otherOrigin: this.#host.otherOrigin(),
-    };
-    this.#checksum = crc32c(encodeMessage(this.#roster));
+    const roster = { instances: members.map(viewOf), otherOrigin: this.#host.otherOrigin() };
+    if (JSON.stringify(roster) === JSON.stringify(this.#roster)) return;
+    this.#roster = roster;
+    this.#checksum = crc32c(encodeMessage(roster));
   }
 
   #answerHeld(): void {

@@ -1,6 +1,7 @@
 import { membersOf, type NodeId } from "@quorate/core";
 import type { InstanceView } from "../api/forming.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { usualSilenceMs } from "../time/idle.ts";
 import type { Report } from "./messages.ts";
 import type { SeenMember } from "./rules/seats.ts";
 
@@ -51,7 +52,7 @@ export class Health {
     const isConnected = isLeader || contact?.connected === true;
     const quietMs = isLeader ? 0 : (contact?.heardAgoMs ?? Number.POSITIVE_INFINITY);
     const stalledMs = contact?.stalledMs ?? 0;
-    const isHeard = isConnected && quietMs < status.electionTimeoutMs;
+    const isHeard = isConnected && quietMs < status.electionTimeoutMs + usualSilenceMs(status, id);
     const isFed = status.progress.find((peer) => peer.id === id)?.kind === "replicate";
     const isStalled = stalledMs >= status.electionTimeoutMs;
     const keepsUp = isHeard && (isLeader || (isFed && !isStalled)) && report?.isCaughtUp === true;

@@ -2,6 +2,7 @@ import { type NodeId, none, quorum, type RaftError } from "@quorate/core";
 import type { InnerHost } from "../api/companion.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Replica } from "../api/replica.ts";
+import { isOneOfMany } from "../time/idle.ts";
 import { Autopilot, notLeading } from "./autopilot.ts";
 import { decodeReport, encodeMessage, type Roster } from "./messages.ts";
 import type { InstanceNetwork } from "./network.ts";
@@ -55,6 +56,9 @@ export class Member<Query, Answer> {
       if (event.kind === "role-changed") this.#pilot();
       const isLeader = event.kind === "peer-connected" && event.peer === node.leader;
       if (isLeader || event.kind === "leader-changed") this.reporter.hurry();
+      else if (event.kind === "members-changed" || event.kind === "peer-disconnected") {
+        this.reporter.expectNews();
+      }
     });
     this.reporter.run().catch(host.onBroken);
   }
@@ -66,6 +70,17 @@ export class Member<Query, Answer> {
   /** How the members are: as of now on the leader, and elsewhere as of its last receipt. */
   get roster(): Roster {
     return this.#autopilot?.roster ?? this.reporter.roster;
+  }
+
+  /** Whether it has a leader, all members are well, and none is leaving: as of the same moment. */
+  get isCalm(): boolean {
+    return this.#autopilot?.isCalm ?? (this.reporter.isCalm && this.#link.node.leader !== none);
+  }
+
+  /** Whether nothing hinges on the connection to `peer`: one end is a learner of a large, calm group. */
+  isSpare(peer: NodeId): boolean {
+    const { id, confState } = this.#link.node;
+    return this.isCalm && (isOneOfMany(confState, id) || isOneOfMany(confState, peer));
   }
 
   /** Whether a leader has answered lately. */
@@ -91,9 +106,15 @@ export class Member<Query, Answer> {
     return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
   }
 
+  /** The peers that it is connected to. */
+  get connected(): readonly NodeId[] {
+    return this.#link.connected();
+  }
+
   /** Whether it is connected with a majority of the voters, counting itself. */
   get reachesMajority(): boolean {
-    const { id, connected, confState } = this.replica.status();
+    const { connected } = this;
+    const { id, confState } = this.#link.node;
     const reached = confState.voters.filter((voter) => voter === id || connected.includes(voter));
     return reached.length >= quorum(confState.voters.length);
   }

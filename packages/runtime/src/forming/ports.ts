@@ -22,8 +22,11 @@ export interface Endpoint {
    * then completes "…, but".
    */
   ask(address: string, question: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
-  /** The network of the next replica, once the last is closed. Closing it leaves the endpoint open. */
-  network(id: NodeId): Network;
+  /**
+   * The network of the next replica, once the last is closed. Closing it leaves the endpoint open. While the
+   * connection to a peer `isSpare`, the network may take longer to find out that it is broken.
+   */
+  network(id: NodeId, isSpare?: (peer: NodeId) => boolean): Network;
   /** Ends all questions, and frees everything. Safe to call at any time. */
   close(): Promise<void>;
 }

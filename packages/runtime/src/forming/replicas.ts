@@ -38,8 +38,9 @@ export class Replicas<Query, Answer> {
     const { endpoint, stateMachine } = this.#options;
     if (this.#blank === undefined) this.#blank = await saved(stateMachine);
     else await restore(stateMachine, this.#blank);
-    const network = new InstanceNetwork(endpoint.network(id), id);
     let member: Member<Query, Answer> | undefined;
+    const isSpare = (peer: NodeId): boolean => member?.isSpare(peer) === true;
+    const network = new InstanceNetwork(endpoint.network(id, isSpare), id);
     const options = {
       ...this.#options,
       id,
@@ -59,6 +60,7 @@ export class Replicas<Query, Answer> {
       },
       answer: async (request) => (await member?.answer(request)) ?? new Uint8Array(0),
       stop: () => member?.stop(),
+      isCalm: () => member?.isCalm === true,
     }).catch(async (error: unknown) => {
       await network.close();
       throw error;

@@ -1,6 +1,7 @@
 import { expected, isMember, type LogIndex, none, RaftError } from "@quorate/core";
 import type { InnerHost } from "../api/companion.ts";
 import type { Clock } from "../api/ports.ts";
+import { isLarge } from "../time/idle.ts";
 import {
   decodeReceipt,
   encodeMessage,
@@ -25,6 +26,8 @@ const eagerMs = 25;
 const receiptMs = 1000;
 /** A member has caught up once it takes less than this to apply what the leader had committed. */
 const roundMsMax = 1000;
+/** A member of a large group makes one in so many reports, once two in a row have brought no news. */
+const idleCount = 5;
 
 /** Keeps the leader informed about this member, and learns from it what only the leader knows. */
 export class Reporter {
@@ -32,13 +35,17 @@ export class Reporter {
   isCaughtUp = false;
   /** The same, until `askAgain`. */
   mayGo = false;
-  /** When a leader last answered. */
+  /** When a leader last answered, or its heartbeats made a report needless. */
   answeredAt: number | undefined;
+  /** Whether the roster has all members healthy, and none leaving. */
+  isCalm = false;
   roster: Roster = { instances: [] };
   readonly #host: ReporterHost;
   readonly #sleeper: Sleeper;
   readonly #startedAt: number;
   #checksum = 0;
+  /** How many reports have been due since the last news. */
+  #sameCount = 0;
   #round: { readonly index: LogIndex; readonly beganAt: number } | undefined;
 
   constructor(host: ReporterHost) {
@@ -49,7 +56,7 @@ export class Reporter {
 
   /** Resolves once it is stopped. */
   async run(): Promise<void> {
-    const { node } = this.#host;
+    const { node, clock } = this.#host;
     // A sleep before the first report: the replica is still starting.
     for (let pauseMs = 0; this.#sleeper.isRunning;) {
       await this.#sleeper.sleep(pauseMs);
@@ -57,8 +64,14 @@ export class Reporter {
         pauseMs = times.report;
         continue;
       }
+      if (++this.#sameCount > 2 && this.#sameCount % idleCount !== 0 && this.#mayIdle) {
+        this.answeredAt = clock.now();
+        pauseMs = times.report;
+        continue;
+      }
       const wasCaughtUp = this.isCaughtUp;
       const isAnswered = await this.#report();
+      if (!isAnswered) this.expectNews();
       const waits = !wasCaughtUp || (this.#host.about().isLeaving && !this.mayGo);
       pauseMs = isAnswered
         ? waits
@@ -70,7 +83,13 @@ export class Reporter {
 
   /** Reports at once: there is another leader, or something new to say. */
   hurry(): void {
+    this.expectNews();
     this.#sleeper.wake();
+  }
+
+  /** Leaves out none of the next reports: the roster may be about to change. */
+  expectNews(): void {
+    this.#sameCount = 0;
   }
 
   /** Has the leader decide anew whether this leaver may end. */
@@ -81,6 +100,13 @@ export class Reporter {
 
   stop(): void {
     this.#sleeper.stop();
+  }
+
+  get #mayIdle(): boolean {
+    const host = this.#host;
+    return (
+      this.isCalm && this.isCaughtUp && isLarge(host.node.confState) && !host.about().isLeaving
+    );
   }
 
   async #report(): Promise<boolean> {
@@ -109,7 +135,7 @@ export class Reporter {
     const { node, clock } = this.#host;
     const now = (this.answeredAt = clock.now());
     this.mayGo ||= mayGo;
-    this.roster = roster ?? this.roster;
+    if (roster !== undefined) this.#onRoster(roster);
     this.#checksum = checksum;
     const round = (this.#round ??= { index: commitIndex, beganAt: now });
     if (node.appliedIndex >= round.index) {
@@ -118,5 +144,13 @@ export class Reporter {
       this.#round = undefined;
     }
     this.#host.onReceipt();
+  }
+
+  #onRoster(roster: Roster): void {
+    this.roster = roster;
+    this.isCalm = roster.instances.every(
+      ({ health, isLeaving }) => health === "healthy" && !isLeaving,
+    );
+    this.expectNews();
   }
 }

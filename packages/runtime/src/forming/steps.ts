@@ -91,8 +91,7 @@ export class Steps<Query, Reply> {
       const also = member?.network.addresses ?? founders.map(({ address }) => address);
       survey.look({ also, except: [], everyMs, isGradual: !folder.hasLog });
     } else if (member.isLeader) {
-      const { connected } = member.replica.status();
-      const except = connected.flatMap((id) => member.network.addressOf(id) ?? []);
+      const except = member.connected.flatMap((id) => member.network.addressOf(id) ?? []);
       survey.look({ also: [], except, everyMs: leaderMs });
     }
   }

@@ -10,10 +10,11 @@ class Bench {
   readonly monitor: LeaderMonitor;
   #answer: (isThere: boolean) => void = () => {};
 
-  constructor({ earlyElections = true, leaseReads = false } = {}) {
+  constructor({ earlyElections = true, leaseReads = false, leaderStride = 1 } = {}) {
     const options = { earlyElections, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
     this.monitor = new LeaderMonitor(options, {
       node: this.node,
+      leaderStride,
       network: {
         answers: (leader, timeoutMs) => {
           this.asked.push({ leader, timeoutMs });
@@ -91,4 +92,12 @@ test("nobody asks who leads itself, has no leader, or may not have early electio
     bench.tick(20);
     expect(bench.asked).toEqual([]);
   }
+});
+
+test("a leader that may take two ticks at a time is asked about later, and given up as soon", () => {
+  const bench = new Bench({ leaderStride: 2 });
+  bench.tick(3);
+  expect(bench.asked).toEqual([]);
+  bench.tick(1);
+  expect(bench.asked).toEqual([{ leader: 2, timeoutMs: 200 }]);
 });

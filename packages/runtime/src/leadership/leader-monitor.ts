@@ -13,6 +13,8 @@ export interface LeaderMonitorOptions {
 export interface LeaderMonitorHost {
   readonly node: Pick<RaftNode, "id" | "leader">;
   readonly network: Required<Pick<Network, "answers">>;
+  /** How many ticks a leader that is well may take at a time. */
+  readonly leaderStride?: Ticks;
   /** Whether a leader that is well sends this node only a few of its heartbeats. */
   isSilenceUsual?(): boolean;
   /** The machine of `leader` does not answer. */
@@ -27,7 +29,8 @@ export interface LeaderMonitorHost {
  * A process that collects garbage or computes for half a second is still there, and so is its machine, whose
  * kernel accepts connections meanwhile. Only a machine that has vanished answers nothing at all. So after
  * three tenths of an election timeout without a word, this node asks the network, and gives it as much time
- * again.
+ * again. Where heartbeats may be further apart, it waits that much longer, and gives the network that
+ * much less.
  */
 export class LeaderMonitor {
   readonly #host: LeaderMonitorHost;
@@ -41,11 +44,12 @@ export class LeaderMonitor {
   constructor(options: LeaderMonitorOptions, host: LeaderMonitorHost) {
     const { earlyElections, leaseReads, tickMs, electionTimeoutTicks } = options;
     const ticks = Math.ceil(0.3 * electionTimeoutTicks);
+    const extraTicks = (host.leaderStride ?? 1) - 1;
     this.#host = host;
     // Until the leases have run out, there is nothing to gain, and then the election timer is due as well.
     const isUseful = earlyElections && !leaseReads;
-    this.#timeoutTicks = isUseful ? ticks : Number.POSITIVE_INFINITY;
-    this.#answerMs = ticks * tickMs;
+    this.#timeoutTicks = isUseful ? ticks + extraTicks : Number.POSITIVE_INFINITY;
+    this.#answerMs = (ticks - extraTicks) * tickMs;
   }
 
   /** Something has arrived from `peer`. */

@@ -8,6 +8,7 @@ import { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
 import { memberOf } from "../members/table.ts";
 import type { Observer } from "../observe/observer.ts";
+import { leaderStride } from "../time/idle.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
@@ -67,6 +68,7 @@ export function newLeaderMonitor<Query, Answer>({
   return new LeaderMonitor(options, {
     node,
     network,
+    leaderStride: options.instance === undefined ? 1 : leaderStride(options),
     isSilenceUsual: () =>
       options.instance !== undefined && node.confState.learners.includes(node.id),
     onGone: (leader) => parts.failover.onPeerGone(leader),

@@ -117,6 +117,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
         replica: this,
         reserveBytes: this.#options.reserveBytes,
         restoredIndex: () => this.#parts.members.membership.table.restoredIndex,
+        connected: () => this.#parts.observer.contacts.connected,
         isUnfit: (id) => this.#parts.checkVoter(id) instanceof RaftError,
       });
     }
@@ -242,10 +243,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     observer.onTicks(lateMs, this.#state.kind === "full");
     leaderMonitor.onTicks(count);
     if (lateMs >= tickMs * tickCatchUpMax) reads.onPause();
-    this.#parts.onTicks(count);
+    const unheld = this.#parts.onTicks(count);
     if (!diskGuard.isAtRest) {
       leadership.onTicks(count, lateMs);
-      const passing = leadership.isFrozen ? 0 : count;
+      const passing = leadership.isFrozen ? 0 : unheld;
       for (let tick = 0; tick < passing; tick++) this.#node.tick();
     }
     this.#wake();
@@ -319,12 +320,13 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     applyQueue.run();
     applyBacklog.count();
     this.#ticker?.keepAlive(!this.#parts.leadership.isAlone);
+    this.#ticker?.setStride(this.#parts.stride);
     if (this.#node.hasReady) this.#wake();
   }
 
   #handOut(ready: Ready): void {
     const { outbox, sender, diskQueue, applyQueue, receiver, reads } = this.#parts;
-    const { messages } = ready;
+    const messages = this.#parts.heartbeats?.select(ready.messages) ?? ready.messages;
     outbox.add(messages.some(isInstall) ? sender.sendInstalls(messages) : messages);
     diskQueue.accept(ready);
     if (ready.snapshot !== undefined) applyQueue.install(receiver.restorable(ready.snapshot));

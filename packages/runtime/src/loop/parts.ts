@@ -31,7 +31,8 @@ import { Members } from "../members/members.ts";
 import { MemoryGuard } from "../calls/memory-guard.ts";
 import { type MembersCalls, membersCallsOf } from "../members/calls.ts";
 import { Observer } from "../observe/observer.ts";
-import { LearnerHeartbeats } from "../network/learner-heartbeats.ts";
+import { HeartbeatFilter } from "../network/heartbeat-filter.ts";
+import { IdleTicks } from "../time/idle-ticks.ts";
 import { Outbox } from "../network/outbox.ts";
 import { Proposals } from "../calls/proposals.ts";
 import { Reads } from "../calls/reads.ts";
@@ -58,6 +59,8 @@ export class ReplicaParts<Query, Answer> {
   readonly events: Events;
   readonly observer: Observer;
   readonly outbox: Outbox;
+  /** Only in a group that forms itself. */
+  readonly heartbeats: HeartbeatFilter | undefined;
   readonly leadership: Leadership;
   readonly failover: FastFailover;
   readonly leaderMonitor: LeaderMonitor;
@@ -86,7 +89,7 @@ export class ReplicaParts<Query, Answer> {
   readonly #loop: LoopControl;
   readonly #forwarding: Forwarding;
   readonly #instrumentation: Instrumentation | undefined;
-  readonly #learnerHeartbeats: LearnerHeartbeats | undefined;
+  readonly #idleTicks: IdleTicks | undefined;
   readonly #commitNotifier: CommitNotifier | undefined;
   readonly #sessionSupport: SessionSupport;
   /** The snapshot that the state machine was restored from, until the core is told. */
@@ -109,17 +112,17 @@ export class ReplicaParts<Query, Answer> {
     this.deadlines = new Deadlines(clock, (work) => loop.resume(work));
     this.events = new Events(clock, (id) => isMember(opened.node.confState, id));
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
-    const beats = (this.#learnerHeartbeats =
-      options.instance && new LearnerHeartbeats(opened.node, options.electionTimeoutTicks));
+    this.heartbeats =
+      options.instance && new HeartbeatFilter(opened.node, options.electionTimeoutTicks);
+    this.#idleTicks = options.instance && new IdleTicks(options, opened.node);
     this.outbox = new Outbox(
       network,
       (peer) => opened.node.reportUnreachable(peer),
       (messages) => {
         this.observer.onSent(messages);
         this.failover.onSent(messages);
-        beats?.onSent(messages);
       },
-      (message) => this.members.isFutile(message) || beats?.isNeedless(message) === true,
+      (message) => this.members.isFutile(message),
     );
     const wiring = { options, opened, loop, parts: this };
     this.leadership = newLeadership(wiring);
@@ -171,20 +174,27 @@ export class ReplicaParts<Query, Answer> {
     this.#loop.wake();
   }
 
-  /** Tells the outbox, and the parts that watch for a lack of room, that ticks have passed. */
-  onTicks(count: number): void {
+  /** How many ticks the loop is to take at a time. */
+  get stride(): number {
+    return this.#idleTicks?.stride(this.#isCalm) ?? 1;
+  }
+
+  /** Tells the parts that count ticks. Returns how many the core is to get. */
+  onTicks(count: number): number {
     this.outbox.onTicks();
-    this.#learnerHeartbeats?.onTicks(count);
+    this.heartbeats?.onTicks(count, this.#isCalm);
     this.diskGuard.onTicks(count);
     this.memory.onTicks();
     this.gate?.onTicks();
+    return this.#idleTicks?.onTicks(count) ?? count;
   }
 
   /** Tells the parts that a connection to `peer` was made. */
   onConnected(peer: NodeId, incarnation: Uint8Array | undefined): void {
     this.observer.contacts.onConnected(peer);
     this.members.onConnected(peer, incarnation);
-    this.#learnerHeartbeats?.onConnected(peer);
+    this.heartbeats?.onConnected(peer);
+    this.#idleTicks?.onConnected();
     this.events.emit({ kind: "peer-connected", peer });
     if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#loop.wake();
     if (this.#options.instance !== undefined) this.leadership.leadIfFirst();
@@ -229,6 +239,10 @@ export class ReplicaParts<Query, Answer> {
       this.diskQueue.stop(),
       this.applyQueue.stop(),
     ]);
+  }
+
+  get #isCalm(): boolean {
+    return this.#options.instance?.isCalm() === true && this.members.change === undefined;
   }
 
   #newApplyQueue(): ApplyQueue<Query, Answer> {
@@ -426,7 +440,10 @@ export class ReplicaParts<Query, Answer> {
       digests: this.digests,
       sender: this.sender,
       receiver: this.receiver,
-      onMessage: (message) => this.observer.onMessage(message),
+      onMessage: (message) => {
+        this.observer.onMessage(message);
+        this.#idleTicks?.onMessage(message);
+      },
       isBehind: () =>
         this.diskQueue.unpersistedBytes > this.#options.unpersistedBytesMax ||
         this.applyBacklog.bytes > this.#options.unappliedBytesMax ||

@@ -178,13 +178,14 @@ export class Observer {
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
     this.#read.look(this.#host.parts.reads.oldest, now);
-    for (const id of this.#peers.keys()) {
-      if (!progress.some((peer) => peer.id === id)) this.#peers.delete(id);
-    }
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);
       stall.look(matchIndex < last.index ? matchIndex : undefined, now);
+    }
+    if (this.#peers.size === progress.length) return;
+    for (const id of this.#peers.keys()) {
+      if (!progress.some((peer) => peer.id === id)) this.#peers.delete(id);
     }
   }
 

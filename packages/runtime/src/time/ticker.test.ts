@@ -48,3 +48,22 @@ test("Ticker.stop ends the ticks, also one that is being counted", () => {
   expect(count).toBe(0);
   expect(clock.timerCount).toBe(0);
 });
+
+test("Ticker takes several ticks at a time, and goes back to one at once, without calling any late", () => {
+  const clock = new ManualClock();
+  const calls: number[][] = [];
+  const ticker = new Ticker(clock, 100, 2, (count, lateMs) =>
+    calls.push([clock.now(), count, lateMs]),
+  );
+  ticker.setStride(5);
+  clock.advance(750);
+  ticker.setStride(1);
+  clock.advance(50);
+  expect(calls).toEqual([
+    [100, 1, 0],
+    [600, 5, 0],
+    [750, 1, 0],
+    [800, 1, 0],
+  ]);
+  ticker.stop();
+});

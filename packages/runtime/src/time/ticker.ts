@@ -17,13 +17,22 @@ export class Ticker {
   #timer: Timer | undefined;
   /** When the last tick was due. */
   #lastAt: number;
+  /** How many ticks it takes at a time, how many it is waiting for, and until when. */
+  #stride = 1;
+  #awaitedCount = 1;
+  #dueAt = 0;
   #stopped = false;
   #keepsAlive = true;
-  readonly #routine: Routine = { onSkipped: (ms) => void (this.#lastAt += ms) };
+  readonly #routine: Routine = {
+    onSkipped: (ms) => {
+      this.#lastAt += ms;
+      this.#dueAt += ms;
+    },
+  };
 
   /**
-   * Calls `tick` with the number of ticks that have passed, 1 to `catchUpMax`, and how late they are: the
-   * time since the first of them was due, in milliseconds.
+   * Calls `tick` with the number of ticks that have passed, 1 to `catchUpMax` unless it was told to take
+   * several at a time, and how late they are: the time since the call was due, in milliseconds.
    */
   constructor(
     clock: Clock,
@@ -52,19 +61,36 @@ export class Ticker {
     this.#timer?.keepAlive?.(keeps);
   }
 
+  /** Takes `stride` ticks at a time: after the next call if that is more than before, or else at once. */
+  setStride(stride: number): void {
+    this.#stride = stride;
+    if (stride >= this.#awaitedCount || this.#timer === undefined || this.#stopped) return;
+    this.#timer.cancel();
+    const dueAt = this.#dueAt;
+    this.#arm();
+    // Ticks that were put off are not late.
+    this.#dueAt = Math.min(dueAt, Math.max(this.#dueAt, this.#clock.now()));
+  }
+
   #arm(): void {
-    const delayMs = Math.max(0, this.#lastAt + this.#tickMs - this.#clock.now());
-    this.#timer = this.#clock.setTimer(delayMs, () => this.#clock.defer(() => this.#count()));
+    this.#awaitedCount = this.#stride;
+    this.#dueAt = this.#lastAt + this.#stride * this.#tickMs;
+    this.#timer = this.#clock.setTimer(Math.max(0, this.#dueAt - this.#clock.now()), () => {
+      this.#timer = undefined;
+      this.#clock.defer(() => this.#count());
+    });
     routinely(this.#timer, this.#routine);
     if (!this.#keepsAlive) this.#timer.keepAlive?.(false);
   }
 
   #count(): void {
     if (this.#stopped) return;
-    const passedMs = this.#clock.now() - this.#lastAt;
-    const due = Math.floor(passedMs / this.#tickMs);
+    const now = this.#clock.now();
+    const due = Math.floor((now - this.#lastAt) / this.#tickMs);
+    const count = Math.min(due, this.#awaitedCount - 1 + this.#catchUpMax);
+    const lateMs = Math.max(0, now - this.#dueAt);
     this.#lastAt += due * this.#tickMs;
     this.#arm();
-    if (due > 0) this.#tick(Math.min(due, this.#catchUpMax), passedMs - this.#tickMs);
+    if (count > 0) this.#tick(count, lateMs);
   }
 }

@@ -247,9 +247,13 @@ export class NodeMetrics {
       "quorate_peer_active",
       "Whether this leader heard from the peer recently.",
       ["peer"],
-      (gauge, { progress }) => {
+      (gauge, { progress, forming }) => {
         for (const { id, recentlyActive } of progress) {
-          gauge.set({ peer: String(id) }, recentlyActive ? 1 : 0);
+          // An idle learner of a large group answers less often than the core counts.
+          const isHealthy = forming?.instances.some(
+            (one) => one.id === id && one.health === "healthy",
+          );
+          gauge.set({ peer: String(id) }, recentlyActive || isHealthy === true ? 1 : 0);
         }
       },
     );

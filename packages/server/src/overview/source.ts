@@ -1,5 +1,5 @@
 import { type NodeId, RaftError } from "@quorate/core";
-import type { Clock, MemberSilence } from "@quorate/runtime";
+import { type Clock, type MemberSilence, overdueMs } from "@quorate/runtime";
 import { MemberHistory } from "./member-history.ts";
 import { decodeReport, type MemberReport, type ReportQuestion } from "./report.ts";
 
@@ -115,7 +115,7 @@ export class Source {
     const status = witness.present?.status;
     const contact = status?.peers.find(({ id }) => id === this.id);
     if (status === undefined || contact?.heardAgoMs === undefined) return false;
-    if (contact.heardAgoMs > 2 * status.electionTimeoutMs) return false;
+    if (overdueMs(status, this.id, contact.heardAgoMs) > 2 * status.electionTimeoutMs) return false;
     // A process that has just ended was heard a moment ago, but its connections are closed.
     if (!this.#isOverdue) return contact.connected;
     return witness.#answeredMs - contact.heardAgoMs > (this.#unansweredMs ?? 0) + transitMs;

@@ -11,7 +11,7 @@ export interface SeenMember {
   /** How long it has been running as a member, in milliseconds. */
   readonly ageMs: number;
   readonly isConnected: boolean;
-  /** Whether it is connected, and has answered within an election timeout. */
+  /** Whether it is connected, and no answer has been overdue for an election timeout. */
   readonly isHeard: boolean;
   /** Whether it has been behind for an election timeout, without storing anything. */
   readonly isStalled: boolean;
@@ -93,19 +93,26 @@ function seatCount(voterCount: number, available: Members): number {
 function filled(chosen: Members, candidates: Members, count: number): Members {
   const result = [...chosen];
   while (result.length < count) {
-    const [best] = candidates
-      .filter((candidate) => !result.includes(candidate))
-      .toSorted(
-        (a, b) =>
-          crowding([...result, a]) - crowding([...result, b]) ||
-          Number(b.isLeader) - Number(a.isLeader) ||
-          b.ageMs - a.ageMs ||
-          a.id - b.id,
-      );
+    let best: SeenMember | undefined;
+    for (const one of candidates) {
+      if (!result.includes(one) && (best === undefined || compare(result, one, best) < 0)) {
+        best = one;
+      }
+    }
     if (best === undefined) break;
     result.push(best);
   }
   return result;
+}
+
+/** Negative if `a` is the better one to sit beside `chosen`. */
+function compare(chosen: Members, a: SeenMember, b: SeenMember): number {
+  return (
+    closeness(a, chosen) - closeness(b, chosen) ||
+    Number(b.isLeader) - Number(a.isLeader) ||
+    b.ageMs - a.ageMs ||
+    a.id - b.id
+  );
 }
 
 /** `voters`, with one seat moved if that spreads them better, and all are healthy. */
@@ -122,12 +129,14 @@ function spread(voters: Members, spares: Members): Members {
 
 /** Counts the pairs that stand together. One pair in a zone weighs more than any number on a host. */
 function crowding(voters: Members): number {
+  return voters.reduce((sum, one, place) => sum + closeness(one, voters.slice(0, place)), 0);
+}
+
+/** The same for the pairs of `one` with each of `others`. */
+function closeness({ zone, host }: SeenMember, others: Members): number {
   let sum = 0;
-  for (const [place, one] of voters.entries()) {
-    for (const other of voters.slice(0, place)) {
-      if (one.zone === other.zone) sum += 100;
-      if (one.host === other.host) sum += 1;
-    }
+  for (const other of others) {
+    sum += (other.zone === zone ? 100 : 0) + (other.host === host ? 1 : 0);
   }
   return sum;
 }
