@@ -8,6 +8,8 @@ import type { RefusedConnection } from "../src/network/handshake.ts";
 import type { PeerTlsOptions } from "../src/tls/peers.ts";
 import { newSecret, tlsOfSecrets } from "../src/tls/secret.ts";
 import { Authority } from "./certificates.ts";
+import { withStoppedClock } from "./stopped-clock.ts";
+import { deafReceiver } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
 const [old, next] = [newSecret(), newSecret()];
@@ -128,6 +130,20 @@ describe("an endpoint", () => {
     const outcome = await outcomeOf(own, address);
     await once(server.close(), "close");
     expect([outcome, await outcomeOf(own, address)]).toEqual([code, "unavailable"]);
+  });
+
+  test("keeps the call of a peer for the replica that it is about to have", async () => {
+    const [member, joiner] = await Promise.all([open(undefined), open(undefined)]);
+    // The member makes no second attempt, since no timer fires.
+    await withStoppedClock(async () => {
+      await link(member, 1, joiner);
+      await outcomeOf(member, joiner.endpoint.address);
+      const network = joiner.endpoint.network(2);
+      onTestFinished(() => network.close());
+      await network.open(deafReceiver);
+      await until("the member is connected", () => member.peerCount > 0);
+    });
+    expect(joiner.refusals).toEqual([]);
   });
 
   test("listens at the first place that is free, and says what to do if none is", async () => {

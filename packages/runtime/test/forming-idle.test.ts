@@ -74,3 +74,18 @@ test("in an idle group, a learner that is cut off is missed, and misses its lead
   await world.until(() => learner.instance.status().phase === "stranded", 100);
   expect(world.clock.now() - beganAt).toBeLessThan(14_000);
 });
+
+test("a joiner gets a snapshot in place of a long log, and the next joiner the same one", async () => {
+  const world = new World();
+  const [first] = await world.joined(1, { expect: 1 });
+  const restored = async (): Promise<number> => {
+    const [joiner] = await world.joined(1);
+    expect(await world.read(joiner)).toBe(await world.read(first));
+    return replicaOf(joiner).status().counters.snapshots.restored;
+  };
+  await world.write(first, "a");
+  expect(await restored()).toBe(0);
+  await world.done(Promise.all(Array.from({ length: 500 }, () => replicaOf(first).propose("b"))));
+  expect([await restored(), await restored()]).toEqual([1, 1]);
+  expect(replicaOf(first).status().counters.snapshots.taken).toBe(1);
+});

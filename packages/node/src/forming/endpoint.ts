@@ -25,6 +25,9 @@ export interface TcpEndpointOptions {
   readonly onRefused: (refusal: RefusedConnection) => void;
 }
 
+/** How long the call of a peer waits for a replica, in milliseconds. */
+const holdMs = 1000;
+
 /** The `Endpoint` of an instance over TCP: one port for questions, and for the peers of its replica. */
 export class TcpEndpoint implements Endpoint {
   readonly #options: TcpEndpointOptions;
@@ -36,6 +39,8 @@ export class TcpEndpoint implements Endpoint {
   #isHostGuessed = true;
   /** Takes the connections of peers, while there is a replica. */
   #onPeer: OnCaller | undefined;
+  /** Each hands over a peer that has called while there was none. */
+  readonly #held = new Set<() => void>();
   #isClosed = false;
 
   /** Throws `invalid_options`. */
@@ -71,7 +76,7 @@ export class TcpEndpoint implements Endpoint {
     const onCaller: OnCaller = (caller, frames) => {
       const [first] = frames;
       if (first?.type === "call") void answer(caller.socket, first, answerOf);
-      else if (this.#onPeer === undefined) caller.socket.destroy();
+      else if (this.#onPeer === undefined) this.#hold(caller, frames);
       else this.#onPeer(caller, frames);
     };
     this.#asker.tls?.start();
@@ -122,6 +127,10 @@ export class TcpEndpoint implements Endpoint {
     const listener: Listener = {
       listen: async (_, onCaller) => {
         this.#onPeer = own = onCaller;
+        // By then the network is open.
+        setImmediate(() => {
+          for (const handOver of this.#held) handOver();
+        });
         return this.#listen.port;
       },
       unref: () => {},
@@ -148,5 +157,25 @@ export class TcpEndpoint implements Endpoint {
     this.#asker.tls?.close();
     for (const socket of this.#asker.sockets) socket.destroy();
     await this.#listener.close();
+  }
+
+  /**
+   * The members call a joiner as soon as it is one, which is before it has a replica. If they were sent away,
+   * each attempt would cost both sides a TLS handshake.
+   */
+  #hold(...[caller, frames]: Parameters<OnCaller>): void {
+    const { socket } = caller;
+    const timer = setTimeout(() => socket.destroy(), holdMs);
+    const forget = (): void => {
+      clearTimeout(timer);
+      this.#held.delete(handOver);
+    };
+    const handOver = (): void => {
+      if (this.#onPeer === undefined || socket.destroyed) return;
+      forget();
+      this.#onPeer(caller, frames);
+    };
+    this.#held.add(handOver);
+    socket.once("close", forget);
   }
 }

@@ -67,6 +67,8 @@ export interface InnerHost<Query, Answer> extends LibraryHost<Query, Answer> {
   readonly connected: () => readonly NodeId[];
   /** On the leader: whether the learner `id` is known to be refused as a voter. */
   readonly isUnfit: (id: NodeId) => boolean;
+  /** On the leader: takes a snapshot, if a node without a log would then catch up sooner. Never rejects. */
+  readonly prepareSnapshot: () => Promise<void>;
 }
 
 /** One of those. */

@@ -4,6 +4,7 @@ import type { InnerHost } from "../api/companion.ts";
 import type { InstanceView } from "../api/forming.ts";
 import type { Clock } from "../api/ports.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { CallDeadline } from "../time/call-deadline.ts";
 import { isLarge } from "../time/idle.ts";
 import { Admissions, lastIdOf } from "./admissions.ts";
 import { Health, instanceViewOf } from "./health.ts";
@@ -15,7 +16,7 @@ import { delay, Sleeper } from "./sleeper.ts";
 /** What the autopilot works with. */
 export interface AutopilotHost extends Pick<
   InnerHost<never, unknown>,
-  "replica" | "node" | "isUnfit"
+  "replica" | "node" | "isUnfit" | "prepareSnapshot"
 > {
   readonly clock: Clock;
   /** The origin of another group that is in sight. */
@@ -31,6 +32,8 @@ const gatherMs = 30;
 const firstReportsMs = 300;
 /** How long a change may take, in election timeouts. Whoever it promotes has caught up already. */
 const changeTimeouts = 3;
+/** How long a joiner waits for a snapshot to be taken for it, in milliseconds. */
+const snapshotMs = 1000;
 
 /**
  * Keeps the members of a group as `planSeats` wants them, for one term of its leader: it lets instances in,
@@ -102,7 +105,11 @@ export class Autopilot {
     // Only a later leader can have given out that id.
     if (knownId !== undefined && knownId > lastIdOf(view)) return notLeading();
     this.#sleeper.wake();
-    return this.#admissions.enter(address);
+    const admitted = this.#admissions.enter(address);
+    // Once it has its id, it connects, and is sent whatever there is.
+    const deadline = new CallDeadline(this.#host.clock, {}, snapshotMs);
+    await deadline.wait("a snapshot", this.#host.prepareSnapshot()).catch(expected);
+    return admitted;
   }
 
   /** Answers a member. Rejects with `unavailable` until this leader knows what is committed. */

@@ -168,14 +168,14 @@ export class Member<Query, Answer> {
   }
 
   #pilot(): void {
-    const { replica, node, isUnfit } = this.#link;
+    const { replica, node, isUnfit, prepareSnapshot } = this.#link;
     const leads = node.role === "leader" && !this.#isStopped;
     if (leads && this.#autopilot?.term === node.term) return;
     this.#autopilot?.stop();
     this.#autopilot = undefined;
     if (!leads) return;
     const autopilot = (this.#autopilot = new Autopilot(
-      { ...this.#host, replica, node, isUnfit },
+      { ...this.#host, replica, node, isUnfit, prepareSnapshot },
       this.reporter.roster,
     ));
     // Not from within the event of the replica.

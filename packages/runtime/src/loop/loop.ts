@@ -25,6 +25,7 @@ import type {
   SnapshotTaken,
 } from "../api/replica.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
+import { prepareForJoiner } from "../snapshots/for-joiner.ts";
 import { isInstall } from "../snapshots/sender.ts";
 import type { LoopControl } from "./control.ts";
 import type { Entries, LoopOptions, Opened } from "./opened.ts";
@@ -119,6 +120,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
         restoredIndex: () => this.#parts.members.membership.table.restoredIndex,
         connected: () => this.#parts.observer.contacts.connected,
         isUnfit: (id) => this.#parts.checkVoter(id) instanceof RaftError,
+        prepareSnapshot: () =>
+          prepareForJoiner(this.#parts.snapshotter, this.#store.newest, this.#node.appliedIndex),
       });
     }
     this.#wake();

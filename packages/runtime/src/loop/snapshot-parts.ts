@@ -39,6 +39,7 @@ export function newSnapshotter<Query, Answer>(
       log,
       members: () => encodeMembers(parts.members.membership.table),
       interrupt: (task) => parts.interrupt(task),
+      dropsFirstEntry: options.instance !== undefined,
       neededIndex: () => parts.sender.neededIndex,
       onProgress: () => parts.diskGuard.onSnapshotProgress(),
       onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) =>

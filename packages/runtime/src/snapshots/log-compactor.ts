@@ -10,6 +10,8 @@ export interface LogCompactorHost {
   readonly log: Pick<Wal, "compact" | "committedIndex">;
   /** Followers that are being sent a snapshot need the log after this index; `Infinity` if there are none. */
   neededIndex(): LogIndex;
+  /** Whether the first entry goes with the first snapshot, so that a node without a log is sent that. */
+  readonly dropsFirstEntry?: boolean;
   /** The disk can no longer be trusted. */
   onStorageFailed(error: unknown): void;
   /** Runs `work` as a separate event. */
@@ -113,7 +115,8 @@ export class LogCompactor {
       index - snapshotKeepCountMax,
     );
     const neededIndex = this.#neededIndex();
-    return Math.max(none, Math.min(tailIndex, Math.max(boundIndex, neededIndex)));
+    const least = this.#host.dropsFirstEntry === true ? 1 : none;
+    return Math.max(least, Math.min(tailIndex, Math.max(boundIndex, neededIndex)));
   }
 
   /** The index after which the tail begins, given a snapshot that ends at `index`. */
