@@ -1,9 +1,10 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { getHeapCodeStatistics } from "node:v8";
+import { writeHeapSnapshot } from "node:v8";
 import { type MemberStore, openStore } from "@quorate/app";
 import { assert } from "@quorate/core";
+import { dataBytesIn } from "./heap.ts";
 
 /** The first message to a process. Without `group`, it opens a store of one. */
 export interface Launch {
@@ -87,7 +88,7 @@ const tasks = {
     return [];
   },
 
-  /** The bytes of a snapshot and of the heap with its buffers, once the group has `count` members again. */
+  /** The bytes of a snapshot, of the data in the heap, and of all of it, with `count` members again. */
   async size(count = 0): Promise<number[]> {
     while (store.replica.members.list().members.length > count) await delay(100);
     // Connections linger for a second.
@@ -96,9 +97,8 @@ const tasks = {
     assert(gc !== undefined, "garbage can be collected");
     for (let round = 0; round < 3; round++) await delay(100).then(() => gc?.());
     const { heapUsed, arrayBuffers } = process.memoryUsage();
-    const code = getHeapCodeStatistics();
-    const codeBytes = code.code_and_metadata_size + code.bytecode_and_metadata_size;
-    return [bytes, heapUsed + arrayBuffers - codeBytes];
+    const heap = await readFile(writeHeapSnapshot(`${dataDir}.heapsnapshot`), "utf8");
+    return [bytes, dataBytesIn(heap), heapUsed + arrayBuffers];
   },
 };
 

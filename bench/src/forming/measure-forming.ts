@@ -12,8 +12,8 @@ export interface FormingEffort {
   readonly deployCount: number;
   readonly idleCount: number;
   readonly idleMs: number;
-  /** After how many replaced instances the sizes are compared. */
-  readonly replacedCounts: readonly [early: number, late: number];
+  /** After how many replaced instances the sizes are compared. From 128 on, their numbers take two bytes. */
+  readonly replacedCounts: readonly [early: number, middle: number, late: number];
 }
 
 /** The effort with which documented figures are measured. */
@@ -22,7 +22,7 @@ export const fullForming: FormingEffort = {
   deployCount: 5,
   idleCount: 30,
   idleMs: 20_000,
-  replacedCounts: [100, 1000],
+  replacedCounts: [100, 300, 1000],
 };
 
 /** The same on a smaller scale: for a first impression, not for real figures. */
@@ -31,7 +31,7 @@ export const quickForming: FormingEffort = {
   deployCount: 2,
   idleCount: 10,
   idleMs: 4000,
-  replacedCounts: [100, 200],
+  replacedCounts: [100, 230, 300],
 };
 
 const alone = "a store of one";
@@ -148,14 +148,21 @@ async function measureReplaced(fleet: Fleet, effort: FormingEffort): Promise<Fig
     await host.ask("visit", count, 5);
     return lasting.ask("size", 2);
   };
-  const [early, late] = effort.replacedCounts;
-  const [before, after] = [await sizeAfter(early), await sizeAfter(late - early)];
-  return ["a snapshot", "the heap without code"].map((what, place) =>
-    figureOf("growth", `${what} after ${late} replaced`, "KiB", [at(after, place) / 1024], {
-      name: `after ${early}`,
-      value: at(before, place) / 1024,
-    }),
-  );
+  const [early, middle, late] = effort.replacedCounts;
+  const first = await sizeAfter(early);
+  const second = await sizeAfter(middle - early);
+  const last = await sizeAfter(late - middle);
+  const figure = (what: string, place: number, count: number, sizes: readonly number[]): Figure =>
+    figureOf("growth", `${what} after ${late} replaced`, "KiB", [at(last, place) / 1024], {
+      name: `after ${count}`,
+      value: at(sizes, place) / 1024,
+    });
+  return [
+    figure("a snapshot", 0, early, first),
+    figure("the same snapshot", 0, middle, second),
+    figure("the data in the heap", 1, early, first),
+    figure("the heap with its code", 2, early, first),
+  ];
 }
 
 function startAlone(dir: string): StoreProcess {
