@@ -102,6 +102,13 @@ export class Instances extends VirtualTime {
     this.#listening.set(to, answer);
   }
 
+  /** Puts a question to the instance at `address`, in the name of any other. */
+  put(address: string, question: Uint8Array): Promise<Uint8Array> {
+    const answer = this.#listening.get(address);
+    assert(answer !== undefined, "it listens");
+    return answer(question);
+  }
+
   /** Cuts these addresses off from all others, in place of those that were. */
   split(addresses: readonly string[]): void {
     this.#apart = new Set(addresses);

@@ -9,7 +9,7 @@ import { times } from "./rules/limits.ts";
 import { otherIn, stepOfMember, stepOfReturner } from "./rules/member.ts";
 import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
-import { type Join, membersIn, type Wait, waitFor } from "./rules/view.ts";
+import { type Card, type Join, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
 /** How often an instance looks at the others while it waits, after a long wait, and as a leader. */
 const eagerMs = 250;
@@ -34,6 +34,8 @@ export class Steps<Query, Reply> {
   readonly #onBroken: (error: unknown) => void;
   /** What is changing the folder, or may do so. */
   #work: Promise<unknown> | undefined;
+  /** Whether that is an attempt to join or to found, which waits for others. */
+  #isAttempting = false;
   /** Why the last attempt to join or to found came to nothing, and until when no other is made. */
   #setback: { readonly wait: Wait; readonly until: number } | undefined;
   #waitingSince: number;
@@ -72,7 +74,7 @@ export class Steps<Query, Reply> {
     // Its card would give an address that nobody can use.
     if (!survey.hasDiscovered) throw new RaftError("deadline_exceeded", "it is starting");
     if (question.card.clusterId !== options.clusterId) return encodeMessage({ card: own.card });
-    survey.meet(question.card);
+    if (!this.#mayBeStale(question.card)) survey.meet(question.card);
     const result = await this.#resultOf(question);
     if (!(result instanceof RaftError)) return encodeMessage({ card: own.card, id: result });
     return encodeMessage({ card: own.card, refusal: { code: result.code, reason: result.reason } });
@@ -189,10 +191,18 @@ export class Steps<Query, Reply> {
     notices.tell({ kind: "continued", origin, id, other }, options.pool !== undefined);
   }
 
+  /** Whether `card` is its proposer's, and may be from before the proposal. Only an answer shows a retreat. */
+  #mayBeStale({ token, accepted, member }: Card): boolean {
+    const [proposer] = seekerOf(this.#parts).accepted?.founders ?? [];
+    return token === proposer?.token && accepted === undefined && member === undefined;
+  }
+
   async #resultOf(question: Question): Promise<NodeId | RaftError | undefined> {
     const parts = this.#parts;
     if (question.kind === "look") return undefined;
     if (question.kind === "join") return admit(parts, question);
+    // It may be withdrawing from the last proposal. An attempt of its own may be waiting for the asker.
+    if (!this.#isAttempting) await this.idle();
     if (this.#work !== undefined || !parts.isRunning()) {
       return new RaftError("unavailable", "it is busy");
     }
@@ -221,7 +231,8 @@ export class Steps<Query, Reply> {
   async #attempt(work: () => Promise<Wait | undefined>): Promise<Wait | undefined> {
     const { clock, random } = this.#parts.options;
     if (this.#setback !== undefined && clock.now() < this.#setback.until) return this.#setback.wait;
-    const wait = await this.#exclusively(work);
+    this.#isAttempting = true;
+    const wait = await this.#exclusively(work).finally(() => (this.#isAttempting = false));
     const pauseMs = wait?.usualMs === 0 ? 2 * calmMs : eagerMs / 2 + (random.uint32() % eagerMs);
     this.#setback = wait && { wait, until: clock.now() + pauseMs };
     return wait;

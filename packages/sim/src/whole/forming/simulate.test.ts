@@ -8,6 +8,13 @@ test("a seed gives the same run each time", async () => {
   expect((await simulateForming(62)).hash).toBe((await simulateForming(62)).hash);
 });
 
+longTest(
+  "a founder that is withdrawing does not refuse the next proposal, again and again",
+  async () => {
+    await expect(simulateForming(1326)).resolves.toBeDefined();
+  },
+);
+
 longTest("seeds of groups that form themselves hold, and meet with everything", async () => {
   const unseen = new Set(formingCoverageKinds);
   const varied = [39, 41, 44, 60, 62, 86, 109, 115, 118, 123, 128];
