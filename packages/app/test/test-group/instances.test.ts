@@ -139,7 +139,7 @@ describe("the default store", () => {
       expect((await b.get("ran"))?.value).toBe(round);
       await group.crash(0);
       await group.restart(0);
-      schedule("0 3 * * *", "report", work);
+      schedule("0 4 * * *", "report", work);
       await group.advance("24h");
       expect(work).toHaveBeenCalledTimes(2);
       expect(() => group.useAsDefault(1)).toThrow(/default store already/);

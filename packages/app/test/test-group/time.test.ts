@@ -155,16 +155,17 @@ describe("work", () => {
 
   test("a leader that is told to end gets real time for that", async () => {
     const { group, a } = await open({ onError() {} });
-    let hasEnded = false;
+    const times: number[] = [];
     void a.lead("boss", async ({ signal }) => {
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
-      await realSleep(30);
-      hasEnded = true;
+      times.push(group.now);
+      await realSleep(10);
+      times.push(group.now);
     });
     await group.advance("1s");
     await group.cutOff(0);
     await group.advance("10s");
-    expect(hasEnded).toBe(true);
+    expect(times).toEqual([expect.any(Number), times[0]]);
   });
 
   test("a wait for a lock does not time out while its holder does real work", async () => {
