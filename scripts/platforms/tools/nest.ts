@@ -2,13 +2,11 @@ import assert from "node:assert/strict";
 import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { specifierOf, subpaths } from "../../bundle/subpaths.ts";
-import { root } from "../../tree.ts";
 import { addPackages } from "./packages.ts";
 import { copyExample, node, programs, withApp } from "./project.ts";
 import { checkFailingJob, checkPage, checkRateLimit } from "./visits.ts";
 
 const runner = "node_modules/jest/bin/jest.js";
-const scenario = "packages/app/test/test-group/scenario.cjs";
 
 /** Tests, builds and runs examples/nest in `folder`, with another version of Jest if one is given. */
 export async function tryNest(folder: string, jest?: string): Promise<void> {
@@ -26,7 +24,7 @@ export async function tryNest(folder: string, jest?: string): Promise<void> {
   const plain = join(folder, "testing");
   copyExample("testing", plain);
   copyFileSync(join(programs, "fake-timers.cjs"), join(plain, "fakes.jest.test.js"));
-  copyFileSync(join(root, scenario), join(plain, "scenario.cjs"));
+  copyFileSync(join(programs, "any-timers.cjs"), join(plain, "any-timers.cjs"));
   const flags = ["--runInBand", "--no-cache", "--testTimeout=300000"];
   assert.match(await node(plain, `../${runner}`, "jest.test.js", ...flags), /^Tests: +4 passed/m);
 

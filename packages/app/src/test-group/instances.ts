@@ -78,7 +78,7 @@ export class Instances {
       network: this.#hub.network(instance + 1),
       warn: (error, job) => {
         // Attempts that thin out would make a lasting trouble look new each time.
-        const key = `${instance} ${job?.name} ${job?.slot} ${String(error)}`;
+        const key = JSON.stringify([instance, job, String(error)]);
         if (process.clock.askingLateMs > 0 && this.#toldInVain.has(key)) return;
         if (process.clock.askingLateMs > 0) this.#toldInVain.add(key);
         this.#warn(instance)(error, job);

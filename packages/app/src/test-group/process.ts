@@ -155,8 +155,10 @@ function processesOf(instance: number, run: number): Processes {
 function behind(clock: ProcessClock, receiver: Receiver): Receiver {
   const late = { ...receiver };
   for (const name of Object.keys(receiver)) {
+    const hear: unknown = Reflect.get(receiver, name);
+    if (typeof hear !== "function") continue;
     Reflect.set(late, name, (...given: unknown[]) =>
-      clock.reach(() => void Reflect.apply(Reflect.get(receiver, name), receiver, given)),
+      clock.reach(() => void Reflect.apply(hear, receiver, given)),
     );
   }
   return late;

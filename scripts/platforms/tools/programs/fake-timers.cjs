@@ -1,5 +1,5 @@
 // Both kinds of Jest's fake timers, installed after the package is loaded, and then before.
-const scenario = require("./scenario.cjs");
+const scenario = require("./any-timers.cjs");
 
 jest.setTimeout(300_000);
 
