@@ -1,4 +1,5 @@
 // A founder gets the questions of its proposer in any order, and at any time.
+import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { decodeAnswer, encodeMessage, type Question } from "../src/forming/messages.ts";
 import type { Card } from "../src/forming/rules/view.ts";
@@ -15,7 +16,7 @@ const proposer: Card = {
 
 test("a founder stays bound if an older card of its proposer arrives late", async () => {
   const world = new World();
-  const [{ address = "" } = {}] = world.add(1);
+  const { address } = at(world.add(1), 0);
   await world.run(100);
   const ask = async (question: Question): Promise<Card> =>
     decodeAnswer(await world.done(world.put(address, encodeMessage(question)))).card;

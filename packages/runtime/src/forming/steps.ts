@@ -191,7 +191,7 @@ export class Steps<Query, Reply> {
     notices.tell({ kind: "continued", origin, id, other }, options.pool !== undefined);
   }
 
-  /** Whether `card` is its proposer's, and may be from before the proposal. Only an answer shows a retreat. */
+  /** Whether this is its proposer's card, perhaps from before the proposal. Only an answer can tell. */
   #mayBeStale({ token, accepted, member }: Card): boolean {
     const [proposer] = seekerOf(this.#parts).accepted?.founders ?? [];
     return token === proposer?.token && accepted === undefined && member === undefined;
