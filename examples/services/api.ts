@@ -1,4 +1,4 @@
-// An API server of three processes, with one configuration, one rate limit and one scheduler.
+// An API server of three processes, with one configuration and one rate limit.
 import cluster from "node:cluster";
 import { createServer, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
@@ -11,22 +11,19 @@ if (cluster.isPrimary) {
   cluster.on("exit", () => setTimeout(() => cluster.fork(), 1000));
 } else {
   const store = await defaultStore();
-
-  store.schedule(process.env["WINDOW"] ?? "* * * * *", "new window", async () => {
-    await store.put("used", 0);
-    console.log(`${process.pid} begins a new window`);
-  });
+  const config = await store.as<number>("json").mirror("config/");
+  const windowMs = Number(process.env["WINDOW_MS"] ?? 60_000);
 
   const answer = async (request: IncomingMessage): Promise<[number, string]> => {
     if (request.method === "PUT" && request.url === "/limit") {
       const limit = Number.parseInt(await text(request), 10);
-      if (!(limit >= 0)) return [400, "the limit must be a number"];
+      if (!(limit > 0)) return [400, "the limit must be a positive number"];
       await store.put("config/limit", limit);
       return [200, `the limit is ${limit}`];
     }
-    const limit = (await store.get<number>("config/limit"))?.value ?? 10;
-    const used = await store.update<number>("used", (count = 0) => count + 1);
-    return used.value > limit ? [429, "too many requests"] : [200, `hello from ${process.pid}`];
+    const limit = config.get("limit") ?? 10;
+    const { allowed } = await store.rateLimit("used", { limit, windowMs });
+    return allowed ? [200, `hello from ${process.pid}`] : [429, "too many requests"];
   };
 
   const server = createServer((request, response) => {

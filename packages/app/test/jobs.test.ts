@@ -142,7 +142,7 @@ async function claimOnce(name: string): Promise<void> {
 
 longTest("the API example's workers share a limit, also with a replacement", async () => {
   const { port, url, start, numbers } = await machine();
-  start(`${examples}/api.js`, { PORT: `${port}`, WINDOW: "0 0 0 1 1 * 2999", QUORATE_CLUSTER: "" });
+  start(`${examples}/api.js`, { PORT: `${port}`, WINDOW_MS: "3600000", QUORATE_CLUSTER: "" });
   const workers = (): number[] => numbers(/(\d+) listens/g);
   const ask = async (path = "", init: RequestInit = {}): Promise<number> =>
     (await fetch(url + path, { ...init, headers: { connection: "close" } })).status;

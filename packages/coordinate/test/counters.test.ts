@@ -147,7 +147,7 @@ test("updates that share a write are each called once, in their own context, and
 test("an async function gets only a value that is written", async () => {
   const { members, a } = await group();
   const first = a.update("n", next);
-  const second = a.update("n", async (n: number | undefined) => [n, (await a.get("n"))?.value]);
+  const second = a.update<unknown>("n", async (n) => [n, (await a.get("n"))?.value]);
   await members.done(first);
   expect((await members.done(second)).value).toEqual([1, 1]);
 });
