@@ -120,6 +120,7 @@ export const floorPlan: FloorPlan = {
     "store/",
     "overview/",
     "jobs/",
+    "page/",
     "http/admission/",
     "http/",
     "mount/",

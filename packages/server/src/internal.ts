@@ -2,7 +2,7 @@
 export { errorAnswer, type HttpAnswer, sendAnswer } from "./http/answer.ts";
 export { checkHost } from "./http/admission/host.ts";
 export { parseTokens } from "./http/admission/tokens.ts";
-export { loadPageFiles } from "./http/page-files.ts";
+export { loadPageFiles } from "./page/files.ts";
 export { HttpPage } from "./http/page.ts";
 export { methodNotAllowed } from "./http/refusal.ts";
 export { createInstanceHttpServer, type InstanceHttpServer } from "./http/server.ts";

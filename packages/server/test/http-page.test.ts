@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { brotliDecompressSync, gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
-import { loadPageFiles } from "../src/http/page-files.ts";
+import { loadPageFiles } from "../src/page/files.ts";
 import { HttpPage } from "../src/http/page.ts";
 import type { HttpServerOptions } from "../src/http/options.ts";
 import { HttpFixture } from "./http-fixture.ts";

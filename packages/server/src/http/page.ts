@@ -3,8 +3,8 @@ import type { IncomingMessage } from "node:http";
 import { extname } from "node:path";
 import { ApiError } from "@quorate/client";
 import type { WholeAnswer } from "./answer.ts";
-import { encoded, type Encoding, encodingFor } from "./encoding.ts";
-import type { PageFiles } from "./page-files.ts";
+import { encoded, type Encoding, encodingFor } from "../page/encoding.ts";
+import type { PageFiles } from "../page/files.ts";
 
 /** What the page and its worker may do. index.html says the same, except what only a header can. */
 const policy =

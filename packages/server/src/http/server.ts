@@ -13,7 +13,7 @@ import { AdmissionControl } from "./admission/control.ts";
 import { HttpListener, requestEvents } from "./admission/listener.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import type { HttpServerOptions } from "./options.ts";
-import { loadPageFiles } from "./page-files.ts";
+import { loadPageFiles } from "../page/files.ts";
 import { HttpPage } from "./page.ts";
 import { answerBeforeJoining } from "./readiness.ts";
 import { answerClientError } from "./refusal.ts";

@@ -4,7 +4,7 @@ import { RaftError, shown } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
 import { streamHead } from "../http/event-stream.ts";
-import { loadPageFiles } from "../http/page-files.ts";
+import { loadPageFiles } from "../page/files.ts";
 import { HttpPage } from "../http/page.ts";
 import { methodNotAllowed, refuseOtherThanJson } from "../http/refusal.ts";
 import { forAWhile } from "./lifetime.ts";
