@@ -18,10 +18,13 @@ export const exceptions: Exceptions = {
     "CompleteReplicaOptions",
     "CompleteSnapshotOptions",
     "HttpServer",
+    "JobStatus",
+    "MemberStore",
     "Observations",
     "Peer_2", // that of quorate/core
     "ReplicaFigures",
     "ReplicaStatus",
+    "Store",
   ],
   // Those of 0.1.0 changed in 0.2.0, whose programs need them as they are. The changelog names them.
   breaks: {

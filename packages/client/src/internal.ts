@@ -41,6 +41,7 @@ export {
   readOptionsOf,
   refuseQuery,
   type Resource,
+  releasedResourceOf,
   resourceOf,
   splitTarget,
   statusIndexOf,

@@ -17,7 +17,7 @@ export {
   parseEndpoint,
   readOptionsOf,
   refuseQuery,
-  resourceOf,
+  releasedResourceOf as resourceOf,
   splitTarget,
   statusIndexOf,
   idempotencyOf,

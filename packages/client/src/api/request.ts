@@ -10,7 +10,8 @@ export type StoreResource =
   | CoordinationResource
   /** One key; `key` is still percent-encoded. */
   | { readonly kind: "key"; readonly key: string }
-  | { readonly kind: "keys" | "transaction" | "increment" | "watch" | "leases" | "history" }
+  | { readonly kind: "keys" | "transaction" | "watch" | "leases" | "history" }
+  | { readonly kind: "increment" }
   /** One lease; `id` is not checked yet. */
   | { readonly kind: "lease" | "renewal"; readonly id: string };
 
@@ -97,6 +98,20 @@ export function splitTarget(target: string): { readonly path: string; readonly q
   return mark < 0
     ? { path: origin, query: "" }
     : { path: origin.slice(0, mark), query: origin.slice(mark + 1) };
+}
+
+/** `resourceOf` as 0.2.0 has published it. Its result is a closed union, so it knows what it knew then. */
+export function releasedResourceOf(path: string): ReleasedResource | undefined {
+  const resource = resourceOf(path);
+  return resource !== undefined && isReleased(resource) ? resource : undefined;
+}
+
+type ReleasedResource = Exclude<Resource, { kind: "increment" | "list" | "job-action" }>;
+
+function isReleased(resource: Resource): resource is ReleasedResource {
+  return (
+    resource.kind !== "increment" && resource.kind !== "list" && resource.kind !== "job-action"
+  );
 }
 
 /** The resource that `path` names; undefined if there is none. */

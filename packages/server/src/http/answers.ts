@@ -43,7 +43,7 @@ import { Readiness } from "./readiness.ts";
 import { methodNotAllowed, refuseOtherThanJson, refuseUnsupported } from "./refusal.ts";
 import { BodyBudget, type BodyLimits, readBody } from "./request-body.ts";
 import { closeSession, openSession } from "./session-calls.ts";
-import { answerAboutStore, type StoreParts } from "./store-answers.ts";
+import { answerAboutStore, type StoreRequest, type StoreParts } from "./store-answers.ts";
 import type { Requester, RequestOptions } from "./users.ts";
 
 /** Returns all metrics as text, with their content type, given the status that the server would tell. */
@@ -142,14 +142,8 @@ export class Answers {
       case "renewal":
       case "list":
       case "job-action":
-      case "history": {
-        if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
-        const options = this.#optionsOf(request, signal);
-        const user = users.user(request, options);
-        const caller = user instanceof Promise ? await user : user;
-        const asked = { request, response, query, options, caller };
-        return answerAboutStore(this.#parts, resource, asked);
-      }
+      case "history":
+        return this.#answerAboutStore(resource, { request, response, query }, signal);
       case "session": {
         refuseQuery(query);
         if (this.#options.isDraining()) throw stopping();
@@ -163,6 +157,19 @@ export class Answers {
         refuseQuery(query);
         return this.#answerAboutGroup(resource.kind, response, signal);
     }
+  }
+
+  #answerAboutStore(
+    resource: Parameters<typeof answerAboutStore>[1],
+    { request, response, query }: Pick<StoreRequest, "request" | "response" | "query">,
+    signal: AbortSignalLike,
+  ): Promise<HttpAnswer> {
+    if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
+    const options = this.#optionsOf(request, signal);
+    const answer = (caller: StoreRequest["caller"]): Promise<HttpAnswer> =>
+      answerAboutStore(this.#parts, resource, { request, response, query, options, caller });
+    const user = this.#options.users.user(request, options);
+    return user instanceof Promise ? user.then(answer) : answer(user);
   }
 
   #optionsOf(request: IncomingMessage, signal: AbortSignalLike): RequestOptions {

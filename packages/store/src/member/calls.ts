@@ -133,6 +133,7 @@ export class StoreCalls implements GuardedStore {
     return this.#context.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
   }
 
+  /** @internal */
   async increment(
     { key, by, max, ttlMs }: Increment,
     options: RawWriteOptions = {},

@@ -77,6 +77,7 @@ export interface WatchRequest extends KeyRange {
   /**
    * Lets the process end while the watch is open. To look for a node would keep it alive, so on a client such
    * a watch ends with `unavailable` once none has served it for some seconds.
+   * @internal
    */
   readonly isBackground?: boolean | undefined;
 }
@@ -141,7 +142,10 @@ export interface RawStore {
     operation: Operation,
     options?: RawWriteOptions,
   ): Promise<RawWritten & { readonly result: OperationResult }>;
-  /** Adds to a counter. Needs format 3. */
+  /**
+   * Adds to a counter. Needs format 3.
+   * @internal
+   */
   increment(
     increment: Increment,
     options?: RawWriteOptions,
