@@ -102,6 +102,8 @@ function refusedForm(node: ts.Node, path: string): string | undefined {
 function isBarrel(path: string): boolean {
   return (
     /^packages\/[^/]+\/src\//.test(path) &&
-    !/\/(index|internal|deprecated|clients|testing)\.ts$/.test(path)
+    !/\/(index|internal|deprecated|clients|testing)\.ts$/.test(path) &&
+    // The entry of a chunk that is loaded on demand.
+    path !== "packages/app/src/http.ts"
   );
 }

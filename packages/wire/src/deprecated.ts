@@ -13,6 +13,6 @@ export { ProtoReader } from "./protobuf.ts";
 /** @deprecated Use a library for Protocol Buffers. */
 export { encodeRecord, type FieldValue } from "./record.ts";
 /** @deprecated Internal to Quorate: do not use it. */
-export { addressFlaw } from "./address.ts";
+export { addressFlaw } from "./utf8.ts";
 /** @deprecated Internal to Quorate: do not use it. */
 export { clusterIdFlaw } from "./handshake.ts";

@@ -1,9 +1,8 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
-import { addressBytesMax, addressFlaw } from "./address.ts";
 import { encodeOrigin, type Origin, originProblem, readOrigin } from "./origin.ts";
 import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
 import { encodeRecord, readText } from "./record.ts";
-import { encodeUtf8, nameProblem } from "./utf8.ts";
+import { addressBytesMax, addressFlaw, encodeUtf8, nameProblem } from "./utf8.ts";
 
 /**
  * The version of what follows a handshake: the types of frames and their payloads. It must be raised when

@@ -92,6 +92,6 @@ export {
   encodeDigests,
   type StateDigest,
 } from "./state-digest.ts";
-export { addressBytesMax } from "./address.ts";
+export { addressBytesMax } from "./utf8.ts";
 
 export * from "./deprecated.ts";

@@ -1,7 +1,7 @@
 // `@quorate/wire` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
-export { addressFlaw } from "./address.ts";
+export { addressFlaw } from "./utf8.ts";
 export { BatchFramer } from "./batch-framer.ts";
 export { referenceBytesMin } from "./chunk-writer.ts";
 export { writeEntry, encodedEntryBytes } from "./entry.ts";

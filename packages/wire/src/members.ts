@@ -1,5 +1,4 @@
 import { isSafe, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
-import { addressBytesMax, addressFlaw } from "./address.ts";
 import { ChunkWriter } from "./chunk-writer.ts";
 import { incarnationBytes } from "./handshake.ts";
 import { encodeOrigin, isAscending, type Origin, originProblem, readOrigin } from "./origin.ts";
@@ -13,7 +12,7 @@ import {
   wireVarint,
 } from "./protobuf.ts";
 import { encodeRecord, readText } from "./record.ts";
-import { encodeUtf8 } from "./utf8.ts";
+import { addressBytesMax, addressFlaw, encodeUtf8 } from "./utf8.ts";
 
 /** The highest priority of a member. */
 export const priorityMax = 1000;
