@@ -34,7 +34,7 @@ export function skip({ timeline, running, majority }: Scene, next: number, limit
         end = Math.min(end, process.clock.dueAt(timer));
         continue;
       }
-      // What waits in a majority may need the next tick. Elsewhere, it can only run out of time.
+      // A majority goes tick by tick while anything is overdue. Elsewhere, ticks would not help.
       const until = Math.ceil(routine.until?.() ?? Infinity);
       end = Math.min(end, isServed ? until : Math.max(at, until));
       routines.push(routine);

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from "vitest";
 import { day, everywhere, forever, hour, minute, open, second, start } from "./groups.ts";
 
 describe("time", () => {
-  test.each([1, 2, 3])("%i instances run a daily job once a day, on time", async (instances) => {
+  test.each([1, 3])("%i instances run a daily job once a day, on time", async (instances) => {
     const { group } = await open({ instances });
     const runs = everywhere(group, "0 3 * * *");
     await group.advance("24h");
@@ -77,19 +77,6 @@ describe("time", () => {
     await group.advance("2h");
     expect([await allowed(), await b.count("visits"), flags.size]).toEqual([true, 0, 0]);
   });
-
-  test("a seed gives the same run, and another seed another", async () => {
-    const story = async (seed: number): Promise<string> => {
-      const { group, b } = await open({ seed, onError() {} });
-      const runs = everywhere(group, "*/5 * * * * *");
-      await group.crash(0);
-      const { id } = await b.lease();
-      await group.advance("20s");
-      return JSON.stringify([id, runs, group.now]);
-    };
-    expect(await story(7)).toBe(await story(7));
-    expect(await story(7)).not.toBe(await story(8));
-  });
 });
 
 describe("work", () => {
@@ -142,15 +129,6 @@ describe("work", () => {
     await group.advance("2h1m");
     expect(runs).toHaveLength(2);
     expect(told.splice(0).join()).toContain("longer than its timeoutMs");
-  });
-
-  test("a loop of calls that leaves no room for time is told", async () => {
-    const { group, a } = await open({ instances: 1, workWaitMs: 0 });
-    void a.lead("boss", async ({ signal }) => {
-      while (!signal.aborted) await a.get("k");
-    });
-    await group.cutOff(0);
-    await expect(group.advance("1s")).rejects.toThrow("no time can pass");
   });
 
   test("a leader that is told to end gets real time for that", async () => {

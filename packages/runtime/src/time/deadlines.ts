@@ -45,7 +45,7 @@ export class Deadlines {
   #timer: Timer | undefined;
   /** When the timer fires. */
   #timerAt: number = Number.POSITIVE_INFINITY;
-  readonly #routine: Routine = { until: () => (this.#count === 0 ? Infinity : 0) };
+  readonly #routine: Routine = { until: () => (this.#count === 0 ? Infinity : this.#timerAt) };
 
   /** `resume` runs what the timer delayed, as a separate event. */
   constructor(clock: Clock, resume: (work: () => void) => void) {
