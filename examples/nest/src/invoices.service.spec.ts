@@ -1,11 +1,18 @@
 import { Test } from "@nestjs/testing";
-import { testGroup } from "quorate/testing";
+import { type TestGroup, testGroup } from "quorate/testing";
 import { InvoicesService } from "./invoices.service";
 import { Mailer } from "./mailer";
 
-test("sends the invoices once a day", async () => {
-  await using group = await testGroup();
+let group: TestGroup;
+
+beforeEach(async () => {
+  group = await testGroup();
   group.useAsDefault();
+});
+
+afterEach(() => group.close());
+
+test("sends the invoices once a day", async () => {
   const send = jest.fn();
   const providers = [InvoicesService, { provide: Mailer, useValue: { send } }];
   const app = await Test.createTestingModule({ providers }).compile();
