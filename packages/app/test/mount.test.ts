@@ -1,3 +1,5 @@
+import { get, type IncomingMessage } from "node:http";
+import { json } from "node:stream/consumers";
 import { RaftError } from "@quorate/core";
 import { createDashboard, type Dashboard } from "@quorate/server";
 import { expect, test, vi } from "vitest";
@@ -73,6 +75,17 @@ test.each([
   const ask = await mounted();
   expect((await ask("/v1/transaction", "change", put, headers)).status).toBe(status);
 });
+
+test.each(["/readyz#/v1/kv", "/READYZ;/v1/kv", "/readyz/v1/kv", "/%72eadyz#/v1/kv"])(
+  "%s, which a router may take for its open readiness check, gives no data",
+  async (path) => {
+    // The application's login is a middleware on the path of the page.
+    const page = createDashboard(await memoryStore(), { access: () => "change" });
+    const { url } = await listening((request, response) => void page(request, response));
+    const response = await new Promise<IncomingMessage>((resolve) => get(url, { path }, resolve));
+    expect(await json(response)).toEqual({ status: expect.stringContaining("ready") as unknown });
+  },
+);
 
 test("the page finds its files with and without the final slash", async () => {
   const ask = await mounted();

@@ -45,7 +45,9 @@ export interface Dashboard {
  * import { defaultStore } from "quorate";
  * import { createDashboard } from "quorate/server";
  *
- * const access = ({ socket }: IncomingMessage) => (socket.remoteAddress === "127.0.0.1" ? "read" : "none");
+ * declare function isAdmin(request: IncomingMessage): boolean; // your login
+ *
+ * const access = (request: IncomingMessage) => (isAdmin(request) ? "read" : "none");
  * createServer(createDashboard(defaultStore, { access })).listen(3000, "127.0.0.1");
  * ```
  */

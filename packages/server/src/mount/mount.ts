@@ -45,8 +45,8 @@ export class Mount {
   }
 
   async #answer(visit: Visit): Promise<VisitAnswer> {
-    const { path, query } = splitTarget(visit.target);
-    const route = routeOf(path);
+    const { query } = splitTarget(visit.target);
+    const route = routeOf(visit.target);
     const allowed = route.kind === "call" ? [route.method] : ["GET", "HEAD"];
     const right = route.kind === "readiness" ? "read" : await this.#rightOf(visit);
     if (!allowed.includes(visit.method)) return whole(methodNotAllowed(visit.method, allowed));
