@@ -207,3 +207,19 @@ test("foreign values are a finding of their job, and hide no other", async () =>
   await call(store.forgetJob("b"));
   expect(await call(store.job("b"))).toBeUndefined();
 });
+
+test("a foreign state that is very long or deep hides no job", async () => {
+  const { until, store, call } = await operated();
+  await until(0.5);
+  const state = '"cron":"1000","timezone":"UTC","nextSlot":1000,"spent":[],"open":[]';
+  const last = '"slot":0,"attempt":1,"process":"p","lease":"l","startedAt":0,"outcome":"succeeded"';
+  const deep = "[".repeat(20_000) + "]".repeat(20_000);
+  const text = store.as("text");
+  await call(text.put("_quorate/jobs/deep/", `{${state},"last":{${last},"result":${deep}}}`));
+  await call(text.put("_quorate/jobs/long/", `{${state},"requested":[${"1,".repeat(200_000)}1]}`));
+  const heartbeat = { cron: "1000", timezone: "UTC", process: "p", time: 0 };
+  await call(store.put("_quorate/jobs/long/0000000000000001", heartbeat));
+  const jobs = await call(store.jobs());
+  expect(jobs.map((job) => job.name)).toEqual(["deep", "long"]);
+  expect(JSON.stringify(jobs).length).toBeLessThan(2000);
+});

@@ -15,13 +15,18 @@ import { historyWith } from "./history.ts";
 import type { JobStatus } from "./job.ts";
 import { isSameSchedule } from "./moves.ts";
 import { isBeforeOrigin } from "./origins.ts";
-import { jobKey, type JobRecords, type JobState, never, type SeenHeartbeat } from "./records.ts";
+import {
+  jobKey,
+  type JobRecords,
+  type JobState,
+  never,
+  requestCountMax,
+  type SeenHeartbeat,
+} from "./records.ts";
 import { pause, pauseMsAfter } from "./repeat.ts";
 import { agreedTime, freeSlotAfter } from "./slots.ts";
 import { JobReader, slotsOf } from "./status.ts";
 
-/** How many runs may have been asked for, and wait. */
-const requestCountMax = 16;
 /** Later than every slot, and yet a date: the parser of expressions throws at `never`. */
 const endOfTime = 1e15;
 

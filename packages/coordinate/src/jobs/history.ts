@@ -1,5 +1,5 @@
 import type { JobAttempt } from "./job.ts";
-import type { Claim, JobState, PastAttempt } from "./records.ts";
+import { type Claim, type JobState, type PastAttempt, recordedLengthMax } from "./records.ts";
 
 /** How many attempts are kept, and how much of their errors: each write of a state carries them. */
 const attemptCountMax = 10;
@@ -30,7 +30,7 @@ export function attemptOfPast(past: PastAttempt): JobAttempt {
   return attemptOf({ ...rest, slot, attempt, process, startedAt: slot + lateMs, outcome });
 }
 
-/** Only the fields that users are promised, with their types, whoever has written `claim`. */
+/** Only the fields that users are promised, with their types and sizes, whoever has written `claim`. */
 export function attemptOf(claim: JobAttempt): JobAttempt {
   const { slot, attempt, process, startedAt, outcome, durationMs, result, error, isManual } = claim;
   return {
@@ -40,10 +40,19 @@ export function attemptOf(claim: JobAttempt): JobAttempt {
     startedAt,
     outcome,
     ...(typeof durationMs === "number" && { durationMs }),
-    ...(result !== undefined && { result }),
-    ...(typeof error === "string" && { error }),
+    ...(result !== undefined && isShort(result) && { result }),
+    ...(typeof error === "string" && { error: error.slice(0, recordedLengthMax) }),
     ...(isManual === true && { isManual }),
   };
+}
+
+function isShort(result: unknown): boolean {
+  try {
+    return JSON.stringify(result).length <= recordedLengthMax;
+  } catch {
+    // JSON can be read from a greater depth than it can be written.
+    return false;
+  }
 }
 
 function pastOf(claim: Claim): PastAttempt {

@@ -9,6 +9,12 @@ export const jobsPrefix = "_quorate/jobs/";
 /** Later than every slot. JSON has no infinity. */
 export const never: number = Number.MAX_SAFE_INTEGER;
 
+/** How many characters of a result, as JSON, or of an error are recorded. */
+export const recordedLengthMax = 1024;
+
+/** How many runs may have been asked for, and wait. */
+export const requestCountMax = 16;
+
 const outcomes: ReadonlySet<unknown> = new Set(["running", "succeeded", "failed", "lost"]);
 
 /** When a job runs. */

@@ -1,11 +1,9 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import { type Aborter, jsonLossIn, type Lease, type StorePlatform } from "@quorate/store";
-import type { Claim } from "./records.ts";
+import { type Claim, recordedLengthMax } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
-
-const recordedLengthMax = 1024;
 
 /** One call of a job's work, in this process. */
 export class Run {

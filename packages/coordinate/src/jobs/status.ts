@@ -21,6 +21,7 @@ import {
   jobsPrefix,
   type JobState,
   never,
+  requestCountMax,
   type Schedule,
   type SeenHeartbeat,
 } from "./records.ts";
@@ -100,7 +101,7 @@ export class JobReader {
       processes: living.map((heartbeat) => heartbeat.process).toSorted(),
       recent: last === undefined ? [] : [last, ...earlier],
       pausedAt: state.paused?.at,
-      requested: state.requested ?? [],
+      requested: state.requested?.slice(0, requestCountMax) ?? [],
     };
     const findings = findingsOf(job, {
       time: platform.clock.wall(),
