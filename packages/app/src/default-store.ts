@@ -3,21 +3,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connectStore } from "@quorate/client";
 import type { Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
-import { type DiscoverOptions, parseAddress, warnThrough } from "@quorate/node";
+import { type DiscoverOptions, warnThrough } from "@quorate/node";
 import { parseTokens } from "@quorate/server/internal";
-import {
-  contentOf,
-  type InstanceConfig,
-  type MemberConfig,
-  planOf,
-  type StorePlan,
-} from "./environment.ts";
+import { contentOf, type InstanceConfig, planOf, type StorePlan } from "./environment.ts";
 import { orTemporary } from "./instance-directory.ts";
 import { beforeClose, openMember } from "./member.ts";
 import { absentStore, isBuilding } from "./next.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
+import { openServed } from "./served-member.ts";
 import { onError, shared } from "./shared.ts";
-import { overviewOf } from "./shown-member.ts";
 import { misconfigured, type ProcessEnvironment, variable } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
@@ -113,11 +107,11 @@ async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
     return connectStore({ ...plan.client, token: token?.text, onError });
   }
   if ("instance" in plan) {
-    return served(await openInstance(plan.instance), plan.instance, tokenFile);
+    return openServed(plan.instance, tokenFile, openInstance);
   }
   for (const config of plan.candidates) {
     try {
-      return await served(await openMember(here, config, onError), config, tokenFile);
+      return await openServed(config, tokenFile, (own) => openMember(here, own, onError));
     } catch (error) {
       if (!hasCode(error, "locked")) throw error;
     }
@@ -140,25 +134,4 @@ async function openInstance({
     onError,
     onForming: (event) => shared.onForming?.(event),
   });
-}
-
-async function served(
-  store: MemberStore,
-  { http }: Pick<MemberConfig, "http">,
-  tokenFile?: string,
-): Promise<Store> {
-  if (http === undefined) return store;
-  try {
-    const { createHttpServer } = await import("./http.ts");
-    const { replica, raw } = store;
-    const server = createHttpServer(replica, { store: raw, overview: overviewOf(raw), tokenFile });
-    beforeClose(store, () => server.close());
-    const { host, port } = parseAddress(http);
-    await server.listen(host, port);
-    return store;
-  } catch (error) {
-    await store.close();
-    const reason = error instanceof RaftError ? error.reason : String(error);
-    throw misconfigured(`cannot serve at QUORATE_HTTP, ${http}: ${reason}`);
-  }
 }

@@ -70,6 +70,10 @@ test("a client runs jobs too, and the data of a group of one is refused to a lar
   expect(await defaultStore()).toBe(store);
   start("scheduler.mjs", { QUORATE_CLUSTER: "", QUORATE_ENDPOINTS: url }, "0");
   await until("the client runs a slot", () => numbers().length > 0);
+  const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text();
+  expect(await metrics()).toMatch(/^quorate_jobs 1\n[^]*^quorate_job_findings\{code="job_failing/m);
+  await store.put("counted", 1);
+  expect(await metrics()).toMatch(/^quorate_applied_commands_total [1-9]/m);
   await store.close();
   vi.stubEnv("QUORATE_CLUSTER", addresses.join());
   await expect(defaultStore()).rejects.toThrow(/belongs to a group of one/);

@@ -34,7 +34,8 @@ async function withFailure(options: HttpServerOptions = {}) {
 test("a failing job is a finding and a metric of a node that stays ready", async () => {
   const metrics = new NodeMetrics();
   const node = await withFailure({ metrics: (status) => metrics.text(status) });
-  metrics.watch(node.replica, node.member);
+  const opened = { raw: node.member, status: () => node.member.status() };
+  metrics.watch(node.replica, opened);
   const failing = { code: "job_failing", severity: "warning", subject: "ré/port" };
   expect((await node.ask("GET /v1/status")).json["findings"]).toMatchObject([failing]);
   const viewer = await GroupViewer.open(node);

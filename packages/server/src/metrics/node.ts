@@ -58,7 +58,9 @@ export class NodeMetrics {
     for (const metric of [...figureMetrics, ...formingMetrics]) this.#addFigure(metric);
     addStoreMetrics(registry, () => this.#store?.status());
     addJobMetrics(registry, () => {
-      const [status, store] = [this.#status ?? this.#replica?.status(), this.#store];
+      const status = this.#status ?? this.#replica?.status();
+      // That of `openStore` has its member as `raw`.
+      const store: unknown = this.#store && "raw" in this.#store ? this.#store.raw : this.#store;
       return status && isWhole(store) ? surveyJobs(status, store) : undefined;
     });
   }
@@ -316,6 +318,6 @@ export class NodeMetrics {
 }
 
 /** Whether `store` has keys to read besides its status, as that of a member does. */
-function isWhole(store: object | undefined): store is SurveyedStore {
-  return store !== undefined && "scan" in store;
+function isWhole(store: unknown): store is SurveyedStore {
+  return typeof store === "object" && store !== null && "scan" in store;
 }
