@@ -34,8 +34,11 @@ export class Stores extends Instances {
   }
 
   /** A group of three, and a younger one of one that cannot see it until `split([])`. */
-  async twoGroups(options: Options = {}): Promise<{ older: Stored; younger: Stored }> {
-    const older = at(await this.ready(3), 0);
+  async twoGroups(
+    options: Options = {},
+    ofOlder: Options = {},
+  ): Promise<{ older: Stored; younger: Stored }> {
+    const older = at(await this.ready(3, ofOlder), 0);
     const address = "apart:7001";
     const { discover } = this;
     this.split([address]);

@@ -1,6 +1,7 @@
-import { at } from "@quorate/core";
-import { expect, test } from "vitest";
+import { assert, at, RaftError } from "@quorate/core";
+import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { decodeStoreCommand } from "../src/format/command.ts";
 import type { RawWatch } from "../src/model/raw-store.ts";
 import { type Stored, Stores } from "./instances.ts";
 import { ann, rulesFor } from "./users.ts";
@@ -128,6 +129,32 @@ test("revisions grow for a member that yields to an older group, whatever its cl
   await expect(world.done(store.renew(lease, { granted }))).rejects.toMatchObject(restored);
   // Its fence is lower than some that the other group has handed out.
   expect(await world.done(older.store.renew(lease))).toBe(0);
+});
+
+test("a write of format 3 does not follow its member into a group that is held at format 2", async () => {
+  const world = new Stores();
+  const { older, younger } = await world.twoGroups({}, { store: { formatMax: 2 } });
+  const { store, replica } = younger;
+  assert(replica !== undefined, "it has joined");
+  await world.done(store.increment({ key: "n", by: 1 }));
+  // No attempt gets anywhere before the member has changed its group.
+  const away = new RaftError("unavailable", "there is no leader");
+  const propose = vi.spyOn(replica, "propose").mockRejectedValue(away);
+  const named = { ...longCall, idempotency: { kind: "once", key: "k" } } as const;
+  const ends = Promise.allSettled(
+    [longCall, named].map((options) => store.increment({ key: "n", by: 1 }, options)),
+  );
+  const apply = vi.spyOn(older.store.machine, "apply");
+  world.split([]);
+  await world.untilJoined(younger, 2);
+  propose.mockRestore();
+  const refused = { reason: { code: "unsupported_version", outcome: "not-applied" } };
+  expect(await world.done(ends)).toMatchObject([refused, refused]);
+  await world.run(500);
+  const commands = apply.mock.calls.flatMap(([all]) =>
+    all.map(({ data }) => decodeStoreCommand(data)),
+  );
+  expect(JSON.stringify(commands)).not.toContain('"increment"');
 });
 
 longTest("survivors that continue share one bump, and then make the writes that wait", async () => {

@@ -68,7 +68,7 @@ export class MemberParts {
       onDated: () => this.expiry.observe(),
     });
     this.views = new Views(this.group, machine, this.formats, this.bumper, this.checkpoints);
-    this.#proposer = new OnceProposer(this.group, () => this.views.isOpen);
+    this.#proposer = new OnceProposer(this.group, this.views);
     this.writes = new Writes(this.views, this.#proposer, options);
     this.renewals = new Renewals(this.group, times, this.checkpoints);
     this.skippedRenewals = new SkippedRenewals(this.group, times, this.checkpoints);

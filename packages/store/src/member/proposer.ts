@@ -3,6 +3,7 @@ import {
   type AppliedOnce,
   Attempts,
   type CallDeadline,
+  decodeSessionCommand,
   decodeSessionResult,
   encodeSessionCommand,
   lifeOf,
@@ -14,8 +15,10 @@ import {
 import type { Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
 import { byteArrayOf } from "../model/bytes.ts";
+import { storeFormat } from "../model/limits.ts";
 import type { Idempotency } from "../model/raw-store.ts";
 import { SessionClock } from "./session-clock.ts";
+import type { Views } from "./views.ts";
 
 /** How many commands of the session may be on their way: half of what it can tell apart. */
 const flyingCountMax = 512;
@@ -36,10 +39,9 @@ export class OnceProposer {
   #isOpening = false;
   #flyingCount = 0;
 
-  /** `isOpen` says whether the store serves. */
-  constructor(group: Group, isOpen: () => boolean) {
+  constructor(group: Group, views: Views) {
     this.#group = group;
-    this.#replica = whileOpen(group, isOpen);
+    this.#replica = guarded(group, views);
     this.#clock = new SessionClock(group.clock);
     this.#attempts = new Attempts({ replica: this.#replica, clock: this.#clock, retryMs });
   }
@@ -125,17 +127,25 @@ export class OnceProposer {
   }
 }
 
-/** An instance may change its group between two attempts at a write. None may precede the bump there. */
-function whileOpen(group: Group, isOpen: () => boolean): Proposer {
+/** An instance may change its group between two attempts at a write, so each must suit the one it is in. */
+function guarded(group: Group, views: Views): Proposer {
   const { replica } = group;
   const life = lifeOf(replica);
   if (life === undefined) return replica;
   const proposer: Proposer = {
-    propose: (command, options) =>
-      isOpen() || group.end !== undefined
-        ? replica.propose(command, options)
-        : Promise.reject(new RaftError("unavailable", "this instance is joining its group anew")),
+    propose(command, options) {
+      const refusal = group.end === undefined ? refusalOf(command, views) : undefined;
+      return refusal === undefined ? replica.propose(command, options) : Promise.reject(refusal);
+    },
     status: () => replica.status(),
   };
   return withLife(proposer, life);
+}
+
+/** No attempt may precede the bump of a group, or have a format that the group does not use. */
+function refusalOf(attempt: Uint8Array, views: Views): RaftError | undefined {
+  if (!views.isOpen) return new RaftError("unavailable", "this instance is joining its group anew");
+  if (views.uses(storeFormat)) return undefined;
+  const decoded = decodeSessionCommand(attempt);
+  return "command" in decoded ? views.refusalOf(decoded.command[0] ?? 0) : undefined;
 }

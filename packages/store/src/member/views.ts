@@ -1,4 +1,4 @@
-import { expected, type LogIndex, type RaftError } from "@quorate/core";
+import { expected, type LogIndex, RaftError } from "@quorate/core";
 import { CallDeadline, checkCallOptions, lifeOf } from "@quorate/runtime";
 import { restoreOf } from "../admin/restore.ts";
 import type { Group } from "../group/group.ts";
@@ -43,6 +43,16 @@ export class Views {
   /** Whether a command of `format` may be proposed as soon as the store is open. */
   uses(format: number): boolean {
     return format <= 2 || format <= this.#machine.format;
+  }
+
+  /** Why not. A member of an older version would stop at such a command. */
+  refusalOf(format: number): RaftError | undefined {
+    if (this.uses(format)) return undefined;
+    return new RaftError(
+      "unsupported_version",
+      `this write needs format ${format}, and the group still uses ${this.#machine.format}: ` +
+        "upgrade all members, and start them without a limit on the format",
+    );
   }
 
   /** Where the store went on after its last restore, if it had one. */

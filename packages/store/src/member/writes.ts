@@ -148,15 +148,11 @@ export class Writes {
     throw new RaftError("session_expired", "the session is one of another group: open another");
   }
 
-  /** A member of an older version would stop at a command of a format that the group does not use yet. */
+  /** This member may only be behind, as it is after each start until a snapshot has the upgrade. */
   async #checkFormat({ format, deadline }: Batch): Promise<void> {
-    const view = await this.#views.reach(0, deadline);
-    if (view.format >= format) return;
-    throw new RaftError(
-      "unsupported_version",
-      `this write needs format ${format}, and the group still uses ${view.format}: ` +
-        "upgrade all members, and start them without a limit on the format",
-    );
+    await this.#views.fresh(deadline.left);
+    const refusal = this.#views.refusalOf(format);
+    if (refusal !== undefined) throw refusal;
   }
 }
 
