@@ -81,6 +81,24 @@ test("a group in format 2 refuses increments, and takes updates one by one", asy
   expect(all.map(({ value }) => value)).toEqual(upTo(5));
 });
 
+test("a store remembers a refused series, and calls the first function only once", async () => {
+  const { members, a } = await group({ formatMax: 2 });
+  const [first, second] = [vi.fn<typeof next>(next), vi.fn<typeof next>(next)];
+  for (const key of ["m", "m", "n"]) {
+    await members.done(Promise.all([a.update(key, first), a.update(key, second)]));
+  }
+  expect([first.mock.calls.length, second.mock.calls.length]).toEqual([3, 4]);
+});
+
+test("a member that has yet to hear of format 3 does not refuse an increment", async () => {
+  const { members } = await group({ formatMax: 2 });
+  for (const id of [1, 2, 3]) await members.start(id);
+  await members.until(() => members.all.every(({ store }) => store.machine.format === 3));
+  const one = await members.start(members.followers[0].id);
+  expect(one.store.machine.format).toBe(2);
+  expect(await members.done(storeOf(members, one).increment("n"))).toBe(1);
+});
+
 test("three members allow one limit, and all say when its window ends", async () => {
   const { members, a, b, times, index } = await group();
   await members.done(a.rateLimit("ip", limit));
@@ -150,6 +168,48 @@ test("an async function gets only a value that is written", async () => {
   const second = a.update<unknown>("n", async (n) => [n, (await a.get("n"))?.value]);
   await members.done(first);
   expect((await members.done(second)).value).toEqual([1, 1]);
+});
+
+test("functions that return promises without being async get only written values", async () => {
+  const { members } = await group();
+  const a = storeOf(members, members.leader);
+  const seen: unknown[] = [];
+  const change = (n = 0): Promise<number> => {
+    seen.push(
+      n,
+      a.get("n", { consistency: "local" }).then((entry) => entry?.value ?? 0),
+    );
+    return Promise.resolve(n + 1);
+  };
+  await members.done(Promise.all(upTo(3).map(() => a.update("n", change))));
+  expect(await Promise.all(seen)).toEqual([0, 0, 1, 1, 2, 2]);
+});
+
+test("each write of updates follows a read, which gives other stores their turn", async () => {
+  const { members, a } = await group();
+  const [range, write] = [vi.spyOn(a.raw, "range"), vi.spyOn(a.raw, "write")];
+  const change = vi.fn<() => string>(() => "x".repeat(140_000));
+  await members.done(Promise.all(upTo(3).map(() => a.update("n", change))));
+  expect([range, write, change].map(({ mock }) => mock.calls.length)).toEqual([3, 3, 3]);
+});
+
+test("an update that its own function aborts writes nothing, also behind another", async () => {
+  const { members, a } = await group();
+  const aborter = new AbortController();
+  const abort = (): number => {
+    aborter.abort();
+    return 100;
+  };
+  const calls = [
+    a.update("n", next),
+    a.update("n", abort, { signal: aborter.signal }),
+    a.update("n", next),
+  ];
+  expect(await members.done(Promise.allSettled(calls))).toMatchObject([
+    { value: { value: 1 } },
+    { reason: { code: "aborted", outcome: "not-applied" } },
+    { value: { value: 2 } },
+  ]);
 });
 
 test("an update is not refused for a value that was never written", async () => {

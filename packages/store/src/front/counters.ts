@@ -3,6 +3,8 @@ import type { CallOptions } from "@quorate/runtime";
 import type { ByteString } from "../model/bytes.ts";
 import { counterIn, type Incremented } from "../model/counter.ts";
 import { type LeaseId, noLease } from "../model/keys.ts";
+import { ttlMsMax } from "../model/limits.ts";
+import { checkWhole } from "../model/rules.ts";
 import {
   callFields,
   checkFields,
@@ -100,7 +102,7 @@ export class Counters {
     checkFields("the options of rateLimit", options, limitFields);
     const { limit, windowMs, cost = 1 } = options;
     checkInteger("limit", limit, 1);
-    checkInteger("windowMs", windowMs, 1);
+    checkWhole("windowMs", windowMs, 1, ttlMsMax);
     if (cost > limit) throw invalid(`a cost of ${cost} is above the limit of ${limit}`);
     const connection = this.#connection;
     const key = keyOf(connection.platform, given);

@@ -5,6 +5,8 @@ import type { Series, SeriesTerms } from "./update-series.ts";
 
 /** The most updates of one key that a store has in progress. */
 const updateCountMax = 10_000;
+/** For how long updates write alone after the group has refused a series, in milliseconds. */
+const aloneMs = 10_000;
 
 /** What an update waits for: to be the first in its queue, or a place in the series of the first. */
 export type Turn = "first" | { readonly series: Series; answer(mayOthersFollow: boolean): void };
@@ -42,23 +44,34 @@ export class QueuedUpdate {
   }
 }
 
-const queues = new WeakMap<Connection, Map<ByteString, UpdateQueue>>();
+/** The updates of one store. */
+interface Updates {
+  readonly queues: Map<ByteString, UpdateQueue>;
+  /** Until then, by the store's clock, each writes alone. */
+  aloneUntil: number;
+}
+
+const ofConnection = new WeakMap<Connection, Updates>();
 
 /** The updates of one key from one store, in the order of their calls. Only the first one writes. */
 export class UpdateQueue {
-  /** Until then, by the store's clock, each writes alone: the group has refused a series. */
-  aloneUntil: number = -Infinity;
   readonly #updates = new Set<QueuedUpdate>();
-  readonly #onEmpty: () => void;
+  readonly #all: Updates;
+  readonly #key: ByteString;
 
-  private constructor(onEmpty: () => void) {
-    this.#onEmpty = onEmpty;
+  private constructor(all: Updates, key: ByteString) {
+    this.#all = all;
+    this.#key = key;
   }
 
   static of(connection: Connection, key: ByteString): UpdateQueue {
-    const all = queues.get(connection) ?? new Map<ByteString, UpdateQueue>();
-    const queue = all.get(key) ?? new UpdateQueue(() => all.delete(key));
-    queues.set(connection, all.set(key, queue));
+    const all: Updates = ofConnection.get(connection) ?? {
+      queues: new Map(),
+      aloneUntil: -Infinity,
+    };
+    const queue = all.queues.get(key) ?? new UpdateQueue(all, key);
+    ofConnection.set(connection, all);
+    all.queues.set(key, queue);
     return queue;
   }
 
@@ -77,12 +90,18 @@ export class UpdateQueue {
     const [first] = this.#updates;
     this.#updates.delete(update);
     const [next] = this.#updates;
-    if (next === undefined) this.#onEmpty();
+    if (next === undefined) this.#all.queues.delete(this.#key);
     else if (next !== first) next.give("first");
   }
 
+  /** The group has refused a series, and would do so for any key. */
+  onRefused(now: number): void {
+    this.#all.aloneUntil = now + aloneMs;
+  }
+
   /** Lets those behind the first add their values to its `series`. Each does so in its own async context. */
-  async gather(series: Series): Promise<void> {
+  async gather(series: Series, now: number): Promise<void> {
+    if (now < this.#all.aloneUntil) return;
     const updates = this.#updates.values();
     updates.next();
     for (const update of updates) {

@@ -1,10 +1,11 @@
-import { assert } from "@quorate/core";
+import { assert, at, RaftError } from "@quorate/core";
+import type { CallOptions } from "@quorate/runtime";
 import type { Bytes, ByteString } from "../model/bytes.ts";
 import { type KeyValue, type LeaseId, noLease } from "../model/keys.ts";
 import { operationCountMax } from "../model/limits.ts";
-import { type OperationResult, series, type TransactionOperation } from "../model/operations.ts";
+import { series, type TransactionOperation } from "../model/operations.ts";
 import type { RawWritten } from "../model/raw-store.ts";
-import type { Steps } from "./connection.ts";
+import type { Connection, Steps } from "./connection.ts";
 import { ifUnchanged } from "./writes.ts";
 
 /** The most that the keys and values of a series have together, unless it has only one. */
@@ -27,6 +28,11 @@ export interface SeriesLease {
 
 /** What became of a series: the key after each of its values; a doubt; or nothing, as it was not applied. */
 export type SeriesOutcome = readonly KeyValue[] | { readonly doubt: unknown } | undefined;
+
+/** The key after the first value of a series, or as somebody else has left it. */
+export type Tried =
+  | { readonly isWritten: true; readonly entry: KeyValue }
+  | { readonly isWritten: false; readonly entry: KeyValue | undefined };
 
 /** The values that consecutive updates make of a key. They are written together, or not at all. */
 export class Series {
@@ -82,8 +88,25 @@ export class Series {
     return true;
   }
 
-  /** Puts the values if the key is unchanged, and otherwise reads it. */
-  operation(): TransactionOperation {
+  /** Puts the values if the key is unchanged, and otherwise reads it. Settles `outcome`. */
+  async write(connection: Connection, options: CallOptions): Promise<Tried> {
+    try {
+      const { result, ...written } = await connection.write(this.#operation(), options);
+      assert(result.kind === "transaction", "a transaction has the result of one");
+      const entries = result.succeeded ? this.#entriesAfter(written) : undefined;
+      this.#settle?.(entries);
+      if (entries !== undefined) return { isWritten: true, entry: at(entries, 0) };
+      const [found] = result.results;
+      assert(found?.kind === "range", "a write that fails reads the key");
+      return { isWritten: false, entry: found.entries[0] };
+    } catch (error) {
+      const isVoid = error instanceof RaftError && error.outcome === "not-applied";
+      this.#settle?.(isVoid ? undefined : { doubt: error });
+      throw error;
+    }
+  }
+
+  #operation(): TransactionOperation {
     const lease = this.#lease?.id;
     const keepLease = lease === undefined && this.#current !== undefined;
     const puts = this.#values.map(
@@ -94,11 +117,7 @@ export class Series {
     return puts.length === 1 ? first : series({ ...first, success: puts });
   }
 
-  /** The key after each value, if `written` says that they were put. */
-  entriesAfter(written: RawWritten & { readonly result: OperationResult }): KeyValue[] | undefined {
-    const { revision, index, result } = written;
-    assert(result.kind === "transaction", "a transaction has the result of one");
-    if (!result.succeeded) return undefined;
+  #entriesAfter({ revision, index }: RawWritten): KeyValue[] {
     const first = revision - this.length + 1;
     const { createRevision = first, version = 0, lease = noLease } = this.#current ?? {};
     return this.#values.map((value, place) => ({
@@ -110,10 +129,5 @@ export class Series {
       lease: this.#lease?.id ?? lease,
       index,
     }));
-  }
-
-  /** Tells the updates that follow. */
-  settle(outcome: SeriesOutcome): void {
-    this.#settle?.(outcome);
   }
 }

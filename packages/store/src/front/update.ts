@@ -1,14 +1,14 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
 import { type CallOptions, isPromiseLike, whenAborted } from "@quorate/runtime";
 import type { Bytes, ByteString } from "../model/bytes.ts";
-import type { KeyValue } from "../model/keys.ts";
+import type { KeyValue, Revision } from "../model/keys.ts";
 import { newLeaseId } from "../model/lease-id.ts";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
 import { QueuedUpdate, type Turn, UpdateQueue } from "./update-queue.ts";
-import { Series, type SeriesLease, type SeriesTerms } from "./update-series.ts";
+import { Series, type SeriesLease, type SeriesTerms, type Tried } from "./update-series.ts";
 import { withoutLease } from "./writes.ts";
 
 /** Options of `update`. */
@@ -21,8 +21,6 @@ type Change = (value: unknown) => unknown;
 
 const updateFields: Fields = { ttlMs: "positive", ...callFields };
 const pauseMsMax = 1000;
-/** For how long updates write alone after the group has refused a series, in milliseconds. */
-const aloneMs = 10_000;
 
 /**
  * Changes the value of a key. Updates from one store take turns, since only one of them could win. Those that
@@ -52,9 +50,12 @@ class Update {
   readonly #terms: SeriesTerms;
   readonly #queue: UpdateQueue;
   readonly #queued: QueuedUpdate;
+  readonly #isAsync: boolean;
+  /** False once a function that is not `async` has returned a promise: those behind it may be alike. */
+  #mayLead = true;
   #lease: SeriesLease | undefined;
   /** What the function has made of a value that is written now, and that came too late for its series. */
-  #begun: { readonly current: KeyValue; readonly changed: unknown } | undefined;
+  #begun: { readonly revision: Revision; readonly changed: unknown } | undefined;
 
   constructor(
     connection: Connection,
@@ -73,8 +74,8 @@ class Update {
     this.#terms = { ttlMs, timeoutMs, steps: this.#steps, calledAt: platform.clock.now() };
     this.#queue = UpdateQueue.of(connection, key);
     // One that awaits may act on its value, so it gets only values that were written.
-    const isAsync = Reflect.get(change, Symbol.toStringTag) === "AsyncFunction";
-    this.#queued = new QueuedUpdate(this.#terms, !isAsync);
+    this.#isAsync = Reflect.get(change, Symbol.toStringTag) === "AsyncFunction";
+    this.#queued = new QueuedUpdate(this.#terms, !this.#isAsync);
   }
 
   async run(): Promise<KeyValue> {
@@ -93,6 +94,10 @@ class Update {
     }
   }
 
+  get #isAborted(): boolean {
+    return this.#steps.left.signal?.aborted === true;
+  }
+
   /** Adds its value to the series of another update. Resolves with undefined if it needs another turn. */
   async #follow(turn: Exclude<Turn, "first">): Promise<KeyValue | undefined> {
     const { series } = turn;
@@ -101,17 +106,16 @@ class Update {
     let failure: { readonly error: unknown } | undefined;
     try {
       changed = this.#change(this.#entries.decode(series.latest));
-      if (!isPromiseLike(changed)) series.add(this.#encoded(changed));
+      if (isPromiseLike(changed)) {
+        // If the series fails, nobody awaits it.
+        changed = Promise.resolve(changed);
+        void Promise.allSettled([changed]);
+      } else if (!this.#isAborted) series.add(this.#encoded(changed));
     } catch (error) {
       failure = { error };
     }
     const isAdded = series.length > place;
-    if (!isAdded && failure === undefined) {
-      this.#queued.mayFollow = false;
-      // If the series fails, nobody awaits it.
-      changed = Promise.resolve(changed);
-      void Promise.allSettled([changed]);
-    }
+    if (!isAdded && failure === undefined) this.#queued.mayFollow = false;
     turn.answer(isAdded || failure !== undefined);
     const outcome = await this.#unlessAborted(series.outcome, isAdded ? "unknown" : "not-applied");
     if (outcome === undefined) return undefined;
@@ -122,14 +126,14 @@ class Update {
     if (isAdded) return at(outcome, place);
     // Only now is it certain that the key has had the value which the function has refused.
     if (failure !== undefined) throw failure.error;
-    this.#begun = { current: at(outcome, place - 1), changed };
+    this.#begun = { revision: at(outcome, place - 1).modRevision, changed };
     return undefined;
   }
 
   async #compareAndSet(): Promise<KeyValue> {
     const { clock, random } = this.#connection.platform;
     const steps = this.#steps;
-    let current = this.#begun?.current ?? (await this.#read());
+    let current = await this.#read();
     for (let attempt = 1; ; attempt++) {
       const value = await this.#valueAfter(current);
       const startMs = clock.now();
@@ -154,10 +158,11 @@ class Update {
   }
 
   async #valueAfter(current: KeyValue | undefined): Promise<Bytes> {
-    const begun = this.#begun;
+    const begun = this.#begun?.revision === current?.modRevision ? this.#begun : undefined;
     this.#begun = undefined;
-    const changed = begun?.changed ?? this.#change(current && this.#entries.decode(current));
+    const changed = begun ? begun.changed : this.#change(current && this.#entries.decode(current));
     if (!isPromiseLike(changed)) return this.#encoded(changed);
+    this.#mayLead = this.#isAsync;
     const what = "the function of update";
     return this.#encoded(await this.#connection.whileOpen(this.#steps, what, changed));
   }
@@ -169,37 +174,25 @@ class Update {
 
   /** Puts `value` and those of the updates that follow, if the key is still `current`. Says what it is. */
   async #write(current: KeyValue | undefined, value: Bytes): Promise<Tried> {
-    const connection = this.#connection;
-    const { clock } = connection.platform;
-    const queue = this.#queue;
+    const { clock } = this.#connection.platform;
     const isLeaseOld = this.#lease !== undefined;
     this.#lease ??= await this.#grant();
     const series = new Series(this.#key, current, this.#terms, this.#lease);
     series.add(value);
-    const isAborted = this.#steps.left.signal?.aborted === true;
-    if (clock.now() >= queue.aloneUntil && !isAborted) await queue.gather(series);
+    if (this.#mayLead && !this.#isAborted) await this.#queue.gather(series, clock.now());
     // The signal of this call must not end the others.
     const { signal, ...options } = this.#steps.next;
     const isShared = series.length > 1;
-    const writing = connection
-      .write(series.operation(), isShared ? options : { ...options, signal })
-      .then((written): Tried => {
-        const entries = series.entriesAfter(written);
-        series.settle(entries);
-        if (entries !== undefined) return { isWritten: true, entry: at(entries, 0) };
-        const found = written.result.kind === "transaction" ? written.result.results[0] : undefined;
-        assert(found?.kind === "range", "a write that fails reads the key");
-        return { isWritten: false, entry: found.entries[0] };
-      })
-      .catch((error: unknown): Tried => {
-        const isVoid = error instanceof RaftError && error.outcome === "not-applied";
-        series.settle(isVoid ? undefined : { doubt: error });
-        if (isVoid && isShared && isOfSeries(error)) queue.aloneUntil = clock.now() + aloneMs;
-        else if (isLeaseOld && hasCode(error, "lease_not_found")) this.#lease = undefined;
-        else throw error;
-        return { isWritten: false, entry: current };
-      });
-    return isShared ? this.#unlessAborted(writing, "unknown") : writing;
+    try {
+      return await (isShared
+        ? this.#unlessAborted(series.write(this.#connection, options), "unknown")
+        : series.write(this.#connection, { ...options, signal }));
+    } catch (error) {
+      if (isShared && isOfSeries(error)) this.#queue.onRefused(clock.now());
+      else if (isLeaseOld && hasCode(error, "lease_not_found")) this.#lease = undefined;
+      else throw error;
+      return this.#write(current, value);
+    }
   }
 
   async #grant(): Promise<SeriesLease | undefined> {
@@ -227,11 +220,8 @@ class Update {
   }
 }
 
-type Tried =
-  | { readonly isWritten: true; readonly entry: KeyValue }
-  | { readonly isWritten: false; readonly entry: KeyValue | undefined };
-
 /** Whether a single value might have been taken: the group or its server is older, or has lower limits. */
-function isOfSeries({ code }: RaftError): boolean {
-  return code === "unsupported_version" || code === "invalid_argument" || code === "too_large";
+function isOfSeries(error: unknown): boolean {
+  if (!(error instanceof RaftError) || error.outcome !== "not-applied") return false;
+  return ["unsupported_version", "invalid_argument", "too_large"].includes(error.code);
 }
