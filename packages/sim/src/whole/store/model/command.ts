@@ -152,11 +152,15 @@ function without(state: State, lease: Lease, index: LogIndex): State {
 
 /** How much history a store has, as `HistoryLimits` counts it. */
 export function historyOf(state: State): { readonly count: number; readonly bytes: number } {
-  const sizes = state.moments
-    .filter(({ revision }) => revision >= state.compactedRevision)
-    .flatMap(({ changes }) => changes)
-    .map(({ entry, previous }) => entry.key.length + (previous?.value.length ?? 0) + 256);
-  return { count: sizes.length, bytes: sizes.reduce((sum, size) => sum + size, 0) };
+  let [count, bytes] = [0, 0];
+  for (const { revision, changes } of state.moments) {
+    if (revision < state.compactedRevision) continue;
+    for (const { entry, previous } of changes) {
+      count += 1;
+      bytes += entry.key.length + (previous?.value.length ?? 0) + 256;
+    }
+  }
+  return { count, bytes };
 }
 
 /** Drops the changes of the oldest revisions, but never those of the newest. */
