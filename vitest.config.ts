@@ -1,10 +1,18 @@
+import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { defaultExclude, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { bindImports } from "./scripts/suite/bound-imports.ts";
-import { foldersOf, needsOwnProcess, type Project, turnOf } from "./scripts/suite/projects.ts";
+import {
+  foldersOf,
+  needsOwnProcess,
+  type Project,
+  testFolders,
+  turnOf,
+} from "./scripts/suite/projects.ts";
+import { v8Flags } from "./scripts/suite/v8-flags.ts";
 
 const root = import.meta.dirname;
 
@@ -34,16 +42,19 @@ function filesOf(project: Project): string[] {
 
 type Options = NonNullable<TestProjectInlineConfiguration["test"]>;
 
+/** Tests bring their own authorities. To read the machine's doubles the time in which Node.js starts. */
+const childEnv = { NODE_EXTRA_CA_CERTS: "" };
+const bytecodeCache = join(root, "scripts/suite/bytecode-cache.cjs");
+
 const withProcesses: Options = {
   pool: "forks",
-  // Tests bring their own authorities. To read the machine's doubles the time in which Node.js starts.
-  env: { NODE_EXTRA_CA_CERTS: "" },
-  // These tests often wait, for elections, retries and exits.
-  maxWorkers: 3,
+  env: childEnv,
+  // These tests often wait, for elections, retries and exits, and the long ones more.
+  maxWorkers: isLong ? 4 : 3,
   sequence: { groupOrder: 1 },
 };
 
-/** They are few: each transpiles and loads the packages anew, which takes longer than most files run. */
+/** They are few: each loads the packages anew, which takes longer than most files run. */
 const projects: readonly Options[] = [
   // By itself Vitest would leave one of two processors idle.
   { name: "pure", include: filesOf("pure"), pool: "threads", isolate: false, maxWorkers: 2 },
@@ -52,12 +63,25 @@ const projects: readonly Options[] = [
     name: "real",
     include: filesOf("real"),
     exclude: loners,
+    // Threads have those of their process. Tests that run alone may measure, and keep the defaults.
+    execArgv: [...v8Flags],
+    env: { ...childEnv, NODE_OPTIONS: `--require ${JSON.stringify(bytecodeCache)}` },
     isolate: false,
     restoreMocks: true,
     setupFiles: [fileURLToPath(new URL("./packages/dashboard/test/setup.ts", import.meta.url))],
   },
   { ...withProcesses, name: "alone", include: loners },
 ];
+
+/** Besides this file, manifests and the options of the compiler decide what becomes of a source file. */
+function transpilerSettings(): string {
+  const paths = ["", ...testFolders].flatMap((folder) =>
+    readdirSync(join(root, folder))
+      .filter((name) => /^(package|tsconfig.*)\.json$/.test(name))
+      .map((name) => join(root, folder, name)),
+  );
+  return hash("sha256", paths.map((path) => readFileSync(path, "utf8")).join());
+}
 
 /** Runs the files of a project folder by folder. */
 class Sequencer extends BaseSequencer {
@@ -78,6 +102,13 @@ export default defineConfig({
       transform: (code, path) =>
         path.endsWith(".test.ts") ? undefined : { code: bindImports(code), map: null },
     },
+    {
+      name: "transpiler-settings",
+      configureVitest({ experimental_defineCacheKeyGenerator: addToKey }) {
+        const settings = transpilerSettings();
+        addToKey(() => settings);
+      },
+    },
   ],
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
@@ -90,6 +121,8 @@ export default defineConfig({
     hookTimeout: timeoutMs,
     teardownTimeout: 30_000,
     sequence: { sequencer: Sequencer },
+    // Projects and runs share what is transpiled, in node_modules.
+    experimental: { fsModuleCache: true },
     // The bundle needs no transpiling.
     server: { deps: { external: [/\/dist\/[^/]+\.c?js$/] } },
     projects: projects.map((test) => ({ extends: true, test })),

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { v8Flags } from "./suite/v8-flags.ts";
 import { root } from "./tree.ts";
 
 /** How a child process ended. */
@@ -45,10 +46,9 @@ export function runTool(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Ended> {
-  // Tools trade memory for time in their garbage collectors, in V8 and in Go (the compiler and the linter).
-  const flags = ["--min-semi-space-size=32", "--max-semi-space-size=64", "--single-threaded-gc"];
+  // The compiler and the linter are written in Go, whose garbage collector can trade memory for time too.
   const env = { GOGC: "400", ...options.env };
-  return run(process.execPath, [...flags, scriptOf(tool), ...args], { ...options, env });
+  return run(process.execPath, [...v8Flags, scriptOf(tool), ...args], { ...options, env });
 }
 
 /** On Windows, node_modules/.bin has no links to the scripts, but programs for shells that name them. */

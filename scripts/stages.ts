@@ -3,25 +3,23 @@ import { checkApi } from "./api/check.ts";
 import { updateBundle } from "./bundle/update.ts";
 import { runScript, runTool } from "./child.ts";
 import { checkExamples } from "./examples.ts";
-import { type Stage, verdictOf, verdictOn } from "./stage.ts";
+import { type Stage, type Verdict, verdictOf, verdictOn } from "./stage.ts";
 import { format, tidy } from "./tidy.ts";
 import { readTree, root } from "./tree.ts";
 
 /** Everything that `npm run check` checks, in order. None of this changes a file that is tracked by git. */
 export const checks: readonly Stage[] = [
   {
-    // Examples and the programs of the guides are checked against it.
+    // Tests run what this makes, and examples and the programs of the guides are checked against it.
     name: "build",
     async run() {
       await updateBundle(() => {});
-      return verdictOn([]);
+      return compile("tsconfig.build.json");
     },
   },
   {
     name: "types",
-    async run() {
-      return verdictOf([await runTool("tsc", ["--build", "--checkers", "1", "--pretty", "false"])]);
-    },
+    run: () => compile("tsconfig.json"),
   },
   {
     name: "api",
@@ -81,3 +79,8 @@ export const longChecks: readonly Stage[] = [
     },
   },
 ];
+
+async function compile(project: string): Promise<Verdict> {
+  const args = ["--build", project, "--checkers", "1", "--pretty", "false"];
+  return verdictOf([await runTool("tsc", args)]);
+}

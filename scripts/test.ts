@@ -3,6 +3,7 @@ import { checks, longChecks } from "./stages.ts";
 import { type Choice, choiceOf } from "./suite/choice.ts";
 import { longTestFiles } from "./suite/long.ts";
 import { partOf } from "./suite/projects.ts";
+import { partlyVariable } from "./suite/repeats.ts";
 import { readTree } from "./tree.ts";
 import { runVitest } from "./vitest-run.ts";
 
@@ -25,35 +26,42 @@ async function main(args: readonly string[]): Promise<number> {
 }
 
 async function run({ stages, quick, long }: Choice): Promise<Tally> {
-  // Tests run what these two stages make.
-  const makers = stages.filter(({ name }) => name === "build" || name === "types");
-  const others = stages.filter((stage) => !makers.includes(stage));
+  // Tests run what this stage makes.
+  const makers = stages.filter(({ name }) => name === "build");
+  const longs = stages.filter((stage) => longChecks.includes(stage));
+  const others = stages.filter((stage) => !makers.includes(stage) && !longs.includes(stage));
+  const { whole, partly } = longTestFiles(long, readTree);
+  const quickTests = testStages("", quick, {});
+  const longTests = testStages("long ", [...whole, ...partly], {
+    LONG: "1",
+    [partlyVariable]: partly.join("\n"),
+  });
   return totalOf([
     await runStages(makers, console.log),
-    await runTests(quick, false, others),
-    await runTests(longTestFiles(long, readTree), true, []),
+    await runInTwoLanes([...quickTests.real, ...quickTests.pure, ...others]),
+    await runInTwoLanes([...longTests.real, ...longs, ...longTests.pure]),
   ]);
 }
 
-/** Whatever only computes runs beside the real tests, and so uses the processors while those wait. */
-async function runTests(
+/** The stages, one at most of each kind, that run the tests in `paths`. */
+function testStages(
+  prefix: string,
   paths: readonly string[],
-  isLong: boolean,
-  others: readonly Stage[],
-): Promise<Tally> {
+  env: Readonly<Record<string, string>>,
+): Record<"pure" | "real", readonly Stage[]> {
   const stageOf = (name: string, part: readonly string[]): Stage[] =>
-    part.length === 0
-      ? []
-      : [{ name: isLong ? `long ${name}` : name, run: () => runVitest(part, isLong) }];
-  // Whichever lane is free takes the next of these.
-  const left = others.values();
-  function* laneOf(tests: readonly Stage[]): Generator<Stage> {
-    yield* tests;
-    yield* left;
-  }
-  const lanes = [
-    laneOf(stageOf("pure", partOf(paths, ["pure"]))),
-    laneOf(stageOf("real", partOf(paths, ["real", "alone"]))),
-  ];
-  return totalOf(await Promise.all(lanes.map((lane) => runStages(lane, console.log))));
+    part.length === 0 ? [] : [{ name: prefix + name, run: () => runVitest(part, env) }];
+  return {
+    pure: stageOf("pure", partOf(paths, ["pure"])),
+    real: stageOf("real", partOf(paths, ["real", "alone"])),
+  };
+}
+
+/**
+ * Whichever lane is free takes the next stage. Those that often wait come first, so that those that only
+ * compute use the processors meanwhile.
+ */
+async function runInTwoLanes(stages: readonly Stage[]): Promise<Tally> {
+  const left = stages.values();
+  return totalOf(await Promise.all([runStages(left, console.log), runStages(left, console.log)]));
 }

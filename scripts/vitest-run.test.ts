@@ -37,6 +37,12 @@ test.each(["skipped", "pending", "todo", "disabled"])(
   },
 );
 
+test("tallyOf does not count a test that was left to npm test", () => {
+  const assertionResults = [{ status: "passed" }, { status: "pending", meta: { isRepeat: true } }];
+  const text = JSON.stringify({ testResults: [{ status: "passed", assertionResults }] });
+  expect(tallyOf(text, fine)).toEqual({ passed: 1, failures: [] });
+});
+
 test("tallyOf fails a file that could not be loaded", () => {
   const text = report({ tests: ["passed"] }, { status: "failed", message: "no module", tests: [] });
   expect(tallyOf(text, ill)).toEqual({ passed: 1, failures: ["1.test.ts: no module"] });

@@ -6,8 +6,11 @@ import { at, listOf, parseJson, textAt } from "./json.ts";
 import type { Tally, Verdict } from "./stage.ts";
 import { root } from "./tree.ts";
 
-/** Runs the tests in `paths`, at their quick or their long size. Only if one fails are there details. */
-export async function runVitest(paths: readonly string[], isLong: boolean): Promise<Verdict> {
+/** Runs the tests in `paths`, with the variables of `env`. Only if one fails are there details. */
+export async function runVitest(
+  paths: readonly string[],
+  env: Readonly<Record<string, string>>,
+): Promise<Verdict> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-test-"));
   try {
     const report = join(folder, "report.json");
@@ -21,7 +24,7 @@ export async function runVitest(paths: readonly string[], isLong: boolean): Prom
         `--outputFile.json=${report}`,
         ...paths.map((path) => join(root, path)),
       ],
-      { timeoutMs: 40 * 60_000, env: isLong ? { LONG: "1" } : {} },
+      { timeoutMs: 40 * 60_000, env },
     );
     const tests = tallyOf(readReport(report), ended);
     const ok = tests.failures.length === 0;
@@ -41,9 +44,9 @@ function readReport(path: string): string | undefined {
 }
 
 /**
- * Counts the results in vitest's JSON report. These count as failures: a test that did not run, a file that
- * could not be loaded, a run without tests, and a run that ended badly although no test failed, because of a
- * crash or an error outside of any test.
+ * Counts the results in vitest's JSON report, without the tests that were left to `npm test`. These count as
+ * failures: a test that did not run, a file that could not be loaded, a run without tests, and a run that
+ * ended badly although no test failed, because of a crash or an error outside of any test.
  */
 export function tallyOf(report: string | undefined, ended: Pick<Ended, "ok" | "how">): Tally {
   const files = report === undefined ? [] : listOf(at(parseJson(report), "testResults"));
@@ -51,7 +54,7 @@ export function tallyOf(report: string | undefined, ended: Pick<Ended, "ok" | "h
   let passed = 0;
   for (const file of files) {
     const path = relative(root, textAt(file, "name") ?? "a file without a name");
-    const tests = listOf(at(file, "assertionResults"));
+    const tests = listOf(at(file, "assertionResults")).filter((test) => !isRepeat(test));
     for (const test of tests) {
       const status = textAt(test, "status") ?? "unknown";
       if (status === "passed") passed += 1;
@@ -67,6 +70,10 @@ export function tallyOf(report: string | undefined, ended: Pick<Ended, "ok" | "h
     failures.push(`vitest ${ended.how}, though no test failed: an error outside of any test`);
   }
   return { passed, failures };
+}
+
+function isRepeat(test: unknown): boolean {
+  return at(at(test, "meta"), "isRepeat") === true;
 }
 
 function hasFailed(test: unknown): boolean {

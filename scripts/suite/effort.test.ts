@@ -31,6 +31,11 @@ test("sampled spreads its count over the cases, and gives all of them beyond the
   expect([long.sampled(cases, 1), thorough.sampled(cases, 1)]).toEqual([cases, cases]);
 });
 
+test("sampled gives all cases only at the thorough size, if it has a count for the long one", () => {
+  const samples = [quick, long, thorough].map(({ sampled }) => sampled(cases, 1, 2));
+  expect(samples).toEqual([[0], [0, 5], cases]);
+});
+
 describe("longTest", () => {
   for (const [name, { longTest }] of Object.entries({ quick, long, thorough })) {
     longTest(`defines a test at the ${name} size`, () => expect(name).not.toBe("quick"));

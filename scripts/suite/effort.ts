@@ -11,13 +11,24 @@ export function sized<Size>(quick: Size, long: Size, thorough: Size = long): Siz
   return isLong ? long : quick;
 }
 
-/** All `cases` in `npm run test:all`. In `npm test`, `count` of them, evenly spaced from the first on. */
-export function sampled<Case>(cases: readonly Case[], count: number): readonly Case[] {
-  if (isLong) return cases;
+/**
+ * Some of `cases`, evenly spaced from the first on: `quickCount` in `npm test`, `longCount` in
+ * `npm run test:all`, and all with `THOROUGH=1`.
+ */
+export function sampled<Case>(
+  cases: readonly Case[],
+  quickCount: number,
+  longCount: number = cases.length,
+): readonly Case[] {
+  const count = sized(quickCount, longCount, cases.length);
   return cases.filter((_, at) => (at * count) % cases.length < count);
 }
 
-/** Defines a test that only `npm run test:all` has. Another test of its subject stays in `npm test`. */
+/**
+ * Defines a test that only `npm run test:all` has. Another test of its subject stays in `npm test`. Unless
+ * their file also chooses sizes, `test:all` does not run the other tests again, so it cannot build on them.
+ */
 export function longTest(name: string, run: () => void | Promise<void>): void {
-  if (isLong) test(name, run);
+  const meta: object = { isLong: true };
+  if (isLong) test(name, { meta }, run);
 }

@@ -1,7 +1,13 @@
-import { expect } from "vitest";
+import { beforeAll, expect, TestRunner } from "vitest";
 import { equalBytes } from "./equal-bytes.ts";
+import { partlyVariable, skipRepeats } from "./repeats.ts";
 
 // This runs before each test file, but a worker keeps its testers from one file to the next.
 const isSetUp = Symbol.for("quorate.suite.isSetUp");
 if (!(isSetUp in globalThis)) expect.addEqualityTesters([equalBytes]);
 Reflect.set(globalThis, isSetUp, true);
+
+const { file } = TestRunner.getCurrentSuite();
+if (process.env[partlyVariable]?.split("\n").includes(file.name) === true) {
+  beforeAll(() => skipRepeats(file));
+}

@@ -12,9 +12,6 @@ export function isAboutLoad(text: string): boolean {
   return /\b(disk_stuck|disk_slow|loop_late)\b/.test(text);
 }
 
-/** A node of a test ends before optimizing its code has paid off. */
-const nodeFlags = process.env["THOROUGH"] === "1" ? [] : ["--no-opt"];
-
 const loading = new Set<CommandProcess>();
 
 /** Whether the process of some node is still loading its code: it has neither logged anything nor ended. */
@@ -68,7 +65,7 @@ export class ClusterNode {
   start(options: readonly string[] = [], other?: string): void {
     if (this.isRunning) throw new Error(`node ${this.id} is running`);
     const commandLine = [...this.#commandLine, ...options, "--exit-with-parent"];
-    const life = new CommandProcess(commandLine, { tied: true, program: other, flags: nodeFlags });
+    const life = new CommandProcess(commandLine, { tied: true, program: other });
     this.#lives.push(life);
     loading.add(life);
   }

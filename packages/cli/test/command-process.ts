@@ -20,8 +20,6 @@ export interface CommandSetting {
   readonly env?: Readonly<Record<string, string>>;
   /** The words of a command that runs the rest of its command line: on another file system, say. */
   readonly within?: readonly string[];
-  /** Options of Node.js. */
-  readonly flags?: readonly string[];
 }
 
 /** One run of the command in a process of its own, with everything that it wrote. */
@@ -41,8 +39,8 @@ export class CommandProcess {
     options: CommandSetting & { readonly tied?: boolean } = {},
   ) {
     this.commandLine = commandLine;
-    const { within = [], flags = [], program: path = program } = options;
-    const words = [...within, process.execPath, ...flags, path, ...commandLine];
+    const { within = [], program: path = program } = options;
+    const words = [...within, process.execPath, path, ...commandLine];
     this.#child = spawn(words[0] ?? process.execPath, words.slice(1), {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },

@@ -99,6 +99,7 @@ longTest(
   "what is written through another API raises the alarm too, and compacting makes room",
   async () => {
     const kv = group.client(KV);
+    await kv.put(pair("small"));
     await group.store.put("big", "x".repeat(quotaBytes));
     const isRaised = async (): Promise<boolean> =>
       (await group.client(Maintenance).alarm()).alarms.length > 0;
