@@ -22,9 +22,9 @@ longTest(
 longTest("the same seed tries the same inputs", async () => {
   const outcomes = async (seed: number): Promise<string> =>
     JSON.stringify((await tryDecoders({ inputCount: 5_000 }, seed)).map((it) => [...it.outcomes]));
-  const first = await outcomes(11);
-  expect(await outcomes(11)).toBe(first);
-  expect(await outcomes(10)).not.toBe(first);
+  const first = await outcomes(10);
+  expect(await outcomes(10)).toBe(first);
+  expect(await outcomes(11)).not.toBe(first);
 });
 
 const fragile = {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { longTest, sampled } from "../suite/effort.ts";
+import { longTest, sampled, sized } from "../suite/effort.ts";
 import { isUnmutatedClean, tryMutants, tryUnmutated } from "./campaign.ts";
 import { catalogue } from "./catalogue.ts";
 import { Build } from "./packages.ts";
@@ -26,7 +26,8 @@ const mutants = catalogue.filter(({ id }) => quick.has(id));
 const build = new Build();
 
 longTest("the simulator sees nothing in the code as it is", async () => {
-  expect(isUnmutatedClean(await tryUnmutated(build, mutants, range, 1))).toBe(true);
+  const first = { ...range, seedCountMax: sized(8, 8, range.seedCountMax) };
+  expect(isUnmutatedClean(await tryUnmutated(build, mutants, first, 1))).toBe(true);
 });
 
 test("the simulator sees deliberate bugs", async () => {

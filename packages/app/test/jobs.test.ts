@@ -37,30 +37,33 @@ async function machine(size = 3) {
   return { port, url: `http://127.0.0.1:${port}`, addresses, start, numbers };
 }
 
-test("three with clocks 30 s apart start each slot once, and retry that of a killed one", async () => {
-  const { port, url, start, numbers } = await machine();
-  const right = start("scheduler.mjs", { TZ: "UTC" }, "0");
-  const ahead = start("scheduler.mjs", { TZ: "Asia/Kolkata" }, "30000");
-  start("scheduler.mjs", { TZ: "America/New_York", QUORATE_HTTP: `127.0.0.1:${port}` }, "-30000");
-  const store = await connectStore({ endpoints: [url], timeoutMs: 30_000 });
-  onTestFinished(() => store.close());
-  await until("all three take part", async () => (await store.jobs())[0]?.processes.length === 3);
-  const since = Date.now();
-  await until("the middle clock rules", () => numbers().some((slot) => slot > since));
-  right.child.kill("SIGUSR2");
-  await until("a run hangs", () => right.output.includes("hangs"));
-  right.child.kill("SIGKILL");
-  const [hung = 0] = numbers(/(\d+) hangs/g);
-  await until("another retries it", () => numbers(/retry (\d+)/g).includes(hung));
-  start("scheduler.mjs", {}, "0");
-  const later = [1, 2, 3, 4].map((second) => hung + second * 1000);
-  await until("no later slot is left out", () => later.every((slot) => numbers().includes(slot)));
-  expect(numbers(), ahead.output).toEqual([...new Set(numbers())]);
-  const { stdout } = await runHere(["jobs", "--endpoints", url]);
-  expect(stdout).toMatch(/^report: (\* ){6}\(UTC\)\n[^]*succeeded on .*: "done"\n[^]*next +20/);
-  const json = await runHere(["jobs", "--json", "--endpoints", url]);
-  expect(JSON.parse(json.stdout)).toMatchObject({ name: "report", last: { result: "done" } });
-});
+longTest(
+  "three with clocks 30 s apart start each slot once, and retry that of a killed one",
+  async () => {
+    const { port, url, start, numbers } = await machine();
+    const right = start("scheduler.mjs", { TZ: "UTC" }, "0");
+    const ahead = start("scheduler.mjs", { TZ: "Asia/Kolkata" }, "30000");
+    start("scheduler.mjs", { TZ: "America/New_York", QUORATE_HTTP: `127.0.0.1:${port}` }, "-30000");
+    const store = await connectStore({ endpoints: [url], timeoutMs: 30_000 });
+    onTestFinished(() => store.close());
+    await until("all three take part", async () => (await store.jobs())[0]?.processes.length === 3);
+    const since = Date.now();
+    await until("the middle clock rules", () => numbers().some((slot) => slot > since));
+    right.child.kill("SIGUSR2");
+    await until("a run hangs", () => right.output.includes("hangs"));
+    right.child.kill("SIGKILL");
+    const [hung = 0] = numbers(/(\d+) hangs/g);
+    await until("another retries it", () => numbers(/retry (\d+)/g).includes(hung));
+    start("scheduler.mjs", {}, "0");
+    const later = [1, 2, 3, 4].map((second) => hung + second * 1000);
+    await until("no later slot is left out", () => later.every((slot) => numbers().includes(slot)));
+    expect(numbers(), ahead.output).toEqual([...new Set(numbers())]);
+    const { stdout } = await runHere(["jobs", "--endpoints", url]);
+    expect(stdout).toMatch(/^report: (\* ){6}\(UTC\)\n[^]*succeeded on .*: "done"\n[^]*next +20/);
+    const json = await runHere(["jobs", "--json", "--endpoints", url]);
+    expect(JSON.parse(json.stdout)).toMatchObject({ name: "report", last: { result: "done" } });
+  },
+);
 
 test("a client runs jobs too, and the data of a group of one is refused to a larger one", async () => {
   const { port, url, addresses, start, numbers } = await machine(1);

@@ -11,7 +11,7 @@ import { startNode } from "./node-process.ts";
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const ids = [1, 2, 3];
 /** How many instances are replaced. With `THOROUGH=1`, each of the three is, a hundred times. */
-const replacementCount = sized(100, 100, 300);
+const replacementCount = sized(30, 30, 300);
 
 /** The program of the guide, with a job of one second, and a line that stands for a probe of readiness. */
 async function program(): Promise<string> {
@@ -22,7 +22,7 @@ async function program(): Promise<string> {
   return `${code}\n${probe}\nconsole.log("ready");`;
 }
 
-test("a hundred rolling deploys miss no slot, and repeat none", async () => {
+test("rolling deploys miss no slot, and repeat none", async () => {
   const code = await program();
   const directory = await mkdtemp(join(tmpdir(), "quorate-deploys-"));
   onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));

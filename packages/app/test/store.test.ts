@@ -3,6 +3,7 @@ import { RaftError } from "@quorate/core";
 import { freePorts, NodeClock } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
 import { startAlone } from "../src/alone.ts";
@@ -89,36 +90,39 @@ test("the signal of a lease knows of a pause before any timer has fired", async 
   expect(() => signal.throwIfAborted()).toThrow("not renewed in time");
 });
 
-test("three members lose no update and no change across a new leader and a restart", async () => {
-  const [folder, cluster] = [await temporaryDirectory(), await newCluster(3)];
-  const start = (id: number): Promise<MemberStore> =>
-    open({ id, cluster, dataDir: join(folder, String(id)), handOverTimeoutMs: 0 });
-  const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
-  const add = (stores: MemberStore[], count: number): Promise<unknown> =>
-    Promise.all(
-      stores.flatMap((store) =>
-        Array.from({ length: count }, () => store.update<number>("n", (n = 0) => n + 1)),
-      ),
+longTest(
+  "three members lose no update and no change across a new leader and a restart",
+  async () => {
+    const [folder, cluster] = [await temporaryDirectory(), await newCluster(3)];
+    const start = (id: number): Promise<MemberStore> =>
+      open({ id, cluster, dataDir: join(folder, String(id)), handOverTimeoutMs: 0 });
+    const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
+    const add = (stores: MemberStore[], count: number): Promise<unknown> =>
+      Promise.all(
+        stores.flatMap((store) =>
+          Array.from({ length: count }, () => store.update<number>("n", (n = 0) => n + 1)),
+        ),
+      );
+    const [interrupted, lasting] = [one.watch<number>("n"), two.watch<number>("n")];
+    await Promise.all([interrupted.ready, lasting.ready]);
+    const lease = await three.lease({ ttlMs: 60_000 });
+    await three.put("alive", true, { lease });
+    await add([one, two, three], 34);
+    const before = await taken(interrupted, 50);
+    await until(
+      "node 1 leads",
+      async () => (await one.replica.transferLeadership(1).catch(() => 0)) === 1,
     );
-  const [interrupted, lasting] = [one.watch<number>("n"), two.watch<number>("n")];
-  await Promise.all([interrupted.ready, lasting.ready]);
-  const lease = await three.lease({ ttlMs: 60_000 });
-  await three.put("alive", true, { lease });
-  await add([one, two, three], 34);
-  const before = await taken(interrupted, 50);
-  await until(
-    "node 1 leads",
-    async () => (await one.replica.transferLeadership(1).catch(() => 0)) === 1,
-  );
-  await Promise.all([add([two, three], 9), one.close()]);
-  const restarted = await start(1);
-  const resumed = restarted.watch<number>("n", { afterRevision: interrupted.revision });
-  const numbers = Array.from({ length: 120 }, (_, at) => at + 1);
-  expect([...before, ...(await taken(resumed, 70))].map(({ value }) => value)).toEqual(numbers);
-  expect((await taken(lasting, 120)).map(({ value }) => value)).toEqual(numbers);
-  expect((await restarted.get("alive"))?.lease).toBe(lease.id);
-  await lease.revoke();
-});
+    await Promise.all([add([two, three], 9), one.close()]);
+    const restarted = await start(1);
+    const resumed = restarted.watch<number>("n", { afterRevision: interrupted.revision });
+    const numbers = Array.from({ length: 120 }, (_, at) => at + 1);
+    expect([...before, ...(await taken(resumed, 70))].map(({ value }) => value)).toEqual(numbers);
+    expect((await taken(lasting, 120)).map(({ value }) => value)).toEqual(numbers);
+    expect((await restarted.get("alive"))?.lease).toBe(lease.id);
+    await lease.revoke();
+  },
+);
 
 test("a new group does not wait a whole call's time for a lost answer about the format", async () => {
   const member = new StoreMember({ clock: new NodeClock(), callTimeoutMs: 600_000 });

@@ -225,50 +225,53 @@ test("snapshot inspect and restore say what is wrong with a file", async () => {
   expect(await readdir(empty)).toEqual([]);
 });
 
-test("a snapshot is saved, inspected, and restored to a group of its own that goes on from it", async () => {
-  const [firstPeer, firstPort, peer, port] = await freePorts(4);
-  const http = `127.0.0.1:${firstPort}`;
-  const client = ["--endpoints", `http://${http}`];
-  const first = ["--id", "1", "--cluster", `1=127.0.0.1:${firstPeer}`];
-  const node = await serve(http, [...first, "--data-dir", join(directory, "saved")]);
-  await runHere(["put", "kept", "yes", ...client]);
-  const file = join(directory, "backup.snap");
-  const saved = await runHere(["snapshot", "save", file, ...client]);
-  expect([saved.exit.status, saved.stderr]).toEqual([0, ""]);
-  const index = Number(/: index (\d+), 1 keys, verified/.exec(saved.stdout)?.[1]);
-  expect(index).toBeGreaterThan(1);
-  const twice = await runHere(["snapshot", "save", file, ...client]);
-  expect([twice.exit.status, twice.stdout]).toEqual([2, ""]);
-  expect(twice.stderr).toContain(`${file} already exists`);
-  await runHere(["put", "kept", "later", ...client]);
+longTest(
+  "a snapshot is saved, inspected, and restored to a group of its own that goes on from it",
+  async () => {
+    const [firstPeer, firstPort, peer, port] = await freePorts(4);
+    const http = `127.0.0.1:${firstPort}`;
+    const client = ["--endpoints", `http://${http}`];
+    const first = ["--id", "1", "--cluster", `1=127.0.0.1:${firstPeer}`];
+    const node = await serve(http, [...first, "--data-dir", join(directory, "saved")]);
+    await runHere(["put", "kept", "yes", ...client]);
+    const file = join(directory, "backup.snap");
+    const saved = await runHere(["snapshot", "save", file, ...client]);
+    expect([saved.exit.status, saved.stderr]).toEqual([0, ""]);
+    const index = Number(/: index (\d+), 1 keys, verified/.exec(saved.stdout)?.[1]);
+    expect(index).toBeGreaterThan(1);
+    const twice = await runHere(["snapshot", "save", file, ...client]);
+    expect([twice.exit.status, twice.stdout]).toEqual([2, ""]);
+    expect(twice.stderr).toContain(`${file} already exists`);
+    await runHere(["put", "kept", "later", ...client]);
 
-  const inspected = await runHere(["snapshot", "inspect", file, "--json"]);
-  expect(JSON.parse(inspected.stdout)).toMatchObject({
-    clusterId: "default",
-    index,
-    keyCount: 1,
-    confState: confStateOf([1]),
-  });
-  // The newest in the directory of a node that runs is the same one.
-  const running = await runHere(["snapshot", "inspect", join(directory, "saved")]);
-  expect(running.stdout).toContain(`index    ${index}, of term 1`);
-  expect(running.stdout).toMatch(/\norigin {3}[0-9a-f]{32}, begun by 1\n/);
+    const inspected = await runHere(["snapshot", "inspect", file, "--json"]);
+    expect(JSON.parse(inspected.stdout)).toMatchObject({
+      clusterId: "default",
+      index,
+      keyCount: 1,
+      confState: confStateOf([1]),
+    });
+    // The newest in the directory of a node that runs is the same one.
+    const running = await runHere(["snapshot", "inspect", join(directory, "saved")]);
+    expect(running.stdout).toContain(`index    ${index}, of term 1`);
+    expect(running.stdout).toMatch(/\norigin {3}[0-9a-f]{32}, begun by 1\n/);
 
-  const data = join(directory, "restored");
-  const cluster = ["--id", "7", "--cluster", `7=127.0.0.1:${peer}`, "--data-dir", data];
-  const restored = await runHere(["snapshot", "restore", file, ...cluster]);
-  expect([restored.exit.status, restored.stderr]).toEqual([0, ""]);
-  const again = await runHere(["snapshot", "restore", file, ...cluster]);
-  expect([again.exit.status, again.stderr]).toMatchObject([2, /is not empty/]);
-  const clusterId = /--cluster-id (\S+)/.exec(restored.stdout)?.[1] ?? "";
-  const newHttp = `127.0.0.1:${port}`;
-  await serve(newHttp, [...cluster, "--cluster-id", clusterId]);
-  const read = await runHere(["get", "kept", "--endpoints", `http://${newHttp}`]);
-  expect(read.stdout).toBe("yes");
-  node.signal("SIGTERM");
-  await node.exited;
-  expect((await run(["serve", ...cluster, "--http", newHttp])).exit.status).toBe(2);
-});
+    const data = join(directory, "restored");
+    const cluster = ["--id", "7", "--cluster", `7=127.0.0.1:${peer}`, "--data-dir", data];
+    const restored = await runHere(["snapshot", "restore", file, ...cluster]);
+    expect([restored.exit.status, restored.stderr]).toEqual([0, ""]);
+    const again = await runHere(["snapshot", "restore", file, ...cluster]);
+    expect([again.exit.status, again.stderr]).toMatchObject([2, /is not empty/]);
+    const clusterId = /--cluster-id (\S+)/.exec(restored.stdout)?.[1] ?? "";
+    const newHttp = `127.0.0.1:${port}`;
+    await serve(newHttp, [...cluster, "--cluster-id", clusterId]);
+    const read = await runHere(["get", "kept", "--endpoints", `http://${newHttp}`]);
+    expect(read.stdout).toBe("yes");
+    node.signal("SIGTERM");
+    await node.exited;
+    expect((await run(["serve", ...cluster, "--http", newHttp])).exit.status).toBe(2);
+  },
+);
 
 longTest("a snapshot saved through a balancer has all that was written before", async () => {
   const nodes: string[] = [];

@@ -340,7 +340,7 @@ test("serve refuses a cluster that does not name the node, with status 2", async
   expect(result.stderr).toContain("does not name this node");
 });
 
-test("serve refuses the data of another process or cluster, with status 2", async () => {
+longTest("serve refuses the data of another process or cluster, with status 2", async () => {
   const { http, options } = await serveOptions("locked");
   const node = start(options);
   await until("the node is ready", isReady(http));
@@ -356,7 +356,7 @@ test("serve refuses the data of another process or cluster, with status 2", asyn
   expect(other.stderr).toContain("other");
 });
 
-test("serve says which address it cannot listen on, with status 2", async () => {
+longTest("serve says which address it cannot listen on, with status 2", async () => {
   const busy = url.replace("http://", "");
   const { options } = await serveOptions("busy");
   const http = await run([...options, "--http", busy]);

@@ -6,11 +6,13 @@ import { isNodeLoading } from "./cluster.ts";
 import { VersionHistory } from "./version-history.ts";
 
 const writerCount = 3;
+/** For how long a reader rests after an answer, unless a test waits for it. */
+const readerPauseMs = 40;
 
 /**
- * Clients that write and read without pause while a test breaks things: writers that use any node,
+ * Clients that write and read while a test breaks things: writers that use any node without pause,
  * each alone on its key, and on every node a reader that uses that node only. They end with the test.
- * They rest only while a node loads its code, which shows nothing and needs the processor.
+ * All rest while a node loads its code, which shows nothing and needs the processor.
  */
 export class Load {
   readonly #histories: { readonly key: Uint8Array; readonly history: VersionHistory }[] = [];
@@ -21,6 +23,7 @@ export class Load {
   #writeCount = 0;
   readonly #unknownWrites: string[] = [];
   readonly #readCounts = new Map<string, number>();
+  readonly #readGoals = new Map<string, number>();
 
   constructor(endpoints: readonly string[]) {
     this.#endpoints = endpoints;
@@ -51,6 +54,7 @@ export class Load {
   async readsAt(endpoint: string, count: number): Promise<void> {
     const reads = (): number => this.#readCounts.get(endpoint) ?? 0;
     const goal = reads() + count;
+    this.#readGoals.set(endpoint, goal);
     await until(`${count} more reads at ${endpoint} are answered`, () => reads() >= goal);
   }
 
@@ -122,7 +126,9 @@ export class Load {
       const { floor } = target.history;
       try {
         target.history.endRead(floor, await readVersion(client, target.key), endpoint);
-        this.#readCounts.set(endpoint, (this.#readCounts.get(endpoint) ?? 0) + 1);
+        const readCount = (this.#readCounts.get(endpoint) ?? 0) + 1;
+        this.#readCounts.set(endpoint, readCount);
+        if (readCount >= (this.#readGoals.get(endpoint) ?? 0)) await delay(readerPauseMs);
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         await delay(20);

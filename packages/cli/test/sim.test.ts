@@ -58,7 +58,7 @@ longTest("sim runs whole replicas", async () => {
   expect(status).toBe(0);
 });
 
-test("sim runs a seed the same way each time, and tells it line by line", async () => {
+longTest("sim runs a seed the same way each time, and tells it line by line", async () => {
   const first = await sim("--seed", "3");
   const second = await sim("--seed", "3", "--print");
   expect(first.stdout).toMatch(/^seed 3: \d+ events in \d+ ticks, hash [0-9a-f]{16}$/m);

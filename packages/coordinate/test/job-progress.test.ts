@@ -71,7 +71,7 @@ longTest("rolling deploys miss no slot and repeat none, although calls are slow"
 });
 
 test("many jobs share a read, a watch, a lease and a timer, all run, and leave nothing behind", async () => {
-  const jobCount = sized(150, 2000);
+  const jobCount = sized(150, 1000, 2000);
   const { members, open, until, errors } = await world();
   const only = open();
   const work = vi.fn<JobWork>();

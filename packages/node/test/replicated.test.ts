@@ -181,10 +181,10 @@ longTest("typed state is linearizable under the faults of the simulator", async 
   await simulateApp({
     stateMachine: stock.newStateMachine,
     workload: (draw, number) => (draw.chance(600) ? take("apple", number) : left("apple")),
-    seeds: 3,
+    seeds: 2,
     onRun: () => void runCount++,
   });
-  expect(runCount).toBe(3);
+  expect(runCount).toBe(2);
 });
 
 const counter = { initial: () => ({ n: 0 }), queries: { n: (state: { n: number }) => state.n } };

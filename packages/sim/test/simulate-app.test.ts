@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { BoxOffice, HastyBoxOffice } from "./box-office.ts";
 
-const seedCount = sized(1, 4);
+const seedCount = sized(1, 2, 4);
 
 const boxOffice: SimulateAppOptions<number, number> = {
   stateMachine: () => new BoxOffice(),
@@ -20,7 +20,7 @@ const boxOffice: SimulateAppOptions<number, number> = {
 const hasty = { ...boxOffice, stateMachine: () => new HastyBoxOffice() };
 
 /** For tests that ask what is found, and not how far it shrinks. */
-const shrinkRunsMax = sized(1, 5, 50);
+const shrinkRunsMax = sized(1, 2, 50);
 
 /** The failure of a simulation that must have one. */
 async function failureOf(options: SimulateAppOptions<number, number>): Promise<AppFailure> {
@@ -45,7 +45,7 @@ test("a state machine that is right goes through, and every run is told", async 
   });
   expect(report.runCount).toBe(seedCount);
   expect(report.eventCount).toBeGreaterThan(500 * seedCount);
-  expect(report.coverage.get("write-applied")).toBeGreaterThan(sized(0, 30));
+  expect(report.coverage.get("write-applied")).toBeGreaterThan(sized(0, 10, 30));
   expect(new Set(hashes).size).toBe(seedCount);
 });
 

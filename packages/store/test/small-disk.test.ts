@@ -83,7 +83,7 @@ test("a reserve that has grown frees a disk that others have filled", async () =
 });
 
 describe.each(sized([1], [1, 3]))("a group of %i on small disks", (count) => {
-  test.each(sized([0.2], [0.01, 0.2, 0.35]))(
+  test.each(sized([0.2], [0.01, 0.35], [0.01, 0.2, 0.35]))(
     "refuses no overwrite if its data is %f of a disk",
     async (share) => {
       const capacity = 2048 * kibi;
@@ -97,7 +97,7 @@ describe.each(sized([1], [1, 3]))("a group of %i on small disks", (count) => {
       const keyCount = Math.ceil((share * capacity) / valueBytes);
       let number = 0;
       const write = async (): Promise<void> => {
-        while (number * valueBytes < sized(1.5, 3) * capacity) {
+        while (number * valueBytes < sized(1.5, 2, 3) * capacity) {
           const key = `${number++ % keyCount}`;
           await store.write({ kind: "put", key, value: new Uint8Array(valueBytes) });
         }

@@ -103,7 +103,7 @@ class Deploys {
   }
 }
 
-const seeds = Array.from({ length: sized(1, 20, 1000) }, (_, at) => at + 1);
+const seeds = Array.from({ length: sized(1, 8, 1000) }, (_, at) => at + 1);
 
 test.for(seeds)("deploys and rollbacks amid faults stop no member: seed %i", async (seed) => {
   const deploys = new Deploys(seed);

@@ -65,7 +65,7 @@ for (const fault of faults) {
   test(`Wal survives a crash at any operation (${fault})`, async () => {
     const count = await operationCountOf(workload);
     expect(count).toBeGreaterThan(60);
-    for (let number = 1; number <= count; number += sized(19, 2, 1)) {
+    for (let number = 1; number <= count; number += sized(19, 3, 1)) {
       const crashed = await runUntil(workload, number, fault);
       expect(crashed.disk.isDead).toBe(true);
       for (const disk of aftermaths(crashed.disk, 2)) await crashed.fork(disk).survive();
@@ -75,7 +75,7 @@ for (const fault of faults) {
 
 test("Wal survives a second crash at any operation of the recovery from the first", async () => {
   const count = await operationCountOf(workload);
-  for (let number = 1; number <= count; number += sized(83, 13, 1)) {
+  for (let number = 1; number <= count; number += sized(83, 23, 1)) {
     const crashed = await runUntil(workload, number, "kill-after");
     for (const disk of aftermaths(crashed.disk, sized(0, 3))) {
       for (let again = 1; ; again++) {
@@ -92,7 +92,7 @@ test("Wal survives a second crash at any operation of the recovery from the firs
 
 test("openWal reports the same to each process that opens it, whatever is lost in between", async () => {
   const count = await operationCountOf(workload);
-  for (let number = 1; number <= count; number += sized(47, 4, 1)) {
+  for (let number = 1; number <= count; number += sized(47, 7, 1)) {
     const crashed = await runUntil(workload, number, "kill-after");
     for (const disk of aftermaths(crashed.disk, 4)) {
       const first = crashed.fork(disk);

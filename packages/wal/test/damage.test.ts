@@ -80,7 +80,7 @@ for (const [ending, steps] of endings.entries()) {
       const bytes = disk.readFile(name);
       // More of them where the batches of the last segment are short.
       const isDense = (bit: number): boolean => name === last && bit > 8 * 1016 && bit < 8 * 1320;
-      const [dense, sparse] = [sized(101, 5, 1), sized(709, 35, 1)];
+      const [dense, sparse] = [sized(101, 11, 1), sized(709, 71, 1)];
       for (let bit = 0; bit < 8 * bytes.length; bit += isDense(bit) ? dense : sparse) {
         const flipped = bytes.slice();
         flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));

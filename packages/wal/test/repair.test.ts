@@ -56,7 +56,7 @@ test("a log with one flipped bit is repaired, and holds all that it must", async
   const counts = { held: 0, repaired: 0, refused: 0 };
   for (const name of await segmentNames(harness.disk)) {
     const bytes = harness.disk.readFile(name);
-    for (let bit = 0; bit < 8 * bytes.length; bit += sized(1709, 91, 1)) {
+    for (let bit = 0; bit < 8 * bytes.length; bit += sized(1709, 211, 1)) {
       counts[await damaged(harness, name, flipped(bytes, bit))]++;
     }
   }

@@ -5,7 +5,7 @@ import { sized } from "../../../scripts/suite/effort.ts";
 import { joined } from "./arbitraries.ts";
 import { type Decoder, decoders, outcomeOf } from "./decoders.ts";
 
-const inputCount = sized(500, 20_000);
+const inputCount = sized(500, 6000, 20_000);
 /** For a slow machine; the inputs take a few seconds at most. */
 const timeoutMs = 120_000;
 

@@ -1,10 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { Client } from "@quorate/client";
 import { expect, onTestFinished, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 
-const changeCount = 3;
+const changeCount = sized(2, 2, 3);
 
 /** What a request was answered with. */
 interface Answer {

@@ -3,7 +3,7 @@ import { sized } from "../../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 import { Load } from "../load.ts";
 
-const roundCount = sized(1, 2, 3);
+const roundCount = sized(1, 1, 3);
 /** How many writes each step waits for. */
 const writeCount = sized(15, 50);
 

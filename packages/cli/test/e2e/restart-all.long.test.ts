@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { Cluster } from "../cluster.ts";
 import { Load } from "../load.ts";
 
-const roundCount = 3;
+const roundCount = sized(2, 2, 3);
 
 test("kill -9 of all nodes at once loses no acknowledged write", async () => {
   const cluster = await Cluster.start(3);

@@ -71,7 +71,7 @@ test("flightRun shows the state of a replay at every position, in whatever order
   );
   const random = new SeededRandom(1);
   const jumps = Array.from({ length: 100 }, () => random.below(moments.length));
-  for (const position of sampled([...[...moments.keys()].toReversed(), ...jumps], 30)) {
+  for (const position of sampled([...[...moments.keys()].toReversed(), ...jumps], 30, 300)) {
     expect(JSON.stringify(run.momentAt(position))).toBe(JSON.stringify(moments[position]));
   }
   expect([run.momentAt(-5), run.momentAt(1e9)]).toEqual([moments[0], moments.at(-1)]);

@@ -40,7 +40,7 @@ function hasAllTerms({ status, terms }: SceneNode): boolean {
   return isGapless && term === status.last.term && index === status.last.index;
 }
 
-test.each(sampled(readdirSync(folder), 1))(
+test.each(sampled(readdirSync(folder), 1, 4))(
   "wholeScenarioRun shows %s",
   { timeout: 0 },
   async (name) => {

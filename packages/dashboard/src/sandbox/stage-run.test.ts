@@ -43,7 +43,7 @@ describe("a simulated group", () => {
       const run = group(size);
       const { scene, node } = first(run, 0, hasLeader);
       expect(scene.nodes[node - 1]?.votes).toHaveLength(Math.floor(size / 2) + 1);
-      run.momentAt(sized(500, 3000));
+      run.momentAt(sized(500, 1500, 3000));
       expect(run.outline().marks.map(({ kind }) => kind)).toEqual(["elected"]);
     },
   );
@@ -145,7 +145,7 @@ describe("the edits of a run, made anew", () => {
         const [run, random] = [open(seed), new SeededRandom(seed)];
         let edits: Edit[] = [];
         let at = random.below(Math.min(1500, run.outline().length));
-        for (let count = 0; count < sized(5, 25); count++) {
+        for (let count = 0; count < sized(5, 10, 25); count++) {
           // Mostly onwards, and sometimes back to before earlier edits.
           const { position, scene } = run.momentAt(Math.max(0, at + random.below(60) - 15));
           const acts = [...messageActs, ...nodeActs, "client"] as const;
@@ -157,7 +157,11 @@ describe("the edits of a run, made anew", () => {
         }
         const again = open(seed);
         again.edit?.(edits);
-        for (let position = Math.max(0, at - 400); position < at + 200; position += sized(67, 7)) {
+        for (
+          let position = Math.max(0, at - 400);
+          position < at + 200;
+          position += sized(67, 23, 7)
+        ) {
           const [one, other] = [run, again].map((each) => ({
             ...each.momentAt(position),
             nextTime: 0,

@@ -127,7 +127,7 @@ function expressionFrom(below: (bound: number) => number): string {
 test("generated expressions run when the others agree that they do, also as the clocks change", () => {
   const random = new SeededRandom(1);
   const below = (bound: number): number => random.uint32() % bound;
-  const count = sized(14, 280);
+  const count = sized(14, 98, 280);
   let comparedCount = 0;
   for (let round = 0; round < count; round++) {
     const cron = expressionFrom(below);

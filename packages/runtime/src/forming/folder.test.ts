@@ -130,7 +130,7 @@ test.each(sampled(Object.entries(changes), 2))(
         isHit = disk.operationCount >= number;
         if (!isHit) expect(await outcomeOn(disk.afterPowerLoss(() => false))).toBe(outcomes.at(-1));
         seen.add(await outcomeOn(disk.afterKill()));
-        for (let count = 0; count < sized(1, 4); count++) {
+        for (let count = 0; count < sized(1, 2, 4); count++) {
           seen.add(await outcomeOn(disk.afterPowerLoss(() => random.uint32() % 2 === 0)));
         }
       }

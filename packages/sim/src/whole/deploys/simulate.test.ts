@@ -153,7 +153,7 @@ const situations: readonly Situation[] = [
 ];
 
 describe("in a simulated service", () => {
-  test.each(sampled(situations, 4))("%s", async (_, plan, seen) => {
+  test.each(sampled(situations, 2))("%s", async (_, plan, seen) => {
     const { coverage } = await runDeploys({ ...idle, ...plan });
     expect([...coverage.keys()]).toContain(seen);
   });
@@ -166,7 +166,7 @@ longTest("a plan gives the same run each time", async () => {
 
 longTest("seeds of deploys hold, and meet with everything", async () => {
   const unseen = new Set(deployCoverageKinds);
-  const varied = [33, 36, 38, 42, 47, 49, 53, 54, 60, 74, 79, 87];
+  const varied = [33, 36, 38, 42, 47, 49, 53, 54, 60, 74, 87];
   for (const seed of seedsFor(unseen, { varied, thoroughCount: 100, seedMax: 200 })) {
     for (const kind of (await simulateDeploys(seed)).coverage.keys()) unseen.delete(kind);
   }

@@ -1,14 +1,12 @@
 import { expect, test } from "vitest";
-import { sized } from "../../../../scripts/suite/effort.ts";
 import { Cluster } from "../cluster.ts";
 import { Load } from "../load.ts";
 import { runHere } from "../run-here.ts";
 
-const { founders, joining, leaving } = sized(
-  { founders: [1, 2], joining: [3], leaving: [1] },
-  // A follower goes, and then the leader.
-  { founders: [1, 2, 3], joining: [4, 5], leaving: [1, 2] },
-);
+const founders = [1, 2, 3];
+const joining = [4, 5];
+/** A follower goes, and then the leader. */
+const leaving = [1, 2];
 
 test("a group grows and shrinks to other members under load, and loses nothing", async () => {
   const cluster = await Cluster.led(founders.length);

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster } from "../../cli/test/cluster.ts";
 import { Load } from "../../cli/test/load.ts";
 import { expectAccessible, openPage } from "./browser.ts";
@@ -51,7 +50,7 @@ test("the page follows as a node stops, the leader is killed, and its own node r
   expect(await page.getByRole("alert").count()).toBe(0);
 });
 
-longTest("an operator takes a snapshot, hands over, and changes members", async () => {
+test("an operator takes a snapshot, hands over, and changes members", async () => {
   const cluster = await Cluster.start(1, ["--election-timeout-ticks", "40"]);
   const first = await cluster.leader();
   const second = await cluster.joiner(2);
