@@ -40,8 +40,11 @@ export function foldersOf(project: Project): readonly string[] {
   return places.flatMap(([folder, its]) => (its === project ? [folder] : []));
 }
 
-/** These wait for minutes, and so begin first, while there are others to run beside them. */
-const waiting: readonly string[] = ["packages/app/test/service.long.test.ts"];
+/** These wait for a minute or more, and so begin first, while there are others to run beside them. */
+const waiting: readonly string[] = [
+  "packages/app/test/service.long.test.ts",
+  "fuzz/test/live.long.test.ts",
+];
 
 /** When the test file at `path` has its turn in its project: lower numbers come first. */
 export function turnOf(path: string): number {
