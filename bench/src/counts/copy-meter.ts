@@ -26,8 +26,9 @@ export class CopyMeter {
       given(views, "set"),
       made(views, "slice"),
       observe(views, "copyWithin", ({ args: [, start, end], result }) => {
-        if (result instanceof Uint8Array && !isOfChecksum(result))
+        if (result instanceof Uint8Array && !isOfChecksum(result)) {
           this.#add(bytesBetween(result, start, end));
+        }
       }),
       made(ArrayBuffer.prototype, "slice"),
       made(Buffer, "concat"),

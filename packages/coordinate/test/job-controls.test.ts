@@ -109,8 +109,8 @@ test("a pause leaves no slot to a scheduler that does not know the field", async
 test("what cannot be done to a job is refused, with the reason", async () => {
   const { start, until, store, call, codes } = await operated();
   for (const act of ["runJob", "pauseJob", "resumeJob", "forgetJob"] as const) {
-    await expect(call(store[act](name))).rejects.toMatchObject({ code: "key_not_found" });
-    await expect(call(store[act](""))).rejects.toMatchObject({ code: "invalid_argument" });
+    await expect(call<unknown>(store[act](name))).rejects.toMatchObject({ code: "key_not_found" });
+    await expect(call<unknown>(store[act](""))).rejects.toMatchObject({ code: "invalid_argument" });
   }
   const { job } = start();
   await until(0.5);
