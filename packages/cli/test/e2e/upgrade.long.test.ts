@@ -52,7 +52,9 @@ test.each(programs)("a group of %s is upgraded node by node under load", async (
   for (const node of group.cluster.nodes) {
     const { stdout } = await runHere(["list", "kept/", "--endpoints", node.url]);
     expect(stdout).toBe(group.kept.map((key) => `${key}\t${key}\n`).join(""));
-    expect(node.log).not.toMatch(/diverged|states_differ|message refused/);
+    expect(node.log).not.toMatch(/diverged|states_differ/);
+    // A node that still restores one snapshot puts off the next.
+    expect(node.log).not.toMatch(/"reason":"(?!busy: the snapshot).*message refused/);
   }
   await watchOldKey(group);
 });
