@@ -21,6 +21,7 @@ import { peerWords } from "./peers/peer-builds.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
 import { measureWholePeers } from "./peers/whole-peers.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
+import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
 import { measureLocks } from "./store/measure-locks.ts";
 import { measureStore } from "./store/measure-store.ts";
@@ -28,7 +29,7 @@ import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
-                            [--growth] [--store] [--locks] [--jobs] [--typed] [--forming]
+                            [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
                             [--peers [--server] [--only NAME,...]]
                             [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
@@ -46,6 +47,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --jobs       2,000 jobs in a member and in a client: idle, and all due at once
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
   --forming    groups that form themselves: starting, leaving, deploys, 30 idle instances, 1,000 replaced ones
+  --skeleton   replicas beside three processes that only frame, checksum, sync and acknowledge
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them: builds the others
@@ -87,6 +89,7 @@ interface Choice {
   readonly growth: boolean;
   readonly typed: boolean;
   readonly forming: boolean;
+  readonly skeleton: boolean;
   /** The peers to measure. */
   readonly only: readonly string[];
   /** How long memory is observed. */
@@ -110,6 +113,7 @@ async function main(): Promise<void> {
       growth: { type: "boolean", default: false },
       typed: { type: "boolean", default: false },
       forming: { type: "boolean", default: false },
+      skeleton: { type: "boolean", default: false },
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
       server: { type: "boolean", default: false },
@@ -171,8 +175,9 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
-  const { store, locks, jobs, forming } = values;
-  const isAlone = counts || catchUp || growth || typed || store || locks || jobs || forming;
+  const { store, locks, jobs, forming, skeleton } = values;
+  const isAlone =
+    counts || catchUp || growth || typed || store || locks || jobs || forming || skeleton;
   if (values.peers && isAlone) {
     throw new Error("--peers is about --core, --whole, --failover and --server alone");
   }
@@ -246,6 +251,9 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
   if (choice.forming) {
     const effort = choice.quick ? quickForming : fullForming;
     figures.push(...(await withRunDir(choice.dir, (dir) => measureForming(dir, effort))));
+  }
+  if (choice.skeleton) {
+    figures.push(...(await withRunDir(choice.dir, (dir) => measureSkeleton(dir, choice.quick))));
   }
   const order = ["elections", "latency", "throughput", "catch-up", "messages", "counts", "growth"];
   return figures.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group));

@@ -12,7 +12,13 @@ export class Member {
   readonly #exit: Promise<unknown>;
   readonly #started: Promise<unknown>;
 
-  constructor(kind: "bare" | "store", id: number, dir: string, ports: number[], role = "founds") {
+  constructor(
+    kind: "bare" | "store" | "skeleton",
+    id: number,
+    dir: string,
+    ports: number[],
+    role = "founds",
+  ) {
     const addresses = ports.map((port) => `127.0.0.1:${port}`);
     const given = [kind, String(id), join(dir, `${kind}-${id}`), role, ...addresses];
     const execArgv = [...process.execArgv, "--expose-gc"];
@@ -81,6 +87,28 @@ async function measureGroup(bare: Member, store: Member[], rounds: number): Prom
       member.ask("write", Math.min(1e5, 1000 * clients), clients);
     await compare(`writes, ${clients} clients`, "/s", "a bare replica", write(bare), write(leader));
   }
+  // All members at once. The slowest decides.
+  const inAll =
+    (task: string, count: number, clients = 1) =>
+    async () => {
+      const rates = await Promise.all(store.map((member) => member.ask(task, count, clients)));
+      return [store.length * Math.min(...rates.flat())];
+    };
+  const puts = inAll("putOne", 20_000, 200);
+  await compare(
+    "increments of one key, 600 clients",
+    "/s",
+    "puts",
+    puts,
+    inAll("increment", 20_000, 200),
+  );
+  await compare(
+    "600 updates of one key at once",
+    "/s",
+    "600 puts",
+    inAll("putOne", 200, 200),
+    inAll("update", 200),
+  );
   figures.push(await measureReads(follower, 10_000));
   await follower.ask("listen");
   const ping = (): Promise<number[]> => leader.ask("ping", 200);

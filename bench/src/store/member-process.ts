@@ -1,7 +1,8 @@
 import { assert } from "@quorate/core";
 import { openStore, startReplica, type StateMachine } from "@quorate/app";
+import { loadTask, skeletonTasks } from "../skeleton/tasks.ts";
 import { lockTasks } from "./lock-tasks.ts";
-import { bareTasks, storeTasks } from "./tasks.ts";
+import { bareTasks, storeTasks, type Task } from "./tasks.ts";
 
 const [kind, id, dataDir = "", role, ...addresses] = process.argv.slice(2);
 const options = {
@@ -17,10 +18,14 @@ const stateMachine: StateMachine<never, undefined> = {
   snapshots: { kind: "memory", save: () => [], restore: async () => {} },
 };
 
+async function tasksWithoutStore(): Promise<Record<string, Task>> {
+  if (kind === "skeleton") return skeletonTasks(options.id, dataDir, addresses);
+  const replica = await startReplica({ ...options, stateMachine });
+  return { ...bareTasks(replica), load: loadTask((command) => replica.propose(command)) };
+}
+
 const store = kind === "store" ? await openStore(options) : undefined;
-const tasks = store
-  ? { ...storeTasks(store), ...lockTasks(store) }
-  : bareTasks(await startReplica({ ...options, stateMachine }));
+const tasks = store ? { ...storeTasks(store), ...lockTasks(store) } : await tasksWithoutStore();
 tasks["add"] = async (port = 0) => {
   await store?.replica.members.add({ id: 2, address: `127.0.0.1:${port}`, as: "learner" });
   return [];

@@ -70,6 +70,10 @@ export function storeTasks(store: MemberStore): Record<string, Task> {
     ...largeTasks(store),
     write: (count = 0, clients = 1) =>
       rate(count, clients, (number) => store.put(keys[number % keys.length] ?? "", value)),
+    putOne: (count = 0, clients = 1) => rate(count, clients, (number) => store.put("put", number)),
+    increment: (count = 0, clients = 1) => rate(count, clients, () => store.increment("count")),
+    update: (count = 0) =>
+      rate(count, count, () => store.update<number>("update", (n = 0) => n + 1)),
     read: (count = 0) =>
       rate(count, 1, (number) => store.get(keys[number % keys.length] ?? "", local)),
   };

@@ -1,0 +1,55 @@
+import { setTimeout } from "node:timers/promises";
+import { freePorts } from "@quorate/app/testing";
+import type { Figure } from "../figure.ts";
+import { Samples } from "../samples.ts";
+import { Member } from "../store/measure-store.ts";
+
+/** Three replicas with default options, in turns with three processes that do only what they must. */
+export async function measureSkeleton(dir: string, isQuick: boolean): Promise<Figure[]> {
+  const ports = await freePorts(6);
+  const all: Member[] = [];
+  const start = (kind: "bare" | "skeleton", id: number): Member => {
+    const member = new Member(kind, id, dir, kind === "bare" ? ports.slice(0, 3) : ports.slice(3));
+    all.push(member);
+    return member;
+  };
+  try {
+    await Promise.all([2, 3].map((id) => start("skeleton", id).ask("listens")));
+    const [skeleton, replica] = [start("skeleton", 1), start("bare", 1)];
+    for (const id of [2, 3]) start("bare", id);
+    await replica.ask("lead");
+    await setTimeout(1500);
+    return await measureLoads(skeleton, replica, isQuick ? 3 : 7);
+  } finally {
+    await Promise.all(all.map((member) => member.kill()));
+  }
+}
+
+async function measureLoads(skeleton: Member, replica: Member, rounds: number): Promise<Figure[]> {
+  const compare = async (name: string, roundCount: number, ...load: number[]): Promise<Figure> => {
+    const floors: number[] = [];
+    const owns: number[] = [];
+    for (let round = 0; round < roundCount; round++) {
+      floors.push(...(await skeleton.ask("load", ...load)));
+      owns.push(...(await replica.ask("load", ...load)));
+    }
+    const { median: value, min, max } = new Samples(owns);
+    const floor = { name: "the skeleton", value: new Samples(floors).median };
+    const figure = { name, value, spread: [min, max], floor } as const;
+    return load[0] === 1
+      ? { ...figure, group: "latency", unit: "ms", better: "less" }
+      : { ...figure, group: "throughput", unit: "/s", better: "more" };
+  };
+  const figures = [await compare("the first hundred writes", 1, 1, 16, 5000, 100)];
+  await compare("warm-up", 1, 1, 16, 9000, 6000);
+  figures.push(await compare("lone write, 16 B", rounds, 1, 16, 1000));
+  await compare("warm-up", 1, 256, 256, 2000);
+  for (const [clients, bytes] of [
+    [256, 16],
+    [1024, 256],
+    [256, 4096],
+  ] as const) {
+    figures.push(await compare(`${clients} clients, ${bytes} B`, rounds, clients, bytes, 1000));
+  }
+  return figures;
+}
