@@ -76,6 +76,7 @@ const kinds = [
   "series-write",
   "increment",
 ] as const;
+const places = new Map(kinds.map((kind, place) => [kind, place]));
 /** The first of them that format 2 lacks. */
 const firstOfFormat3 = kinds.indexOf("checkpoint");
 /** The number of the first of them. Those before it are the kinds of format 1. */
@@ -95,7 +96,7 @@ export function formatOf(step: Step): number {
 }
 
 function placeOf(step: Step): number {
-  if (step.kind !== "write") return kinds.indexOf(step.kind);
+  if (step.kind !== "write") return places.get(step.kind) ?? -1;
   if (isSeries(step.operation)) return kinds.indexOf("series-write");
   return kinds.indexOf(mayOverlap(step.operation) ? "overlapping-write" : "write");
 }
@@ -223,6 +224,10 @@ function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
   const kind = kindOf(reader.number(), format);
   if (kind === undefined) throw malformed("a step has an unknown kind");
   if (kind === "write") return { kind, operation: operationFrom(reader), caller };
+  if (kind === "increment") {
+    const [key, by, ttlMs] = [reader.string(), reader.signed(), reader.number() || undefined];
+    return { kind, key, by, max: reader.flag() ? reader.signed() : undefined, ttlMs, caller };
+  }
   if (kind === "overlapping-write" || kind === "series-write") {
     const operation = operationFrom(reader);
     if (operation.kind !== "transaction") throw malformed("this step needs a transaction");
@@ -235,16 +240,8 @@ function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
   return stepFrom(reader, format, { user: reader.string(), since: reader.number() });
 }
 
-function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write">): Action {
+function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write" | "increment">): Action {
   switch (kind) {
-    case "increment":
-      return {
-        kind,
-        key: reader.string(),
-        by: reader.signed(),
-        ttlMs: reader.number() || undefined,
-        max: reader.flag() ? reader.signed() : undefined,
-      };
     case "administer":
       return { kind, change: adminChangeFrom(reader) };
     case "upgrade":

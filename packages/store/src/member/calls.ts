@@ -134,13 +134,20 @@ export class StoreCalls implements GuardedStore {
   }
 
   /** @internal */
-  async increment(
+  increment(
     { key, by, max, ttlMs }: Increment,
     options: RawWriteOptions = {},
   ): Promise<Written<Incremented>> {
-    const { writes, checkpoints, views, group } = this.#context.running;
     const step = { kind: "increment", key, by, max, ttlMs, caller: this.#caller } as const;
-    if (ttlMs === undefined) return writes.submit(step, options);
+    if (ttlMs !== undefined) return this.#incrementWithTtl(step, options);
+    return this.#context.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
+  }
+
+  async #incrementWithTtl(
+    step: Step & { readonly kind: "increment" },
+    options: RawWriteOptions,
+  ): Promise<Written<Incremented>> {
+    const { writes, checkpoints, views, group } = this.#context.running;
     const deadline = views.deadlineOf(options);
     // A process that has just begun must not count in a key whose time ran out before.
     const mayBeOverdue = checkpoints.mayBeOverdue || group.node.leader === none;

@@ -25,12 +25,13 @@ export interface Incremented {
 
 /** The longest value that counts as an integer, in bytes. Part of the format. */
 const counterBytesMax = 32;
+const integer = /^[ \t\r\n]*-?(?:0|[1-9]\d*)[ \t\r\n]*$/;
 
 /** The safe integer that `value` spells as JSON does, without a fraction or an exponent. */
 export function counterIn(value: Bytes): number | undefined {
   if (value.length > counterBytesMax) return undefined;
   const text = byteStringOf(value);
-  if (!/^[ \t\r\n]*-?(?:0|[1-9]\d*)[ \t\r\n]*$/.test(text)) return undefined;
+  if (!integer.test(text)) return undefined;
   // Adding 0 makes 0 of -0.
   const number = Number(text) + 0;
   return Number.isSafeInteger(number) ? number : undefined;
