@@ -91,10 +91,17 @@ function compact(): Plugin {
     },
     generateBundle(_, files) {
       for (const file of Object.values(files)) {
-        if (file.type === "chunk") file.code = withoutBlanks(file.code);
+        if (file.type === "chunk") file.code = inAscii(withoutBlanks(file.code));
       }
     },
   };
+}
+
+/** V8 keeps every source, and takes two bytes for each character if it has a single one beyond Latin-1. */
+function inAscii(text: string): string {
+  return text.replaceAll(/[\u0080-\uffff]/g, (unit) => {
+    return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  });
 }
 
 /** For a late import of a module in a shared chunk, the bundler makes a file that only passes names on. */
