@@ -4,7 +4,17 @@ import { root } from "../tree.ts";
 import { transpile } from "./transpile.ts";
 
 /** The packages that make up the simulator, and typed state, which it can run. */
-const names = ["core", "wire", "wal", "runtime", "typed", "store", "coordinate", "sim"] as const;
+const names = [
+  "core",
+  "wire",
+  "wal",
+  "runtime",
+  "typed",
+  "host",
+  "store",
+  "coordinate",
+  "sim",
+] as const;
 
 /** The text of a source file, by its path from the root of the repository. */
 export function readSource(path: string): string {

@@ -16,6 +16,7 @@ const places: readonly (readonly [folder: string, project: Project])[] = [
   ["packages/wal", "pure"],
   ["packages/wire", "pure"],
   ["packages/typed", "pure"],
+  ["packages/host", "pure"],
   ["packages/store", "pure"],
   ["packages/coordinate", "pure"],
   ["packages/core", "pure"],

@@ -11,7 +11,17 @@ test.each(probed)("$probe.package $probe.what: refused by [$probe.refusedBy]", (
 });
 
 test("every pure package is probed, with what it must not and with what it may do", () => {
-  for (const name of ["core", "wire", "wal", "runtime", "typed", "store", "coordinate", "sim"]) {
+  for (const name of [
+    "core",
+    "wire",
+    "wal",
+    "runtime",
+    "typed",
+    "host",
+    "store",
+    "coordinate",
+    "sim",
+  ]) {
     const own = probes.filter((probe) => probe.package === `@quorate/${name}`);
     expect(own.filter(({ refusedBy }) => refusedBy.length === 0).length).toBeGreaterThan(1);
     expect(own.filter(({ refusedBy }) => refusedBy.length > 0).length).toBeGreaterThan(20);

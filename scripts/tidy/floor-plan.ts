@@ -32,6 +32,7 @@ export const floorPlan: FloorPlan = {
     "testing/",
   ],
   typed: ["values/", "drafts/", "machine/"],
+  host: ["api/"],
   store: [
     "model/",
     "tree/",

@@ -1,0 +1,112 @@
+import type { NodeId } from "@quorate/core";
+import type {
+  CallOptions,
+  Finding,
+  NewMember,
+  Replica,
+  ReplicaOptions,
+  StateMachine,
+} from "@quorate/runtime";
+import type { StateMachineMaker } from "@quorate/typed";
+import type { HostStatus } from "./status.ts";
+
+/** The limits of a replica that a group may set for itself. The host provides all else. */
+export type GroupLimits = Partial<
+  Omit<
+    ReplicaOptions<never, unknown>,
+    | "id"
+    | "voters"
+    | "clusterId"
+    | "stateMachine"
+    | "disk"
+    | "network"
+    | "clock"
+    | "random"
+    | "join"
+    | "address"
+    | "addresses"
+    | "companion"
+    | "signal"
+    | "tickMs"
+  >
+>;
+
+/** What a group replicates, or a function that makes it anew for each copy. */
+export type GroupMachine<Query, Answer> =
+  | StateMachine<Query, Answer>
+  | StateMachineMaker<Query, Answer>
+  | (() => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>);
+
+/** The options of `Host.replica`. Where the copies go is decided once, by whoever creates the group. */
+export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
+  readonly stateMachine: GroupMachine<Query, Answer>;
+  /**
+   * How many hosts hold a copy, and vote.
+   *
+   * @default 3, or all hosts while there are fewer
+   */
+  readonly copies?: number | undefined;
+  /**
+   * The hosts that hold the copies. These move only when one of them is drained or removed.
+   *
+   * @default those with the fewest copies
+   */
+  readonly hosts?: readonly NodeId[] | undefined;
+}
+
+/** The options of `Host.shards`. */
+export interface ShardsOptions<Query, Answer> extends GroupLimits, CallOptions {
+  /** How many shards there are. It never changes. */
+  readonly count: number;
+  /** The result of `replicated`, or a function that makes the state machine of a shard. */
+  readonly stateMachine:
+    | StateMachineMaker<Query, Answer>
+    | ((shard: number) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>);
+  /** As for a group. */
+  readonly copies?: number | undefined;
+}
+
+/** A fixed number of groups, among which keys are spread by a hash. */
+export interface Shards<Query, Answer> {
+  /** The shard that `key` belongs to: the same on every host, and in every version. */
+  of(key: string | number | Uint8Array): Replica<Query, Answer>;
+  /** All shards, by their numbers. */
+  readonly all: readonly Replica<Query, Answer>[];
+}
+
+/** The hosts, and how to change them. Every method works on every host, and may be repeated. */
+export interface HostMembers {
+  /** Adds a host that is started with `join`. It then takes its share of copies and of leaders. */
+  add(host: Pick<NewMember, "id" | "address">, options?: CallOptions): Promise<void>;
+  /** Moves all copies off a host, and resolves once it holds none. `add` lets it take copies again. */
+  drain(id: NodeId, options?: CallOptions): Promise<void>;
+  /** Drains a host, which may be down, and removes it for good. */
+  remove(id: NodeId, options?: CallOptions): Promise<void>;
+}
+
+/** One process that holds copies of many groups, with one port and one link to each of the others. */
+export interface Host {
+  readonly id: NodeId;
+  readonly members: HostMembers;
+  /**
+   * The group `name`, which is created unless it exists. The result works wherever the copies are, also
+   * while they move: without one here, calls go to a host that has one.
+   */
+  replica<Query, Answer>(
+    name: string,
+    options: GroupOptions<Query, Answer>,
+  ): Promise<Replica<Query, Answer>>;
+  /** Like `replica`, for `count` groups that share their keys by a hash. */
+  shards<Query, Answer>(
+    name: string,
+    options: ShardsOptions<Query, Answer>,
+  ): Promise<Shards<Query, Answer>>;
+  /** Removes a group, or shards, with their data, from all hosts. The name is free again. */
+  remove(name: string, options?: CallOptions): Promise<void>;
+  /** What this host knows of the hosts and the groups. */
+  status(): HostStatus;
+  /** What is wrong with this host and its groups, and what to do. One cause is told once. */
+  explain(): Finding[];
+  /** Hands over its leaderships, and stops all its copies. Safe to call again. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,20 @@
+import type { NodeId } from "@quorate/core";
+
+/** Numbers the groups of a cluster of hosts, from 1. A number is never used again, though a name may be. */
+export type GroupId = number;
+
+/** The highest id of a host. */
+export const hostIdMax = 9999;
+
+/**
+ * The id of a copy within its group. A group never uses an id again, so a copy that returns to a host needs
+ * another: `generation` counts from 0, and the first copies have the ids of their hosts.
+ */
+export function nodeIdOf(host: NodeId, generation: number): NodeId {
+  return host + generation * (hostIdMax + 1);
+}
+
+/** The host that holds the copy `node`. */
+export function hostOf(node: NodeId): NodeId {
+  return node % (hostIdMax + 1);
+}

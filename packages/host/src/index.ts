@@ -1,0 +1,16 @@
+// Many groups in one process. Nothing here needs Node.js: `startHost` gives a host its ports there.
+
+export type { GroupPlace } from "./api/groups.ts";
+export type {
+  GroupLimits,
+  GroupMachine,
+  GroupOptions,
+  Host,
+  HostMembers,
+  Shards,
+  ShardsOptions,
+} from "./api/host.ts";
+export { type GroupId, hostIdMax, hostOf, nodeIdOf } from "./api/ids.ts";
+export type { Links } from "./api/links.ts";
+export type { Disks, HostPorts, Requests, ValueBytes } from "./api/ports.ts";
+export type { HostStatus } from "./api/status.ts";
