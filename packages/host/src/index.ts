@@ -12,5 +12,6 @@ export type {
 } from "./api/host.ts";
 export { type GroupId, hostIdMax, hostOf, nodeIdOf } from "./api/ids.ts";
 export type { Links } from "./api/links.ts";
+export type { CopyOptions, HostSettings, OpenHostOptions } from "./api/options.ts";
 export type { Disks, HostPorts, Requests, ValueBytes } from "./api/ports.ts";
 export type { HostStatus } from "./api/status.ts";

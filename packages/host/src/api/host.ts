@@ -31,11 +31,11 @@ export type GroupLimits = Partial<
   >
 >;
 
-/** What a group replicates, or a function that makes it anew for each copy. */
+/** What a group replicates, or a function that makes it anew for each copy. Without shards, it gets 0. */
 export type GroupMachine<Query, Answer> =
   | StateMachine<Query, Answer>
   | StateMachineMaker<Query, Answer>
-  | (() => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>);
+  | ((shard: number) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>);
 
 /** The options of `Host.replica`. Where the copies go is decided once, by whoever creates the group. */
 export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {

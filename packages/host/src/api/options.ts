@@ -1,0 +1,82 @@
+import type { NodeId } from "@quorate/core";
+import type { AbortSignalLike } from "@quorate/runtime";
+import type { GroupLimits, GroupMachine } from "./host.ts";
+import type { HostPorts } from "./ports.ts";
+
+/** What a host needs to run a copy of a group. */
+export interface CopyOptions extends GroupLimits {
+  readonly stateMachine: GroupMachine<never, unknown>;
+}
+
+/** The options of a host that do not depend on what it runs on. */
+export interface HostSettings {
+  /** The id of this host, 1 to 9,999. Keep it as long as its disk: never reuse an id with an empty disk. */
+  readonly id: NodeId;
+  /** The name of the cluster: 1 to 255 bytes of UTF-8. A disk that belongs to another one is refused. */
+  readonly clusterId: string;
+  /**
+   * All hosts that the cluster starts with, including `id`; the same on each of them. Used only on an empty
+   * disk. Empty for a host that joins.
+   */
+  readonly voters: readonly NodeId[];
+  /**
+   * Where the first hosts can be reached, in the network's notation.
+   *
+   * @default no addresses are known
+   */
+  readonly addresses?: ReadonlyMap<NodeId, string> | undefined;
+  /**
+   * Whether this host joins an existing cluster. On an empty disk, it then waits for `members.add`.
+   *
+   * @default false
+   */
+  readonly join?: boolean | undefined;
+  /**
+   * Where the others can reach this host.
+   *
+   * @default what `addresses` says about `id`, or empty
+   */
+  readonly address?: string | undefined;
+  /**
+   * The length of a tick of all groups, in milliseconds, 1 to 60,000.
+   *
+   * @default 100
+   */
+  readonly tickMs?: number | undefined;
+  /**
+   * How many bytes the states and the logs of all copies here may take in memory together. At least 1.
+   *
+   * @default no limit
+   */
+  readonly memoryBytesMax?: number | undefined;
+  /**
+   * The limits of every group that does not set its own.
+   *
+   * @default those of a replica, but with less memory and disk for each
+   */
+  readonly limits?: GroupLimits | undefined;
+  /**
+   * Gives the state machine of a group that is placed here before this program has asked for it with
+   * `replica` or `shards`, or undefined for a name that it does not know. For shards, a function given as
+   * `stateMachine` is called with the number of the shard.
+   *
+   * @default such a copy waits for that call
+   */
+  readonly groups?: ((name: string) => CopyOptions | undefined) | undefined;
+  /**
+   * Called when a copy or the host has failed, and when something cannot make progress: once for each cause,
+   * however many groups it concerns. Must not throw.
+   *
+   * @default nobody is told
+   */
+  readonly onError?: ((error: Error) => void) | undefined;
+  /**
+   * Aborts the start. Has no effect once the host has started.
+   *
+   * @default the start cannot be aborted
+   */
+  readonly signal?: AbortSignalLike | undefined;
+}
+
+/** The options of `openHost`. */
+export interface OpenHostOptions extends HostSettings, HostPorts {}
