@@ -45,6 +45,9 @@ export {
   probeBytesMin,
 } from "./network/link-probe.ts";
 export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book.ts";
+export { eventTextLengthMax, reportedEventOf } from "./observe/event-words.ts";
+export { LoadRing, sampleCountMax } from "./observe/load.ts";
+export { Recent } from "./observe/recent.ts";
 export { checkWanted, isSignal, whenAborted } from "./options/abort-signal.ts";
 export { checkCallOptions, type ProposalOptions } from "./options/call.ts";
 export type { CompleteMemoryOptions } from "./options/memory.ts";

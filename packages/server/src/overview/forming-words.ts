@@ -1,6 +1,11 @@
 import { type ConfState, isJoint, membersOf, type NodeId, none } from "@quorate/core";
-import type { ReplicaEvent, ReplicaStatus, ReportedEvent } from "@quorate/runtime";
-import { eventTextLengthMax, reportedEventOf } from "./event-words.ts";
+import {
+  eventTextLengthMax,
+  type ReplicaEvent,
+  type ReplicaStatus,
+  type ReportedEvent,
+  reportedEventOf,
+} from "@quorate/runtime";
 
 /** What all instances see alike. Each tells it only to its own viewers, who would read it 50 times. */
 export const sharedKinds: ReadonlySet<ReportedEvent["kind"]> = new Set([

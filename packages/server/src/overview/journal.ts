@@ -3,16 +3,16 @@ import type { NodeId } from "@quorate/core";
 import {
   type Clock,
   explain,
+  LoadRing,
   type MemberView,
+  Recent,
   type ReplicaEvent,
   type ReplicaStatus,
   type ReportedEvent,
+  reportedEventOf,
 } from "@quorate/runtime";
 import { version } from "../version.ts";
-import { reportedEventOf } from "./event-words.ts";
 import type { FormingWords } from "./forming-words.ts";
-import { LoadRing } from "./load.ts";
-import { Recent } from "./recent.ts";
 import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.ts";
 
 /** The least time between two refused messages that are told, in milliseconds. */

@@ -1,6 +1,4 @@
-import type { LoadSample, ReportedEvent } from "@quorate/runtime";
-import { sampleCountMax } from "./load.ts";
-import { Recent } from "./recent.ts";
+import { type LoadSample, Recent, type ReportedEvent, sampleCountMax } from "@quorate/runtime";
 import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.ts";
 
 /** By how much two runs of a member can seem to overlap, since their seconds are rounded; in milliseconds. */

@@ -1,13 +1,13 @@
 import { type NodeId, RaftError } from "@quorate/core";
-import type {
-  Finding,
-  LoadSample,
-  MemberView,
-  ReplicaStatus,
-  ReportedEvent,
+import {
+  eventTextLengthMax,
+  type Finding,
+  type LoadSample,
+  type MemberView,
+  type ReplicaStatus,
+  type ReportedEvent,
+  sampleCountMax,
 } from "@quorate/runtime";
-import { eventTextLengthMax } from "./event-words.ts";
-import { sampleCountMax } from "./load.ts";
 import {
   figure,
   listOf,

@@ -1,5 +1,8 @@
 import { type ConfState, type NodeId, none } from "@quorate/core";
-import type { LeadershipEnd, ReplicaEvent, ReportedEvent, Severity } from "@quorate/runtime";
+import type { Severity } from "../api/finding.ts";
+import type { ReportedEvent } from "../api/group-update.ts";
+import type { ReplicaEvent } from "../api/replica-event.ts";
+import type { LeadershipEnd } from "../api/status.ts";
 
 /** The longest text of an event, in characters. */
 export const eventTextLengthMax = 500;

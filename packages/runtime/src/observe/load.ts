@@ -1,4 +1,4 @@
-import type { LoadSample } from "@quorate/runtime";
+import type { LoadSample } from "../api/group-update.ts";
 
 /** How many seconds of load are kept. */
 export const sampleCountMax = 300;
