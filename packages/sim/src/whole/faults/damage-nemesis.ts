@@ -1,17 +1,14 @@
 import type { NodeId } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
-import type { WorldEvent } from "../decisions/decision.ts";
 import { isQuorum } from "../checkers/group-shadow.ts";
+import type { Chooser } from "./chooser.ts";
 import { linksOf } from "./partition.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import { electionMsOf, type Profile } from "../plan/plan.ts";
 import type { WholeWorld } from "../world/world.ts";
 
 /** How a `DamageNemesis` lets its choices happen. */
-export interface DamageHost {
-  /** Lets `choose` look at the world `delay` microseconds from now. */
-  after(delay: number, choose: () => void): void;
-  perform(what: WorldEvent): void;
+export interface DamageHost extends Chooser {
   /** Draws how long a fault lasts, in milliseconds. */
   length(): number;
 }

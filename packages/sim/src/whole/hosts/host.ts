@@ -1,18 +1,17 @@
-import { isError, type NodeId, RaftError, SeededRandom } from "@quorate/core";
+import { isError, type NodeId, RaftError } from "@quorate/core";
 import { openReplica, type Replica } from "@quorate/runtime";
-import { type DiskFault, MemoryDisk, type UnsyncedPart } from "@quorate/wal/testing";
+import { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
 import type { CrashKind } from "../decisions/decision.ts";
+import { Computer } from "./computer.ts";
 import { DurableStore } from "./durable-store.ts";
 import type { HostWorld } from "./world.ts";
 import type { Process } from "./process.ts";
 import { type Rot, turnBits } from "../ports/rot.ts";
 import { RotCase } from "./rot-case.ts";
 import { scatter } from "../ports/scatter.ts";
-import { SkewedClock, usualRateOf } from "../ports/skewed-clock.ts";
-import { type DiskCall, isSlowCall, TimedDisk } from "../ports/timed-disk.ts";
-import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
-import { takeSprung, type Trap } from "./trap.ts";
+import { TimedDisk } from "../ports/timed-disk.ts";
+import { usPerMs } from "../ports/timeline.ts";
 import { replicaOptionsOf } from "../plan/options.ts";
 import { capacityOf, electionMsOf } from "../plan/plan.ts";
 
@@ -20,15 +19,10 @@ import { capacityOf, electionMsOf } from "../plan/plan.ts";
 export type Damage = "none" | "rotten" | "wiped" | "marked" | "apart";
 
 /** One node: a permanent disk, and the processes that use it one after the other. */
-export class Host<Query, Answer> {
-  readonly id: NodeId;
+export class Host<Query, Answer> extends Computer {
   readonly #world: HostWorld<Query, Answer>;
   #memory: MemoryDisk;
   #process: Process<Query, Answer> | undefined;
-  #runCount = 0;
-  #crashCount = 0;
-  /** A trap that springs once the current call has taken effect. */
-  #pending: Trap | undefined;
   /** What its state machine stores, if it is a durable one. */
   durable: DurableStore = new DurableStore();
   damage: Damage = "none";
@@ -40,19 +34,10 @@ export class Host<Query, Answer> {
   isRemoved = false;
   /** Its replica diverged, and was closed in good order, so its disk must be refused from now on. */
   #mustBeRefused = false;
-  // Temporary conditions. Whatever set one also undoes it, unless it has been set again meanwhile.
-  diskFactor = 1;
-  diskStuckUntil: Microseconds = 0;
-  diskFullUntil: Microseconds = 0;
-  wasFull = false;
-  clockRatePerMille: number;
-  pausedUntil: Microseconds = 0;
-  readonly traps: Trap[] = [];
 
   constructor(id: NodeId, world: HostWorld<Query, Answer>) {
-    this.id = id;
+    super(id, world);
     this.#world = world;
-    this.clockRatePerMille = usualRateOf(world.plan, id);
     this.#memory = this.#newDisk();
     this.wasFull = world.plan.diskBytes > 0;
   }
@@ -67,28 +52,13 @@ export class Host<Query, Answer> {
     return this.#memory;
   }
 
-  /** Whether any process has ever run. */
-  get hasRun(): boolean {
-    return this.#runCount > 0;
-  }
-
-  /** Whether a process is running. It may still be starting. */
-  get isUp(): boolean {
-    return this.#process !== undefined;
-  }
-
   /** Whether a process is running, but still starting or already closing. */
   get isInTransit(): boolean {
     return this.isUp && (this.replica === undefined || this.#process?.isClosing === true);
   }
 
-  get life(): Life | undefined {
-    return this.#process?.life;
-  }
-
-  /** The clock of the current process. */
-  get clock(): SkewedClock | undefined {
-    return this.#process?.clock;
+  protected get process(): Process<Query, Answer> | undefined {
+    return this.#process;
   }
 
   /** The replica, once it has started. */
@@ -96,24 +66,13 @@ export class Host<Query, Answer> {
     return this.#process?.replica;
   }
 
-  get isPaused(): boolean {
-    return this.#process?.life.isPaused ?? false;
-  }
-
-  /** Starts a process, unless one is running. */
   start(): void {
     if (this.isUp || this.isRefused || this.isRemoved) return;
     if (this.rotCase !== undefined) this.rotCase.isRefused = false;
     const { plan, timeline, network, coverage } = this.#world;
     const { id } = this;
-    const run = ++this.#runCount;
-    const life: Life = { node: id, isAlive: true, isPaused: false };
-    const clock = new SkewedClock(timeline, life, plan.deferUs, this.clockRatePerMille);
-    const disk = new TimedDisk(this.#memory, timeline, life, {
-      latency: (call, number) => this.#latency(call, run, number),
-      before: (call, name) => this.#beforeCall(call, name),
-      after: (call) => this.#afterCall(call),
-    });
+    const { life, clock, random, diskHost } = this.boot();
+    const disk = new TimedDisk(this.#memory, timeline, life, diskHost);
     const process: Process<Query, Answer> = {
       life,
       clock,
@@ -129,7 +88,7 @@ export class Host<Query, Answer> {
       disk,
       network: network.network(life),
       clock,
-      random: new SeededRandom(plan.seed, 1000 * id + run),
+      random,
       onMended: ({ lent }) => this.rotCase?.repaired(lent !== undefined),
     }).then(
       (replica) => this.#opened(process, replica),
@@ -137,34 +96,18 @@ export class Host<Query, Answer> {
     );
   }
 
-  /** Ends the process abruptly, and leaves on its disk what survives this kind of crash. */
   crash(how: CrashKind, survivePerMille: number): void {
     const process = this.#process;
     if (process === undefined) return;
-    const { plan, coverage, timeline } = this.#world;
-    const crash = ++this.#crashCount;
+    const { plan, coverage } = this.#world;
     if (process.replica === undefined) coverage.count("crash-while-starting");
     this.#end(process, how === "kill" ? plan.connectMs : plan.deadConnectionMs);
-    let place = 0;
-    process.disk.finish((call) => {
-      if (call !== "read") coverage.count("crash-with-disk-call-under-way");
-      return scatter(2, plan.seed, this.id, crash, timeline.now, ++place) === 1;
-    });
-    this.traps.length = 0;
-    this.durable.crash(how, scatter(1000, plan.seed, this.id, crash, 80) < survivePerMille);
-    if (how === "kill") {
-      this.#memory = this.#memory.afterKill();
-      return;
-    }
-    const survives = (part: UnsyncedPart): boolean => {
-      const sector = part.kind === "sector" ? part.sector : part.kind === "size" ? -1 : -2;
-      const code = part.name.codePointAt(part.name.length - 5) ?? 0;
-      return scatter(1000, plan.seed, this.id, crash, sector, code) < survivePerMille;
-    };
-    this.#memory = this.#memory.afterPowerLoss(survives);
+    const crash = this.crashed(how, survivePerMille);
+    process.disk.finish(crash.takesEffect);
+    this.durable.crash(how, crash.survives(80));
+    this.#memory = crash.leftOf(this.#memory);
   }
 
-  /** Stops the process cleanly; calls `done` when nothing is left of it. */
   close(done: () => void): void {
     const process = this.#process;
     if (process?.replica === undefined) return;
@@ -206,48 +149,15 @@ export class Host<Query, Answer> {
     this.damage = damage;
   }
 
-  pause(): void {
-    if (this.life !== undefined) this.life.isPaused = true;
-  }
-
-  /** Stops the machine and its clock, except for the time of day. */
-  suspend(): void {
-    this.pause();
-    this.#process?.clock.suspend();
-  }
-
-  resume(): void {
-    const { life, clock } = this.#process ?? {};
-    if (life?.isPaused !== true) return;
-    clock?.resume();
-    this.#world.timeline.resume(life);
-  }
-
-  /** Limits the free space on the disk to `roomBytes`, or removes the limit. */
   setFull(isFull: boolean, roomBytes = 0): void {
     this.wasFull ||= isFull;
     const usable = isFull ? this.#memory.bytes + roomBytes : this.#capacityBytes;
     this.#memory.capacityBytes = Math.min(usable, this.#capacityBytes);
   }
 
-  /** Gives a full disk this much more room, up to its real capacity. */
   grow(bytes: number): void {
     const { capacityBytes } = this.#memory;
     this.#memory.capacityBytes = Math.min(capacityBytes + bytes, this.#capacityBytes);
-  }
-
-  /** Sets the rate of the clock; by default, its usual rate. */
-  setClockRate(perMille: number = usualRateOf(this.#world.plan, this.id)): void {
-    this.clockRatePerMille = perMille;
-    this.#process?.clock.setRate(perMille);
-  }
-
-  setWall(by: Microseconds): void {
-    this.#process?.clock.setWall(by);
-  }
-
-  jumpClock(by: Microseconds): void {
-    this.#process?.clock.jump(by);
   }
 
   #newDisk(): MemoryDisk {
@@ -354,7 +264,7 @@ export class Host<Query, Answer> {
       if (this.#process !== process) return;
       if (
         process.replica !== undefined &&
-        scatter(2, plan.seed, 82, this.id, this.#runCount) === 0
+        scatter(2, plan.seed, 82, this.id, this.runCount) === 0
       ) {
         this.close(() => {
           this.#mustBeRefused = this.damage === "marked" && !process.diskFailed;
@@ -365,36 +275,5 @@ export class Host<Query, Answer> {
       this.crash("kill", 0);
       again();
     });
-  }
-
-  #latency(call: DiskCall, run: number, number: number): Microseconds {
-    const { plan, timeline } = this.#world;
-    const most = isSlowCall(call) ? plan.diskUsMax : Math.ceil(plan.diskUsMax / 20);
-    const usual = 1 + scatter(most, plan.seed, 77, this.id, run, number);
-    return Math.max(usual * this.diskFactor, this.diskStuckUntil - timeline.now);
-  }
-
-  #beforeCall(call: DiskCall, name: string): DiskFault | undefined {
-    this.#world.diskCalled(this.id, call, name);
-    const trap = takeSprung(this.traps, call);
-    if (trap === undefined) return undefined;
-    if (trap.trap === "fail") {
-      if (this.#process !== undefined) this.#process.diskFailed = true;
-      return "fail";
-    }
-    if (trap.trap.endsWith("before")) this.#spring(trap);
-    else this.#pending = trap;
-    return undefined;
-  }
-
-  #afterCall(_: DiskCall): void {
-    const trap = this.#pending;
-    this.#pending = undefined;
-    if (trap !== undefined) this.#spring(trap);
-  }
-
-  #spring({ trap, downMs }: Trap): void {
-    this.crash(trap.startsWith("kill") ? "kill" : "power", 500);
-    this.#world.timeline.add(downMs * usPerMs, "world", () => this.start());
   }
 }

@@ -7,7 +7,7 @@ import type { HostWorld } from "./world.ts";
 
 /** Makes the machine of a process durable in `store`, and slow, if the plan says so. */
 export function asPlanned<Query, Answer>(
-  world: HostWorld<Query, Answer>,
+  world: Pick<HostWorld<Query, Answer>, "plan" | "timeline" | "coverage" | "broken">,
   machine: StateMachine<Query, Answer>,
   life: Life,
   store: DurableStore,

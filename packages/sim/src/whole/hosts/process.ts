@@ -3,13 +3,17 @@ import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { TimedDisk } from "../ports/timed-disk.ts";
 import type { Life } from "../ports/timeline.ts";
 
-/** One run of a node. */
-export interface Process<Query, Answer> {
+/** A process, whatever it runs. */
+export interface Running {
   readonly life: Life;
   readonly clock: SkewedClock;
-  readonly disk: TimedDisk;
-  /** Whether its disk has reported an error: the replica may then stop. */
+  /** Whether its disk has reported an error: a replica may then stop. */
   diskFailed: boolean;
+}
+
+/** One run of a node. */
+export interface Process<Query, Answer> extends Running {
+  readonly disk: TimedDisk;
   /** Whether its replica was told to close. That takes as long as its disk does. */
   isClosing?: true;
   replica: Replica<Query, Answer> | undefined;

@@ -8,16 +8,21 @@ import type { WholePlan } from "../plan/plan.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { Program } from "./process.ts";
 
-/** What a host needs from its world. */
-export interface HostWorld<Query, Answer> {
+/** What a computer needs from its world. */
+export interface ComputerWorld {
   readonly plan: WholePlan;
+  readonly timeline: Timeline;
+  readonly coverage: WholeCoverage;
+  diskCalled(node: NodeId, call: DiskCall, name: string): void;
+}
+
+/** What a host needs from its world. */
+export interface HostWorld<Query, Answer> extends ComputerWorld {
   /** Whether there are no faults any more. */
   readonly isHealed: boolean;
   /** The initial members. */
   readonly founders: readonly NodeId[];
-  readonly timeline: Timeline;
   readonly network: FrameNetwork;
-  readonly coverage: WholeCoverage;
   newProgram(life: Life, clock: SkewedClock): Program<Query, Answer>;
   /** A replica has started with this status. */
   started(node: NodeId, status: ReplicaStatus): void;
@@ -26,7 +31,6 @@ export interface HostWorld<Query, Answer> {
   /** A process ended, and will not be heard from again. */
   ended(node: NodeId): void;
   replicaEvent(node: NodeId, event: ReplicaEvent): void;
-  diskCalled(node: NodeId, call: DiskCall, name: string): void;
   /** Whether a replica of `node` may find that its state differs from the group's. */
   mayDiffer(node: NodeId): boolean;
   /** Does something later, unless the world has been healed by then. */

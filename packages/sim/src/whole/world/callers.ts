@@ -3,12 +3,17 @@ import type { AbortSignalLike, Answered, Applied, CallOptions, Replica } from "@
 import { Violation } from "../../checking/checker.ts";
 import { type App, callOf } from "../apps/app.ts";
 import type { AppCall, CallEnding, CallRecord } from "../apps/call.ts";
-import type { Host } from "../hosts/host.ts";
+import type { Computer } from "../hosts/computer.ts";
 import { AppDefect } from "../checkers/one-log.ts";
 import { Deadline, refusalDefect } from "../checkers/settlement.ts";
 import { type Life, type Timeline, usPerMs } from "../ports/timeline.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
+
+/** Where a call goes. */
+export interface Callee<Query, Answer> extends Pick<Computer, "life" | "clock" | "isPaused"> {
+  readonly replica: Replica<Query, Answer> | undefined;
+}
 
 /** What callers need from their world. */
 export interface CallersWorld<Query, Answer> {
@@ -16,7 +21,7 @@ export interface CallersWorld<Query, Answer> {
   readonly plan: WholePlan;
   readonly timeline: Timeline;
   readonly coverage: WholeCoverage;
-  host(node: NodeId): Host<Query, Answer>;
+  host(node: NodeId): Callee<Query, Answer>;
   /** A call ended. */
   ended(record: CallRecord<Query, Answer>): void;
   broken(error: unknown): void;

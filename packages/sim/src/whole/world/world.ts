@@ -30,7 +30,7 @@ import { mayDiffer } from "./divergence.ts";
 import { type OperationRecord, Operators } from "./operators.ts";
 import { perform } from "./perform.ts";
 import { scatter } from "../ports/scatter.ts";
-import { type SkewedClock, trueRatePerMille } from "../ports/skewed-clock.ts";
+import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { Service } from "./service.ts";
 import { type DiskCall, diskCalls } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, Timeline, usPerMs } from "../ports/timeline.ts";
@@ -197,10 +197,7 @@ export class WholeWorld<Query, Answer> {
     this.decisions.end();
     const others = this.ids.filter((id) => !members.includes(id));
     for (const host of this.hosts) {
-      host.traps.length = 0;
-      host.diskFactor = 1;
-      host.diskStuckUntil = 0;
-      if (host.clockRatePerMille !== trueRatePerMille) host.setClockRate(trueRatePerMille);
+      host.calm();
       const isMember = members.includes(host.id);
       const isFull = !isMember && this.plan.othersAreFull === 1;
       host.setFull(isFull);
