@@ -32,7 +32,7 @@ export const floorPlan: FloorPlan = {
     "testing/",
   ],
   typed: ["values/", "drafts/", "machine/"],
-  host: ["api/"],
+  host: ["api/", "routing/"],
   store: [
     "model/",
     "tree/",

@@ -33,6 +33,7 @@ export {
   encodeChanged,
   encodeChangeMembers,
 } from "./members/codec.ts";
+export { MembersCalls } from "./members/calls.ts";
 export { foldMembership, restoredMembership, type Membership } from "./members/table.ts";
 export { newIncarnation } from "./network/incarnation.ts";
 export { Names } from "./network/names.ts";
@@ -48,9 +49,11 @@ export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book
 export { eventTextLengthMax, reportedEventOf } from "./observe/event-words.ts";
 export { LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
-export { checkWanted, isSignal, whenAborted } from "./options/abort-signal.ts";
-export { checkCallOptions, type ProposalOptions } from "./options/call.ts";
+export { Events } from "./observe/events.ts";
+export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";
+export { bytesOf, checkCallOptions, type ProposalOptions } from "./options/call.ts";
 export type { CompleteMemoryOptions } from "./options/memory.ts";
+export { readDemandOf } from "./options/read.ts";
 export { validateReplicaOptions, type CompleteReplicaOptions } from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
@@ -67,6 +70,7 @@ export {
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallDeadline } from "./time/call-deadline.ts";
+export { Deadlines } from "./time/deadlines.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
 export type { FormatStatus } from "./api/status.ts";
 export { voterRefusal } from "./versions/words.ts";

@@ -34,6 +34,7 @@ export function replicated<State extends object, Commands, Queries = unknown>(
     isDevelopment: process.env["NODE_ENV"] !== "production",
     findImpurity,
     warn: (error) => process.emitWarning(`a listener of onApplied threw ${inspect(error)}`),
+    notify: (message) => process.emitWarning(message),
   };
   return replicatedOn(platform, options);
 }

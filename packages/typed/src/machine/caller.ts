@@ -1,4 +1,4 @@
-import { hasCode, RaftError } from "@quorate/core";
+import { RaftError } from "@quorate/core";
 import {
   CallDeadline,
   type CallOptions,
@@ -10,19 +10,22 @@ import {
   type Replica,
   type Session,
 } from "@quorate/runtime";
+import { itemsOf } from "../values/plain.ts";
 import { ownArguments, validArguments } from "./arguments.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { Formats } from "./format.ts";
-import type { NewFieldsQuery, ReplicatedQuery, UntypedListener } from "./machine.ts";
+import { type LocalCopy, localCopyOf } from "./local-copy.ts";
+import type { DistantQuery, NewFieldsQuery, ReplicatedQuery } from "./machine.ts";
+import { decodeTypedResult } from "./result.ts";
 
 /** A replica that was started with typed state. */
 export type ReplicatedReplica = Replica<ReplicatedQuery, unknown>;
 
 /** How long one attempt to open a session may take, in milliseconds. Calls have their own deadlines. */
 const openingMs = 10_000;
-/** How long a listener waits before it tries again to follow a new replica, in milliseconds. */
-const retryMs = 100;
+/** How often a replica of a host is asked whether its group has a newer format, in milliseconds. */
+const formatMs = 1000;
 
 /** Makes the calls of a definition on one replica. Its commands share a session. */
 export class Caller {
@@ -35,12 +38,16 @@ export class Caller {
   /** Each group needs a session, and the initial fields before any command. */
   #opened: { readonly session: Session; readonly originCount: number } | undefined;
   #opening: Promise<void> | undefined;
+  /** Defined if the state may be on another host, where only plain data arrives. */
+  readonly #local: LocalCopy | undefined;
+  #formatAskedMs = -Infinity;
 
   constructor(definition: Definition, replica: ReplicatedReplica, clock: Clock, formats: Formats) {
     this.#definition = definition;
     this.#replica = replica;
     this.#clock = clock;
     this.#formats = formats;
+    this.#local = localCopyOf(replica);
   }
 
   async command(name: string, given: readonly unknown[], options: CallOptions): Promise<unknown> {
@@ -55,46 +62,14 @@ export class Caller {
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
     const deadline = new CallDeadline(this.#clock, options);
     const args = await this.#arguments(name, given, deadline);
-    const { answer } = await this.#replica.read(
-      { kind: "query", name, args },
-      { ...options, ...deadline.left },
-    );
-    return answer;
-  }
-
-  async listen(listener: UntypedListener): Promise<() => void> {
-    let isOver = false;
-    let remove: (() => void) | undefined;
-    const end = (): void => {
-      isOver = true;
-      remove?.();
-    };
-    const life = lifeOf(this.#replica);
-    const query: ReplicatedQuery = {
-      kind: "listen",
-      listener: (change, state) => {
-        if (isOver) return end();
-        if (life?.isRejoining !== true) return listener(change, state);
-        // The state is going back to its beginning. The listener hears of it again once it has caught up.
-        remove?.();
-        return again();
-      },
-      onListening: (given) => void (remove = given),
-    };
-    const begin = () => this.#replica.read(query, { consistency: "local" });
-    const again = (): void =>
-      void begin().catch((error: unknown) => {
-        if (isOver || (life?.isRejoining !== true && !hasCode(error, "unavailable"))) return;
-        this.#clock.setTimer(retryMs, again).keepAlive?.(false);
-      });
-    try {
-      await begin();
-      return end;
-    } catch (error) {
-      // A read that was given up may still have its turn.
-      end();
-      throw error;
+    const left = { ...options, ...deadline.left };
+    if (this.#local === undefined) {
+      return (await this.#replica.read({ kind: "query", name, args }, left)).answer;
     }
+    const query: DistantQuery = { kind: "query", name, args, encodesErrors: true };
+    const [answer, thrown] = itemsOf((await this.#replica.read(query, left)).answer);
+    if (!(thrown instanceof Uint8Array)) return answer;
+    throw decodeTypedResult(thrown, this.#definition.errors).value;
   }
 
   /** How many groups the replica has been in. */
@@ -121,6 +96,7 @@ export class Caller {
       await deadline.wait("a leader: is a majority of the group running?", this.#opening);
     }
     const { session } = this.#opened;
+    if (this.#local !== undefined) this.#followFormat();
     // However often it is repeated, and whenever the group switches, it keeps these bytes.
     const format = this.#formats.at(Math.min(this.#used(), this.#formats.newest));
     const command = format.encodeCommand({ name, args, fields: undefined });
@@ -129,6 +105,21 @@ export class Caller {
     }
     const { result } = await session.propose(command, deadline.left);
     return { format, result };
+  }
+
+  /** Until it is known that the group has switched, commands keep the older format, which stays valid. */
+  #followFormat(): void {
+    if (this.#used() >= this.#formats.newest) return;
+    const nowMs = this.#clock.now();
+    if (nowMs - this.#formatAskedMs < formatMs) return;
+    this.#formatAskedMs = nowMs;
+    const query: NewFieldsQuery = { kind: "new-fields", isForFormat: true };
+    this.#replica.read(query, { consistency: "local" }).then(
+      ({ answer }) => {
+        if (typeof answer === "number" && answer > this.#used()) this.#used = () => answer;
+      },
+      () => {},
+    );
   }
 
   /** The replica, which is as good as closed once it is in another group than it is now. */
@@ -163,7 +154,10 @@ export class Caller {
     const startMs = this.#clock.now();
     const [proposer, originCount] = [this.#inThisGroup(), this.#originCount];
     try {
-      const query: NewFieldsQuery = { kind: "new-fields", onFormat: (used) => (this.#used = used) };
+      const query: NewFieldsQuery =
+        this.#local === undefined
+          ? { kind: "new-fields", onFormat: (used) => (this.#used = used) }
+          : { kind: "new-fields" };
       const { answer: fields } = await replica.read(query, { timeoutMs });
       if (!(fields instanceof Map)) {
         throw new RaftError(

@@ -96,6 +96,8 @@ export interface Platform {
   findImpurity(work: () => void): string | undefined;
   /** Reports what a listener has thrown. */
   warn(error: unknown): void;
+  /** Tells the user that a listener no longer hears anything. */
+  notify?(message: string): void;
 }
 
 /** A command or a query, without its types. */

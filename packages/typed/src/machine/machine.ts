@@ -5,6 +5,7 @@ import type { StatePath, Transaction } from "../drafts/transaction.ts";
 import type { Definition, Platform, StateFunction } from "./definition.ts";
 import { type Formats, ownFormats, type TypedFormat } from "./format.ts";
 import { TypedRegistry } from "./registry.ts";
+import { encodeThrown } from "./result.ts";
 import { KeptState } from "./state.ts";
 
 /** What a listener is told, without its types. */
@@ -41,6 +42,17 @@ export interface NewFieldsQuery {
   readonly kind: "new-fields";
   /** Gets a function that tells, at any later time, the number of the format in use. */
   readonly onFormat?: (used: () => number) => void;
+  /** Asks for that number instead, from a caller that may be on another host. */
+  readonly isForFormat?: boolean;
+}
+
+/** A query that may come from another host. It is answered with `[answer]`, or `[undefined, thrown]`. */
+export interface DistantQuery {
+  readonly kind: "query";
+  readonly name: string;
+  readonly args: readonly unknown[];
+  /** What is thrown is then encoded as for a command, so that it keeps its class. */
+  readonly encodesErrors?: boolean;
 }
 
 /** Runs the commands and queries of a definition on one replica. */
@@ -85,13 +97,8 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
 
   query(query: ReplicatedQuery): unknown {
     switch (query.kind) {
-      case "query": {
-        const run = this.#definition.queries.get(query.name);
-        if (run === undefined) {
-          throw new RaftError("invalid_argument", `this replica has no query ${query.name}`);
-        }
-        return copyOf(run(this.#view().state, query.args));
-      }
+      case "query":
+        return this.#answer(query);
       case "rehearse":
         return this.#rehearse(query.command);
       case "new-fields":
@@ -197,6 +204,20 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     }
   }
 
+  #answer({ name, args, encodesErrors }: DistantQuery): unknown {
+    const run = this.#definition.queries.get(name);
+    if (run === undefined) {
+      throw new RaftError("invalid_argument", `this replica has no query ${name}`);
+    }
+    if (encodesErrors !== true) return copyOf(run(this.#view().state, args));
+    try {
+      return [copyOf(run(this.#view().state, args))];
+    } catch (error) {
+      if (error instanceof RaftError) throw error;
+      return [undefined, encodeThrown(error, this.#definition.errors)];
+    }
+  }
+
   #rehearse(command: Uint8Array): void {
     const format = this.#formats.of("command", command);
     const { name = "" } = format.decodeCommand(command);
@@ -227,7 +248,8 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     );
   }
 
-  #newFields({ onFormat }: NewFieldsQuery): ReadonlyMap<string, unknown> {
+  #newFields({ onFormat, isForFormat }: NewFieldsQuery): ReadonlyMap<string, unknown> | number {
+    if (isForFormat === true) return this.registry.format;
     onFormat?.(() => this.registry.format);
     return new Map([...this.#definition.initial].filter(([name]) => !this.#state.knows(name)));
   }

@@ -18,6 +18,7 @@ import {
   type ResultOf,
 } from "./definition.ts";
 import { type Formats, ownFormats } from "./format.ts";
+import { listen } from "./listeners.ts";
 import { type ReplicatedQuery, TypedMachine } from "./machine.ts";
 
 /** Commands or queries as their callers see them: without the state, and with promises. */
@@ -68,6 +69,9 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
    * Calls `listener` with `restored` now, and then for every command that `replica` applies without an error,
    * in order, until the function is called that this resolves with. `state` is valid until the listener
    * returns, and the replica waits for that. What the listener throws becomes a warning of the process.
+   *
+   * A replica of a host needs its copy on that host, or this rejects with `invalid_argument`. If the copy
+   * moves away, the process is warned; when one is back, `listener` is called with `restored`.
    */
   onApplied(
     replica: ReplicatedReplica,
@@ -101,9 +105,6 @@ export function replicatedWith<State extends object, Commands, Queries>(
   const definition = definitionOf(options, platform.isDevelopment);
   const callers = new WeakMap<ReplicatedReplica, Caller>();
   const callerOf = (replica: ReplicatedReplica): Caller => {
-    if (typeof replica?.propose !== "function") {
-      throw new RaftError("invalid_argument", "this needs a replica: await startReplica(…) first");
-    }
     const caller = callers.get(replica) ?? new Caller(definition, replica, platform.clock, formats);
     callers.set(replica, caller);
     return caller;
@@ -119,7 +120,7 @@ export function replicatedWith<State extends object, Commands, Queries>(
       return withRegistry(exactlyOnce(machine), machine.registry);
     },
     on(replica, callOptions = {}) {
-      const caller = callerOf(replica);
+      const caller = callerOf(checked(replica));
       return typed(
         methods((name, args) =>
           caller[definition.commands.has(name) ? "command" : "query"](name, args, callOptions),
@@ -130,7 +131,7 @@ export function replicatedWith<State extends object, Commands, Queries>(
       if (typeof listener !== "function") {
         throw new RaftError("invalid_argument", "onApplied takes a replica and a function");
       }
-      return callerOf(replica).listen(typed(listener));
+      return listen(checked(replica), platform, typed(listener));
     },
     calls: typed(
       methods((name, given) => {
@@ -145,6 +146,11 @@ export function replicatedWith<State extends object, Commands, Queries>(
       }),
     ),
   };
+}
+
+function checked(replica: ReplicatedReplica): ReplicatedReplica {
+  if (typeof replica?.propose === "function") return replica;
+  throw new RaftError("invalid_argument", "this needs a replica: await startReplica(…) first");
 }
 
 function typed<T>(value: unknown): T {

@@ -1,0 +1,246 @@
+import { type NodeId, none, RaftError } from "@quorate/core";
+import {
+  type Answered,
+  type Applied,
+  bytesOf,
+  type CallOptions,
+  checkCallOptions,
+  Events,
+  MembersCalls,
+  type ReadOptions,
+  type Replica,
+  type ReplicaEvent,
+  type ReplicaMembers,
+  type ReplicaStatus,
+  type SnapshotTaken,
+} from "@quorate/runtime";
+import { withLocalCopy } from "@quorate/typed";
+import type { GroupLimits } from "../api/host.ts";
+import type { ValueBytes } from "../api/ports.ts";
+import { absentMembers, absentStatus } from "./absent.ts";
+import { proposing, reading, snapshotting, transferring } from "./errands.ts";
+import { type Route, withoutEnd } from "./route.ts";
+import { type Errand, Search, type SearchHost } from "./search.ts";
+
+const mebi = 1024 * 1024;
+
+/** What a handle works with. */
+export interface HandleHost extends SearchHost {
+  readonly values: ValueBytes;
+  readonly limits: GroupLimits;
+  /** The handle has ended. */
+  onEnd(): void;
+}
+
+type CallKind = "proposals" | "reads" | "calls";
+
+/** A group as a `Replica`, wherever its copies are. */
+export class Handle implements Replica<unknown, unknown> {
+  readonly members: ReplicaMembers;
+  readonly #host: HandleHost;
+  readonly #route: Route;
+  readonly #events: Events;
+  readonly #unfollow: () => void;
+  /** Those who need the copy here: the listeners of typed state. */
+  readonly #watchers = new Set<() => void>();
+  /** The calls that the copy here did not take at once. */
+  readonly #searches = new Set<Search<unknown>>();
+  readonly #pending: Record<CallKind, number> = { proposals: 0, reads: 0, calls: 0 };
+  #proposalBytes = 0;
+  /** Whether subscribers were told that the copy here leads. */
+  #isLeading = false;
+  #end: "closed" | "removed" | undefined;
+
+  constructor(host: HandleHost) {
+    const { route } = host;
+    this.#host = host;
+    this.#route = route;
+    this.#events = new Events(host.clock, () => false);
+    this.members = new MembersCalls({
+      list: () => route.copy?.members.list() ?? absentMembers(route),
+      plan: refuseChange,
+      change: refuseChange,
+    });
+    this.#isLeading = route.copy !== undefined && route.leader === host.id;
+    this.#unfollow = route.follow({
+      onChange: () => this.#onChange(),
+      onEvent: (event) => this.#onEvent(event),
+    });
+    withLocalCopy(this, {
+      name: route.place.name,
+      current: () => (this.#end === undefined ? route.copy : undefined),
+      plan: () => {
+        if (this.#end !== undefined) return "ended";
+        return route.place.hosts.includes(host.id) ? "here" : "elsewhere";
+      },
+      onChange: (watcher) => {
+        this.#watchers.add(watcher);
+        return () => void this.#watchers.delete(watcher);
+      },
+    });
+  }
+
+  get id(): NodeId {
+    return this.#route.copy?.id ?? this.#host.id;
+  }
+
+  propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
+    const { copy, isFull } = this.#route;
+    if (copy === undefined || isFull || this.#end !== undefined) {
+      return this.#proposeAnywhere(command, options);
+    }
+    // The command is not kept for another attempt, which would cost every call a copy of it.
+    return copy.propose(command, options).catch(this.#rethrow);
+  }
+
+  async read(query: unknown, options: ReadOptions = {}): Promise<Answered<unknown>> {
+    const { route, clock, values } = this.#host;
+    const { copy } = route;
+    let spentMs = 0;
+    if (copy !== undefined && this.#end === undefined) {
+      const startMs = clock.now();
+      try {
+        return await copy.read(query, options);
+      } catch (error) {
+        if (route.copy === copy && withoutEnd(error) === error) throw error;
+        spentMs = clock.now() - startMs;
+      }
+    }
+    this.#check("reads", options);
+    return this.#search("reads", reading(route.place.id, query, options, values), options, spentMs);
+  }
+
+  async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
+    this.#check("calls", options);
+    return this.#search("calls", snapshotting(this.#route.place.id, this.#host.values), options);
+  }
+
+  async transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
+    this.#check("calls", options);
+    return this.#search("calls", transferring(this.#route.place.id, to), options);
+  }
+
+  forgetLeader(): NodeId {
+    if (this.#end !== undefined) throw this.#refusal();
+    const { copy, leader } = this.#route;
+    if (copy !== undefined) return copy.forgetLeader();
+    this.#route.doubt(leader);
+    return leader;
+  }
+
+  status(): ReplicaStatus {
+    const status = this.#route.copy?.status() ?? {
+      ...absentStatus(this.#host.id, this.#route),
+      pending: { ...this.#pending },
+      proposalBytes: this.#proposalBytes,
+    };
+    return this.#end === undefined ? status : { ...status, state: this.#end };
+  }
+
+  flightRecord(): Uint8Array | undefined {
+    return this.#route.place.copy?.flightRecord();
+  }
+
+  subscribe(listener: (event: ReplicaEvent) => void): () => void {
+    return this.#events.subscribe(listener);
+  }
+
+  /** Ends this handle only. The other hosts rely on the copy here, which runs until the host is closed. */
+  async close(): Promise<void> {
+    this.#stop("closed");
+  }
+
+  async #proposeAnywhere(given: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
+    const { proposalBytesMax = 64 * mebi, raft: { commandBytesMax = 4 * mebi } = {} } =
+      this.#host.limits;
+    this.#check("proposals", options);
+    const command = bytesOf("a command", given);
+    if (command instanceof RaftError) throw command;
+    const { length } = command;
+    if (length > commandBytesMax) {
+      const reason = `a command must have at most ${commandBytesMax} bytes: got ${length}`;
+      throw new RaftError("too_large", reason);
+    }
+    if (this.#proposalBytes > 0 && this.#proposalBytes + length > proposalBytesMax) {
+      throw new RaftError("busy", `${this.#proposalBytes} bytes of proposals are pending`);
+    }
+    this.#proposalBytes += length;
+    try {
+      return await this.#search("proposals", proposing(this.#route.place.id, command), options);
+    } finally {
+      this.#proposalBytes -= length;
+    }
+  }
+
+  /** Throws unless another call of `kind` can be taken, with `options`. */
+  #check(kind: CallKind, options: CallOptions): void {
+    const refusal = this.#end === undefined ? checkCallOptions(options) : this.#refusal();
+    if (refusal !== undefined) throw refusal;
+    const { proposalCountMax = 65_536, readCountMax = 65_536 } = this.#host.limits;
+    const count = this.#pending[kind];
+    if (count < (kind === "reads" ? readCountMax : proposalCountMax)) return;
+    throw new RaftError("busy", `${count} ${kind} are pending`);
+  }
+
+  async #search<Result>(
+    kind: CallKind,
+    errand: Errand<Result>,
+    options: CallOptions,
+    spentMs = 0,
+  ): Promise<Result> {
+    const timeoutMs = options.timeoutMs ?? this.#host.limits.callTimeoutMs ?? 5000;
+    const search = new Search(this.#host, errand, Math.max(0, timeoutMs - spentMs), options);
+    this.#searches.add(search);
+    this.#pending[kind] += 1;
+    try {
+      return await search.result;
+    } finally {
+      this.#searches.delete(search);
+      this.#pending[kind] -= 1;
+    }
+  }
+
+  #onEvent(event: ReplicaEvent): void {
+    if (event.kind === "role-changed") this.#isLeading = event.role === "leader";
+    this.#events.emit(event);
+  }
+
+  #onChange(): void {
+    const { place, copy, term } = this.#route;
+    // A copy that ends says nothing about its role, but whoever works only while it leads must stop.
+    if (copy === undefined && this.#isLeading) {
+      this.#onEvent({ kind: "role-changed", term, role: "follower", reason: "removed" });
+    }
+    if (place.hosts.length === 0) {
+      this.#stop("removed");
+      this.#events.emit({ kind: "removed", by: none });
+    } else for (const watcher of [...this.#watchers]) watcher();
+  }
+
+  #stop(end: "closed" | "removed"): void {
+    if (this.#end !== undefined) return;
+    this.#end = end;
+    this.#unfollow();
+    for (const search of this.#searches) search.stop(this.#refusal());
+    for (const watcher of [...this.#watchers]) watcher();
+    this.#host.onEnd();
+  }
+
+  #refusal(): RaftError {
+    const { name } = this.#route.place;
+    return this.#end === "removed"
+      ? new RaftError("removed", `the group ${name} was removed`)
+      : new RaftError("closed", `this replica of the group ${name}, or its host, is closed`);
+  }
+
+  readonly #rethrow = (error: unknown): never => {
+    throw this.#end === undefined ? withoutEnd(error) : error;
+  };
+}
+
+function refuseChange(): never {
+  throw new RaftError(
+    "invalid_change",
+    "the hosts place the copies of a group: use add, drain or remove of host.members",
+  );
+}

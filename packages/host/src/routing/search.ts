@@ -1,0 +1,199 @@
+import { messageOf, type NodeId, RaftError } from "@quorate/core";
+import {
+  type CallOptions,
+  type Clock,
+  type Deadlines,
+  listen,
+  retrying,
+  routinely,
+  type Timer,
+} from "@quorate/runtime";
+import type { Requests } from "../api/ports.ts";
+import { decodeReply, type Reply } from "./codec.ts";
+import { type Copy, type Route, withoutEnd } from "./route.ts";
+
+/** The longest pause between two rounds over the hosts, in milliseconds. */
+const pauseMsMax = 250;
+
+/** A call that any copy can take. */
+export interface Errand<Result> {
+  /** Whether it must not be made again once a copy may have taken it. */
+  readonly hasEffect: boolean;
+  here(copy: Copy, options: CallOptions): Promise<Result>;
+  /** What another host is asked. */
+  request(): Uint8Array;
+  resultOf(reply: Reply): Result;
+}
+
+/** What the searches of one group work with. */
+export interface SearchHost {
+  readonly id: NodeId;
+  readonly route: Route;
+  readonly requests: Requests;
+  readonly clock: Clock;
+  readonly deadlines: Deadlines;
+  readonly retryMs: number;
+  /** Where this host begins among the others, so that not all ask the same one. */
+  readonly offset: number;
+}
+
+/** Takes one call from host to host, until a copy takes it or its time is over. */
+export class Search<Result> {
+  readonly result: Promise<Result>;
+  readonly #host: SearchHost;
+  readonly #errand: Errand<Result>;
+  readonly #signal: CallOptions["signal"];
+  readonly #endMs: number;
+  /** Why each host that was asked did not take the call. */
+  readonly #refusals = new Map<NodeId, RaftError>();
+  /** Who has the call now: the copy here, which keeps the deadline and the signal itself, or another. */
+  #holder: "none" | "here" | "there" = "none";
+  #isOver = false;
+  #pause: Timer | undefined;
+  #reject: (error: unknown) => void = () => {};
+
+  constructor(
+    host: SearchHost,
+    errand: Errand<Result>,
+    timeoutMs: number,
+    { signal }: CallOptions,
+  ) {
+    this.#host = host;
+    this.#errand = errand;
+    this.#signal = signal;
+    this.#endMs = host.clock.now() + timeoutMs;
+    const unlisten = signal && listen(signal, () => this.#onAbort());
+    if (unlisten instanceof RaftError) throw unlisten;
+    const key = host.deadlines.add(this, timeoutMs);
+    this.result = new Promise<Result>((resolve, reject) => {
+      this.#reject = reject;
+      this.#run().then(resolve, reject);
+    }).finally(() => {
+      host.deadlines.remove(key);
+      unlisten?.();
+    });
+  }
+
+  onDeadline(): void {
+    if (this.#holder === "here") return;
+    const reason = `no host has answered for the group ${this.#host.route.place.name} in time`;
+    this.#giveUp(this.#mayApply ? new RaftError("deadline_exceeded", reason) : this.#expiry());
+  }
+
+  /** Nobody waits for the call any longer. `refusal` is its error, unless a copy may have taken it. */
+  stop(refusal: RaftError): void {
+    this.#giveUp(this.#mayApply ? new RaftError("stopped", refusal.reason) : refusal);
+  }
+
+  get #mayApply(): boolean {
+    return this.#holder !== "none" && this.#errand.hasEffect;
+  }
+
+  #onAbort(): void {
+    if (this.#holder === "here") return;
+    const outcome = this.#mayApply ? "unknown" : "not-applied";
+    const cause = this.#signal?.reason;
+    this.#giveUp(new RaftError("aborted", "the call was aborted", { outcome, cause }));
+  }
+
+  #giveUp(error: RaftError): void {
+    this.#isOver = true;
+    this.#pause?.cancel();
+    this.#reject(error);
+  }
+
+  async #run(): Promise<Result> {
+    const { clock, retryMs } = this.#host;
+    for (let pauseMs = retryMs; ; pauseMs = Math.max(retryMs, Math.min(2 * pauseMs, pauseMsMax))) {
+      const hosts = this.#candidates();
+      for (const host of hosts) {
+        const timeoutMs = this.#endMs - clock.now();
+        if (this.#isOver || timeoutMs <= 0) throw this.#expiry();
+        try {
+          return await this.#attempt(host, timeoutMs);
+        } catch (error) {
+          if (!this.#mayRepeatAfter(error)) throw error;
+          this.#refusals.set(host, error);
+        } finally {
+          this.#holder = "none";
+        }
+        if (this.#signal?.aborted === true) this.#onAbort();
+      }
+      const refusals = hosts.map((host) => this.#refusals.get(host));
+      if (refusals[0] && refusals.every((error) => error?.code === "disk_full")) throw refusals[0];
+      if (this.#isOver || clock.now() >= this.#endMs) throw this.#expiry();
+      await new Promise<void>((resolve) => {
+        this.#pause = clock.setTimer(pauseMs, resolve);
+        routinely(this.#pause, retrying);
+      });
+    }
+  }
+
+  /** The copy here if it is of use, the leader, and then the others that are alive. */
+  #candidates(): NodeId[] {
+    const { id, route, requests, offset } = this.#host;
+    const others = route.place.hosts.filter((host) => host !== id && requests.isAlive(host));
+    const first = others.includes(route.leader)
+      ? others.indexOf(route.leader)
+      : offset % others.length;
+    const hosts = [...others.slice(first), ...others.slice(0, first)];
+    return route.copy === undefined ? hosts : [id, ...hosts];
+  }
+
+  async #attempt(host: NodeId, timeoutMs: number): Promise<Result> {
+    const { id, route } = this.#host;
+    if (host !== id) return this.#errand.resultOf(await this.#ask(host, timeoutMs));
+    if (route.copy === undefined) throw route.absence();
+    this.#holder = "here";
+    try {
+      return await this.#errand.here(route.copy, { timeoutMs, signal: this.#signal });
+    } catch (error) {
+      throw withoutEnd(error);
+    }
+  }
+
+  async #ask(host: NodeId, timeoutMs: number): Promise<Reply> {
+    const { route, requests } = this.#host;
+    const request = this.#errand.request();
+    this.#holder = "there";
+    let bytes: Uint8Array;
+    try {
+      bytes = await requests.ask(host, "route", request, timeoutMs);
+    } catch (error) {
+      route.doubt(host);
+      throw error;
+    }
+    const reply = replyIn(bytes);
+    if (reply.term === 0) route.doubt(host);
+    else route.learn(reply.leader, reply.term);
+    if (reply.error !== undefined) throw reply.error;
+    return reply;
+  }
+
+  #mayRepeatAfter(error: unknown): error is RaftError {
+    if (!(error instanceof RaftError)) return false;
+    if (error.outcome === "unknown") return !this.#errand.hasEffect;
+    return error.code === "unavailable" || error.code === "disk_full";
+  }
+
+  #expiry(): RaftError {
+    const { id, route, requests } = this.#host;
+    const reasons = route.place.hosts.map((host) => {
+      if (!requests.isAlive(host)) return `host ${host}: not reachable`;
+      const refusal = this.#refusals.get(host) ?? (host === id ? route.absence() : undefined);
+      return `host ${host}: ${refusal?.reason ?? "no answer"}`;
+    });
+    const reason = `no copy of the group ${route.place.name} took the call in time`;
+    return new RaftError("unavailable", `${reason} (${reasons.join("; ")})`);
+  }
+}
+
+/** A reply that cannot be read says nothing about the call. */
+function replyIn(bytes: Uint8Array): Reply {
+  try {
+    return decodeReply(bytes);
+  } catch (cause) {
+    const reason = `the reply of a host cannot be read: ${messageOf(cause)}`;
+    throw new RaftError("malformed", reason, { outcome: "unknown", cause });
+  }
+}
