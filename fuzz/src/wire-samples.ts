@@ -147,6 +147,7 @@ export const payloads: Record<wire.FrameType, readonly Uint8Array[]> = {
     join(wire.encodeCallResult({ requestId: 1, ok: true, result: command })),
     join(wire.encodeCallResult({ requestId: 1, ...failed })),
   ],
+  groups: [Uint8Array.of(0x08, 1)],
   probe: [join(wire.encodeProbe({ prompt: true, padding: new Uint8Array(9) }))],
 };
 

@@ -32,7 +32,7 @@ export const floorPlan: FloorPlan = {
     "testing/",
   ],
   typed: ["values/", "drafts/", "machine/"],
-  host: ["api/", "routing/"],
+  host: ["api/", "links/", "routing/"],
   store: [
     "model/",
     "tree/",

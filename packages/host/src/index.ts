@@ -15,3 +15,4 @@ export type { Links } from "./api/links.ts";
 export type { CopyOptions, HostSettings, OpenHostOptions } from "./api/options.ts";
 export type { Disks, HostPorts, Requests, ValueBytes } from "./api/ports.ts";
 export type { HostStatus } from "./api/status.ts";
+export { openLinks } from "./links/links.ts";

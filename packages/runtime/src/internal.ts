@@ -70,7 +70,9 @@ export {
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallDeadline } from "./time/call-deadline.ts";
-export { Deadlines } from "./time/deadlines.ts";
+export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";
+export { Ticker } from "./time/ticker.ts";
+export { WrappedNetwork } from "./network/wrapped.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
 export type { FormatStatus } from "./api/status.ts";
 export { voterRefusal } from "./versions/words.ts";

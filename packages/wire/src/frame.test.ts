@@ -37,6 +37,7 @@ const types: Record<FrameType, number> = {
   call: 10,
   "call-result": 11,
   probe: 12,
+  groups: 13,
 };
 
 for (const [type, number] of Object.entries(types) as [FrameType, number][]) {
@@ -97,7 +98,7 @@ test("decodeFrame tells another version from other bytes, whatever its checksums
   expect(() => decodeFrame(frame)).toThrow(malformed);
 });
 
-for (const number of [0, 13, 255]) {
+for (const number of [0, 14, 255]) {
   test(`decodeFrame refuses frame type ${number}`, () => {
     const frame = withHeader((header) => header.fill(number, 3, 4));
     expect(() => decodeFrame(frame)).toThrow(malformed);

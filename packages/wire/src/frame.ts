@@ -7,7 +7,7 @@ import { malformed, viewOf, writeRaw } from "./protobuf.ts";
  * `raft` carries a batch of messages; `forward` and `forward-result` carry a command to the leader,
  * and what became of it; the `snapshot-` types carry the state that a follower needs in place of
  * the log; `call` and `call-result` carry anything else that one replica asks of another; a `probe`
- * only tests its connection.
+ * only tests its connection; `groups` carries what the groups of one host send to those of another.
  */
 export type FrameType = (typeof frameTypes)[number];
 
@@ -25,6 +25,7 @@ export const frameTypes = [
   "call",
   "call-result",
   "probe",
+  "groups",
 ] as const;
 
 /** Whether frames of `type` belong to the handshake of a connection, and have no place after it. */
@@ -73,23 +74,33 @@ export function encodeFrame(type: FrameType, chunks: readonly Uint8Array[]): Uin
 }
 
 /**
- * Makes a frame of `chunks`, whose first 16 bytes were left free for the header, and returns them. Throws
- * like `encodeFrame`.
+ * Makes a frame of `chunks`, whose first 16 bytes were left free for the header, and returns them. The
+ * payload is not read if its `checksum` is known. Throws like `encodeFrame`.
  */
-export function sealFrame(type: FrameType, chunks: Uint8Array[]): Uint8Array[] {
+export function sealFrame(type: FrameType, chunks: Uint8Array[], checksum?: number): Uint8Array[] {
   const payloadBytes = bytesOf(chunks) - frameHeaderBytes;
   if (payloadBytes > framePayloadBytesMax) {
     throw new RaftError("too_large", `a frame cannot hold a payload of ${payloadBytes} bytes`);
   }
   const first = at(chunks, 0);
-  let checksum = crc32cBetween(first, frameHeaderBytes, first.length);
-  for (let i = 1; i < chunks.length; i++) checksum = crc32c(at(chunks, i), checksum);
   writeRaw(first, 0, magic);
   first[versionOffset] = frameVersion;
   first[typeOffset] = frameTypes.indexOf(type) + 1;
   writeUint32(first, lengthOffset, payloadBytes);
-  writeChecksums(first, checksum);
+  writeChecksums(first, checksum ?? sumPayload(chunks));
   return chunks;
+}
+
+function sumPayload(chunks: readonly Uint8Array[]): number {
+  const first = at(chunks, 0);
+  let checksum = crc32cBetween(first, frameHeaderBytes, first.length);
+  for (let i = 1; i < chunks.length; i++) checksum = crc32c(at(chunks, i), checksum);
+  return checksum;
+}
+
+/** The checksum of the payload, according to the header at the start of `bytes`. Verifies nothing. */
+export function payloadChecksumOf(bytes: Uint8Array): number {
+  return readUint32(bytes, payloadChecksumOffset);
 }
 
 /**

@@ -200,8 +200,8 @@ export class TcpNetwork implements Network {
     const link = this.#links.get(to);
     if (link === undefined) return false;
     const type = frameTypeOf(chunks);
-    // A replica has already collected the messages of its turn.
-    if (type === "raft") return link.sendAtOnce(chunks);
+    // A replica, or a host, has already collected the messages of its turn.
+    if (type === "raft" || type === "groups") return link.sendAtOnce(chunks);
     return link.send(chunks, type === "snapshot-chunk" ? "bulk" : "urgent");
   }
 

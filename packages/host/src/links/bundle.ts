@@ -1,0 +1,218 @@
+// The payload of a `groups` frame. See `FORMAT.md`.
+import { at } from "@quorate/core";
+import {
+  crc32c,
+  crc32cDifferenceAfter,
+  frameHeaderBytes,
+  type FrameMemory,
+  type FrameType,
+  frameTypes,
+  malformed,
+  ProtoReader,
+  sealFrame,
+  varintBytes,
+  viewOf,
+  writeField,
+  writeRaw,
+} from "@quorate/wire";
+import type { GroupId } from "../api/ids.ts";
+
+/** What every bundle says. */
+export interface BundleHead {
+  /** The numbers that the sender and the receiver have drawn for their session. `to` is 0 in a greeting. */
+  readonly from: number;
+  readonly to: number;
+  /** Counts the bundles of the session, from 1. */
+  readonly number: number;
+  /** The highest `number` that the sender has received. */
+  readonly echo: number;
+  /** The number of the last batch of cards that the sender has received. */
+  readonly cardsEcho: number;
+}
+
+/** Whom a frame is from and for: a group, and the two ends of a connection. All 0 between the hosts. */
+export interface Route {
+  readonly group: GroupId;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Which part of a frame a parcel holds. */
+export interface Piece {
+  /** Counts the frames of the session that were split, from 1. */
+  readonly whole: number;
+  readonly index: number;
+  readonly count: number;
+}
+
+/** A frame, or a piece of one, to be sent in a bundle. */
+export interface Parcel {
+  readonly route: Route;
+  readonly type: FrameType;
+  readonly piece?: Piece | undefined;
+  /** The payload is what follows the first `skippedBytes` of the first chunk: `bytes` in all. */
+  readonly chunks: readonly Uint8Array[];
+  readonly skippedBytes: number;
+  readonly bytes: number;
+  /** That of the payload, if it is known. */
+  readonly checksum?: number | undefined;
+}
+
+/** A parcel that has arrived. Its payload aliases the bundle. */
+export interface ReceivedParcel extends Route {
+  readonly type: FrameType;
+  readonly piece: Piece | undefined;
+  readonly payload: Uint8Array;
+}
+
+/** Encoded cards, which are sent together until they are confirmed. */
+export interface CardBatch {
+  readonly number: number;
+  readonly bytes: Uint8Array;
+}
+
+/** All that one host sends to another at a time. */
+export interface Bundle extends BundleHead {
+  readonly parcels: readonly ReceivedParcel[];
+  readonly cards: CardBatch | undefined;
+}
+
+/** From this size on, in bytes, a payload is neither copied nor summed again. */
+const referenceBytesMin = 8192;
+
+/** The size of a parcel without its payload, at most, in bytes. */
+export const parcelHeadBytesMax = 64;
+
+/** The `groups` frame of a bundle. Large payloads are referenced, and must not change. */
+export function frameBundle(
+  head: BundleHead,
+  parcels: readonly Parcel[],
+  cards: CardBatch | undefined,
+  memory: FrameMemory,
+): Uint8Array[] {
+  const numbers = [head.from, head.to, head.number, head.echo, head.cardsEcho, cards?.number ?? 0];
+  let size = frameHeaderBytes;
+  for (const number of numbers) size += 1 + varintBytes(number);
+  for (const parcel of parcels) {
+    const bytes = parcelBytes(parcel);
+    size += 1 + varintBytes(bytes) + bytes - (parcel.bytes < referenceBytesMin ? 0 : parcel.bytes);
+  }
+  if (cards !== undefined) size += 1 + varintBytes(cards.bytes.length) + cards.bytes.length;
+  const writer = new BundleWriter(memory.take(size));
+  for (let i = 0; i < numbers.length; i++) writer.field(8 * (i + 1), at(numbers, i));
+  for (const parcel of parcels) writer.parcel(parcel);
+  if (cards !== undefined) writer.bytes(0x42, cards.bytes);
+  return writer.finish();
+}
+
+function parcelBytes({ route, piece, bytes }: Parcel): number {
+  const { group, from, to } = route;
+  const size = 6 + varintBytes(group) + varintBytes(from) + varintBytes(to) + varintBytes(bytes);
+  if (piece === undefined) return size + bytes;
+  const { whole, index, count } = piece;
+  return size + 3 + varintBytes(whole) + varintBytes(index) + varintBytes(count) + bytes;
+}
+
+/** Copies small fields into one buffer, puts large payloads in between, and sums them all. */
+class BundleWriter {
+  readonly #buffer: Uint8Array;
+  readonly #chunks: Uint8Array[] = [];
+  /** What lies between `#start` and `#offset` is in no chunk yet. */
+  #start = 0;
+  #offset = frameHeaderBytes;
+  #checksum = 0;
+
+  constructor(buffer: Uint8Array) {
+    this.#buffer = buffer;
+  }
+
+  field(tag: number, value: number): void {
+    this.#offset = writeField(this.#buffer, this.#offset, tag, value);
+  }
+
+  bytes(tag: number, bytes: Uint8Array): void {
+    this.field(tag, bytes.length);
+    this.#offset = writeRaw(this.#buffer, this.#offset, bytes);
+  }
+
+  parcel(parcel: Parcel): void {
+    const { route, piece, chunks, bytes, checksum } = parcel;
+    this.field(0x3a, parcelBytes(parcel));
+    this.field(0x08, route.group);
+    this.field(0x10, route.from);
+    this.field(0x18, route.to);
+    this.field(0x20, frameTypes.indexOf(parcel.type) + 1);
+    if (piece !== undefined) {
+      this.field(0x28, piece.whole);
+      this.field(0x30, piece.index);
+      this.field(0x38, piece.count);
+    }
+    this.field(0x42, bytes);
+    const isCopied = bytes < referenceBytesMin;
+    if (!isCopied) this.#cut();
+    for (let i = 0; i < chunks.length; i++) {
+      const whole = at(chunks, i);
+      const chunk = i === 0 ? viewOf(whole, parcel.skippedBytes, whole.length) : whole;
+      if (isCopied) this.#offset = writeRaw(this.#buffer, this.#offset, chunk);
+      else {
+        this.#chunks.push(chunk);
+        if (checksum === undefined) this.#checksum = crc32c(chunk, this.#checksum);
+      }
+    }
+    if (isCopied || checksum === undefined) return;
+    this.#checksum = (crc32cDifferenceAfter(this.#checksum, bytes) ^ checksum) >>> 0;
+  }
+
+  finish(): Uint8Array[] {
+    if (this.#chunks.length === 0) return sealFrame("groups", [this.#buffer]);
+    if (this.#start < this.#offset) this.#cut();
+    return sealFrame("groups", this.#chunks, this.#checksum);
+  }
+
+  #cut(): void {
+    const summed = viewOf(this.#buffer, Math.max(this.#start, frameHeaderBytes), this.#offset);
+    this.#checksum = crc32c(summed, this.#checksum);
+    this.#chunks.push(viewOf(this.#buffer, this.#start, this.#offset));
+    this.#start = this.#offset;
+  }
+}
+
+const nothing = new Uint8Array(0);
+
+/** The bundle in the payload of a frame, which it aliases. Throws `malformed`. */
+export function decodeBundle(payload: Uint8Array): Bundle {
+  const reader = new ProtoReader(payload);
+  const numbers = [0, 0, 0, 0, 0, 0];
+  const parcels: ReceivedParcel[] = [];
+  let bytes: Uint8Array = nothing;
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 0x3a) parcels.push(readParcel(reader));
+    else if (tag === 0x42) bytes = reader.bytes();
+    else if (tag <= 0x30 && tag % 8 === 0) numbers[tag / 8 - 1] = reader.number();
+    else reader.skipUnknown(tag, 8);
+  }
+  const [from = 0, to = 0, number = 0, echo = 0, cardsEcho = 0, cardsNumber = 0] = numbers;
+  if (from === 0) throw malformed("a bundle names no session");
+  const cards = cardsNumber === 0 ? undefined : { number: cardsNumber, bytes };
+  return { from, to, number, echo, cardsEcho, parcels, cards };
+}
+
+function readParcel(reader: ProtoReader): ReceivedParcel {
+  const outer = reader.enter();
+  const numbers = [0, 0, 0, 0, 0, 0, 0];
+  let payload: Uint8Array = nothing;
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 0x42) payload = reader.bytes();
+    else if (tag <= 0x38 && tag % 8 === 0) numbers[tag / 8 - 1] = reader.number();
+    else reader.skipUnknown(tag, 8);
+  }
+  reader.leave(outer);
+  const [group = 0, from = 0, to = 0, typeNumber = 0, whole = 0, index = 0, count = 0] = numbers;
+  const type = frameTypes[typeNumber - 1];
+  if (type === undefined) throw malformed(`the frame type ${typeNumber} is unknown`);
+  if (whole !== 0 && index >= count) throw malformed(`a frame has no piece ${index} of ${count}`);
+  const piece = whole === 0 ? undefined : { whole, index, count };
+  return { group, from, to, type, piece, payload };
+}

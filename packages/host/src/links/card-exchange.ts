@@ -1,0 +1,89 @@
+import { malformed } from "@quorate/wire";
+import type { GroupId } from "../api/ids.ts";
+import type { CardBatch } from "./bundle.ts";
+import { type Card, decodeCards, encodeCard } from "./card.ts";
+import { joined } from "./pieces.ts";
+
+/** A batch takes no more cards once it has this many bytes. */
+const batchBytesMax = 32 * 1024;
+
+/** Of how many groups another host may show cards. */
+const cardCountMax = 1 << 20;
+
+/**
+ * Brings the cards of two hosts across, in order, whatever the network loses or repeats: one batch is on its
+ * way at a time, and is sent until it is confirmed. Only the latest card of a group waits, so this needs no
+ * more room than there are groups, and cards that stay as they are cost nothing.
+ */
+export class CardExchange {
+  readonly #theirs = new Map<GroupId, Card>();
+  readonly #waiting = new Map<GroupId, Card | undefined>();
+  #unconfirmed: CardBatch | undefined;
+  #isDueAgain = false;
+  #sentCount = 0;
+  #receivedCount = 0;
+
+  /** The number of the last batch that was received. */
+  get echo(): number {
+    return this.#receivedCount;
+  }
+
+  /** Whether `take` has a batch. */
+  get isDue(): boolean {
+    return this.#unconfirmed === undefined ? this.#waiting.size > 0 : this.#isDueAgain;
+  }
+
+  /** The other host's card for `group`. */
+  of(group: GroupId): Card | undefined {
+    return this.#theirs.get(group);
+  }
+
+  /** Replaces this host's card for `group`, or withdraws it. */
+  show(group: GroupId, card: Card | undefined): void {
+    this.#waiting.set(group, card);
+  }
+
+  /** The batch to send now, if any. */
+  take(): CardBatch | undefined {
+    if (!this.isDue) return undefined;
+    this.#isDueAgain = false;
+    this.#unconfirmed ??= { number: ++this.#sentCount, bytes: this.#encodeWaiting() };
+    return this.#unconfirmed;
+  }
+
+  /** The batch that is on its way may have been lost. */
+  repeat(): void {
+    this.#isDueAgain = this.#unconfirmed !== undefined;
+  }
+
+  /** The other host has received the batches up to `echo`. */
+  onEcho(echo: number): void {
+    if (echo === this.#unconfirmed?.number) this.#unconfirmed = undefined;
+  }
+
+  /** Takes a batch of the other host. Returns the groups whose cards have changed. Throws `malformed`. */
+  onBatch({ number, bytes }: CardBatch): GroupId[] {
+    if (number !== this.#receivedCount + 1) return [];
+    const changes = decodeCards(bytes);
+    this.#receivedCount = number;
+    for (const [group, card] of changes) {
+      if (card === undefined) this.#theirs.delete(group);
+      else this.#theirs.set(group, card);
+    }
+    if (this.#theirs.size > cardCountMax) throw malformed(`over ${cardCountMax} groups are shown`);
+    return changes.map(([group]) => group);
+  }
+
+  #encodeWaiting(): Uint8Array {
+    const encoded: Uint8Array[] = [];
+    let bytes = 0;
+    for (const change of this.#waiting) {
+      const card = encodeCard(change);
+      encoded.push(card);
+      this.#waiting.delete(change[0]);
+      bytes += card.length;
+      if (bytes >= batchBytesMax) break;
+    }
+    return joined(encoded);
+  }
+}

@@ -1,0 +1,112 @@
+// What a copy tells the copy on another host about itself. See `FORMAT.md`.
+import { type NodeId, none } from "@quorate/core";
+import {
+  encodeOrigin,
+  encodeRecord,
+  encodeUtf8,
+  errorCodeBytesMax,
+  errorMessageBytesMax,
+  incarnationBytes,
+  malformed,
+  type Origin,
+  originProblem,
+  ProtoReader,
+  readOrigin,
+  readText,
+  varintBytes,
+  writeField,
+  writeRaw,
+} from "@quorate/wire";
+import type { GroupId } from "../api/ids.ts";
+
+/** All that a copy has to say to one other host. Each card replaces the one before it. */
+export interface Card {
+  readonly node: NodeId;
+  /** Tells this run of the copy from all others of its host's run. */
+  readonly run: number;
+  /** Its end of the connection: a new one after it has given one up. */
+  readonly end: number;
+  readonly incarnation: Uint8Array;
+  readonly origin: Origin | undefined;
+  /** Its peers on the receiver's host. */
+  readonly wanted: readonly NodeId[];
+  /** The end of the receiver's copy that it has decided on, or 0. That is let in, unless there is a refusal. */
+  readonly seen: number;
+  readonly refusal: { readonly code: string; readonly message: string } | undefined;
+}
+
+/** The card of a group; undefined if it is withdrawn. */
+export type CardChange = readonly [group: GroupId, card: Card | undefined];
+
+/** How many peers on one host a card names at most: all but one are earlier copies. */
+export const wantedCountMax = 16;
+
+/** One change, as a field of a batch. */
+export function encodeCard([group, card]: CardChange): Uint8Array {
+  const { refusal, origin } = card ?? {};
+  const chunks = encodeRecord([
+    group,
+    card?.node,
+    card?.run,
+    card?.end,
+    card?.incarnation,
+    origin && encodeOrigin(origin),
+    card?.seen,
+    refusal && encodeUtf8(refusal.code, errorCodeBytesMax),
+    refusal && encodeUtf8(refusal.message, errorMessageBytesMax),
+  ]);
+  const wanted = card?.wanted ?? [];
+  let size = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+  for (const id of wanted) size += 1 + varintBytes(id);
+  const bytes = new Uint8Array(1 + varintBytes(size) + size);
+  let offset = writeField(bytes, 0, 0x0a, size);
+  for (const chunk of chunks) offset = writeRaw(bytes, offset, chunk);
+  for (const id of wanted) offset = writeField(bytes, offset, 0x60, id);
+  return bytes;
+}
+
+/** The changes in a batch, which they do not alias. Throws `malformed`. */
+export function decodeCards(batch: Uint8Array): CardChange[] {
+  const reader = new ProtoReader(batch);
+  const changes: CardChange[] = [];
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 0x0a) changes.push(readCard(reader));
+    else reader.skipUnknown(tag, 1);
+  }
+  return changes;
+}
+
+function readCard(reader: ProtoReader): CardChange {
+  const outer = reader.enter();
+  const wanted: NodeId[] = [];
+  let [group, node, run, end, seen] = [0, none, 0, 0, 0];
+  let incarnation = new Uint8Array(0);
+  let origin: Origin | undefined;
+  let code: string | undefined;
+  let message = "";
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 0x08) group = reader.number();
+    else if (tag === 0x10) node = reader.number();
+    else if (tag === 0x18) run = reader.number();
+    else if (tag === 0x20) end = reader.number();
+    else if (tag === 0x2a) incarnation = reader.bytes().slice();
+    else if (tag === 0x32) origin = readOrigin(reader);
+    else if (tag === 0x38) seen = reader.number();
+    else if (tag === 0x42) code = readText(reader, errorCodeBytesMax);
+    else if (tag === 0x4a) message = readText(reader, errorMessageBytesMax);
+    else if (tag === 0x60) wanted.push(reader.number());
+    else reader.skipUnknown(tag, 12);
+  }
+  reader.leave(outer);
+  if (group === 0) throw malformed("a card names no group");
+  if (node === none) return [group, undefined];
+  if (end === 0 || incarnation.length !== incarnationBytes || wanted.length > wantedCountMax) {
+    throw malformed(`the card of group ${group} lacks its end or its log, or wants too many nodes`);
+  }
+  const problem = originProblem(origin);
+  if (problem !== undefined) throw malformed(problem);
+  const refusal = code === undefined ? undefined : { code, message };
+  return [group, { node, run, end, incarnation, origin, wanted, seen, refusal }];
+}

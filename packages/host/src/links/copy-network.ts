@@ -1,0 +1,306 @@
+import { assert, type NodeId, RaftError } from "@quorate/core";
+import {
+  type Clock,
+  type Introduction,
+  type Network,
+  type Peer,
+  PeerBook,
+  type Receiver,
+} from "@quorate/runtime";
+import { type Frame, incarnationBytes, type Origin } from "@quorate/wire";
+import { type GroupId, hostIdMax, hostOf } from "../api/ids.ts";
+import type { Route } from "./bundle.ts";
+import { type Card, wantedCountMax } from "./card.ts";
+import { End } from "./end.ts";
+import type { Session } from "./session.ts";
+
+/** What the network of a copy works with. */
+export interface CopyHost {
+  readonly clock: Clock;
+  /** How long what was sent may take to leave, once its connection is to end, in milliseconds. */
+  readonly lingerMs: number;
+  /** A number that this run of the host has not used. */
+  newNumber(): number;
+  /** All current sessions. */
+  sessions(): Iterable<Session>;
+  /** Why there is no session with `host`; undefined if there is one, or nothing is known. */
+  problemOf(host: NodeId): string | undefined;
+  answers(host: NodeId, timeoutMs: number): Promise<boolean>;
+  isNarrow(host: NodeId): boolean;
+  /** Frames and cards of its group are for `network` from now on. Throws if they are for another. */
+  attach(network: CopyNetwork): void;
+  detach(network: CopyNetwork): void;
+}
+
+/**
+ * The network of one copy of a group, over the sessions of its host.
+ *
+ * Nobody dials, and nobody tries again. A copy shows a card to each host where it has a peer, or whose copy
+ * has it as one. The card says who it is, and what it makes of the other's card; two copies are connected
+ * while each lets the other in. Whenever a card or the members change, `review` draws the consequences.
+ */
+export class CopyNetwork implements Network {
+  readonly group: GroupId;
+  readonly #id: NodeId;
+  readonly #host: CopyHost;
+  readonly #run: number;
+  readonly #book: PeerBook;
+  readonly #ends = new Map<NodeId, End>();
+  #incarnation: Uint8Array | undefined;
+  /** Set while it is open. */
+  #receiver: Receiver | undefined;
+  #isReviewDue = false;
+  #closing: Promise<void> | undefined;
+
+  constructor(group: GroupId, id: NodeId, host: CopyHost) {
+    this.group = group;
+    this.#id = id;
+    this.#host = host;
+    this.#run = host.newNumber();
+    // A host has one copy at a time, which limits the guests.
+    this.#book = new PeerBook(id, hostIdMax);
+    this.#book.setPeers([]);
+  }
+
+  async open(
+    receiver: Receiver,
+    incarnation: Uint8Array = new Uint8Array(incarnationBytes),
+  ): Promise<void> {
+    assert(this.#incarnation === undefined, "a network is opened once");
+    if (this.#closing !== undefined) throw new RaftError("closed", "the network is closed");
+    this.#host.attach(this);
+    this.#incarnation = incarnation;
+    this.#book.setIncarnation(incarnation);
+    this.#receiver = receiver;
+    this.#reviewSoon();
+  }
+
+  send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
+    const end = this.#ends.get(hostOf(to));
+    return this.#receiver !== undefined && end?.peer === to && end.send(chunks);
+  }
+
+  answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
+    return this.#host.answers(hostOf(peer), timeoutMs);
+  }
+
+  queuedBytes(peer: NodeId): number {
+    const end = this.#ends.get(hostOf(peer));
+    return end?.peer === peer ? end.queuedBytes : 0;
+  }
+
+  isNarrow(peer: NodeId): boolean {
+    return this.#host.isNarrow(hostOf(peer));
+  }
+
+  setPeers(peers: readonly Peer[]): void {
+    this.#book.setPeers(peers);
+    this.#reviewSoon();
+  }
+
+  setRemoved(ids: readonly NodeId[]): void {
+    this.#book.setRemoved(ids);
+    this.#reviewSoon();
+  }
+
+  setOrigin(origin: Origin): void {
+    this.#book.setOrigin(origin);
+    this.#reviewSoon();
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  /** Delivers a frame, unless it is of another connection. */
+  onFrame(session: Session, { from, to }: Route, frame: Frame): void {
+    const end = this.#ends.get(session.peer);
+    if (end?.number !== to || end.admitted?.end !== from) return;
+    try {
+      this.#receiver?.onFrame(end.admitted.node, frame);
+    } catch {
+      void this.close();
+    }
+  }
+
+  /** `session` has ended. */
+  onEnded(session: Session, reason: string): void {
+    const end = this.#ends.get(session.peer);
+    if (end?.session === session) this.#drop(end, reason);
+  }
+
+  /** No connection to `host` could be made. If `isGone`, its process has ended. */
+  onUnreachable(host: NodeId, reason: string | undefined, isGone: boolean): void {
+    for (const peer of this.#peersOn(host)) {
+      if (reason !== undefined) this.#tell((to) => to.onConnectFailed?.(peer, reason));
+      if (isGone) this.#tell((to) => to.onPeerGone?.(peer));
+    }
+  }
+
+  /** Brings the connection with the other host of `session` in line with its card, and with the members. */
+  review(session: Session): void {
+    if (this.#receiver === undefined) return;
+    const shown = session.cardOf(this.group);
+    this.#reviewAdmitted(session, shown);
+    const wanted = this.#peersOn(session.peer);
+    const isMeant =
+      shown?.wanted.includes(this.#id) === true && hostOf(shown.node) === session.peer;
+    const card =
+      shown !== undefined && (isMeant || wanted.includes(shown.node)) ? shown : undefined;
+    let end = this.#ends.get(session.peer);
+    if (card === undefined && wanted.length === 0 && end?.leaving === undefined) {
+      if (end !== undefined) this.#drop(end, "it is no longer a peer");
+      return;
+    }
+    if (this.#receiver === undefined) return;
+    end ??= new End(session, this.#host.newNumber());
+    this.#ends.set(session.peer, end);
+    if (end.leaving !== undefined) return;
+    const refusal = card && this.#book.refusal(introductionOf(card));
+    this.#show(end, wanted, card, refusal);
+    if (card === undefined)
+      this.#report(end, wanted, `its copy on host ${session.peer} is not open`);
+    else this.#decide(end, card, refusal);
+  }
+
+  #reviewSoon(): void {
+    if (this.#isReviewDue || this.#receiver === undefined) return;
+    this.#isReviewDue = true;
+    this.#host.clock.defer(() => {
+      this.#isReviewDue = false;
+      for (const session of this.#host.sessions()) this.review(session);
+      for (const host of new Set(this.#book.peers.map(hostOf))) {
+        this.onUnreachable(host, this.#host.problemOf(host), false);
+      }
+    });
+  }
+
+  /** Ends the connection with the copy that was let in, now or after a while, if it is not to last. */
+  #reviewAdmitted(session: Session, card: Card | undefined): void {
+    const end = this.#ends.get(session.peer);
+    const admitted = end?.admitted;
+    if (end === undefined || admitted === undefined) return;
+    const { node } = admitted;
+    if (card?.end !== admitted.end) {
+      const hasEnded = card?.run !== admitted.run;
+      this.#release(end, hasEnded ? "its copy was closed" : "it has ended the connection");
+      if (hasEnded) this.#tell((to) => to.onPeerGone?.(node));
+    } else if (!this.#book.knows(node)) {
+      end.leaving ??= this.#host.clock.setTimer(this.#host.lingerMs, () => {
+        this.#drop(end, "it is no longer a peer");
+        this.#reviewSoon();
+      });
+    } else {
+      end.leaving?.cancel();
+      end.leaving = undefined;
+      const refusal = this.#book.refusal(introductionOf(card));
+      if (refusal !== undefined) this.#drop(end, refusal.message);
+    }
+  }
+
+  /** Lets the other copy in, unless there is a `refusal`, and connects if that has done the same. */
+  #decide(end: End, card: Card, refusal: RaftError | undefined): void {
+    const { node } = card;
+    const introduction = introductionOf(card);
+    const theirs = card.seen === end.number ? card.refusal : undefined;
+    if (refusal === undefined) {
+      const isNew = end.admitted === undefined || (card.origin && !end.admitted.origin);
+      end.admitted = card;
+      if (isNew && this.#book.admit(introduction).isNews) {
+        this.#tell((to) => to.onPeerSeen(introduction));
+      }
+    }
+    const problem = refusal?.message ?? (theirs && `${theirs.code}: ${theirs.message}`);
+    if (problem === undefined) {
+      if (card.seen !== end.number || end.peer !== undefined) return;
+      end.problem = undefined;
+      end.connect(this.group, card.end);
+      this.#tell((to) => to.onConnected(node, card.incarnation));
+      return;
+    }
+    if (theirs?.code === "removed") this.#tell((to) => to.onRemoved(node));
+    if (!this.#report(end, this.#book.knows(node) ? [node] : [], problem)) return;
+    if (this.#book.reject(introduction)) this.#tell((to) => to.onForeignSeen?.(introduction));
+  }
+
+  #show(end: End, wanted: NodeId[], other: Card | undefined, error: RaftError | undefined): void {
+    const { shown } = end;
+    const { origin } = this.#book;
+    const seen = other?.end ?? 0;
+    const isSame =
+      shown?.seen === seen &&
+      shown.origin === origin &&
+      shown.refusal?.message === error?.reason &&
+      shown.wanted.join() === wanted.join();
+    if (isSame || this.#incarnation === undefined) return;
+    end.shown = {
+      node: this.#id,
+      run: this.#run,
+      end: end.number,
+      incarnation: this.#incarnation,
+      origin,
+      wanted,
+      seen,
+      refusal: error && { code: error.code, message: error.reason },
+    };
+    end.session.show(this.group, end.shown);
+  }
+
+  /** Tells why `peers` are not connected. Returns false, and does not, if that was told before. */
+  #report(end: End, peers: readonly NodeId[], problem: string): boolean {
+    if (end.problem === problem) return false;
+    end.problem = problem;
+    for (const peer of peers) this.#tell((to) => to.onConnectFailed?.(peer, problem));
+    return true;
+  }
+
+  /** The other copy is no longer let in. */
+  #release(end: End, reason: string): void {
+    const { peer, admitted } = end;
+    end.disconnect();
+    end.leaving?.cancel();
+    end.leaving = undefined;
+    end.admitted = undefined;
+    if (admitted !== undefined) this.#book.forget(admitted.node);
+    if (peer !== undefined) this.#tell((to) => to.onDisconnected(peer, reason));
+  }
+
+  /** Gives up `end`. The other copy learns of that even if it sees only the next one. */
+  #drop(end: End, reason: string): void {
+    this.#ends.delete(end.session.peer);
+    end.session.show(this.group, undefined);
+    this.#release(end, reason);
+  }
+
+  #peersOn(host: NodeId): NodeId[] {
+    return this.#book.peers.filter((id) => hostOf(id) === host).slice(-wantedCountMax);
+  }
+
+  /** A receiver that throws is cut off, and the other groups go on. */
+  #tell(event: (receiver: Receiver) => void): void {
+    try {
+      if (this.#receiver !== undefined) event(this.#receiver);
+    } catch {
+      void this.close();
+    }
+  }
+
+  async #close(): Promise<void> {
+    if (this.#receiver === undefined) return;
+    this.#receiver = undefined;
+    const ends = [...this.#ends.values()];
+    for (const { leaving } of ends) leaving?.cancel();
+    const timer = this.#host.clock.setTimer(this.#host.lingerMs, () => {
+      for (const end of ends) end.disconnect();
+    });
+    await Promise.all(ends.map((end) => end.drained()));
+    timer.cancel();
+    for (const end of this.#ends.values()) this.#drop(end, "closed");
+    this.#host.detach(this);
+  }
+}
+
+function introductionOf({ node: id, incarnation, origin }: Card): Introduction {
+  return { id, address: "", incarnation, origin };
+}

@@ -1,0 +1,71 @@
+import type { NodeId } from "@quorate/core";
+import type { Timer } from "@quorate/runtime";
+import { frameHeaderBytes, frameTypeOf, payloadChecksumOf } from "@quorate/wire";
+import type { GroupId } from "../api/ids.ts";
+import type { Route } from "./bundle.ts";
+import type { Card } from "./card.ts";
+import { Flow } from "./fair-queue.ts";
+import type { Session } from "./session.ts";
+
+/** One copy's end of its connection with the copy on another host. It lasts no longer than the session. */
+export class End {
+  readonly session: Session;
+  /** Unique within this run of the host. Frames name both ends, and reach no other. */
+  readonly number: number;
+  /** The card that was last shown to the other host. */
+  shown: Card | undefined;
+  /** The card of the other copy, while that is let in. */
+  admitted: Card | undefined;
+  /** Runs while the connection with a departing peer lingers. */
+  leaving: Timer | undefined;
+  /** Why there is no connection, as the receiver was last told. */
+  problem: string | undefined;
+  /** Set while each copy has let the other in. */
+  #route: Route | undefined;
+  readonly #urgent = new Flow();
+  readonly #bulk = new Flow();
+
+  constructor(session: Session, number: number) {
+    this.session = session;
+    this.number = number;
+  }
+
+  /** The node that it is connected with, if any. */
+  get peer(): NodeId | undefined {
+    return this.#route && this.admitted?.node;
+  }
+
+  /** Bytes that wait for their turn. */
+  get queuedBytes(): number {
+    return this.#urgent.bytes + this.#bulk.bytes;
+  }
+
+  /** Frames may be sent from now on, to the end `to`. */
+  connect(group: GroupId, to: number): void {
+    this.#route = { group, from: this.number, to };
+  }
+
+  /** Drops what waits, and takes no more. */
+  disconnect(): void {
+    this.#route = undefined;
+    this.session.clear(this.#urgent);
+    this.session.clear(this.#bulk);
+  }
+
+  /** Sends an encoded frame. Returns false if it was dropped. */
+  send(chunks: readonly Uint8Array[]): boolean {
+    const [route, first, type] = [this.#route, chunks[0], frameTypeOf(chunks)];
+    if (route === undefined || first === undefined || type === undefined) return false;
+    let bytes = -frameHeaderBytes;
+    for (const chunk of chunks) bytes += chunk.length;
+    const checksum = payloadChecksumOf(first);
+    const parcel = { route, type, chunks, skippedBytes: frameHeaderBytes, bytes, checksum };
+    return this.session.send(type === "snapshot-chunk" ? this.#bulk : this.#urgent, parcel);
+  }
+
+  /** Resolves once no frame waits, apart from those of snapshots. */
+  async drained(): Promise<void> {
+    if (this.#urgent.bytes === 0) return;
+    await new Promise<void>((resolve) => (this.#urgent.onEmpty = resolve));
+  }
+}

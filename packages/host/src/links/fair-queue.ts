@@ -1,0 +1,179 @@
+import { at } from "@quorate/core";
+import { type Parcel, parcelHeadBytesMax } from "./bundle.ts";
+import { payloadBytesMax, split } from "./pieces.ts";
+import type { SendWindow } from "./window.ts";
+
+/** How many bytes may wait in one flow, and in all. A larger frame is taken if nothing else waits there. */
+const flowBytesMax = 16 * 1024 * 1024;
+const totalBytesMax = 64 * 1024 * 1024;
+
+/** How much a flow may send in its turn, and how much past a full window between two confirmations. */
+const turnBytes = 32 * 1024;
+const lightBytes = 8 * 1024;
+
+/** Frames that keep their order: those of one connection, or its snapshots, or requests of one kind. */
+export class Flow {
+  /** What waits, from `next` on. */
+  parcels: Parcel[] = [];
+  next = 0;
+  bytes = 0;
+  /** How much it may still send in its turn; negative after a large frame. */
+  creditBytes = 0;
+  /** How much it has sent past the window since the confirmation numbered `round`. */
+  passedBytes = 0;
+  round = 0;
+  /** Called once when nothing waits any more. */
+  onEmpty: (() => void) | undefined;
+}
+
+/**
+ * Shares a link among flows. While the window has room, frames leave as they come. Beyond that they wait
+ * here, and the flows take turns with equal bytes (deficit round robin). A flow that sends little, such as
+ * heartbeats, votes and small writes, does not wait at all: it may fill the window a second time.
+ */
+export class FairQueue {
+  readonly #window: SendWindow;
+  /** The flows in which something waits, in the order of their turns. */
+  readonly #turns = new Set<Flow>();
+  #waitingBytes = 0;
+  /** What is to leave with the next bundles. */
+  #leaving: Parcel[] = [];
+  #leavingBytes = 0;
+  #round = 0;
+  /** The one flow that is in the middle of a frame, so that the receiver need not keep pieces of many. */
+  #splitting: Flow | undefined;
+  #splitCount = 0;
+
+  constructor(window: SendWindow) {
+    this.#window = window;
+  }
+
+  /** Whether `take` has anything. */
+  get isDue(): boolean {
+    return this.#leaving.length > 0 || (this.#turns.size > 0 && this.#roomBytes > 0);
+  }
+
+  /** Queues `parcel`. Returns false if it was dropped, because too much waits. */
+  push(flow: Flow, parcel: Parcel): boolean {
+    const bytes = sizeOf(parcel);
+    if (flow.bytes === 0 && this.#mayPass(flow, bytes)) {
+      this.#leave(parcel);
+      return true;
+    }
+    if (!this.#hasRoom(flow, bytes)) return false;
+    flow.parcels.push(parcel);
+    this.#count(flow, bytes);
+    this.#turns.add(flow);
+    return true;
+  }
+
+  /** Drops all that waits in `flow`. */
+  clear(flow: Flow): void {
+    this.#count(flow, -flow.bytes);
+    this.#retire(flow);
+  }
+
+  /** The other host has confirmed more. */
+  onEcho(): void {
+    this.#round++;
+  }
+
+  /** What is to leave now, in order. */
+  take(): Parcel[] {
+    // A flow that is added again comes up again in this loop.
+    for (const flow of this.#turns) {
+      if (this.#roomBytes <= 0) break;
+      this.#turns.delete(flow);
+      this.#serve(flow);
+      if (flow.bytes > 0) this.#turns.add(flow);
+      else this.#retire(flow);
+    }
+    const leaving = this.#leaving;
+    this.#leaving = [];
+    this.#leavingBytes = 0;
+    return leaving;
+  }
+
+  get #roomBytes(): number {
+    return this.#window.roomBytes - this.#leavingBytes;
+  }
+
+  #mayPass(flow: Flow, bytes: number): boolean {
+    if (this.#turns.size === 0 && bytes <= this.#roomBytes) return true;
+    if (flow.round !== this.#round) {
+      flow.round = this.#round;
+      flow.passedBytes = 0;
+    }
+    // A frame that took the last room may have overdrawn the window once already.
+    const isCrowded = this.#roomBytes < -2 * this.#window.bytes;
+    if (isCrowded || flow.passedBytes + bytes > lightBytes) return false;
+    flow.passedBytes += bytes;
+    return true;
+  }
+
+  /** A flow that floods the link fills it for those that do likewise, but not for the others. */
+  #hasRoom(flow: Flow, bytes: number): boolean {
+    if (flow.bytes + bytes <= turnBytes) return true;
+    if (this.#waitingBytes >= totalBytesMax) return false;
+    return flow.bytes === 0 ? bytes <= payloadBytesMax : flow.bytes + bytes <= flowBytesMax;
+  }
+
+  #serve(flow: Flow): void {
+    flow.creditBytes = Math.min(turnBytes, flow.creditBytes + turnBytes);
+    while (flow.creditBytes > 0 && flow.bytes > 0) {
+      const parcel = at(flow.parcels, flow.next);
+      if (parcel.bytes > this.#window.bytes) {
+        if (this.#splitting !== undefined) break;
+        this.#split(flow, parcel);
+        continue;
+      }
+      flow.next++;
+      flow.creditBytes -= sizeOf(parcel);
+      this.#count(flow, -sizeOf(parcel));
+      this.#leave(parcel);
+      const { piece } = parcel;
+      if (piece !== undefined && piece.index === piece.count - 1) {
+        this.#splitting = undefined;
+        break;
+      }
+    }
+    // Removing the parcels one by one would move all others each time.
+    if (2 * flow.next < flow.parcels.length) return;
+    flow.parcels.splice(0, flow.next);
+    flow.next = 0;
+  }
+
+  #split(flow: Flow, parcel: Parcel): void {
+    const pieces = split(parcel, ++this.#splitCount);
+    flow.parcels = [...pieces, ...flow.parcels.slice(flow.next + 1)];
+    flow.next = 0;
+    this.#count(flow, (pieces.length - 1) * parcelHeadBytesMax);
+    this.#splitting = flow;
+  }
+
+  #leave(parcel: Parcel): void {
+    this.#leaving.push(parcel);
+    this.#leavingBytes += sizeOf(parcel);
+  }
+
+  #count(flow: Flow, bytes: number): void {
+    flow.bytes += bytes;
+    this.#waitingBytes += bytes;
+  }
+
+  #retire(flow: Flow): void {
+    const { onEmpty } = flow;
+    this.#turns.delete(flow);
+    if (this.#splitting === flow) this.#splitting = undefined;
+    flow.parcels = [];
+    flow.next = 0;
+    flow.creditBytes = 0;
+    flow.onEmpty = undefined;
+    onEmpty?.();
+  }
+}
+
+/** What a parcel takes of the window, in bytes. */
+export function sizeOf(parcel: Parcel): number {
+  return parcelHeadBytesMax + parcel.bytes;
+}

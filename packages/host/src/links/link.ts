@@ -1,0 +1,137 @@
+import { expected, type NodeId, type Ticks } from "@quorate/core";
+import type { Random } from "@quorate/runtime";
+import { type Bundle, decodeBundle, frameBundle } from "./bundle.ts";
+import { Session, type SessionHost } from "./session.ts";
+
+/** What links work with. */
+export interface LinkHost extends SessionHost {
+  readonly random: Random;
+  readonly electionTimeoutTicks: Ticks;
+  onBegun(session: Session): void;
+  onEnded(session: Session, reason: string): void;
+  /** `isAlive` has changed. */
+  onLiveness(link: Link): void;
+}
+
+/** After how many election timeouts without an answer a session ends. */
+const sessionTimeouts = 5;
+
+/**
+ * The link to one other host: its sessions, one after another, and whether it is alive.
+ *
+ * A session begins when a bundle repeats the number that this host has drawn for the next one. That was drawn
+ * after the last session began, so no delayed bundle of an earlier run can begin one.
+ *
+ * The other host is alive while it confirms bundles, so a link that works in one direction is dead for both.
+ * Silence is counted in ticks, not timed: a process that was paused reads what has arrived before it judges.
+ */
+export class Link {
+  readonly peer: NodeId;
+  readonly #host: LinkHost;
+  #session: Session | undefined;
+  #next: number;
+  #isAlive = false;
+  #silentTicks: Ticks = 0;
+  #unpulsedTicks: Ticks = 0;
+
+  constructor(peer: NodeId, host: LinkHost) {
+    this.peer = peer;
+    this.#host = host;
+    this.#next = newNumber(host.random);
+  }
+
+  /** The current session, if there is one. */
+  get session(): Session | undefined {
+    return this.#session;
+  }
+
+  /** Whether the other host has answered within an election timeout, in a session that has not ended. */
+  get isAlive(): boolean {
+    return this.#isAlive;
+  }
+
+  /** Asks for a session, unless there is one. */
+  greet(): void {
+    if (this.#session === undefined) this.#offer(0);
+  }
+
+  /** `count` ticks have passed. */
+  onTicks(count: Ticks): void {
+    const { electionTimeoutTicks: timeout } = this.#host;
+    this.#silentTicks += count;
+    this.#unpulsedTicks += count;
+    if (this.#silentTicks > sessionTimeouts * timeout) this.end("its host does not answer");
+    else if (this.#silentTicks > timeout) this.#setAlive(false);
+    // An answer that is overdue may have been lost, and there is not much time for another.
+    const pulseTicks = Math.floor(timeout / 4);
+    if (this.#unpulsedTicks < pulseTicks && this.#silentTicks <= pulseTicks + 1) return;
+    this.#unpulsedTicks = 0;
+    this.#session?.pulse();
+    this.greet();
+  }
+
+  /** Takes the payload of a `groups` frame. One that is malformed ends the session. */
+  onFrame(payload: Uint8Array): void {
+    try {
+      this.#onBundle(decodeBundle(payload), payload.length);
+    } catch (error) {
+      this.end(expected(error).message);
+    }
+  }
+
+  /** Ends the session, if there is one. */
+  end(reason: string): void {
+    this.#endSession(reason);
+    this.#setAlive(false);
+  }
+
+  #onBundle(bundle: Bundle, bytes: number): void {
+    const { from, to } = bundle;
+    if (to === this.#next) this.#begin(from);
+    const session = this.#session;
+    if (from !== session?.other) {
+      if (to === 0) this.#offer(from);
+      return;
+    }
+    if (to !== session.own) return;
+    session.receive(bundle, bytes);
+    if (session !== this.#session || !session.takeAnswered()) return;
+    this.#silentTicks = 0;
+    this.#setAlive(true);
+  }
+
+  #begin(other: number): void {
+    this.#endSession("its host has connected anew");
+    const session = new Session(this.peer, this.#next, other, this.#host);
+    this.#session = session;
+    this.#next = newNumber(this.#host.random);
+    this.#silentTicks = 0;
+    session.pulse();
+    this.#host.onBegun(session);
+    this.#setAlive(true);
+  }
+
+  #endSession(reason: string): void {
+    const session = this.#session;
+    if (session === undefined) return;
+    this.#session = undefined;
+    session.end();
+    this.#host.onEnded(session, reason);
+  }
+
+  #offer(to: number): void {
+    const head = { from: this.#next, to, number: 0, echo: 0, cardsEcho: 0 };
+    this.#host.network.send(this.peer, frameBundle(head, [], undefined, this.#host.memory));
+  }
+
+  #setAlive(isAlive: boolean): void {
+    if (isAlive === this.#isAlive) return;
+    this.#isAlive = isAlive;
+    this.#host.onLiveness(this);
+  }
+}
+
+/** A uniform integer in `[1, 2^52]`. */
+function newNumber(random: Random): number {
+  return 1 + random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
+}

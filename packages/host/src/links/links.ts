@@ -1,0 +1,27 @@
+import { openReplica } from "@quorate/runtime";
+import type { Links } from "../api/links.ts";
+import { CatalogNetwork } from "./catalog-network.ts";
+import { CopyNetwork } from "./copy-network.ts";
+import { type LinksOptions, Switchboard } from "./switchboard.ts";
+
+/** The links of a host. Nothing is sent, and no timer runs, until their `catalogNetwork` is opened. */
+export function openLinks(options: LinksOptions): Links {
+  const { clock, tickMs } = options;
+  const board = new Switchboard(options);
+  return {
+    catalogNetwork: new CatalogNetwork(options.network, board),
+    openCopy: (group, copy) => {
+      const network = new CopyNetwork(group, copy.id, board);
+      return openReplica({ ...copy, network, clock, tickMs });
+    },
+    ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
+    serve: (kind, handler) => board.requests.serve(kind, handler),
+    isAlive: (host) => board.isAlive(host),
+    onLiveness: (listener) => {
+      // A function of its own, since one listener may be added twice.
+      const added = (host: number): void => listener(host);
+      board.listeners.add(added);
+      return () => board.listeners.delete(added);
+    },
+  };
+}

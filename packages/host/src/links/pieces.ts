@@ -1,0 +1,66 @@
+// A frame that would hold up the others of its link travels in pieces.
+import { viewOf, writeRaw } from "@quorate/wire";
+import type { Parcel, Piece } from "./bundle.ts";
+
+/** The size of all pieces but the last, in bytes. */
+const pieceBytes = 64 * 1024;
+
+/** The largest payload that a link carries, in bytes: no network takes a larger frame. */
+export const payloadBytesMax: number = 1024 * 1024 * 1024;
+
+/** Pieces of this many frames are kept. Frames are split one at a time, but the network may reorder. */
+const partialCountMax = 2;
+
+/** The pieces of `parcel`, which is the frame numbered `whole`. Nothing is copied. */
+export function split(parcel: Parcel, whole: number): Parcel[] {
+  const { route, type } = parcel;
+  const count = Math.ceil(parcel.bytes / pieceBytes);
+  const pieces: Parcel[] = [];
+  let chunks: Uint8Array[] = [];
+  let bytes = 0;
+  const cut = (): void => {
+    const piece = { whole, index: pieces.length, count };
+    pieces.push({ route, type, piece, chunks, skippedBytes: 0, bytes });
+    chunks = [];
+    bytes = 0;
+  };
+  for (const [position, chunk] of parcel.chunks.entries()) {
+    let start = position === 0 ? parcel.skippedBytes : 0;
+    while (start < chunk.length) {
+      const end = Math.min(chunk.length, start + pieceBytes - bytes);
+      chunks.push(viewOf(chunk, start, end));
+      bytes += end - start;
+      start = end;
+      if (bytes === pieceBytes) cut();
+    }
+  }
+  if (bytes > 0) cut();
+  return pieces;
+}
+
+/** Puts pieces together again. A frame of which one is lost is lost. */
+export class Assembly {
+  readonly #partial = new Map<number, Map<number, Uint8Array>>();
+
+  /** Takes one piece. Returns the payload of its frame, if that is complete now. */
+  add({ whole, index, count }: Piece, bytes: Uint8Array): Uint8Array | undefined {
+    if (bytes.length > pieceBytes || count > payloadBytesMax / pieceBytes) return undefined;
+    const pieces = this.#partial.get(whole) ?? new Map<number, Uint8Array>();
+    this.#partial.set(whole, pieces.set(index, bytes));
+    if (pieces.size < count) {
+      const isCrowded = this.#partial.size > partialCountMax;
+      if (isCrowded) this.#partial.delete(Math.min(...this.#partial.keys()));
+      return undefined;
+    }
+    this.#partial.delete(whole);
+    return joined([...pieces].toSorted(([a], [b]) => a - b).map(([, piece]) => piece));
+  }
+}
+
+/** A copy of `chunks` in a row. */
+export function joined(chunks: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
+  let offset = 0;
+  for (const chunk of chunks) offset = writeRaw(bytes, offset, chunk);
+  return bytes;
+}

@@ -1,0 +1,173 @@
+import { asError, type NodeId, type Outcome, RaftError } from "@quorate/core";
+import { type Clock, type DeadlineKey, Deadlines } from "@quorate/runtime";
+import {
+  type Call,
+  decodeCall,
+  decodeCallResult,
+  encodeCall,
+  encodeCallResult,
+  forwardTimeoutMsMax,
+  type Frame,
+  type FrameType,
+} from "@quorate/wire";
+import type { RequestHandler, RequestKind } from "../api/ports.ts";
+import { Flow } from "./fair-queue.ts";
+import type { Session } from "./session.ts";
+
+/** The kinds of requests. Their numbers in `FORMAT.md` are positions in this list plus one. */
+const kinds: readonly RequestKind[] = ["route", "placement", "overview"];
+
+/** How many requests to one host may be pending, and how many of it may be handled, at a time. */
+const requestCountMax = 65_536;
+
+/** From this size on, in bytes, a request or an answer has a flow apart from the small ones. */
+const largeBytesMin = 8192;
+
+/** What is pending with one other host. */
+interface Pending {
+  readonly asked: Map<number, (result: Uint8Array | RaftError) => void>;
+  readonly flows: Map<number, Flow>;
+  handledCount: number;
+}
+
+/** Requests between hosts. A session delivers no frame twice, and a request is sent once. */
+export class HostRequests {
+  readonly #id: NodeId;
+  readonly #deadlines: Deadlines;
+  readonly #sessionOf: (host: NodeId) => Session | undefined;
+  readonly #handlers = new Map<RequestKind, RequestHandler>();
+  readonly #pending = new WeakMap<Session, Pending>();
+  #lastRequestId = 0;
+
+  /** `sessionOf` gives the session with a host that is alive. */
+  constructor(id: NodeId, clock: Clock, sessionOf: (host: NodeId) => Session | undefined) {
+    this.#id = id;
+    this.#deadlines = new Deadlines(clock, (work) => work());
+    this.#sessionOf = sessionOf;
+  }
+
+  /** See `Requests.serve`. */
+  serve(kind: RequestKind, handler: RequestHandler): void {
+    this.#handlers.set(kind, handler);
+  }
+
+  /** See `Requests.ask`. */
+  ask(to: NodeId, kind: RequestKind, payload: Uint8Array, wantedMs: number): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      if (!(wantedMs > 0)) throw new RaftError("unavailable", `no time is left to ask host ${to}`);
+      const timeoutMs = Math.min(wantedMs, forwardTimeoutMsMax);
+      const call = { requestId: ++this.#lastRequestId, method: kinds.indexOf(kind) + 1, payload };
+      const asked = to === this.#id ? undefined : this.#send(to, { ...call, timeoutMs }).asked;
+      const settle = (result: Uint8Array | RaftError): void => {
+        asked?.delete(call.requestId);
+        this.#deadlines.remove(key);
+        if (result instanceof RaftError) reject(result);
+        else resolve(result);
+      };
+      const onDeadline = (): void =>
+        settle(new RaftError("deadline_exceeded", `host ${to} did not answer in time`));
+      const key: DeadlineKey = this.#deadlines.add({ onDeadline }, timeoutMs);
+      if (asked === undefined) void this.#handle(to, { ...call, timeoutMs }).then(settle);
+      else asked.set(call.requestId, settle);
+    });
+  }
+
+  /** Takes a request or an answer, with the `mark` of its route. Throws `malformed`. */
+  onFrame(session: Session, mark: number, { type, payload }: Frame): void {
+    if (type === "call") void this.#answer(session, decodeCall(payload));
+    if (type !== "call-result") return;
+    const answer = decodeCallResult(payload);
+    const settle = this.#pending.get(session)?.asked.get(answer.requestId);
+    if (answer.ok) settle?.(answer.result);
+    else {
+      const outcome: Outcome = mark === 1 ? "not-applied" : "unknown";
+      settle?.(new RaftError(answer.code, answer.message, { leader: answer.leader, outcome }));
+    }
+  }
+
+  /** No answer can come in `session` any more. */
+  onEnded(session: Session, reason: string): void {
+    const message = `the link to host ${session.peer} ended before it answered: ${reason}`;
+    for (const settle of this.#pending.get(session)?.asked.values() ?? []) {
+      settle(new RaftError("leadership_lost", message));
+    }
+  }
+
+  /** Handles no more requests. */
+  close(): void {
+    this.#handlers.clear();
+  }
+
+  /** Throws `unavailable`. */
+  #send(to: NodeId, call: Call): Pending {
+    const session = this.#sessionOf(to);
+    if (session === undefined) throw new RaftError("unavailable", `host ${to} cannot be reached`);
+    const pending = this.#pendingOf(session);
+    const hasRoom = pending.asked.size < requestCountMax;
+    if (hasRoom && this.#post(session, "call", call.method, encodeCall(call), 0)) return pending;
+    throw new RaftError("unavailable", `too much waits for host ${to}: try again later`);
+  }
+
+  async #answer(session: Session, call: Call): Promise<void> {
+    const { requestId, method } = call;
+    const pending = this.#pendingOf(session);
+    const result =
+      pending.handledCount++ < requestCountMax
+        ? await this.#handle(session.peer, call)
+        : new RaftError("busy", `host ${this.#id} handles too many requests: try again later`);
+    pending.handledCount--;
+    if (result instanceof RaftError) {
+      const { code, reason: message, leader, outcome } = result;
+      const chunks = encodeCallResult({ requestId, ok: false, code, message, leader });
+      this.#post(session, "call-result", method, chunks, outcome === "not-applied" ? 1 : 0);
+    } else {
+      this.#post(
+        session,
+        "call-result",
+        method,
+        encodeCallResult({ requestId, ok: true, result }),
+        0,
+      );
+    }
+  }
+
+  async #handle(from: NodeId, call: Call): Promise<Uint8Array | RaftError> {
+    const kind = kinds[call.method - 1];
+    const handler = kind && this.#handlers.get(kind);
+    if (handler === undefined) {
+      return new RaftError("unavailable", `host ${this.#id} does not take such requests now`);
+    }
+    try {
+      return await handler(from, call.payload, call.timeoutMs);
+    } catch (error) {
+      if (error instanceof RaftError) return error;
+      const message = `host ${this.#id} failed to answer: ${asError(error).message}`;
+      return new RaftError("stopped", message, { cause: error });
+    }
+  }
+
+  #post(
+    session: Session,
+    type: FrameType,
+    method: number,
+    chunks: readonly Uint8Array[],
+    mark: number,
+  ): boolean {
+    const { flows } = this.#pendingOf(session);
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    const key = bytes < largeBytesMin ? method : -method;
+    const flow = flows.get(key) ?? new Flow();
+    flows.set(key, flow);
+    const route = { group: 0, from: mark, to: 0 };
+    return session.send(flow, { route, type, chunks, skippedBytes: 0, bytes });
+  }
+
+  #pendingOf(session: Session): Pending {
+    let pending = this.#pending.get(session);
+    if (pending === undefined) {
+      pending = { asked: new Map(), flows: new Map(), handledCount: 0 };
+      this.#pending.set(session, pending);
+    }
+    return pending;
+  }
+}

@@ -1,0 +1,183 @@
+import type { NodeId } from "@quorate/core";
+import type { Clock, Network } from "@quorate/runtime";
+import type { Frame, FrameMemory } from "@quorate/wire";
+import type { GroupId } from "../api/ids.ts";
+import {
+  type Bundle,
+  type CardBatch,
+  frameBundle,
+  type Parcel,
+  parcelHeadBytesMax,
+  type ReceivedParcel,
+  type Route,
+} from "./bundle.ts";
+import type { Card } from "./card.ts";
+import { CardExchange } from "./card-exchange.ts";
+import { FairQueue, type Flow, sizeOf } from "./fair-queue.ts";
+import { Assembly } from "./pieces.ts";
+import { confirmBytes, SendWindow } from "./window.ts";
+
+/** What sessions work with. */
+export interface SessionHost {
+  readonly network: Pick<Network, "send">;
+  readonly clock: Clock;
+  readonly memory: FrameMemory;
+  readonly tickMs: number;
+  /** A frame has arrived. The receiver owns its payload. */
+  onFrame(session: Session, route: Route, frame: Frame): void;
+  /** The other host's card for `group` has changed. */
+  onCard(session: Session, group: GroupId): void;
+}
+
+/** A bundle takes no more parcels once it has this many bytes. */
+const bundleBytesMax = 60 * 1024;
+
+/** A bundle that this many later ones have overtaken counts as lost. */
+const reorderCountMax = 256;
+
+/**
+ * What two runs of two hosts send each other while they are connected. What all groups send in one turn
+ * leaves in one bundle. Frames may be lost or reordered, but never arrive twice; cards always arrive.
+ */
+export class Session {
+  readonly peer: NodeId;
+  /** The numbers that this host and the other have drawn for it. */
+  readonly own: number;
+  readonly other: number;
+  readonly #host: SessionHost;
+  readonly #window: SendWindow;
+  readonly #queue: FairQueue;
+  readonly #cards = new CardExchange();
+  readonly #assembly = new Assembly();
+  #sentCount = 0;
+  /** The highest number of a bundle that has arrived, and the latest ones, each at its remainder. */
+  #echo = 0;
+  readonly #arrived = new Float64Array(reorderCountMax);
+  #unconfirmedBytes = 0;
+  /** Whether a bundle must leave even if it is empty. */
+  #isOwing = false;
+  #isFlushDue = false;
+  #isOver = false;
+  #isAnswered = false;
+
+  constructor(peer: NodeId, own: number, other: number, host: SessionHost) {
+    this.peer = peer;
+    this.own = own;
+    this.other = other;
+    this.#host = host;
+    this.#window = new SendWindow(host.tickMs / 4);
+    this.#queue = new FairQueue(this.#window);
+  }
+
+  /** Whether the other host has confirmed another bundle since this was last asked. */
+  takeAnswered(): boolean {
+    const isAnswered = this.#isAnswered;
+    this.#isAnswered = false;
+    return isAnswered;
+  }
+
+  /** The other host's card for `group`. */
+  cardOf(group: GroupId): Card | undefined {
+    return this.#cards.of(group);
+  }
+
+  /** Replaces this host's card for `group`, or withdraws it. */
+  show(group: GroupId, card: Card | undefined): void {
+    this.#cards.show(group, card);
+    this.#flushSoon();
+  }
+
+  /** Sends `parcel` after the others of `flow`. Returns false if it was dropped. */
+  send(flow: Flow, parcel: Parcel): boolean {
+    if (this.#isOver || !this.#queue.push(flow, parcel)) return false;
+    this.#flushSoon();
+    return true;
+  }
+
+  /** Drops what waits in `flow`. */
+  clear(flow: Flow): void {
+    this.#queue.clear(flow);
+  }
+
+  /** Sends a bundle even if there is nothing to say, and with it the cards that may have been lost. */
+  pulse(): void {
+    this.#cards.repeat();
+    this.#isOwing = true;
+    this.#flushSoon();
+  }
+
+  /** Sends and delivers nothing more. */
+  end(): void {
+    this.#isOver = true;
+  }
+
+  /** Takes a bundle of `bytes` that belongs to this session. Throws `malformed`. */
+  receive({ number, echo, cardsEcho, parcels, cards }: Bundle, bytes: number): void {
+    const slot = number % reorderCountMax;
+    if (number <= this.#echo - reorderCountMax || this.#arrived[slot] === number) return;
+    this.#arrived[slot] = number;
+    this.#echo = Math.max(this.#echo, number);
+    this.#unconfirmedBytes += bytes + parcels.length * parcelHeadBytesMax;
+    if (cards !== undefined || this.#unconfirmedBytes >= confirmBytes) this.#isOwing = true;
+    if (this.#window.onEcho(echo, this.#host.clock.now()) !== undefined) {
+      this.#isAnswered = true;
+      this.#queue.onEcho();
+    }
+    this.#cards.onEcho(cardsEcho);
+    for (const parcel of parcels) if (!this.#isOver) this.#deliver(parcel);
+    for (const group of cards === undefined ? [] : this.#cards.onBatch(cards)) {
+      if (!this.#isOver) this.#host.onCard(this, group);
+    }
+    // After the groups, whose answers then leave in the same bundle.
+    this.#flushSoon();
+  }
+
+  /** Sends what is due now, rather than at the end of the turn. */
+  readonly flush = (): void => {
+    this.#isFlushDue = false;
+    if (!this.#isDue) return;
+    const parcels = this.#queue.take();
+    let [start, bytes] = [0, 0];
+    for (const [position, parcel] of parcels.entries()) {
+      if (position > start && bytes + sizeOf(parcel) > bundleBytesMax) {
+        this.#send(parcels.slice(start, position), bytes, undefined);
+        [start, bytes] = [position, 0];
+      }
+      bytes += sizeOf(parcel);
+    }
+    this.#send(start === 0 ? parcels : parcels.slice(start), bytes, this.#cards.take());
+  };
+
+  get #isDue(): boolean {
+    return !this.#isOver && (this.#isOwing || this.#queue.isDue || this.#cards.isDue);
+  }
+
+  #flushSoon(): void {
+    if (this.#isFlushDue || !this.#isDue) return;
+    this.#isFlushDue = true;
+    this.#host.clock.defer(this.flush);
+  }
+
+  /** A bundle that the network does not take is lost like any other. */
+  #send(parcels: readonly Parcel[], bytes: number, cards: CardBatch | undefined): void {
+    const { network, clock, memory } = this.#host;
+    const number = ++this.#sentCount;
+    const cardsEcho = this.#cards.echo;
+    const head = { from: this.own, to: this.other, number, echo: this.#echo, cardsEcho };
+    this.#isOwing = false;
+    this.#unconfirmedBytes = 0;
+    this.#window.onSent(number, bytes, clock.now());
+    network.send(this.peer, frameBundle(head, parcels, cards, memory));
+  }
+
+  #deliver(parcel: ReceivedParcel): void {
+    const { type, piece, payload: bytes } = parcel;
+    const payload = piece === undefined ? owned(bytes) : this.#assembly.add(piece, bytes);
+    if (payload !== undefined) this.#host.onFrame(this, parcel, { type, payload });
+  }
+}
+
+/** A small payload is copied, so that a group that keeps it does not keep those of all others. */
+function owned(payload: Uint8Array): Uint8Array {
+  return 2 * payload.length < payload.buffer.byteLength ? payload.slice() : payload;
+}

@@ -1,0 +1,189 @@
+import { type NodeId, RaftError, type Ticks } from "@quorate/core";
+import { type Clock, type Network, type Random, Ticker } from "@quorate/runtime";
+import { FrameMemory } from "@quorate/wire";
+import type { GroupId } from "../api/ids.ts";
+import type { Tap } from "./catalog-network.ts";
+import type { CopyHost, CopyNetwork } from "./copy-network.ts";
+import { Link, type LinkHost } from "./link.ts";
+import { HostRequests } from "./requests.ts";
+import type { Session } from "./session.ts";
+
+/** The options of `openLinks`. */
+export interface LinksOptions {
+  /** The id of this host. */
+  readonly id: NodeId;
+  /** The name of the cluster of hosts. */
+  readonly clusterId: string;
+  /** Connects the hosts. It is opened and closed through `Links.catalogNetwork`. */
+  readonly network: Network;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The length of a tick for all groups, in milliseconds. */
+  readonly tickMs: number;
+  /** After how many ticks without an answer a host counts as dead. */
+  readonly electionTimeoutTicks: Ticks;
+}
+
+/** How many ticks a host that was paused makes up for. */
+const catchUpTicksMax = 2;
+
+/** Why a host cannot be reached, as the copies were told. */
+interface Outage {
+  reason: string | undefined;
+  isGone: boolean;
+}
+
+/** Holds the links and the networks of the copies, and passes to each what concerns it. */
+export class Switchboard implements Tap, CopyHost {
+  readonly clock: Clock;
+  readonly lingerMs: number;
+  readonly requests: HostRequests;
+  /** Who wants to hear whenever `isAlive` changes for a host. */
+  readonly listeners: Set<(host: NodeId) => void> = new Set();
+  readonly #options: LinksOptions;
+  readonly #linkHost: LinkHost;
+  /** One for each host that the network is connected to. */
+  readonly #links = new Map<NodeId, Link>();
+  readonly #outages = new Map<NodeId, Outage>();
+  readonly #copies = new Map<GroupId, CopyNetwork>();
+  readonly #inquiries = new Map<NodeId, Promise<boolean>>();
+  #ticker: Ticker | undefined;
+  #lastNumber = 0;
+  #isClosed = false;
+
+  constructor(options: LinksOptions) {
+    const { id, network, clock, random, tickMs, electionTimeoutTicks } = options;
+    this.#options = options;
+    this.clock = clock;
+    this.lingerMs = tickMs * electionTimeoutTicks;
+    this.requests = new HostRequests(id, clock, (host) =>
+      this.isAlive(host) ? this.#links.get(host)?.session : undefined,
+    );
+    this.#linkHost = {
+      network,
+      clock,
+      random,
+      tickMs,
+      electionTimeoutTicks,
+      memory: new FrameMemory(),
+      onFrame: (session, route, frame) => {
+        if (route.group === 0) this.requests.onFrame(session, route.from, frame);
+        else this.#copies.get(route.group)?.onFrame(session, route, frame);
+      },
+      onCard: (session, group) => this.#copies.get(group)?.review(session),
+      onBegun: (session) => {
+        for (const copy of this.#copies.values()) copy.review(session);
+      },
+      onEnded: (session, reason) => {
+        this.requests.onEnded(session, reason);
+        for (const copy of this.#copies.values()) copy.onEnded(session, reason);
+      },
+      onLiveness: (link) => this.#onLiveness(link),
+    };
+  }
+
+  /** See `Requests.isAlive`. */
+  isAlive(host: NodeId): boolean {
+    return host === this.#options.id || this.#links.get(host)?.isAlive === true;
+  }
+
+  // What the host's network says.
+
+  onOpen(): void {
+    this.#ticker = new Ticker(this.clock, this.#options.tickMs, catchUpTicksMax, (count) => {
+      for (const link of this.#links.values()) link.onTicks(count);
+    });
+    this.#ticker.keepAlive(false);
+  }
+
+  onBundle(from: NodeId, payload: Uint8Array): void {
+    this.#links.get(from)?.onFrame(payload);
+  }
+
+  onConnected(host: NodeId): void {
+    if (this.#isClosed) return;
+    const link = this.#links.get(host) ?? new Link(host, this.#linkHost);
+    this.#links.set(host, link);
+    this.#outages.delete(host);
+    link.greet();
+  }
+
+  onDisconnected(host: NodeId, reason: string): void {
+    const link = this.#links.get(host);
+    this.#links.delete(host);
+    link?.end(reason);
+  }
+
+  /** The network says so at every attempt, but only news are worth a round of all copies. */
+  onConnectFailed(host: NodeId, reason: string): void {
+    const outage = this.#outageOf(host);
+    if (outage.reason === reason) return;
+    outage.reason = reason;
+    for (const copy of this.#copies.values()) copy.onUnreachable(host, reason, false);
+  }
+
+  onPeerGone(host: NodeId): void {
+    const outage = this.#outageOf(host);
+    if (outage.isGone) return;
+    outage.isGone = true;
+    for (const copy of this.#copies.values()) copy.onUnreachable(host, undefined, true);
+  }
+
+  onClose(): void {
+    this.#isClosed = true;
+    this.#ticker?.stop();
+    this.requests.close();
+    for (const [host, link] of this.#links) {
+      link.session?.flush();
+      this.onDisconnected(host, "this host is closing");
+    }
+  }
+
+  // What the networks of the copies ask.
+
+  newNumber(): number {
+    return ++this.#lastNumber;
+  }
+
+  *sessions(): Iterable<Session> {
+    for (const { session } of this.#links.values()) if (session !== undefined) yield session;
+  }
+
+  problemOf(host: NodeId): string | undefined {
+    return this.#outages.get(host)?.reason;
+  }
+
+  /** All groups that a silent host led ask at about the same time, and share one inquiry. */
+  answers(host: NodeId, timeoutMs: number): Promise<boolean> {
+    const inquiry =
+      this.#inquiries.get(host) ??
+      this.#options.network.answers?.(host, timeoutMs).finally(() => this.#inquiries.delete(host));
+    if (inquiry !== undefined) this.#inquiries.set(host, inquiry);
+    return inquiry ?? Promise.resolve(true);
+  }
+
+  isNarrow(host: NodeId): boolean {
+    return this.#options.network.isNarrow?.(host) ?? false;
+  }
+
+  attach(network: CopyNetwork): void {
+    if (this.#copies.has(network.group)) {
+      throw new RaftError("locked", `a copy of group ${network.group} is open: close it first`);
+    }
+    this.#copies.set(network.group, network);
+  }
+
+  detach(network: CopyNetwork): void {
+    this.#copies.delete(network.group);
+  }
+
+  #outageOf(host: NodeId): Outage {
+    const outage = this.#outages.get(host) ?? { reason: undefined, isGone: false };
+    this.#outages.set(host, outage);
+    return outage;
+  }
+
+  #onLiveness({ peer }: Link): void {
+    for (const listener of this.listeners) listener(peer);
+  }
+}
