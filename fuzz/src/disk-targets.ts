@@ -100,15 +100,13 @@ const header = {
   prev: { term: 0, index: 0 },
   hardState: { term: 1, vote: 1, commitIndex: 0 },
   entryCount: 1,
-  flags: 0,
+  flags: 2,
 };
 
-function batchPayload(): Uint8Array {
+/** A payload of one entry, whose record begins with what `prefixOf` makes of its length. */
+function batchPayload(prefixOf: (length: number) => readonly number[]): Uint8Array {
   const entry = encodeEntry(newEntry({ term: 1, index: 1 }, "command", Buffer.from("command")));
-  const bytes = new Uint8Array(4 + entry.length);
-  new DataView(bytes.buffer).setUint32(0, entry.length, true);
-  bytes.set(entry, 4);
-  return bytes;
+  return Uint8Array.of(...prefixOf(entry.length), ...entry);
 }
 
 /** All functions that read files of the log. */
@@ -126,13 +124,24 @@ export async function newDiskTargets(): Promise<readonly Target[]> {
       [wal.bytes.subarray(headerBytes.length, headerBytes.length + 128)],
       { name: "decodeBatchHeader", codes: [] },
     ),
-    decodeBatch: target((bytes) => decodeBatch(header, bytes), [batchPayload()], {
-      name: "decodeBatch of a log",
-    }),
+    decodeBatch: target(
+      (bytes) => decodeBatch(header, bytes),
+      [batchPayload((length) => [0x3a, length])],
+      {
+        name: "decodeBatch of a log",
+      },
+    ),
     parseFileName: textTarget(parseFileName, [wal.name, snap.name], { codes: [] }),
   };
   const slowly = { codes: damage, share: 0.02 };
   return [
+    target(
+      (bytes) => decodeBatch({ ...header, flags: 0 }, bytes),
+      [batchPayload((length) => [length, 0, 0, 0])],
+      {
+        name: "decodeBatch of a log of version 3",
+      },
+    ),
     ...Object.values(decoders),
     target((bytes) => openWith({ [wal.name]: bytes }), [wal.bytes], {
       ...slowly,

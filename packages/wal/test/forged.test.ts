@@ -8,11 +8,12 @@ import { parseFileName } from "../src/files/name.ts";
 import { segmentHeaderBytes, segmentName } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { Harness, newRandom, walOptions, workload } from "./harness.ts";
+import { withoutStamps, withStamps } from "./stamps.ts";
 
 /** Numbers that a length, an index or half of either may be forged to. */
 const oddNumbers = [0, 1, 2, 5, 17, 0x1f_ffff, 0x20_0000, 0x7fff_ffff, 0xffff_ffff];
 
-/** Where the batches of a segment start. */
+/** Where the batches of a segment start, in its bytes without stamps. */
 function headsOf(bytes: Uint8Array, seed: number): readonly number[] {
   const heads: number[] = [];
   for (let offset = segmentHeaderBytes; ;) {
@@ -52,12 +53,12 @@ test("a forged log is read or refused, whatever its numbers say", async () => {
     if (parsed?.kind !== "wal") continue;
     const { incarnation } = walOptions;
     const seed = fileSeed({ incarnation, sequence: parsed.sequence });
-    for (const head of headsOf(log.disk.readFile(name), seed)) {
+    for (const head of headsOf(withoutStamps(log.disk.readFile(name)), seed)) {
       for (let round = 0; round < 150; round++) {
         const disk = log.disk.afterKill();
-        const bytes = disk.readFile(name);
+        const bytes = withoutStamps(disk.readFile(name));
         forge(bytes, head, seed, random);
-        disk.writeFile(name, bytes);
+        disk.writeFile(name, withStamps(bytes));
         try {
           const { wal, storage } = await openWal(disk, walOptions);
           expect(wal.lastIndex).toBe(storage.base.index + storage.entries.length);
@@ -76,9 +77,9 @@ test("a forged log is read or refused, whatever its numbers say", async () => {
 });
 
 test.each([
-  [1, "the log begins anew after an entry that is not committed"],
-  [2, "a flag is unknown"],
-  [3, "a flag is unknown"],
+  [3, "the log begins anew after an entry that is not committed"],
+  [0, "an entry is cut short"],
+  [6, "a flag is unknown"],
 ])(
   "a batch with the flags %i, which it was not written with, is refused",
   async (flags, detail) => {

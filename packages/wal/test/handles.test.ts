@@ -120,7 +120,7 @@ test("a compaction leaves the segment that an append is closing, and removes it 
   await storeSnapshot(log.snapshots, { term: 1, index: 1 });
   const bases: unknown[] = [];
   onClose = async () => bases.push(await log.wal.compact(1));
-  await log.run([{ append: [900] }]);
+  await log.run([{ append: [860] }]);
   expect(bases).toEqual([{ term: 0, index: 0 }]);
   expect(await log.wal.compact(1)).toEqual({ term: 1, index: 1 });
 });

@@ -231,6 +231,8 @@ export class Harness {
   pending: Model = emptyModel;
   /** Snapshots that were being stored beside the step under way: any of them may be the newest. */
   beside: readonly EntryId[] = [];
+  /** See `WalOptions`. */
+  keepsVersion3 = false;
   readonly #segmentBytes: number | "growing";
   #opened: OpenedWal | undefined;
 
@@ -261,7 +263,10 @@ export class Harness {
   async look(): Promise<OpenedWal> {
     const segmentBytes = this.#segmentBytes;
     const options = segmentBytes === "growing" ? growingOptions : { ...walOptions, segmentBytes };
-    this.#opened = await openWal(this.disk, options);
+    this.#opened = await openWal(this.disk, {
+      ...options,
+      keepsVersion3: () => this.keepsVersion3,
+    });
     return this.#opened;
   }
 
@@ -287,6 +292,7 @@ export class Harness {
     copy.durable = this.durable;
     copy.pending = this.pending;
     copy.beside = this.beside;
+    copy.keepsVersion3 = this.keepsVersion3;
     return copy;
   }
 

@@ -6,6 +6,7 @@ import { sectorBytes, segmentHeaderBytes, segmentName } from "../src/segments/se
 import { MemoryDisk } from "../src/testing.ts";
 import { entryAt, Harness, type Model, segmentNames, type Step, walOptions } from "./harness.ts";
 import { repair } from "./repairing.ts";
+import { withoutStamps, withStamps } from "./stamps.ts";
 
 /** One synced batch: where it lies, and what the log held once it was there. */
 interface Written {
@@ -183,7 +184,7 @@ async function lostBeforeTorn(sectorsLeft: readonly number[]): Promise<Harness> 
   if (first === undefined || second === undefined) throw new Error("there are two batches");
   await log.open();
   log.disk.intercept = ({ kind }) => (kind === "sync" ? "kill-before" : undefined);
-  await expect(log.run([{ append: [900] }])).rejects.toThrow("the process was killed");
+  await expect(log.run([{ append: [860] }])).rejects.toThrow("the process was killed");
   const disk = log.disk.afterPowerLoss((part) => {
     return part.kind === "sector" && sectorsLeft.includes(part.sector);
   });
@@ -223,7 +224,7 @@ test("a batch that lost its trailer alone tells that more was written after it",
   const { wal } = await openWal(disk, options);
   const hardState = { term: 1, vote: 1, commitIndex: 0 };
   // The trailer is the first batch's share of the second sector; the next begins there and goes on.
-  await wal.append({ entries: [entryAt(1, 1, 419)], hardState });
+  await wal.append({ entries: [entryAt(1, 1, 403)], hardState });
   await wal.append({ entries: [entryAt(1, 2, 900)], hardState });
   await wal.close();
   const [name = ""] = await disk.list();
@@ -267,7 +268,7 @@ test("a later batch is found wherever it lies in a long segment", async () => {
       await wal.append({ entries: [], hardState: { ...hardState, term: 2 } });
       await wal.close();
       const [name = ""] = await disk.list();
-      const bytes = disk.readFile(name);
+      const bytes = withoutStamps(disk.readFile(name));
       const whole = asMade(bytes);
       // Lost: the long batch, all but its inside; rotten: the other end of the last one.
       bytes.set(whole.subarray(lost, lost + 512), lost);
@@ -275,7 +276,7 @@ test("a later batch is found wherever it lies in a long segment", async () => {
       expect(String.fromCharCode(...bytes.subarray(target, target + 4))).toBe("BTCH");
       expect(String.fromCharCode(...bytes.subarray(target + 80, target + 84))).toBe("BEND");
       bytes[target + (part === "head" ? 80 : 0)] = 0;
-      disk.writeFile(name, bytes);
+      disk.writeFile(name, withStamps(bytes));
       await expect(openWal(disk, options)).rejects.toThrow("batch 3 follows it");
     }
   }

@@ -9,6 +9,7 @@ import { segmentHeaderBytes } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { Harness, losesAll, newRandom, segmentNames, type Step, walOptions } from "./harness.ts";
 import { flipped, repair } from "./repairing.ts";
+import { offsetOf, withoutStamps } from "./stamps.ts";
 
 /** Where a batch stands. */
 interface Placed {
@@ -20,13 +21,13 @@ interface Placed {
 async function batchesOn(disk: MemoryDisk): Promise<ReadonlyMap<number, Placed>> {
   const found = new Map<number, Placed>();
   for (const name of await segmentNames(disk)) {
-    const bytes = disk.readFile(name);
+    const bytes = withoutStamps(disk.readFile(name));
     const { incarnation } = walOptions;
     const seed = fileSeed({ incarnation, sequence: parseFileName(name)?.sequence ?? 0 });
     for (let offset = segmentHeaderBytes; ;) {
       const header = decodeBatchHeader(bytes, offset, seed);
       if (header === undefined) break;
-      found.set(header.number, { name, offset });
+      found.set(header.number, { name, offset: offsetOf(offset) });
       offset += batchBytes(header.payloadBytes);
     }
   }

@@ -101,7 +101,8 @@ async function refuseEarlier(group: UpgradingGroup, node: ClusterNode): Promise<
   await until("the earlier command has ended", () => !node.isRunning);
   const { exit, stdout, stderr } = node.process;
   expect(exit?.status).toBeGreaterThan(0);
-  expect(stdout + stderr).toContain("upgrade this node");
+  // It meets the switch in its log, unless that has gone on in a segment of a newer version.
+  expect(stdout + stderr).toMatch(/upgrade this node|unsupported_version: .* has format version 4/);
   await group.load.progress(20);
 }
 

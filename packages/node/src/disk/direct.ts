@@ -81,7 +81,7 @@ export class DirectWriter {
   memoryFor(offset: number, length: number): Uint8Array | undefined {
     const memory = this.#memory;
     const headBytes = offset % blockBytes;
-    if (memory === undefined || offset !== this.#end) return undefined;
+    if (memory === undefined || !this.#goBackTo(offset)) return undefined;
     if (offset + length > this.#limit || headBytes + length > memoryBytes) return undefined;
     if (this.#place > slideBytes || this.#place + length > memoryBytes) {
       memory.copyWithin(0, this.#place - headBytes, this.#place);
@@ -134,7 +134,7 @@ export class DirectWriter {
   /** Like `write`, for bytes that are not in their place, or too many for the memory. */
   async #writeCopy(offset: number, given: Uint8Array, fill: Uint8Array): Promise<void> {
     const bytes = given.buffer === this.#memory?.buffer ? new Uint8Array(given) : given;
-    if (offset !== this.#end) await this.#beginAt(offset, bytes.length);
+    if (!this.#goBackTo(offset)) await this.#beginAt(offset, bytes.length);
     for (let done = 0; done < bytes.length;) {
       const at = offset + done;
       const part = bytes.subarray(done, done + memoryBytes - (at % blockBytes));
@@ -144,6 +144,15 @@ export class DirectWriter {
       await this.write(at, place, fill);
       done += part.length;
     }
+  }
+
+  /** Expects the next write at `offset`, if the start of its block is still in memory. */
+  #goBackTo(offset: number): boolean {
+    const back = this.#end - offset;
+    if (back < 0 || back > this.#place) return false;
+    this.#end = offset;
+    this.#place -= back;
+    return true;
   }
 
   /** Expects the next write at `offset`, if `length` bytes there lie in whole blocks of the file. */

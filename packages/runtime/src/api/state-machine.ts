@@ -60,6 +60,11 @@ export interface StateMachine<Query, Answer> {
    */
   frees?(command: Uint8Array): boolean;
   /**
+   * Whether this node may still go back to 0.1.0 or 0.2.0, so that its log must stay in their format.
+   * @internal
+   */
+  mayGoBack?(): boolean;
+  /**
    * How the state is saved and restored, so that the log can be compacted. Without it, the log grows
    * forever, and this replica cannot catch up with a group whose logs have been compacted.
    */

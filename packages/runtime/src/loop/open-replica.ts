@@ -78,6 +78,7 @@ async function open<Query, Answer>(
     reserveBytes,
     reserveGrows,
     coveredBytesMax: complete.snapshotKeepBytesMax,
+    keepsVersion3: () => complete.stateMachine.mayGoBack?.() === true,
     ...(segmentBytes === undefined ? {} : { segmentBytes }),
   };
   const disk = new StartDisk(complete.disk, signal);

@@ -114,6 +114,11 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     return digest;
   }
 
+  /** See `StateMachine`. @internal */
+  mayGoBack(): boolean {
+    return this.#inner.mayGoBack?.() === true;
+  }
+
   #frees(bytes: Uint8Array): boolean {
     const command = decodeSessionCommand(bytes);
     // Without a session, whoever uses one could delete nothing. A new one is small, and replaces an old one.

@@ -52,6 +52,11 @@ export class KvStore implements StateMachine<KvQuery, KvAnswer> {
     return this.#machine.frees(command);
   }
 
+  /** See `StateMachine`. @internal */
+  mayGoBack(): boolean {
+    return this.#machine.mayGoBack();
+  }
+
   /** The number of keys. */
   get keyCount(): number {
     return this.#machine.keyCount;

@@ -150,6 +150,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return `it is not a command of version ${storeFormat} of the key-value store: use encodeCommand`;
   }
 
+  /** From format 3 on, no release that needs the older log runs on this state. */
+  mayGoBack(): boolean {
+    return this.format < 3;
+  }
+
   frees(bytes: Uint8Array): boolean {
     const command = decodeStoreCommand(bytes);
     return command.kind === "delete" || (command.kind === "steps" && !command.steps.some(mayGrow));

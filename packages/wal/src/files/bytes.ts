@@ -39,6 +39,15 @@ export function repeats(bytes: Uint8Array, pattern: Uint8Array): boolean {
   return sameBytes(bytes.subarray(end), pattern.subarray(0, bytes.length - end));
 }
 
+/** Writes the 16 bytes of `pattern` over and over from `start` to the end of `bytes`, a multiple of 16 on. */
+export function repeatInto(bytes: Uint8Array, start: number, pattern: Uint8Array): void {
+  if (start === bytes.length) return;
+  bytes.set(pattern, start);
+  for (let done = pattern.length; start + done < bytes.length; done *= 2) {
+    bytes.copyWithin(start + done, start, start + done);
+  }
+}
+
 /** The smallest multiple of `unit` that is at least `length`. */
 export function roundUp(length: number, unit: number): number {
   return Math.ceil(length / unit) * unit;

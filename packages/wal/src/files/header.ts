@@ -21,12 +21,17 @@ export interface FileHeader {
   readonly mark: Uint8Array;
 }
 
+/** Which file of which log a header says it is. */
+type FileOwner = Pick<FileHeader, "sequence" | "identity" | "incarnation">;
+
 /** How to recognize files of one kind. */
 export interface HeaderKind {
   /** Their first 8 bytes. */
   readonly magic: Uint8Array;
   /** What error messages call such a file. */
   readonly noun: string;
+  /** The versions of its format that can be read. */
+  readonly versions: readonly number[];
 }
 
 /** The length of a header. */
@@ -38,17 +43,20 @@ export const clusterIdUnitsMax = 255;
 /** Where the fields that depend on the kind of file begin. Unused ones are zeros. */
 export const ownFieldsOffset = 584;
 
-const formatVersion = 3;
 const crcOffset = 12;
 const clusterIdOffset = 68;
 
 /** The bytes of a header without the fields of its kind. Seal it once those are set. */
-export function encodeFileHeader(kind: HeaderKind, header: FileHeader): Uint8Array {
+export function encodeFileHeader(
+  kind: HeaderKind,
+  version: number,
+  header: FileHeader,
+): Uint8Array {
   const bytes = new Uint8Array(fileHeaderBytes);
   const view = viewOf(bytes);
   const { clusterId, nodeId } = header.identity;
   bytes.set(kind.magic, 0);
-  view.setUint32(8, formatVersion, true);
+  view.setUint32(8, version, true);
   setUint64(view, 16, header.sequence);
   setUint64(view, 24, nodeId);
   bytes.set(header.incarnation, 32);
@@ -70,8 +78,12 @@ export function sealFileHeader(bytes: Uint8Array): void {
  * header or do not match their checksum, and `unsupported_version` for an intact header of another
  * version; `name` is for the message.
  */
-export function decodeFileHeader(kind: HeaderKind, bytes: Uint8Array, name: string): FileHeader {
-  const { magic, noun } = kind;
+export function decodeFileHeader(
+  kind: HeaderKind,
+  bytes: Uint8Array,
+  name: string,
+): FileHeader & { readonly version: number } {
+  const { magic, noun, versions } = kind;
   if (bytes.length < fileHeaderBytes) throw corrupt(name, 0, `the ${noun} header is cut short`);
   const view = viewOf(bytes);
   if (!sameBytes(bytes.subarray(0, 8), magic)) {
@@ -81,10 +93,10 @@ export function decodeFileHeader(kind: HeaderKind, bytes: Uint8Array, name: stri
     throw corrupt(name, 0, `the ${noun} header does not match its checksum`);
   }
   const version = view.getUint32(8, true);
-  if (version !== formatVersion) {
+  if (!versions.includes(version)) {
     throw new RaftError(
       "unsupported_version",
-      `${name} has format version ${version}, this program reads version ${formatVersion}`,
+      `${name} has format version ${version}, this program reads version ${versions.join(" or ")}`,
     );
   }
   const sequence = getUint64(view, 16);
@@ -98,6 +110,7 @@ export function decodeFileHeader(kind: HeaderKind, bytes: Uint8Array, name: stri
     clusterId += String.fromCharCode(view.getUint16(clusterIdOffset + 2 * unit, true));
   }
   return {
+    version,
     sequence,
     identity: { clusterId, nodeId },
     incarnation: bytes.slice(32, 48),
@@ -111,9 +124,9 @@ export function decodeFileHeader(kind: HeaderKind, bytes: Uint8Array, name: stri
  */
 export function checkFileHeader(
   kind: HeaderKind,
-  header: FileHeader,
+  header: FileOwner,
   name: string,
-  wanted: Omit<FileHeader, "mark">,
+  wanted: FileOwner,
 ): void {
   const { clusterId, nodeId } = header.identity;
   const { identity, incarnation, sequence } = wanted;

@@ -25,7 +25,7 @@ import type { Covered } from "./replay.ts";
 import { openReserve, type Reserve } from "../files/reserve.ts";
 import { bytesAfter, createSegment, type Segment } from "../segments/file.ts";
 import { growingLengths, type SegmentLengths } from "../segments/lengths.ts";
-import { newSegmentHeader, sectorBytes } from "../segments/segment.ts";
+import { sectorBytes, segmentHeaderOf, segmentVersion } from "../segments/segment.ts";
 import { metadataProblem, snapshotIdBytes } from "../snapshots/file.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
 import { Wal, type WalParts } from "./wal.ts";
@@ -83,6 +83,14 @@ export interface WalOptions {
    * @default all that the log still holds
    */
   readonly coveredBytesMax?: number;
+  /**
+   * Asked before a segment is created. With true, a log that has none of a later version gets one of version
+   * 3, so that 0.1.0 and 0.2.0 can still open it.
+   *
+   * @default never
+   * @internal
+   */
+  readonly keepsVersion3?: () => boolean;
 }
 
 /** An open log with its snapshots, and everything that was durable. Close both after use. */
@@ -103,7 +111,7 @@ export interface OpenedWal {
 /** The parts of a log, except its segments. */
 type WalSetup = Pick<
   WalParts,
-  "disk" | "identity" | "incarnation" | "lengths" | "snapshots" | "reserve"
+  "disk" | "identity" | "incarnation" | "lengths" | "keepsVersion3" | "snapshots" | "reserve"
 >;
 
 const segmentBytesMin = 2 * 1024;
@@ -124,7 +132,7 @@ const segmentBytesMax = 1024 * 1024 * 1024;
  */
 export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWal> {
   const lengths = validateOptions(options);
-  const { identity, start } = options;
+  const { identity, start, keepsVersion3 = () => false } = options;
   const { log, found, reset } = await find(disk, options);
 
   for (const name of found.temporaries) await disk.remove(name);
@@ -134,7 +142,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
   await disk.syncDirectory();
   const incarnation = log.incarnation ?? options.incarnation.slice();
   const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, found.files, reserve);
-  const setup = { disk, identity, incarnation, lengths, snapshots, reserve };
+  const setup = { disk, identity, incarnation, lengths, keepsVersion3, snapshots, reserve };
   const wal = await createWal(setup, log, repaired);
   if (options.reserveGrows === true) {
     // A snapshot is taken to be no longer than the one before it and the entries since.
@@ -209,7 +217,7 @@ async function findCovered(
 
 /** The log that was found and repaired, or a new one if there was none. */
 async function createWal(setup: WalSetup, log: FoundLog, repaired: RepairedLog): Promise<Wal> {
-  const { disk, identity, incarnation, lengths, snapshots } = setup;
+  const { disk, identity, incarnation, lengths, keepsVersion3, snapshots } = setup;
   const { segments } = repaired;
   const last = segments.at(-1);
   const file = last === undefined ? undefined : await disk.open(last.name);
@@ -217,7 +225,9 @@ async function createWal(setup: WalSetup, log: FoundLog, repaired: RepairedLog):
   try {
     spare = await openSpare(disk, repaired.spare);
     if (last === undefined && spare === undefined) {
-      spare = await createSegment(disk, newSegmentHeader(identity, incarnation, 1), lengths.least);
+      const version = keepsVersion3() ? 3 : segmentVersion;
+      const header = segmentHeaderOf({ version, sequence: 1, identity, incarnation });
+      spare = await createSegment(disk, header, lengths.least);
     }
   } catch (error) {
     await file?.close();

@@ -6,10 +6,13 @@ import { type Covered, Replay } from "./replay.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { newSegment, noteBatch, type Segment } from "../segments/file.ts";
 import { type BatchRead, readSegment, SegmentReader } from "../segments/reader.ts";
+import { positionOf, stamp } from "../segments/sectors.ts";
+import { repeatInto, roundUp } from "../files/bytes.ts";
 import { checkFileHeader, fileSeed, type WalIdentity } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
 import {
   decodeSegmentHeader,
+  sectorBytes,
   type SegmentHeader,
   segmentHeaderBytes,
   segmentKind,
@@ -221,7 +224,7 @@ class Recovery implements FoundLog {
       const incarnation = this.incarnation ?? header.incarnation;
       this.#identity ??= header.identity;
       const wanted = { sequence, identity: this.#identity, incarnation };
-      checkFileHeader(segmentKind, { ...header, mark: header.fill }, name, wanted);
+      checkFileHeader(segmentKind, header, name, wanted);
       const reader = new SegmentReader(file, header, await file.size());
       const segment = newSegment(header, reader.size);
       this.#segments.push(segment);
@@ -284,7 +287,7 @@ class Recovery implements FoundLog {
   #checkLastTrailer(): void {
     if (this.#lastBatch === undefined) return;
     const { segment, trailer, offset, bytes } = this.#lastBatch;
-    const end = segment.end - offset;
+    const end = positionOf(segment.header, segment.end) - positionOf(segment.header, offset);
     if (sameBytes(bytes.subarray(end - trailerBytes, end), trailer)) return;
     throw corrupt(segment.name, offset, "the batch has no trailer, but something follows it");
   }
@@ -318,11 +321,17 @@ class Recovery implements FoundLog {
   async #repairLast(disk: Disk, last: Segment, reserve: Pick<Reserve, "lend">): Promise<void> {
     const torn = this.#stops.find((stop) => stop.segment === last && stop.read.kind === "torn");
     assert(this.#lastBatch !== undefined, "the last segment ends with the last batch");
-    const { trailer, offset, bytes } = this.#lastBatch;
-    const whole = new Uint8Array(last.end - offset);
-    whole.set(bytes);
-    whole.set(trailer, whole.length - trailerBytes);
+    const { trailer, offset } = this.#lastBatch;
+    const { header } = last;
     await withFile(disk, last.name, async (file) => {
+      // To the end of the last sector: if that has only the trailer, it may lack its stamp as well.
+      const whole = new Uint8Array(roundUp(last.end, sectorBytes) - offset);
+      const start = positionOf(header, offset);
+      const length = positionOf(header, offset + whole.length) - start;
+      repeatInto(whole, 0, header.fill);
+      whole.set(await new SegmentReader(file, header, last.size).read(offset, length));
+      whole.set(trailer, positionOf(header, last.end) - start - trailerBytes);
+      stamp(header, offset, whole, length);
       await reserve.lend(() => file.write(offset, [whole]));
       await file.sync();
       // A later append goes to a new segment: it must not meet what is left of the torn batch. That stays

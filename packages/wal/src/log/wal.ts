@@ -1,7 +1,6 @@
 import {
   assert,
   AssertionError,
-  at,
   type Entry,
   type EntryId,
   type HardState,
@@ -9,7 +8,7 @@ import {
   type LogIndex,
   none,
 } from "@quorate/core";
-import { type Batch, batchBytes, encodeBatch, payloadBytesOf } from "../segments/batch.ts";
+import { type Batch, batchBytesIn, encodeBatch } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
@@ -17,9 +16,17 @@ import { contradiction, type LogShape } from "./shape.ts";
 import { NextSegment, type OpenSegment } from "../segments/next.ts";
 import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
-import { finishSegment, lowestOf, noteBatch, type Segment, usedBytesOf } from "../segments/file.ts";
+import {
+  finishSegment,
+  hasRoom,
+  lowestOf,
+  noteBatch,
+  type Segment,
+  usedBytesOf,
+} from "../segments/file.ts";
 import { nextLength, type SegmentLengths } from "../segments/lengths.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
+import { offsetAfter, stamp, writtenBytes } from "../segments/sectors.ts";
 import { sectorBytes } from "../segments/segment.ts";
 
 /** What one append makes durable. */
@@ -67,6 +74,8 @@ export interface WalParts {
   readonly identity: WalIdentity;
   readonly incarnation: Uint8Array;
   readonly lengths: SegmentLengths;
+  /** See `WalOptions`. */
+  readonly keepsVersion3: () => boolean;
   /** The segments that hold batches, in order. */
   readonly segments: Segment[];
   /** The file of the last of these; undefined if there are none. */
@@ -118,10 +127,10 @@ export class Wal {
     this.#segments = parts.segments;
     this.#snapshots = parts.snapshots;
     this.#file = parts.file;
-    const { disk, identity, incarnation, lengths, segments } = parts;
+    const { disk, identity, incarnation, lengths, keepsVersion3, segments } = parts;
     const lifecycle = this.#lifecycle;
     this.#next = new NextSegment(
-      { disk, identity, incarnation, lengths, lifecycle, segments },
+      { disk, identity, incarnation, lengths, keepsVersion3, lifecycle, segments },
       parts.spare,
     );
     this.#lengths = lengths;
@@ -208,15 +217,19 @@ export class Wal {
     this.#isAppending = true;
     // The usual append waits once, here: every further asynchronous function allocates half a kilobyte.
     try {
-      const length = batchBytes(payloadBytesOf(entries));
-      const next = this.#hasRoom(length)
-        ? undefined
-        : await this.#next.take(length, options.makesDo ?? false);
-      const segment = next?.segment ?? at(this.#segments, this.#segments.length - 1);
+      let next: OpenSegment | undefined;
+      let segment = this.#segments.at(-1);
+      let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries);
+      if (segment === undefined || !hasRoom(segment, length)) {
+        next = await this.#next.take(entries, options.makesDo ?? false);
+        segment = next.segment;
+        length = batchBytesIn(segment.header, entries);
+      }
       const file = next?.file ?? this.#file;
       assert(file !== undefined, "the segment with room is open");
-      const bytes = file.memoryFor?.(segment.end, length) ?? this.#bufferOf(length);
-      encodeBatch(batch, segment.seed, bytes);
+      const span = writtenBytes(segment.header, segment.end, length);
+      const bytes = file.memoryFor?.(segment.end, span) ?? this.#bufferOf(span);
+      stamp(segment.header, segment.end, bytes, encodeBatch(batch, segment, bytes));
       try {
         await file.writeSynced(segment.end, [bytes], segment.header.fill);
       } catch (error) {
@@ -323,7 +336,7 @@ export class Wal {
 
   /** Records that `batch`, of `length` bytes, is durable in `segment`, which is the last. */
   #noteWritten(batch: Batch, segment: Segment, length: number): void {
-    noteBatch(this.#segments, batch, segment.end + length);
+    noteBatch(this.#segments, batch, offsetAfter(segment.header, segment.end, length));
     if (batch.isReset) this.#shape.reset(batch.prev);
     this.#shape.replace(batch.prev, batch.entries);
     this.#hardState = batch.hardState;
@@ -370,14 +383,6 @@ export class Wal {
         error = again;
       }
     }
-  }
-
-  /** Whether the last segment takes a batch of `length` bytes. */
-  #hasRoom(length: number): boolean {
-    const current = this.#segments.at(-1);
-    return (
-      current !== undefined && this.#file !== undefined && current.end + length <= current.size
-    );
   }
 
   #bufferOf(length: number): Uint8Array {

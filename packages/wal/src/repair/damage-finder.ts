@@ -23,11 +23,15 @@ import { listSegments } from "../log/recovery.ts";
 import { Replay } from "../log/replay.ts";
 import { newSegment, type Segment } from "../segments/file.ts";
 import { type BatchRead, readSegment, type SegmentReader } from "../segments/reader.ts";
+import { hasStamps } from "../segments/sectors.ts";
 import {
   alignmentBytes,
   decodeSegmentHeader,
   newSegmentHeader,
+  sectorBytes,
+  type SegmentHeader,
   segmentHeaderBytes,
+  segmentHeaderOf,
   segmentKind,
   segmentName,
 } from "../segments/segment.ts";
@@ -66,6 +70,8 @@ export async function findDamage(
 
 /** The most ways to repair the same damage that are looked for. */
 const wayCountMax = 8;
+/** In how many sectors a stamp is looked for if a header is lost. */
+const sampleSectorCount = 2048;
 
 /** What was found where the next batch should be. */
 interface Stop extends BatchPosition {
@@ -129,18 +135,27 @@ class DamageFinder {
       const header = await this.#unlessCorrupt(async () => {
         const found = decodeSegmentHeader(bytes, name);
         const wanted = { sequence, identity: this.#identity, incarnation };
-        checkFileHeader(segmentKind, { ...found, mark: found.fill }, name, wanted);
+        checkFileHeader(segmentKind, found, name, wanted);
         return found;
       });
       if (header === undefined) {
         // A file this short was cut off, and nothing tells what it held.
         if (bytes.length < segmentHeaderBytes) throw corrupt(name, bytes.length, "the file ends");
-        return headerDamage(this.#disk, newSegmentHeader(this.#identity, incarnation, sequence));
+        return headerDamage(this.#disk, await this.#lostHeader(sequence, incarnation));
       }
       const size = await withFile(this.#disk, name, async (file) => await file.size());
       this.#segments.push(newSegment(header, size));
     }
     return undefined;
+  }
+
+  /** The header that segment `sequence` had. Its sectors tell the version. */
+  async #lostHeader(sequence: number, incarnation: Uint8Array): Promise<SegmentHeader> {
+    const header = newSegmentHeader(this.#identity, incarnation, sequence);
+    const sectors = await withFile(this.#disk, segmentName(sequence), async (file) => {
+      return await file.read(segmentHeaderBytes, sampleSectorCount * sectorBytes);
+    });
+    return hasStamps(header, sectors) ? header : segmentHeaderOf({ ...header, version: 3 });
   }
 
   /** What can be done about the first place where a complete batch should be, but is not. */

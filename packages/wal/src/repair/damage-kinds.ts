@@ -6,15 +6,16 @@ import {
   beginsAnew,
   encodeBatch,
   encodeTrailer,
-  recordBytesOf,
+  recordBytesIn,
   trailerBytes,
 } from "../segments/batch.ts";
 import type { Disk } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
-import { patchSegment } from "./rewrite-segment.ts";
+import { patchSegment, replaceHeader } from "./rewrite-segment.ts";
 import type { Segment } from "../segments/file.ts";
-import { encodeSegmentHeader, type SegmentHeader, segmentName } from "../segments/segment.ts";
-import { withFile } from "../files/with-file.ts";
+import { readSegment } from "../segments/reader.ts";
+import { offsetAfter } from "../segments/sectors.ts";
+import { type SegmentHeader, segmentName } from "../segments/segment.ts";
 
 /** Entries that a damaged log has lost. */
 export interface MissingEntries {
@@ -62,7 +63,7 @@ export function headerDamage(disk: Disk, header: SegmentHeader): Damage {
     place: `${name}, byte 0`,
     missing: undefined,
     mend: async () => {
-      await patchSegment(disk, name, 0, encodeSegmentHeader(header));
+      await replaceHeader(disk, header);
       return true;
     },
   };
@@ -75,16 +76,16 @@ export function headerDamage(disk: Disk, header: SegmentHeader): Damage {
  */
 export function lostTrailer(disk: Disk, batch: WholeBatch): Damage | undefined {
   const { segment, offset, number, bytes } = batch;
-  const at = bytes.length - trailerBytes;
+  const at = offsetAfter(segment.header, offset, bytes.length - trailerBytes);
   const trailer = encodeTrailer(number, fileSeed(segment.header));
-  const found = bytes.subarray(at);
-  if (batch.next > offset + bytes.length) return undefined;
+  const found = bytes.subarray(-trailerBytes);
+  if (batch.next > offsetAfter(segment.header, offset, bytes.length)) return undefined;
   if (sameBytes(found, trailer) || sameBytes(found, segment.header.fill)) return undefined;
   return {
-    place: `${segment.name}, byte ${offset + at}`,
+    place: `${segment.name}, byte ${at}`,
     missing: undefined,
     mend: async () => {
-      await patchSegment(disk, segment.name, offset + at, trailer);
+      await patchSegment(disk, segment, at, trailer);
       return true;
     },
   };
@@ -104,17 +105,16 @@ export function rottenPayload(
     place: `${segment.name}, byte ${offset}`,
     missing,
     mend: async (entries) => {
-      if (recordBytesOf(entries) !== header.payloadBytes) return false;
+      if (recordBytesIn(segment.header, entries) !== header.payloadBytes) return false;
       const bytes = new Uint8Array(batchBytes(header.payloadBytes));
-      const seed = fileSeed(segment.header);
       const batch = { number, prev, entries, hardState, isReset: beginsAnew(header) };
-      encodeBatch(batch, seed, bytes);
-      const head = await withFile(disk, segment.name, async (file) => {
-        return await file.read(offset, batchHeaderBytes);
+      encodeBatch(batch, segment, bytes);
+      const head = await readSegment(disk, segment, async (reader) => {
+        return await reader.read(offset, batchHeaderBytes);
       });
       // The head includes the checksum of the payload.
       if (!sameBytes(bytes.subarray(0, batchHeaderBytes), head)) return false;
-      await patchSegment(disk, segment.name, offset, bytes);
+      await patchSegment(disk, segment, offset, bytes);
       return true;
     },
   };

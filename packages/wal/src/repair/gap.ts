@@ -9,12 +9,11 @@ import {
 } from "@quorate/core";
 import {
   type Batch,
-  batchBytes,
+  batchBytesIn,
   encodeBatch,
   encodeTrailer,
   payloadBytesMax,
-  payloadBytesOf,
-  recordBytesOf,
+  recordBytesIn,
   trailerBytes,
 } from "../segments/batch.ts";
 import type { Damage, MissingEntries, BatchPosition } from "./damage-kinds.ts";
@@ -118,7 +117,7 @@ async function fill(
   if (!follow(prev, entries)) return false;
   const last = at(entries, entries.length - 1);
   if (last.index !== missing.last || last.term !== missing.lastTerm) return false;
-  if (recordBytesOf(entries) > payloadBytesMax) return false;
+  if (recordBytesIn(gap.start.segment.header, entries) > payloadBytesMax) return false;
   const isNewer = last.term > hardState.term;
   // A vote in that term, if there was one, is in the next batch.
   const state = isNewer ? { ...hardState, term: last.term, vote: none } : hardState;
@@ -190,8 +189,8 @@ async function beginAfter(gap: Gap, rest: SegmentPart): Promise<true> {
 }
 
 function encoded(batch: Batch, segment: Segment): Uint8Array {
-  const bytes = new Uint8Array(batchBytes(payloadBytesOf(batch.entries)));
-  encodeBatch(batch, fileSeed(segment.header), bytes);
+  const bytes = new Uint8Array(batchBytesIn(segment.header, batch.entries));
+  encodeBatch(batch, segment, bytes);
   return bytes;
 }
 

@@ -1,13 +1,21 @@
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { temporaryName } from "../files/name.ts";
-import { roundUp } from "../files/bytes.ts";
+import { repeatInto, roundUp } from "../files/bytes.ts";
 import { makeFile } from "../files/new-file.ts";
 import { lendReserve } from "../files/reserve.ts";
 import type { Segment } from "../segments/file.ts";
-import { encodeSegmentHeader, sectorBytes, segmentHeaderBytes } from "../segments/segment.ts";
+import { SegmentReader } from "../segments/reader.ts";
+import { offsetAfter, positionOf, stamp } from "../segments/sectors.ts";
+import {
+  encodeSegmentHeader,
+  sectorBytes,
+  type SegmentHeader,
+  segmentHeaderBytes,
+  segmentName,
+} from "../segments/segment.ts";
 import { withFile } from "../files/with-file.ts";
 
-/** A part of a segment that is rewritten: new bytes, or those of the old file in `[from, to)`. */
+/** A part of a segment that is rewritten: new bytes, without stamps, or those of the old file in `[from, to)`. */
 export type SegmentPart = Uint8Array | { readonly from: number; readonly to: number };
 
 /** How much is copied or filled at once. */
@@ -25,25 +33,34 @@ export async function rewriteSegment(
   const { name, header } = segment;
   await replaceFile(disk, name, async (old, file) => {
     await file.write(0, [encodeSegmentHeader(header)]);
-    const end = await copy(old, file, { parts, start: segmentHeaderBytes });
+    const end = await copy(new SegmentReader(old, header, segment.size), file, header, parts);
     await fill(file, header.fill, end, roundUp(Math.max(segment.size, end), sectorBytes));
   });
 }
 
 /**
- * Replaces the segment file `name` with one that differs only in `bytes` at `offset`. Rejects like
- * `replaceFile`.
+ * Replaces the file of `segment` with one that differs only in `bytes`, which have no stamps, at `offset`.
+ * Rejects like `replaceFile`.
  */
 export async function patchSegment(
   disk: Disk,
-  name: string,
+  segment: Segment,
   offset: number,
   bytes: Uint8Array,
 ): Promise<void> {
-  await replaceFile(disk, name, async (old, file) => {
-    const before = { from: 0, to: offset };
-    const after = { from: offset + bytes.length, to: await old.size() };
-    await copy(old, file, { parts: [before, bytes, after], start: 0 });
+  const before = { from: segmentHeaderBytes, to: offset };
+  const after = { from: offsetAfter(segment.header, offset, bytes.length), to: segment.size };
+  await rewriteSegment(disk, segment, [before, bytes, after]);
+}
+
+/** Replaces the file of a segment with one that differs only in its `header`. Rejects like `replaceFile`. */
+export async function replaceHeader(disk: Disk, header: SegmentHeader): Promise<void> {
+  await replaceFile(disk, segmentName(header.sequence), async (old, file) => {
+    await file.write(0, [encodeSegmentHeader(header)]);
+    const size = await old.size();
+    for (let offset = segmentHeaderBytes; offset < size; offset += chunkBytes) {
+      await file.write(offset, [await old.read(offset, Math.min(chunkBytes, size - offset))]);
+    }
   });
 }
 
@@ -71,24 +88,33 @@ async function replaceFile(
   await made.close();
 }
 
-/** Writes `parts` from `start` on, and returns where they end. */
+/** Writes `parts` after the header, and returns where they end. */
 async function copy(
-  old: DiskFile,
+  old: SegmentReader,
   file: DiskFile,
-  { parts, start }: { readonly parts: readonly SegmentPart[]; readonly start: number },
+  header: SegmentHeader,
+  parts: readonly SegmentPart[],
 ): Promise<number> {
-  let end = start;
+  let end = segmentHeaderBytes;
+  const put = async (content: Uint8Array): Promise<void> => {
+    // A file may have been cut at any byte: what is missing counts as fill.
+    const length = roundUp(content.length, header.fill.length);
+    const bytes = new Uint8Array(offsetAfter(header, end, length) - end);
+    repeatInto(bytes, 0, header.fill);
+    bytes.set(content);
+    stamp(header, end, bytes, length);
+    await file.write(end, [bytes]);
+    end += bytes.length;
+  };
   for (const part of parts) {
     if (part instanceof Uint8Array) {
-      await file.write(end, [part]);
-      end += part.length;
+      await put(part);
       continue;
     }
-    for (let from = part.from; from < part.to;) {
-      const bytes = await old.read(from, Math.min(chunkBytes, part.to - from));
-      await file.write(end, [bytes]);
-      from += bytes.length;
-      end += bytes.length;
+    const length = positionOf(header, part.to) - positionOf(header, part.from);
+    for (let done = 0; done < length; done += chunkBytes) {
+      const from = offsetAfter(header, part.from, done);
+      await put(await old.read(from, Math.min(chunkBytes, length - done)));
     }
   }
   return end;
@@ -102,7 +128,7 @@ async function fill(
   end: number,
 ): Promise<void> {
   const chunk = new Uint8Array(Math.min(chunkBytes, end - start));
-  for (let offset = 0; offset < chunk.length; offset += pattern.length) chunk.set(pattern, offset);
+  repeatInto(chunk, 0, pattern);
   for (let offset = start; offset < end; offset += chunk.length) {
     await file.write(offset, [chunk.subarray(0, Math.min(chunk.length, end - offset))]);
   }

@@ -8,8 +8,17 @@ import {
   RaftError,
   viewOf,
 } from "@quorate/core";
-import { crc32c, decodeEntry, encodedEntryBytes, writeEntry } from "@quorate/wire";
-import { alignmentBytes } from "./segment.ts";
+import {
+  crc32c,
+  encodedEntryBytes,
+  prefixedBytes,
+  ProtoReader,
+  readEntry,
+  writeEntry,
+  writeField,
+} from "@quorate/wire";
+import { alignmentBytes, type SegmentHeader } from "./segment.ts";
+import { oldRecordBytesOf, readOldRecords, writeOldRecords } from "./version-3.ts";
 import { getUint64, roundUp, setUint64 } from "../files/bytes.ts";
 
 /**
@@ -31,7 +40,7 @@ export interface Batch {
 /** The fixed part at the head of a batch. */
 export interface BatchHeader extends Omit<Batch, "entries" | "isReset"> {
   readonly entryCount: number;
-  /** `resetFlag`, or others that this version does not know. */
+  /** `resetFlag` and `fieldsFlag`, or others that this version does not know. */
   readonly flags: number;
   /** The length of the payload, without padding. */
   readonly payloadBytes: number;
@@ -52,32 +61,66 @@ const trailerMarker = 0x444e4542; // "BEND"
 const markerStart = headMarker & 0xff;
 /** The log starts afresh after `prev`. */
 const resetFlag = 1;
-const lengthBytes = 4;
+/** The records are fields of a message. Without this, they are those of version 3. */
+const fieldsFlag = 2;
+/** The tag of `entries` in a `raftpb.Message`. */
+const recordTag = 0x3a;
 /** The longest payload of a batch, in bytes. */
 export const payloadBytesMax: number = 2 ** 30;
 
-/** The length of a batch on disk, padding and trailer included. */
+/** The length of a batch, with padding and trailer, and without the stamps of its sectors. */
 export function batchBytes(payloadBytes: number): number {
   return roundUp(batchHeaderBytes + payloadBytes, alignmentBytes) + trailerBytes;
 }
 
 /**
- * The length of the payload that holds `entries`, at most 1 GiB: its field could express 4 GiB, but
- * files cannot be read in pieces of more than 2 GiB.
+ * The length of a batch of `entries` in a segment of `header`'s version, without stamps. Its payload is at
+ * most 1 GiB: its field could express 4 GiB, but files cannot be read in pieces of more than 2 GiB.
  */
-export function payloadBytesOf(entries: readonly Entry[]): number {
-  const length = recordBytesOf(entries);
+export function batchBytesIn(
+  header: Pick<SegmentHeader, "version">,
+  entries: readonly Entry[],
+): number {
+  const length = recordBytesIn(header, entries);
   assert(length <= payloadBytesMax, "a batch holds at most 1 GiB of entries");
+  return batchBytes(length);
+}
+
+/** The length of `entries` as records of `header`'s version, even if they are too long for a payload. */
+export function recordBytesIn(
+  header: Pick<SegmentHeader, "version">,
+  entries: readonly Entry[],
+): number {
+  if (header.version === 3) return oldRecordBytesOf(entries);
+  let length = 0;
+  for (let place = 0; place < entries.length; place++) {
+    length += 1 + prefixedBytes(encodedEntryBytes(at(entries, place)));
+  }
   return length;
 }
 
-/** The length of `entries` as records, even if they are too long for a payload. */
-export function recordBytesOf(entries: readonly Entry[]): number {
-  let length = 0;
+/**
+ * Writes `entries` at `start` as a `raftpb.Message` has them: each with its tag and its length. Returns the
+ * offset after them.
+ */
+function writeRecords(into: Uint8Array, start: number, entries: readonly Entry[]): number {
+  let offset = start;
   for (let place = 0; place < entries.length; place++) {
-    length += lengthBytes + encodedEntryBytes(at(entries, place));
+    const entry = at(entries, place);
+    offset = writeEntry(into, writeField(into, offset, recordTag, encodedEntryBytes(entry)), entry);
   }
-  return length;
+  return offset;
+}
+
+/** The entries in `payload`, which they alias. Throws `malformed`. */
+function readRecords(payload: Uint8Array): Entry[] {
+  const reader = new ProtoReader(payload);
+  const entries: Entry[] = [];
+  while (reader.more) {
+    if (reader.tag() !== recordTag) throw malformed("a record is no entry");
+    entries.push(readEntry(reader));
+  }
+  return entries;
 }
 
 /** Where a head or a trailer is put together, with the part that its checksum covers: views are costly. */
@@ -89,21 +132,21 @@ function newDraft(length: number): { bytes: Uint8Array; view: DataView; checked:
 const head = newDraft(batchHeaderBytes);
 const trailer = newDraft(trailerBytes);
 
-/** Writes `batch` over all of `into`, which must have the right length; `seed` is its segment's. */
-export function encodeBatch(batch: Batch, seed: number, into: Uint8Array): void {
-  let offset = batchHeaderBytes;
-  for (let place = 0; place < batch.entries.length; place++) {
-    const end = writeEntry(into, offset + lengthBytes, at(batch.entries, place));
-    const length = end - offset - lengthBytes;
-    for (let byte = 0; byte < lengthBytes; byte++) into[offset + byte] = length >>> (8 * byte);
-    offset = end;
-  }
-  assert(
-    into.length === batchBytes(offset - batchHeaderBytes),
-    "the buffer has the length of the batch",
-  );
-  into.fill(0, offset, into.length - trailerBytes);
-  into.set(draftTrailer(batch.number, seed), into.length - trailerBytes);
+/**
+ * Writes `batch`, as `segment` needs it, at the start of `into`, which must have room for it. Returns its
+ * length. It has no stamps yet.
+ */
+export function encodeBatch(
+  batch: Batch,
+  { header, seed }: { readonly header: SegmentHeader; readonly seed: number },
+  into: Uint8Array,
+): number {
+  const isOld = header.version === 3;
+  const offset = (isOld ? writeOldRecords : writeRecords)(into, batchHeaderBytes, batch.entries);
+  const length = batchBytes(offset - batchHeaderBytes);
+  assert(length <= into.length, "the buffer has room for the batch");
+  into.fill(0, offset, length - trailerBytes);
+  into.set(draftTrailer(batch.number, seed), length - trailerBytes);
 
   const { view } = head;
   view.setUint32(0, headMarker, true);
@@ -116,9 +159,10 @@ export function encodeBatch(batch: Batch, seed: number, into: Uint8Array): void 
   setUint64(view, 48, batch.hardState.vote);
   setUint64(view, 56, batch.hardState.commitIndex);
   view.setUint32(64, batch.entries.length, true);
-  view.setUint32(68, batch.isReset ? resetFlag : 0, true);
+  view.setUint32(68, (batch.isReset ? resetFlag : 0) | (isOld ? 0 : fieldsFlag), true);
   view.setUint32(4, crc32c(head.checked, seed), true);
   into.set(head.bytes);
+  return length;
 }
 
 /** The trailer of batch `number` in the segment that has `seed`. */
@@ -198,25 +242,16 @@ export function decodeBatch(header: BatchHeader, payload: Uint8Array): Batch {
     hardState.commitIndex,
   ];
   if (!numbers.every(isSafe)) throw malformed("a number is out of range");
-  if (header.flags > resetFlag) throw malformed("a flag is unknown");
-  const view = viewOf(payload);
-  const entries: Entry[] = [];
-  let offset = 0;
-  while (offset < payload.length) {
-    if (offset + lengthBytes > payload.length) throw malformed("a length is cut short");
-    const start = offset + lengthBytes;
-    const end = start + view.getUint32(offset, true);
-    if (end > payload.length) throw malformed("an entry is cut short");
-    entries.push(decodeEntry(payload.subarray(start, end)));
-    offset = end;
-  }
+  if (header.flags > (resetFlag | fieldsFlag)) throw malformed("a flag is unknown");
+  const entries =
+    (header.flags & fieldsFlag) === 0 ? readOldRecords(payload) : readRecords(payload);
   if (entries.length !== header.entryCount) throw malformed("the number of entries differs");
   return { number, prev, entries, hardState, isReset: beginsAnew(header) };
 }
 
 /** Whether the log starts afresh with the batch of `header`. */
 export function beginsAnew(header: BatchHeader): boolean {
-  return header.flags === resetFlag;
+  return (header.flags & resetFlag) !== 0;
 }
 
 function malformed(detail: string): RaftError {

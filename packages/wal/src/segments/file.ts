@@ -1,9 +1,10 @@
 import { at, type EntryId, type LogIndex, none } from "@quorate/core";
 import type { Batch } from "./batch.ts";
-import { roundUp } from "../files/bytes.ts";
+import { repeatInto, roundUp } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import { makeFile } from "../files/new-file.ts";
+import { writtenBytes } from "./sectors.ts";
 import {
   encodeSegmentHeader,
   sectorBytes,
@@ -54,6 +55,11 @@ export function noteBatch(segments: readonly Segment[], batch: Batch, end: numbe
   segment.end = end;
 }
 
+/** Whether `segment` takes a batch of `length` bytes. */
+export function hasRoom({ header, end, size }: Segment, length: number): boolean {
+  return end + writtenBytes(header, end, length) <= size;
+}
+
 /** Records that the log starts afresh after `base`, so that what `segment` holds so far no longer counts. */
 function forget(segment: Segment, base: EntryId): void {
   if (segment.lowest === undefined) return;
@@ -65,6 +71,8 @@ function forget(segment: Segment, base: EntryId): void {
 const fillChunkBytes = 4 * 1024 * 1024;
 /** A file that fills itself does so from the first page after the header on. */
 const pageBytes = 4096;
+/** Up to this length, that is not worth a second sync. */
+const atOnceBytesMax = 64 * 1024;
 
 /**
  * Creates a segment of `size` bytes, all of them allocated on the disk, which gets its name only
@@ -86,12 +94,9 @@ export async function createSegment(
 }
 
 async function preallocate(file: DiskFile, header: SegmentHeader, size: number): Promise<void> {
-  const firstBytes = file.fillSynced === undefined ? fillChunkBytes : pageBytes;
-  const chunk = new Uint8Array(Math.min(size, firstBytes));
-  chunk.set(header.fill);
-  for (let filled = header.fill.length; filled < chunk.length; filled *= 2) {
-    chunk.copyWithin(filled, 0, filled);
-  }
+  const isAtOnce = file.fillSynced === undefined || size <= atOnceBytesMax;
+  const chunk = new Uint8Array(Math.min(size, isAtOnce ? fillChunkBytes : pageBytes));
+  repeatInto(chunk, 0, header.fill);
   const head = encodeSegmentHeader(header);
   await file.write(0, [head, chunk.subarray(head.length)]);
   await file.sync();

@@ -1,10 +1,18 @@
-import { AssertionError, isDiskFull } from "@quorate/core";
+import { AssertionError, type Entry, isDiskFull } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
-import { createSegment, type Segment, usedBytesOf } from "./file.ts";
+import { batchBytesIn } from "./batch.ts";
+import { createSegment, hasRoom, type Segment, usedBytesOf } from "./file.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
-import { newSegmentHeader, segmentHeaderBytes, segmentName } from "./segment.ts";
+import { writtenBytes } from "./sectors.ts";
+import {
+  type SegmentHeader,
+  segmentHeaderBytes,
+  segmentHeaderOf,
+  segmentName,
+  segmentVersion,
+} from "./segment.ts";
 
 /** A segment and its open file. */
 export interface OpenSegment {
@@ -18,6 +26,8 @@ export interface NextSegmentHost {
   readonly identity: WalIdentity;
   readonly incarnation: Uint8Array;
   readonly lengths: SegmentLengths;
+  /** See `WalOptions`. */
+  readonly keepsVersion3: () => boolean;
   /** The life of the log. */
   readonly lifecycle: Lifecycle;
   /** The segments that hold batches, as the log changes them. The last is the current one. */
@@ -58,17 +68,24 @@ export class NextSegment {
   }
 
   /**
-   * The next segment, with room for a batch of `length` bytes. With `makesDo`, one that has to be created is
+   * The next segment, with room for a batch of `entries`. With `makesDo`, one that has to be created is
    * short. Rejects with `disk_full`, or kills the log.
    */
-  async take(length: number, makesDo: boolean): Promise<OpenSegment> {
+  async take(entries: readonly Entry[], makesDo: boolean): Promise<OpenSegment> {
     if (this.#spare.kind === "preparing") await this.#spare.done;
     this.#host.lifecycle.check();
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
-    if (spare !== undefined && spare.segment.end + length <= spare.segment.size) return spare;
+    if (
+      spare !== undefined &&
+      hasRoom(spare.segment, batchBytesIn(spare.segment.header, entries))
+    ) {
+      return spare;
+    }
 
-    const usual = this.#usualBytes(length);
+    const header = this.#header();
+    const length = writtenBytes(header, segmentHeaderBytes, batchBytesIn(header, entries));
     const least = segmentHeaderBytes + length;
+    const usual = this.#usualBytes(length);
     const whole = Math.max(usual, least);
     // Not the least first, so that a trickle of appends does not create a file for each.
     const part = Math.max(segmentHeaderBytes + (whole >> 4), least);
@@ -78,7 +95,7 @@ export class NextSegment {
       // The new one takes over the name of a spare that is too short. On Windows, that must not be open.
       this.#spare = { kind: "none" };
       if (spare !== undefined) await this.#orFail(spare.file.close(), "closing");
-      const next = await this.#createOneOf(sizes, usual);
+      const next = await this.#createOneOf(header, sizes, usual);
       this.#spare = { kind: "ready", next };
       return next;
     } catch (error) {
@@ -122,6 +139,14 @@ export class NextSegment {
     return (this.#host.segments.at(-1)?.header.sequence ?? 0) + 1;
   }
 
+  /** The header of the next segment. A log never goes back to an older version. */
+  #header(): SegmentHeader {
+    const { identity, incarnation, segments, keepsVersion3 } = this.#host;
+    const isOld = segments.at(-1)?.header.version !== segmentVersion && keepsVersion3();
+    const version = isOld ? 3 : segmentVersion;
+    return segmentHeaderOf({ version, sequence: this.#sequence, identity, incarnation });
+  }
+
   /** The usual length of the next segment, if `waitingBytes` are about to be appended. */
   #usualBytes(waitingBytes: number): number {
     const { lengths, segments } = this.#host;
@@ -146,7 +171,7 @@ export class NextSegment {
 
   #makeSpare(): void {
     const usual = this.#usualBytes(0);
-    const done = this.#createOneOf([usual], usual).then(
+    const done = this.#createOneOf(this.#header(), [usual], usual).then(
       (next) => {
         this.#spare = { kind: "ready", next };
       },
@@ -159,10 +184,14 @@ export class NextSegment {
   }
 
   /** Creates the next segment in the first of `sizes` that there is room for. */
-  async #createOneOf(sizes: readonly number[], usual: number): Promise<OpenSegment> {
+  async #createOneOf(
+    header: SegmentHeader,
+    sizes: readonly number[],
+    usual: number,
+  ): Promise<OpenSegment> {
     for (const [place, size] of sizes.entries()) {
       try {
-        const next = await this.#create(size);
+        const next = await this.#create(header, size);
         this.#isShortOfRoom = size < usual;
         return next;
       } catch (error) {
@@ -174,14 +203,13 @@ export class NextSegment {
     throw new AssertionError("there is a size to try");
   }
 
-  async #create(size: number): Promise<OpenSegment> {
-    const { disk, identity, incarnation, lifecycle } = this.#host;
-    const sequence = this.#sequence;
+  async #create(header: SegmentHeader, size: number): Promise<OpenSegment> {
+    const { disk, lifecycle } = this.#host;
     try {
-      return await createSegment(disk, newSegmentHeader(identity, incarnation, sequence), size);
+      return await createSegment(disk, header, size);
     } catch (error) {
       if (isDiskFull(error)) throw error;
-      throw lifecycle.fail(error, `creating ${segmentName(sequence)} failed`);
+      throw lifecycle.fail(error, `creating ${segmentName(header.sequence)} failed`);
     }
   }
 }

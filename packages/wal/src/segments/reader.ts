@@ -11,16 +11,17 @@ import {
   numberAt,
   trailerBytes,
 } from "./batch.ts";
-import { repeats } from "../files/bytes.ts";
+import { repeats, roundUp } from "../files/bytes.ts";
 import type { DiskFile, ReadableDisk } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import type { Segment } from "./file.ts";
+import { offsetAfter, positionOf, sectorContentBytes, unstamp } from "./sectors.ts";
 import { alignmentBytes, sectorBytes, type SegmentHeader } from "./segment.ts";
 import { withFile } from "../files/with-file.ts";
 
 /** One attempt to read a batch at `offset` bytes. Each case calls for a different recovery. */
 export type BatchRead =
-  /** A complete batch, with its checksums verified and its bytes as they are on disk. Continue at `next`. */
+  /** A complete batch, with its checksums verified and its bytes as found, without stamps. Continue at `next`. */
   | {
       readonly kind: "batch";
       readonly batch: Batch;
@@ -61,7 +62,10 @@ export interface FoundHead {
 /** The least that is read from a file at once, in bytes. */
 const windowBytes = 1024 * 1024;
 
-/** Reads one segment, through a window of bounded size. */
+/**
+ * Reads one segment, through a window of bounded size. Offsets are those in the file; lengths, and the bytes
+ * that are read, leave out the stamps.
+ */
 export class SegmentReader {
   readonly #file: DiskFile;
   readonly #header: SegmentHeader;
@@ -69,7 +73,8 @@ export class SegmentReader {
   /** The length of the file. */
   readonly size: number;
   #window: Uint8Array = new Uint8Array(0);
-  #windowOffset = 0;
+  /** Where the window begins, as `positionOf` counts. */
+  #windowPosition = 0;
 
   /** Reads `file`, which starts with `header` and is `size` bytes long. */
   constructor(file: DiskFile, header: SegmentHeader, size: number) {
@@ -81,23 +86,23 @@ export class SegmentReader {
 
   /** What is at `offset`, a multiple of `alignmentBytes`. */
   async readBatch(offset: number): Promise<BatchRead> {
-    const head = await this.#read(offset, batchHeaderBytes + trailerBytes);
+    const head = await this.read(offset, batchHeaderBytes + trailerBytes);
     const header = decodeBatchHeader(head, 0, this.#seed);
     if (header === undefined) return await this.#classifyHeader(offset, head);
 
     const length = batchBytes(header.payloadBytes);
-    const bytes = await this.#read(offset, length);
+    const bytes = await this.read(offset, length);
+    const resume = this.#after(offset, length);
     const payload = bytes.subarray(batchHeaderBytes, batchHeaderBytes + header.payloadBytes);
     if (payload.length < header.payloadBytes || crc32c(payload, this.#seed) !== header.payloadCrc) {
       const torn =
         this.#hasUnwrittenSector(bytes, offset, length) ||
         this.#isUnwritten(bytes, length - trailerBytes, length);
-      const resume = offset + length;
       if (torn) return { kind: "torn", offset, resume, header };
       const detail = "the payload does not match its checksum";
       return { kind: "corrupt", offset, resume, detail, header };
     }
-    return decoded(header, payload, { bytes, offset, next: offset + length });
+    return decoded(header, payload, { bytes, offset, next: resume });
   }
 
   /** The first batch number above `number` in an intact head or trailer from `offset` on. */
@@ -122,26 +127,32 @@ export class SegmentReader {
         ? decodeBatchHeader(bytes, inside, this.#seed)
         : undefined;
       if (header === undefined || header.number <= number) return undefined;
-      return header.prev.index < prevBefore ? { offset: at, header } : undefined;
+      return header.prev.index < prevBefore
+        ? { offset: this.#after(at, inside), header }
+        : undefined;
     });
   }
 
-  /** The first thing that `look` finds at a multiple of `alignmentBytes` from `offset` on. */
+  /**
+   * The first thing that `look` finds at a multiple of `alignmentBytes` from `offset` on. It looks `inside`
+   * of `bytes` that were read `at` an offset.
+   */
   async #search<Found>(
     offset: number,
     look: (bytes: Uint8Array, inside: number, at: number) => Found | undefined,
   ): Promise<Found | undefined> {
     for (let at = offset; at < this.size;) {
-      const bytes = await this.#read(at, Math.min(windowBytes, this.size - at));
+      const bytes = await this.read(at, windowBytes);
       // A head may reach into the next window, which starts where none fits into this one any more.
-      const isLast = at + bytes.length >= this.size;
+      const isLast = bytes.length < windowBytes;
       const end = isLast ? bytes.length : bytes.length - batchHeaderBytes + 1;
       let inside = 0;
       for (; inside < end; inside += alignmentBytes) {
-        const found = look(bytes, inside, at + inside);
+        const found = look(bytes, inside, at);
         if (found !== undefined) return found;
       }
-      at += inside;
+      if (isLast) break;
+      at = this.#after(at, inside);
     }
     return undefined;
   }
@@ -152,7 +163,7 @@ export class SegmentReader {
    * right after the header, where a complete batch has an entry or its trailer.
    */
   async #classifyHeader(offset: number, head: Uint8Array): Promise<BatchRead> {
-    const resume = offset + alignmentBytes;
+    const resume = this.#after(offset, alignmentBytes);
     const headUnwritten = this.#isUnwritten(head, 0, batchHeaderBytes);
     if (headUnwritten && (await this.isUnwrittenFrom(offset))) return { kind: "end", offset };
     const torn =
@@ -165,19 +176,17 @@ export class SegmentReader {
 
   /** Whether nothing was written from `offset`, a multiple of `alignmentBytes`, to the end of the segment. */
   async isUnwrittenFrom(offset: number): Promise<boolean> {
-    for (let at = offset; at < this.size;) {
-      const length = Math.min(windowBytes, this.size - at);
-      const bytes = await this.#read(at, length);
-      if (!this.#isUnwritten(bytes, 0, length)) return false;
-      at += length;
+    for (let at = offset; at < this.size; at = this.#after(at, windowBytes)) {
+      if (!this.#isUnwritten(await this.read(at, windowBytes), 0, windowBytes)) return false;
     }
     return true;
   }
 
   /** Whether some sector holds nothing but fill in its share of the `length` bytes at `offset`. */
   #hasUnwrittenSector(bytes: Uint8Array, offset: number, length: number): boolean {
+    const content = sectorContentBytes(this.#header);
     for (let start = 0; start < length;) {
-      const end = Math.min(length, start + sectorBytes - ((offset + start) % sectorBytes));
+      const end = Math.min(length, start + content - (((offset % sectorBytes) + start) % content));
       if (this.#isUnwritten(bytes, start, end)) return true;
       start = end;
     }
@@ -189,19 +198,26 @@ export class SegmentReader {
     return repeats(bytes.subarray(start, end), this.#header.fill);
   }
 
-  /** The bytes at `offset`; fewer than `length` only where the file ends. */
-  async #read(offset: number, length: number): Promise<Uint8Array> {
-    const wanted = Math.max(0, Math.min(length, this.size - offset));
-    let start = offset - this.#windowOffset;
-    if (start < 0 || start + wanted > this.#window.length) {
-      this.#window = await this.#file.read(
-        offset,
-        Math.max(wanted, Math.min(windowBytes, this.size - offset)),
-      );
-      this.#windowOffset = offset;
-      start = 0;
+  /** The bytes at `offset`; fewer than `length` only where the file ends. They must not be changed. */
+  async read(offset: number, length: number): Promise<Uint8Array> {
+    const position = positionOf(this.#header, offset);
+    const wanted = Math.min(length, positionOf(this.#header, this.size) - position);
+    if (wanted <= 0) return new Uint8Array(0);
+    const windowEnd = this.#windowPosition + this.#window.length;
+    if (position < this.#windowPosition || position + wanted > windowEnd) {
+      // Whole sectors: without its stamp, it is unknown whether a sector was written.
+      const from = offset - (offset % sectorBytes);
+      const to = roundUp(this.#after(offset, Math.max(wanted, windowBytes)), sectorBytes);
+      const bytes = await this.#file.read(from, Math.min(to, this.size) - from);
+      this.#window = unstamp(this.#header, bytes);
+      this.#windowPosition = positionOf(this.#header, from);
     }
+    const start = position - this.#windowPosition;
     return this.#window.subarray(start, start + wanted);
+  }
+
+  #after(offset: number, length: number): number {
+    return offsetAfter(this.#header, offset, length);
   }
 }
 

@@ -1,6 +1,6 @@
-import { viewOf } from "@quorate/core";
+import { isSafe, sameBytes, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
-import { ascii } from "../files/bytes.ts";
+import { ascii, getUint64, setUint64 } from "../files/bytes.ts";
 import {
   decodeFileHeader,
   encodeFileHeader,
@@ -14,15 +14,19 @@ import { fileName } from "../files/name.ts";
 
 /** What the head of a segment says. Layout: FORMAT.md, "Header". */
 export interface SegmentHeader {
+  /** The version of the segment's format. @internal */
+  readonly version: number;
   /** The segment's place in the log, from 1, without gaps. */
   readonly sequence: number;
   readonly identity: WalIdentity;
   /** 16 bytes drawn when the log was created: a wiped disk under an old id has different ones. */
   readonly incarnation: Uint8Array;
-  /** 16 bytes, never all zero, repeated wherever nothing has been written yet. */
+  /** 16 bytes, never all zero, that stand for space where nothing has been written yet. */
   readonly fill: Uint8Array;
 }
 
+/** The newest version of the format of segments. */
+export const segmentVersion = 4;
 /** The unit in which the disk keeps or loses unsynced bytes. */
 export const sectorBytes = 512;
 /** Batches start at multiples of this, so that its part in any sector has room for a whole fill. */
@@ -30,7 +34,11 @@ export const alignmentBytes = 16;
 /** The length of a segment's header, and so the offset of its first batch. */
 export const segmentHeaderBytes: number = fileHeaderBytes;
 /** How to recognize segments. */
-export const segmentKind: HeaderKind = { magic: ascii("QUORATE\0"), noun: "segment" };
+export const segmentKind: HeaderKind = {
+  magic: ascii("QUORATE\0"),
+  noun: "segment",
+  versions: [3, segmentVersion],
+};
 
 /** The header of segment `sequence`, with a fill derived from the incarnation and the sequence number. */
 export function newSegmentHeader(
@@ -38,19 +46,38 @@ export function newSegmentHeader(
   incarnation: Uint8Array,
   sequence: number,
 ): SegmentHeader {
+  return segmentHeaderOf({ version: segmentVersion, sequence, identity, incarnation });
+}
+
+/** Like `newSegmentHeader`, for any version. */
+export function segmentHeaderOf(fields: Omit<SegmentHeader, "fill">): SegmentHeader {
+  return { ...fields, fill: fillOf(fields) };
+}
+
+/** Whether `bytes` are the fill of a segment of the same log before that of `header`. */
+export function isEarlierFill(header: SegmentHeader, bytes: Uint8Array): boolean {
+  const sequence = getUint64(viewOf(bytes), 8);
+  if (!isSafe(sequence) || sequence >= header.sequence) return false;
+  return sameBytes(bytes, fillOf({ ...header, sequence }));
+}
+
+function fillOf(header: Omit<SegmentHeader, "fill">): Uint8Array {
   const fill = new Uint8Array(alignmentBytes);
   const view = viewOf(fill);
-  const seed = fileSeed({ incarnation, sequence });
+  const seed = fileSeed(header);
   for (let word = 0; word < 4; word++) {
     view.setUint32(4 * word, crc32c(Uint8Array.of(word, 0xf1), seed), true);
   }
   view.setUint8(0, view.getUint8(0) | 1);
-  return { sequence, identity, incarnation, fill };
+  if (header.version !== 3) setUint64(view, 8, header.sequence);
+  return fill;
 }
 
 /** The `segmentHeaderBytes` bytes of a header. */
 export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
-  const bytes = encodeFileHeader(segmentKind, { ...header, mark: header.fill });
+  // A header that a program has put together has no version.
+  const { version = segmentVersion }: Partial<SegmentHeader> = header;
+  const bytes = encodeFileHeader(segmentKind, version, { ...header, mark: header.fill });
   sealFileHeader(bytes);
   return bytes;
 }

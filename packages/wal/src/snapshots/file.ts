@@ -38,8 +38,14 @@ export interface SnapshotFile {
   readonly stored: StoredSnapshot;
 }
 
+/** Snapshots have not changed since this version of the format. */
+const snapshotVersion = 3;
 /** How to recognize snapshots. */
-export const snapshotKind: HeaderKind = { magic: ascii("QUORSNAP"), noun: "snapshot" };
+export const snapshotKind: HeaderKind = {
+  magic: ascii("QUORSNAP"),
+  noun: "snapshot",
+  versions: [snapshotVersion],
+};
 /** How much content a block holds, in bytes; the last one may hold less. */
 export const blockContentBytes = 65_536;
 /** The length of the checksum that a block begins with. */
@@ -80,7 +86,7 @@ export function snapshotSeed(header: FileHeader): number {
 export function encodeSnapshotHead(header: FileHeader, metadata: SnapshotMetadata): Uint8Array {
   const { snapshot, members, external } = metadata;
   const confState = encodeConfState(snapshot.confState);
-  const fixed = encodeFileHeader(snapshotKind, header);
+  const fixed = encodeFileHeader(snapshotKind, snapshotVersion, header);
   const view = viewOf(fixed);
   setUint64(view, ownFieldsOffset, snapshot.term);
   setUint64(view, ownFieldsOffset + 8, snapshot.index);

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/suite/effort.ts";
 import { type RotPart, rotParts, turnBits } from "./rot.ts";
 
-/** A disk with a log of five batches, with one entry each. */
+/** A disk with a log of three batches, with one entry each. */
 async function diskOfLog(): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   const identity = { clusterId: "test", nodeId: 1 };
@@ -14,7 +14,7 @@ async function diskOfLog(): Promise<MemoryDisk> {
     incarnation: new Uint8Array(16),
     segmentBytes: 4096,
   });
-  for (let index = 1; index <= 5; index++) {
+  for (let index = 1; index <= 3; index++) {
     const entry = newEntry({ term: 1, index }, "command", new Uint8Array(20).fill(index));
     const hardState = { term: 1, vote: 0, commitIndex: index - 1 };
     await wal.append({ hardState, entries: [entry] });
@@ -39,7 +39,7 @@ async function damagedBy(part: RotPart, bytes: number): Promise<ReadonlySet<numb
   return places;
 }
 
-const [batchesAt, batchBytes, lastAt, endAt] = [1024, 128, 1024 + 4 * 128, 1024 + 5 * 128];
+const [batchesAt, batchBytes, lastAt, endAt] = [1024, 128, 1024 + 2 * 128, 1024 + 3 * 128];
 
 test("what goes bad is of the part that was asked for", async () => {
   const at = async (part: RotPart): Promise<readonly number[]> => [...(await damagedBy(part, 1))];

@@ -98,6 +98,9 @@ function rangesOf(disk: MemoryDisk, names: readonly string[], part: RotPart): re
 
 // As specified in the log's `FORMAT.md`.
 const segmentHeaderBytes = 1024;
+const versionOffset = 8;
+const sectorBytes = 512;
+const stampBytes = 16;
 const alignmentBytes = 16;
 const batchHeadBytes = 80;
 const trailerBytes = 16;
@@ -114,28 +117,34 @@ interface BatchRanges {
   readonly trailer: Range;
 }
 
-/** The batches of a segment that can be recognized by their heads. */
+/** The batches of a segment that can be recognized by their heads. Their parts include stamps in between. */
 function batchesIn(name: string, bytes: Uint8Array): readonly BatchRanges[] {
   const view = viewOf(bytes);
+  const contentBytes = sectorBytes - (bytes[versionOffset] === 3 ? 0 : stampBytes);
+  const after = (offset: number, length: number): number => {
+    const stampCount = Math.floor(((offset % sectorBytes) + length) / contentBytes);
+    return offset + length + stampCount * (sectorBytes - contentBytes);
+  };
   const batches: BatchRanges[] = [];
   for (let from = segmentHeaderBytes; from + batchHeadBytes + trailerBytes <= bytes.length;) {
     const marker = String.fromCharCode(...bytes.subarray(from, from + batchMarker.length));
     const payloadBytes = view.getUint32(from + payloadLengthOffset, true);
     const padded = Math.ceil(payloadBytes / alignmentBytes) * alignmentBytes;
-    const to = from + batchHeadBytes + padded + trailerBytes;
+    const trailer = after(from, batchHeadBytes + padded);
+    const to = trailer + trailerBytes;
     if (marker !== batchMarker || to > bytes.length) {
-      from += alignmentBytes;
+      from = after(from, alignmentBytes);
       continue;
     }
-    const payload = from + batchHeadBytes;
+    const payload = after(from, batchHeadBytes);
     batches.push({
       whole: { name, from, to },
       segmentEnd: bytes.length,
-      head: { name, from, to: payload },
-      payload: { name, from: payload, to: payload + payloadBytes },
-      trailer: { name, from: to - trailerBytes, to },
+      head: { name, from, to: after(from, batchHeadBytes - 1) + 1 },
+      payload: { name, from: payload, to: after(payload, payloadBytes) },
+      trailer: { name, from: trailer, to },
     });
-    from = to;
+    from = after(trailer, trailerBytes);
   }
   return batches;
 }

@@ -132,6 +132,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     return {
       ...digestOf(machine),
       snapshots: machine.snapshots,
+      mayGoBack: () => machine.mayGoBack?.() === true,
       query: (query) => machine.query(query),
       apply: (entries) => {
         for (const entry of entries) this.#take(entry);
