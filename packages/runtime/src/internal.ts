@@ -2,6 +2,8 @@
 export * from "./index.ts";
 
 export type { LibraryCompanion, LibraryHost } from "./api/companion.ts";
+export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
+export { openHostedReplica } from "./loop/open-replica.ts";
 export { ranked } from "./api/finding.ts";
 export { idOf } from "./api/member-wish.ts";
 export { isPromiseLike } from "./api/state-machine.ts";

@@ -1,5 +1,6 @@
 // What a copy tells the copy on another host about itself. See `FORMAT.md`.
 import { type NodeId, none } from "@quorate/core";
+import type { IdlePoint } from "@quorate/runtime";
 import {
   encodeOrigin,
   encodeRecord,
@@ -33,6 +34,8 @@ export interface Card {
   /** The end of the receiver's copy that it has decided on, or 0. That is let in, unless there is a refusal. */
   readonly seen: number;
   readonly refusal: { readonly code: string; readonly message: string } | undefined;
+  /** Where its group stands, while it is idle. Between a leader and its followers only. */
+  readonly point: IdlePoint | undefined;
 }
 
 /** The card of a group; undefined if it is withdrawn. */
@@ -43,7 +46,7 @@ export const wantedCountMax = 16;
 
 /** One change, as a field of a batch. */
 export function encodeCard([group, card]: CardChange): Uint8Array {
-  const { refusal, origin } = card ?? {};
+  const { refusal, origin, point } = card ?? {};
   const chunks = encodeRecord([
     group,
     card?.node,
@@ -54,6 +57,9 @@ export function encodeCard([group, card]: CardChange): Uint8Array {
     card?.seen,
     refusal && encodeUtf8(refusal.code, errorCodeBytesMax),
     refusal && encodeUtf8(refusal.message, errorMessageBytesMax),
+    point?.leader,
+    point?.term,
+    point?.index,
   ]);
   const wanted = card?.wanted ?? [];
   let size = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
@@ -61,7 +67,7 @@ export function encodeCard([group, card]: CardChange): Uint8Array {
   const bytes = new Uint8Array(1 + varintBytes(size) + size);
   let offset = writeField(bytes, 0, 0x0a, size);
   for (const chunk of chunks) offset = writeRaw(bytes, offset, chunk);
-  for (const id of wanted) offset = writeField(bytes, offset, 0x60, id);
+  for (const id of wanted) offset = writeField(bytes, offset, 0x68, id);
   return bytes;
 }
 
@@ -81,6 +87,7 @@ function readCard(reader: ProtoReader): CardChange {
   const outer = reader.enter();
   const wanted: NodeId[] = [];
   let [group, node, run, end, seen] = [0, none, 0, 0, 0];
+  let [leader, term, index] = [none, none, none];
   let incarnation = new Uint8Array(0);
   let origin: Origin | undefined;
   let code: string | undefined;
@@ -96,8 +103,11 @@ function readCard(reader: ProtoReader): CardChange {
     else if (tag === 0x38) seen = reader.number();
     else if (tag === 0x42) code = readText(reader, errorCodeBytesMax);
     else if (tag === 0x4a) message = readText(reader, errorMessageBytesMax);
-    else if (tag === 0x60) wanted.push(reader.number());
-    else reader.skipUnknown(tag, 12);
+    else if (tag === 0x50) leader = reader.number();
+    else if (tag === 0x58) term = reader.number();
+    else if (tag === 0x60) index = reader.number();
+    else if (tag === 0x68) wanted.push(reader.number());
+    else reader.skipUnknown(tag, 13);
   }
   reader.leave(outer);
   if (group === 0) throw malformed("a card names no group");
@@ -108,5 +118,6 @@ function readCard(reader: ProtoReader): CardChange {
   const problem = originProblem(origin);
   if (problem !== undefined) throw malformed(problem);
   const refusal = code === undefined ? undefined : { code, message };
-  return [group, { node, run, end, incarnation, origin, wanted, seen, refusal }];
+  const point = leader === none ? undefined : { leader, term, index };
+  return [group, { node, run, end, incarnation, origin, wanted, seen, refusal, point }];
 }

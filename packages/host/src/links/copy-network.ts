@@ -1,7 +1,9 @@
 import { assert, type NodeId, RaftError } from "@quorate/core";
 import {
   type Clock,
+  type IdlePoint,
   type Introduction,
+  type Liveness,
   type Network,
   type Peer,
   PeerBook,
@@ -27,6 +29,7 @@ export interface CopyHost {
   problemOf(host: NodeId): string | undefined;
   answers(host: NodeId, timeoutMs: number): Promise<boolean>;
   isNarrow(host: NodeId): boolean;
+  isAlive(host: NodeId): boolean;
   /** Frames and cards of its group are for `network` from now on. Throws if they are for another. */
   attach(network: CopyNetwork): void;
   detach(network: CopyNetwork): void;
@@ -39,7 +42,7 @@ export interface CopyHost {
  * has it as one. The card says who it is, and what it makes of the other's card; two copies are connected
  * while each lets the other in. Whenever a card or the members change, `review` draws the consequences.
  */
-export class CopyNetwork implements Network {
+export class CopyNetwork implements Network, Liveness {
   readonly group: GroupId;
   readonly #id: NodeId;
   readonly #host: CopyHost;
@@ -49,6 +52,8 @@ export class CopyNetwork implements Network {
   #incarnation: Uint8Array | undefined;
   /** Set while it is open. */
   #receiver: Receiver | undefined;
+  #point: IdlePoint | undefined;
+  #onChange = (): void => {};
   #isReviewDue = false;
   #closing: Promise<void> | undefined;
 
@@ -113,6 +118,33 @@ export class CopyNetwork implements Network {
     return this.#closing;
   }
 
+  announce(point: IdlePoint | undefined): void {
+    this.#point = point;
+    for (const end of this.#ends.values()) {
+      if (end.shown !== undefined) end.show({ ...end.shown, point: this.#pointFor(end) });
+    }
+  }
+
+  isAway(peer: NodeId): boolean {
+    const host = hostOf(peer);
+    return this.#ends.get(host)?.peer !== peer || !this.#host.isAlive(host);
+  }
+
+  pointOf(peer: NodeId): IdlePoint | undefined {
+    const end = this.#ends.get(hostOf(peer));
+    // The card of a departing peer is no longer looked at, but what it says here must be current.
+    return this.isAway(peer) ? undefined : end?.session.cardOf(this.group)?.point;
+  }
+
+  watch(listener: () => void): void {
+    this.#onChange = listener;
+  }
+
+  /** Whether `host` is alive has changed. */
+  onLiveness(host: NodeId): void {
+    if (this.#ends.has(host)) this.#onChange();
+  }
+
   /** Delivers a frame, unless it is of another connection. */
   onFrame(session: Session, { from, to }: Route, frame: Frame): void {
     const end = this.#ends.get(session.peer);
@@ -141,6 +173,7 @@ export class CopyNetwork implements Network {
   /** Brings the connection with the other host of `session` in line with its card, and with the members. */
   review(session: Session): void {
     if (this.#receiver === undefined) return;
+    this.#onChange();
     const shown = session.cardOf(this.group);
     this.#reviewAdmitted(session, shown);
     const wanted = this.#peersOn(session.peer);
@@ -154,14 +187,13 @@ export class CopyNetwork implements Network {
       return;
     }
     if (this.#receiver === undefined) return;
-    end ??= new End(session, this.#host.newNumber());
+    end ??= new End(session, this.group, this.#host.newNumber());
     this.#ends.set(session.peer, end);
     if (end.leaving !== undefined) return;
     const refusal = card && this.#book.refusal(introductionOf(card));
     this.#show(end, wanted, card, refusal);
-    if (card === undefined)
-      this.#report(end, wanted, `its copy on host ${session.peer} is not open`);
-    else this.#decide(end, card, refusal);
+    if (card !== undefined) this.#decide(end, card, refusal);
+    else this.#report(end, wanted, `its copy on host ${session.peer} is not open`);
   }
 
   #reviewSoon(): void {
@@ -215,7 +247,7 @@ export class CopyNetwork implements Network {
     if (problem === undefined) {
       if (card.seen !== end.number || end.peer !== undefined) return;
       end.problem = undefined;
-      end.connect(this.group, card.end);
+      end.connect(card.end);
       this.#tell((to) => to.onConnected(node, card.incarnation));
       return;
     }
@@ -225,26 +257,24 @@ export class CopyNetwork implements Network {
   }
 
   #show(end: End, wanted: NodeId[], other: Card | undefined, error: RaftError | undefined): void {
-    const { shown } = end;
-    const { origin } = this.#book;
-    const seen = other?.end ?? 0;
-    const isSame =
-      shown?.seen === seen &&
-      shown.origin === origin &&
-      shown.refusal?.message === error?.reason &&
-      shown.wanted.join() === wanted.join();
-    if (isSame || this.#incarnation === undefined) return;
-    end.shown = {
+    assert(this.#incarnation !== undefined, "an open network has its incarnation");
+    end.show({
       node: this.#id,
       run: this.#run,
       end: end.number,
       incarnation: this.#incarnation,
-      origin,
+      origin: this.#book.origin,
       wanted,
-      seen,
+      seen: other?.end ?? 0,
       refusal: error && { code: error.code, message: error.reason },
-    };
-    end.session.show(this.group, end.shown);
+      point: this.#pointFor(end),
+    });
+  }
+
+  /** Followers have nothing to say to one another. */
+  #pointFor({ session }: End): IdlePoint | undefined {
+    const leader = this.#point?.leader ?? this.#id;
+    return leader === this.#id || hostOf(leader) === session.peer ? this.#point : undefined;
   }
 
   /** Tells why `peers` are not connected. Returns false, and does not, if that was told before. */

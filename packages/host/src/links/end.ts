@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { Timer } from "@quorate/runtime";
+import { isSamePoint, type Timer } from "@quorate/runtime";
 import { frameHeaderBytes, frameTypeOf, payloadChecksumOf } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import type { Route } from "./bundle.ts";
@@ -12,20 +12,21 @@ export class End {
   readonly session: Session;
   /** Unique within this run of the host. Frames name both ends, and reach no other. */
   readonly number: number;
-  /** The card that was last shown to the other host. */
-  shown: Card | undefined;
   /** The card of the other copy, while that is let in. */
   admitted: Card | undefined;
   /** Runs while the connection with a departing peer lingers. */
   leaving: Timer | undefined;
   /** Why there is no connection, as the receiver was last told. */
   problem: string | undefined;
+  readonly #group: GroupId;
+  #shown: Card | undefined;
   /** Set while each copy has let the other in. */
   #route: Route | undefined;
   readonly #urgent = new Flow();
   readonly #bulk = new Flow();
 
-  constructor(session: Session, number: number) {
+  constructor(session: Session, group: GroupId, number: number) {
+    this.#group = group;
     this.session = session;
     this.number = number;
   }
@@ -40,9 +41,28 @@ export class End {
     return this.#urgent.bytes + this.#bulk.bytes;
   }
 
+  /** The card that was last shown to the other host. */
+  get shown(): Card | undefined {
+    return this.#shown;
+  }
+
+  /** Shows `card`, unless it says the same as the last one. */
+  show(card: Card): void {
+    const shown = this.#shown;
+    const isSame =
+      shown?.seen === card.seen &&
+      shown.origin === card.origin &&
+      isSamePoint(shown.point, card.point) &&
+      shown.refusal?.message === card.refusal?.message &&
+      shown.wanted.join() === card.wanted.join();
+    if (isSame) return;
+    this.#shown = card;
+    this.session.show(this.#group, card);
+  }
+
   /** Frames may be sent from now on, to the end `to`. */
-  connect(group: GroupId, to: number): void {
-    this.#route = { group, from: this.number, to };
+  connect(to: number): void {
+    this.#route = { group: this.#group, from: this.number, to };
   }
 
   /** Drops what waits, and takes no more. */

@@ -1,4 +1,4 @@
-import { openReplica } from "@quorate/runtime";
+import { openHostedReplica } from "@quorate/runtime";
 import type { Links } from "../api/links.ts";
 import { CatalogNetwork } from "./catalog-network.ts";
 import { CopyNetwork } from "./copy-network.ts";
@@ -12,7 +12,7 @@ export function openLinks(options: LinksOptions): Links {
     catalogNetwork: new CatalogNetwork(options.network, board),
     openCopy: (group, copy) => {
       const network = new CopyNetwork(group, copy.id, board);
-      return openReplica({ ...copy, network, clock, tickMs });
+      return openHostedReplica({ ...copy, network, clock, tickMs }, network);
     },
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
     serve: (kind, handler) => board.requests.serve(kind, handler),

@@ -184,6 +184,7 @@ export class Switchboard implements Tap, CopyHost {
   }
 
   #onLiveness({ peer }: Link): void {
+    for (const copy of this.#copies.values()) copy.onLiveness(peer);
     for (const listener of this.listeners) listener(peer);
   }
 }

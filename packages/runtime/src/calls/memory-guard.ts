@@ -96,6 +96,11 @@ export class MemoryGuard {
     );
   }
 
+  /** Whether memory was short at the last look, so that it takes ticks to find more. */
+  get isShort(): boolean {
+    return this.#wasShort || this.#isExhausted;
+  }
+
   onTicks(): void {
     // Without new commands, no snapshot would ever be due, and the log would keep its part for good.
     if (this.#wasShort) this.#parts.snapshotter.shorten();

@@ -114,6 +114,15 @@ export class Leadership {
     return this.#transferTerm === this.#host.node.term;
   }
 
+  /** Whether it waits for a transfer or for the disk, or for the time to make way for a voter that is there. */
+  isBusy(isAway: (id: NodeId) => boolean): boolean {
+    if (this.#transfer !== undefined || this.#diskMonitor.writingTicks > 0) return true;
+    const host = this.#host;
+    const { id: own, role, confState } = host.node;
+    if (role !== "leader") return false;
+    return confState.voters.some((id) => host.priorityOf(id) > host.priorityOf(own) && !isAway(id));
+  }
+
   /** Campaigns if this node has started as the only voter. */
   leadIfAlone(): void {
     if (!this.#mayLeadAlone) return;

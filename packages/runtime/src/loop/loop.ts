@@ -292,6 +292,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #onDiskState(kind: "full" | "running"): void {
     this.#state = { kind };
     this.#parts.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
+    this.#parts.idleGroup?.stir();
   }
 
   // The pump: passes the core's decisions to the parts that carry them out.

@@ -21,6 +21,7 @@ import { CountedNetwork } from "../network/counted.ts";
 import { newIncarnation } from "../network/incarnation.ts";
 import { openLog } from "../start/open-log.ts";
 import type { InnerCompanion } from "../api/companion.ts";
+import type { Liveness } from "../api/liveness.ts";
 import type { Random } from "../api/ports.ts";
 import type { Replica } from "../api/replica.ts";
 import { ReplicaLoop } from "./loop.ts";
@@ -64,6 +65,14 @@ export async function openInstanceReplica<Query, Answer>(
   instance: InnerCompanion<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
   return open({ ...validateReplicaOptions(options), instance });
+}
+
+/** The same for a copy on a host, which takes no ticks while `liveness` stands in for its heartbeats. */
+export async function openHostedReplica<Query, Answer>(
+  options: ReplicaOptions<Query, Answer>,
+  liveness: Liveness,
+): Promise<Replica<Query, Answer>> {
+  return open({ ...validateReplicaOptions(options), liveness });
 }
 
 async function open<Query, Answer>(

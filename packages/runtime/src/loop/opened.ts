@@ -1,13 +1,15 @@
 import type { Entry, RaftNode } from "@quorate/core";
 import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { InnerCompanion } from "../api/companion.ts";
+import type { Liveness } from "../api/liveness.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 
-/** The options of a replica, and the companion that runs in a group that forms itself. */
+/** The options of a replica, and what it has beyond them in a group that forms itself, or on a host. */
 export interface LoopOptions<Query, Answer> extends CompleteReplicaOptions<Query, Answer> {
   readonly instance?: InnerCompanion<Query, Answer> | undefined;
+  readonly liveness?: Liveness | undefined;
 }
 
 /**

@@ -32,6 +32,8 @@ import { MemoryGuard } from "../calls/memory-guard.ts";
 import { type MembersCalls, membersCallsOf } from "../members/calls.ts";
 import { Observer } from "../observe/observer.ts";
 import { HeartbeatFilter } from "../network/heartbeat-filter.ts";
+import type { Pace } from "../time/idle.ts";
+import type { IdleGroup } from "../time/idle-group.ts";
 import { IdleTicks } from "../time/idle-ticks.ts";
 import { Outbox } from "../network/outbox.ts";
 import { Proposals } from "../calls/proposals.ts";
@@ -42,6 +44,7 @@ import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
 import type { Entries, LoopOptions, Opened } from "./opened.ts";
 import { newDiskGuard, newDiskQueue } from "./disk-parts.ts";
+import { newIdleGroup } from "./idle-parts.ts";
 import {
   newFastFailover,
   newGracefulShutdown,
@@ -61,6 +64,8 @@ export class ReplicaParts<Query, Answer> {
   readonly outbox: Outbox;
   /** Only in a group that forms itself. */
   readonly heartbeats: HeartbeatFilter | undefined;
+  /** Only on a host. */
+  readonly idleGroup: IdleGroup | undefined;
   readonly leadership: Leadership;
   readonly failover: FastFailover;
   readonly leaderMonitor: LeaderMonitor;
@@ -89,7 +94,7 @@ export class ReplicaParts<Query, Answer> {
   readonly #loop: LoopControl;
   readonly #forwarding: Forwarding;
   readonly #instrumentation: Instrumentation | undefined;
-  readonly #idleTicks: IdleTicks | undefined;
+  readonly #pace: Pace | undefined;
   readonly #commitNotifier: CommitNotifier | undefined;
   readonly #sessionSupport: SessionSupport;
   /** The snapshot that the state machine was restored from, until the core is told. */
@@ -114,7 +119,6 @@ export class ReplicaParts<Query, Answer> {
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
     this.heartbeats =
       options.instance && new HeartbeatFilter(opened.node, options.electionTimeoutTicks);
-    this.#idleTicks = options.instance && new IdleTicks(options, opened.node);
     this.outbox = new Outbox(
       network,
       (peer) => opened.node.reportUnreachable(peer),
@@ -125,6 +129,8 @@ export class ReplicaParts<Query, Answer> {
       (message) => this.members.isFutile(message),
     );
     const wiring = { options, opened, loop, parts: this };
+    this.idleGroup = newIdleGroup(wiring);
+    this.#pace = options.instance ? new IdleTicks(options, opened.node) : this.idleGroup;
     this.leadership = newLeadership(wiring);
     this.failover = newFastFailover(wiring);
     this.leaderMonitor = newLeaderMonitor(wiring);
@@ -176,7 +182,7 @@ export class ReplicaParts<Query, Answer> {
 
   /** How many ticks the loop is to take at a time. */
   get stride(): number {
-    return this.#idleTicks?.stride(this.#isCalm) ?? 1;
+    return this.#pace?.stride(this.#isCalm) ?? 1;
   }
 
   /** Tells the parts that count ticks. Returns how many the core is to get. */
@@ -186,7 +192,7 @@ export class ReplicaParts<Query, Answer> {
     this.diskGuard.onTicks(count);
     this.memory.onTicks();
     this.gate?.onTicks();
-    return this.#idleTicks?.onTicks(count) ?? count;
+    return this.#pace?.onTicks(count) ?? count;
   }
 
   /** Tells the parts that a connection to `peer` was made. */
@@ -194,7 +200,7 @@ export class ReplicaParts<Query, Answer> {
     this.observer.contacts.onConnected(peer);
     this.members.onConnected(peer, incarnation);
     this.heartbeats?.onConnected(peer);
-    this.#idleTicks?.onConnected();
+    this.#pace?.onConnected?.();
     this.events.emit({ kind: "peer-connected", peer });
     if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#loop.wake();
     if (this.#options.instance !== undefined) this.leadership.leadIfFirst();
@@ -227,6 +233,7 @@ export class ReplicaParts<Query, Answer> {
     for (const companion of this.companions) companion.stop(pending);
     this.leadership.stop(pending);
     this.failover.close();
+    this.idleGroup?.stop();
     this.deadlines.clear();
     // First comes whatever waits for its turn at the state machine, so that its queue can finish.
     await Promise.all([
@@ -327,6 +334,7 @@ export class ReplicaParts<Query, Answer> {
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       forgetsRemoved: this.#options.instance !== undefined,
       isConnected: (peer) => this.observer.contacts.isConnected(peer),
+      isAway: (peer) => this.#options.liveness?.isAway(peer) === true,
       checkVoter: (peer) => this.checkVoter(peer),
       refusal: () => this.#loop.proposalRefusal(),
       wake: () => this.#loop.wake(),
@@ -350,9 +358,10 @@ export class ReplicaParts<Query, Answer> {
   }
 
   #defineMethods(): void {
-    this.calls.define(methods.changeMembers, (payload, timeoutMs, reply) =>
-      this.members.perform(payload, timeoutMs, reply),
-    );
+    this.calls.define(methods.changeMembers, (payload, timeoutMs, reply) => {
+      this.idleGroup?.stir();
+      return this.members.perform(payload, timeoutMs, reply);
+    });
     this.calls.define(methods.transferLeadership, transferMethod(this.leadership));
     this.calls.define(methods.entries, entriesMethod(this.#opened.node), "anyone");
   }
@@ -375,7 +384,10 @@ export class ReplicaParts<Query, Answer> {
       node: this.#opened.node,
       clock: this.#options.clock,
       deadlines: this.deadlines,
-      refusal: () => this.#loop.proposalRefusal(),
+      refusal: () => {
+        this.idleGroup?.stir();
+        return this.#loop.proposalRefusal();
+      },
       refusalOf: (command) => {
         const refusal = this.#sessionSupport.refusalOf(command);
         return refusal && (this.gate?.ownRefusalOf(command) ?? refusal);
@@ -442,7 +454,7 @@ export class ReplicaParts<Query, Answer> {
       receiver: this.receiver,
       onMessage: (message) => {
         this.observer.onMessage(message);
-        this.#idleTicks?.onMessage(message);
+        this.#pace?.onMessage?.(message);
       },
       isBehind: () =>
         this.diskQueue.unpersistedBytes > this.#options.unpersistedBytesMax ||

@@ -12,6 +12,7 @@ type StatusParts = Pick<
   | "diskGuard"
   | "digests"
   | "gate"
+  | "idleGroup"
   | "leadership"
   | "memory"
   | "observer"
@@ -32,7 +33,7 @@ export function replicaStatusOf(
   const { applyBacklog, diskQueue, diskGuard, digests, leadership, memory, observer, pending } =
     parts;
   const { gate, proposals, receiver, sender } = parts;
-  const status = node.status();
+  const status = parts.idleGroup?.amend(node.status()) ?? node.status();
   // Spreading objects of this size would take a hundred times as long.
   return Object.assign(status, observer.report(status), figures, {
     clusterId,

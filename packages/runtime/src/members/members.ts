@@ -46,6 +46,8 @@ export interface MembersHost {
   readonly forgetsRemoved?: boolean;
   /** Whether this node can send to another one. */
   isConnected(id: NodeId): boolean;
+  /** Whether a node is known to be gone, which a core that takes no ticks has not noticed. */
+  isAway?(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
   checkVoter?(id: NodeId): RaftError | "wait" | undefined;
   /** Why nothing can be appended now; undefined if something can. */
@@ -229,6 +231,7 @@ export class Members {
       electionTimeoutMs,
       membership: () => this.#informed(),
       changedIndex: () => this.#changedIndex,
+      isAway: (id) => this.#host.isAway?.(id) === true,
       isForeign: (id) => this.#isForeign(id),
       checkVoter: (id) => this.#host.checkVoter?.(id),
       refusal: () => this.#host.refusal(),
@@ -238,6 +241,15 @@ export class Members {
     this.#operation = operation;
     operation.advance();
     return operation;
+  }
+
+  /** Whether this leader is changing the members, or has something to record. */
+  get isBusy(): boolean {
+    const { table } = this.#membership;
+    if (this.#operation !== undefined) return true;
+    if (this.#host.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
+    const isUnfinished = table.origin === undefined || table.leaving.length > 0;
+    return isUnfinished || this.#recorder.informed(this.#membership) !== table;
   }
 
   /** A node connected, and said this about itself. */

@@ -30,6 +30,8 @@ export interface MemberOperationHost {
   changedIndex(): LogIndex;
   /** Whether a node is known to have come with the log of another group. */
   isForeign(id: NodeId): boolean;
+  /** Whether a node is known to be gone, which a core that takes no ticks has not noticed. */
+  isAway(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
   checkVoter(id: NodeId): RaftError | "wait" | undefined;
   /** Why nothing can be appended now; undefined if something can. */
@@ -318,7 +320,8 @@ export class MemberOperation implements CallBody {
     return {
       lastIndex: last.index,
       matchIndexOf: (id) => progress.find((peer) => peer.id === id)?.matchIndex ?? none,
-      hears: (id) => progress.some((peer) => peer.id === id && peer.recentlyActive),
+      hears: (id) =>
+        !this.#host.isAway(id) && progress.some((peer) => peer.id === id && peer.recentlyActive),
       now: this.#host.clock.now(),
     };
   }

@@ -1,5 +1,5 @@
 import { type LogIndex, type Message, none, type RaftNode, type Ticks } from "@quorate/core";
-import { isOneOfMany, leaderStride, standbyTimeouts, type TickOptions } from "./idle.ts";
+import { isOneOfMany, leaderStride, type Pace, standbyTimeouts, type TickOptions } from "./idle.ts";
 
 /** What these ticks depend on. */
 export type TickedNode = Pick<
@@ -15,7 +15,7 @@ export type TickedNode = Pick<
  * So its core gets no ticks for that long after each. A candidate that asks for its vote ends this: a change
  * that it has not heard of may have made it a voter.
  */
-export class IdleTicks {
+export class IdleTicks implements Pace {
   readonly #options: TickOptions;
   readonly #node: TickedNode;
   /** The end of the log, and the ticks since that last moved, or something else happened. */
@@ -30,7 +30,6 @@ export class IdleTicks {
     this.#node = node;
   }
 
-  /** How many ticks to take at a time. `isCalm`: all members are well, and no change of them waits. */
   stride(isCalm: boolean): Ticks {
     const { electionTimeoutTicks, leaseReads } = this.#options;
     const { role, commitIndex, lastIndex } = this.#node;
@@ -41,7 +40,6 @@ export class IdleTicks {
     return this.#holdsTicks ? Math.ceil(electionTimeoutTicks / 2) : 1;
   }
 
-  /** `count` ticks have passed. Returns how many the core is to get. */
   onTicks(count: Ticks): Ticks {
     this.#quietTicks += count;
     if (this.#isVoteWanted) {
@@ -54,7 +52,6 @@ export class IdleTicks {
     return 0;
   }
 
-  /** The core has taken `message`. */
   onMessage({ kind, from }: Message): void {
     if (kind === "pre-vote" || kind === "request-vote") this.#isVoteWanted = true;
     else if (from === this.#node.leader && (kind === "heartbeat" || kind === "append-entries")) {

@@ -1,6 +1,21 @@
-// How a group that forms itself slows down while nothing happens. Each member works it out for itself.
-import type { ConfState, NodeId, Ticks } from "@quorate/core";
+// How a group slows down while nothing happens. Each member works it out for itself.
+import type { ConfState, Message, NodeId, Ticks } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
+
+/** When a replica takes its ticks. Without one, it takes each as it comes. */
+export interface Pace {
+  /**
+   * How many ticks to take at a time; infinitely many to set no timer. Asked after every pump. `isCalm`: the
+   * group forms itself, all members are well, and no change of them waits.
+   */
+  stride(isCalm: boolean): Ticks;
+  /** `count` ticks have passed. Returns how many the core is to get. */
+  onTicks(count: Ticks): Ticks;
+  /** The core has taken `message`. */
+  onMessage?(message: Message): void;
+  /** A peer has connected. */
+  onConnected?(): void;
+}
 
 /** With more learners than this, a group is large. */
 const learnerCountMax = 4;

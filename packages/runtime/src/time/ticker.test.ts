@@ -67,3 +67,18 @@ test("Ticker takes several ticks at a time, and goes back to one at once, withou
   ]);
   ticker.stop();
 });
+
+test("a ticker that is held has no timer, and goes on neither late nor with ticks to make up", () => {
+  const clock = new ManualClock();
+  const calls: number[][] = [];
+  const ticker = new Ticker(clock, 100, 2, (...call) => calls.push([clock.now(), ...call]));
+  ticker.setStride(Infinity);
+  expect(clock.timerCount).toBe(0);
+  clock.advance(5030);
+  ticker.setStride(1);
+  clock.advance(200);
+  expect(calls).toEqual([
+    [5100, 1, 0],
+    [5200, 1, 0],
+  ]);
+});

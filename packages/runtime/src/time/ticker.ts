@@ -1,6 +1,8 @@
 import type { Clock, Timer } from "../api/ports.ts";
 import { type Routine, routinely } from "./routine.ts";
 
+const never: Timer = { cancel: () => {} };
+
 /**
  * Turns time into ticks: one every `tickMs`, on a schedule that does not drift.
  *
@@ -61,10 +63,21 @@ export class Ticker {
     this.#timer?.keepAlive?.(keeps);
   }
 
-  /** Takes `stride` ticks at a time: after the next call if that is more than before, or else at once. */
+  /**
+   * Takes `stride` ticks at a time: after the next call if that is more than before, or else at once. With
+   * infinitely many it has no timer from now on, and those ticks are never made up for.
+   */
   setStride(stride: number): void {
     this.#stride = stride;
-    if (stride >= this.#awaitedCount || this.#timer === undefined || this.#stopped) return;
+    if (stride === this.#awaitedCount || this.#timer === undefined || this.#stopped) return;
+    if (stride === Infinity || this.#awaitedCount === Infinity) {
+      this.#timer.cancel();
+      // All tickers of a clock go on in step, so that what they cause is sent together.
+      this.#lastAt = Math.floor(this.#clock.now() / this.#tickMs) * this.#tickMs;
+      this.#arm();
+      return;
+    }
+    if (stride > this.#awaitedCount) return;
     this.#timer.cancel();
     const dueAt = this.#dueAt;
     this.#arm();
@@ -75,6 +88,10 @@ export class Ticker {
   #arm(): void {
     this.#awaitedCount = this.#stride;
     this.#dueAt = this.#lastAt + this.#stride * this.#tickMs;
+    if (this.#stride === Infinity) {
+      this.#timer = never;
+      return;
+    }
     this.#timer = this.#clock.setTimer(Math.max(0, this.#dueAt - this.#clock.now()), () => {
       this.#timer = undefined;
       this.#clock.defer(() => this.#count());

@@ -61,6 +61,11 @@ export class CommandGate {
     return this.#upgrader.status;
   }
 
+  /** Whether it waits for ticks: to ask a peer again, or to propose once more. */
+  get isBusy(): boolean {
+    return this.#survey.isAsking || this.#reporter.isWaiting || this.#upgrader.isWaiting;
+  }
+
   /** Why `command` must not be handed over, or that it is too early to say; undefined if it may. */
   check(command: Uint8Array): RaftError | "wait" | undefined {
     // A new leader may have reports in its log that it has yet to apply.

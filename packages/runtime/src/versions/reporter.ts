@@ -47,6 +47,11 @@ export class Reporter {
     this.#host = host;
   }
 
+  /** Whether a proposal is pending, or has failed a moment ago. */
+  get isWaiting(): boolean {
+    return this.#host.clock.now() < this.#nextAt;
+  }
+
   /** Proposes what the log lacks. Call this only once the replica has caught up. */
   run(): void {
     const { node, clock } = this.#host;

@@ -61,6 +61,12 @@ export class Survey {
     this.#host = host;
   }
 
+  /** Whether a peer has yet to answer. */
+  get isAsking(): boolean {
+    for (const { answer } of this.#peers.values()) if (answer === undefined) return true;
+    return false;
+  }
+
   /** What `id` has said on its present connection. */
   answerOf(id: NodeId): PeerAnswer | undefined {
     return this.#peers.get(id)?.answer;

@@ -32,6 +32,11 @@ export class Upgrader {
     return { used, newest, waitsFor };
   }
 
+  /** Whether a proposal is pending, or has failed a moment ago. */
+  get isWaiting(): boolean {
+    return this.#host.clock.now() < this.#nextAt;
+  }
+
   /** Whether `command` is a switch that not all agree to. They may have, before it had to wait. */
   holdsBack(command: Uint8Array): boolean {
     const format = this.#registry.formatOf(command);

@@ -1,0 +1,53 @@
+// Makes the part that holds the ticks of an idle group, and connects it to all that count them.
+import type { ReplicaStatus } from "../api/status.ts";
+import type { MemoryGuard } from "../calls/memory-guard.ts";
+import type { DiskGuard } from "../disk/guard.ts";
+import type { LeaderMonitor } from "../leadership/leader-monitor.ts";
+import type { Leadership } from "../leadership/leadership.ts";
+import type { Members } from "../members/members.ts";
+import type { Observer } from "../observe/observer.ts";
+import { IdleGroup } from "../time/idle-group.ts";
+import type { CommandGate } from "../versions/gate.ts";
+import type { Wiring } from "./wiring.ts";
+
+interface Neighbours {
+  readonly leadership: Leadership;
+  readonly leaderMonitor: LeaderMonitor;
+  readonly members: Members;
+  readonly observer: Observer;
+  readonly diskGuard: DiskGuard;
+  readonly memory: MemoryGuard;
+  readonly gate: CommandGate | undefined;
+  readonly pending: ReplicaStatus["pending"];
+}
+
+/** Undefined unless the replica runs on a host. A part that needs ticks or pumps must be named here. */
+export function newIdleGroup<Query, Answer>({
+  options,
+  opened,
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): IdleGroup | undefined {
+  const { liveness } = options;
+  if (liveness === undefined) return undefined;
+  return new IdleGroup(options, liveness, {
+    node: opened.node,
+    isBusy: () => {
+      const { proposals, reads, calls } = parts.pending;
+      return (
+        proposals + reads + calls > 0 ||
+        parts.diskGuard.isFull ||
+        parts.memory.isShort ||
+        parts.members.isBusy ||
+        parts.gate?.isBusy === true ||
+        parts.leadership.isBusy((peer) => liveness.isAway(peer))
+      );
+    },
+    wake: () => loop.wake(),
+    hasContact: () => parts.observer.contacts.connected.length > 0,
+    onHeard: (peer) => {
+      parts.observer.onFrame(peer);
+      parts.leaderMonitor.onHeard(peer);
+    },
+  });
+}

@@ -1,0 +1,171 @@
+import {
+  type LogIndex,
+  membersOf,
+  type NodeId,
+  none,
+  quorum,
+  type RaftNode,
+  type Status,
+  type Term,
+  type Ticks,
+} from "@quorate/core";
+import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
+import type { Pace, TickOptions } from "./idle.ts";
+
+/** What an idle group depends on. */
+export interface IdleGroupHost {
+  readonly node: RaftNode;
+  /** Whether a call is pending, or a part of the replica waits for ticks. */
+  isBusy(): boolean;
+  /** Whether any node is connected, member or not. */
+  hasContact(): boolean;
+  /** `peer` counts as heard from, now. */
+  onHeard(peer: NodeId): void;
+  /** Asks for a pump. */
+  wake(): void;
+}
+
+/** For how many ticks the log must not have moved. The heartbeats meanwhile tell all what is committed. */
+const quietTicksMin = 2;
+
+/**
+ * Holds the ticks of a replica while its group is idle, so that it has no timer and sends nothing. To the
+ * core that is a clock that stands still, which is always safe. It stays live because ticks are held only
+ * while they would change nothing:
+ *
+ * - A leader announces its `IdlePoint` once it has nothing to do.
+ * - A follower at that very point announces it, too, and holds its ticks while the leader's stands.
+ * - The leader holds its ticks while every member has announced it or is away, and the former are a majority.
+ * - A replica without a leader, and without anybody to ask for a vote, holds them until somebody connects.
+ *
+ * Every pump checks that this is still so, and starts the ticks if not. Only a tick changes what is
+ * announced, so a call that is over by then, such as a read, costs the others nothing.
+ */
+export class IdleGroup implements Pace {
+  readonly #timeoutTicks: Ticks;
+  readonly #liveness: Liveness;
+  readonly #host: IdleGroupHost;
+  #announced: IdlePoint | undefined;
+  #isHolding = false;
+  /** The peers whose announcements stand in for their heartbeats, or for their answers. */
+  #vouching: readonly NodeId[] = [];
+  /** The term and the end of the log at the last tick, and the ticks since they last moved. */
+  #term: Term = none;
+  #lastIndex: LogIndex = none;
+  #quietTicks: Ticks = 0;
+  /** The ticks since there last was a leader or a connection. */
+  #loneTicks: Ticks = 0;
+
+  constructor(options: TickOptions, liveness: Liveness, host: IdleGroupHost) {
+    this.#timeoutTicks = options.electionTimeoutTicks;
+    this.#liveness = liveness;
+    this.#host = host;
+    liveness.watch(() => this.stir());
+  }
+
+  stride(): Ticks {
+    if (!this.#isHolding) return 1;
+    const point = this.#point();
+    this.#findVouching(point);
+    this.#isHolding =
+      isSamePoint(point, this.#announced) &&
+      (point === undefined ? this.#isStranded() : this.#isSupported(point));
+    return this.#isHolding ? Number.POSITIVE_INFINITY : 1;
+  }
+
+  onTicks(count: Ticks): Ticks {
+    const { id, term, lastIndex, leader } = this.#host.node;
+    const hasMoved = term !== this.#term || lastIndex !== this.#lastIndex;
+    this.#term = term;
+    this.#lastIndex = lastIndex;
+    this.#quietTicks = hasMoved ? 0 : this.#quietTicks + count;
+    this.#loneTicks = leader !== none || this.#host.hasContact() ? 0 : this.#loneTicks + count;
+    const point = this.#quietTicks < quietTicksMin ? undefined : this.#point();
+    this.#findVouching(point);
+    this.#isHolding =
+      point === undefined ? this.#isStranded() : this.#isSupported(point) && this.#mayBegin(point);
+    const announced = leader === id || this.#isHolding ? point : undefined;
+    if (!isSamePoint(announced, this.#announced)) this.#liveness.announce(announced);
+    this.#announced = announced;
+    return this.#isHolding ? 0 : count;
+  }
+
+  /** Something has happened that asks for no pump itself, but may need ticks. */
+  stir(): void {
+    if (this.#isHolding) this.#host.wake();
+  }
+
+  /** The replica has ended. Its network may stay open for long, if its disk or its state machine hangs. */
+  stop(): void {
+    this.#vouching = [];
+    this.#liveness.announce(undefined);
+  }
+
+  /** The core's `status` as it would be with heartbeats. Call this before telling who was heard when. */
+  amend(status: Status): Status {
+    this.#hear();
+    if (status.progress.every(({ id }) => !this.#liveness.isAway(id))) return status;
+    const progress = status.progress.map((peer) =>
+      this.#liveness.isAway(peer.id) ? { ...peer, recentlyActive: false } : peer,
+    );
+    return Object.assign(status, { progress });
+  }
+
+  #hear(): void {
+    for (const peer of this.#vouching) this.#host.onHeard(peer);
+  }
+
+  /** Where this replica stands; undefined if it has no leader, or anything to do. */
+  #point(): IdlePoint | undefined {
+    const { leader, term, lastIndex: index, appliedIndex } = this.#host.node;
+    const isSettled = leader !== none && appliedIndex === index && !this.#host.isBusy();
+    return isSettled ? { leader, term, index } : undefined;
+  }
+
+  #findVouching(point: IdlePoint | undefined): void {
+    // The silence of those who stop begins now.
+    this.#hear();
+    if (point === undefined) {
+      if (this.#vouching.length > 0) this.#vouching = [];
+      return;
+    }
+    const { id, confState } = this.#host.node;
+    const peers = point.leader === id ? membersOf(confState) : [point.leader];
+    this.#vouching = peers.filter((peer) => isSamePoint(this.#liveness.pointOf(peer), point));
+  }
+
+  #isSupported({ leader }: IdlePoint): boolean {
+    const { id, confState } = this.#host.node;
+    if (leader !== id) return this.#vouching.includes(leader);
+    const supports = (peer: NodeId): boolean => peer === id || this.#vouching.includes(peer);
+    const isAccountedFor = (peer: NodeId): boolean => supports(peer) || this.#liveness.isAway(peer);
+    return membersOf(confState).every(isAccountedFor) && this.#isMajority(supports);
+  }
+
+  /** Whether the core is as a round of heartbeats leaves it. It will stay so. */
+  #mayBegin({ leader, index }: IdlePoint): boolean {
+    const { id, progress, electionElapsedTicks, pendingReadCount } = this.#host.node.status();
+    if (pendingReadCount > 0) return false;
+    // Otherwise single ticks, hours apart, would add up to an election timeout.
+    if (leader !== id) return 2 * electionElapsedTicks < this.#timeoutTicks;
+    return progress.every(
+      (peer) =>
+        !this.#vouching.includes(peer.id) || (peer.recentlyActive && peer.matchIndex === index),
+    );
+  }
+
+  /** Whether it has campaigned in vain and can reach nobody. By then, it owes no leader a lease. */
+  #isStranded(): boolean {
+    const { id, leader } = this.#host.node;
+    if (leader !== none || this.#loneTicks <= 2 * this.#timeoutTicks) return false;
+    const host = this.#host;
+    return !host.hasContact() && !host.isBusy() && !this.#isMajority((voter) => voter === id);
+  }
+
+  #isMajority(isAmong: (voter: NodeId) => boolean): boolean {
+    const { voters, votersOutgoing } = this.#host.node.confState;
+    const has = (ids: readonly NodeId[]): boolean =>
+      ids.filter(isAmong).length >= quorum(ids.length);
+    return voters.length > 0 && has(voters) && (votersOutgoing.length === 0 || has(votersOutgoing));
+  }
+}
