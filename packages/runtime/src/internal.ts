@@ -28,6 +28,9 @@ export {
 export type { InstanceOptions } from "./forming/options.ts";
 export type { Endpoint, FolderPool } from "./forming/ports.ts";
 export { instanceCountMax, times as formingTimes } from "./forming/rules/limits.ts";
+export { Sleeper } from "./forming/sleeper.ts";
+export { StopSignal } from "./forming/stop-signal.ts";
+export { createLog } from "./loop/open-replica.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 export {
   decodeChanged,
@@ -56,7 +59,11 @@ export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-sign
 export { bytesOf, checkCallOptions, type ProposalOptions } from "./options/call.ts";
 export type { CompleteMemoryOptions } from "./options/memory.ts";
 export { readDemandOf } from "./options/read.ts";
-export { validateReplicaOptions, type CompleteReplicaOptions } from "./options/replica.ts";
+export {
+  validateReplicaOptions,
+  validateWithoutNetwork,
+  type CompleteReplicaOptions,
+} from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
 export { Attempts } from "./sessions/attempts.ts";

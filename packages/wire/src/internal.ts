@@ -8,7 +8,7 @@ export { encodedEntryBytes, readEntry, writeEntry } from "./entry.ts";
 export { clusterIdFlaw } from "./handshake.ts";
 export { prefixedBytes, ProtoReader } from "./protobuf.ts";
 export { encodeRecord, type FieldValue } from "./record.ts";
-export { decodeUtf8, encodeUtf8 } from "./utf8.ts";
+export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";
 export { crc32cDifferenceAfter } from "./crc32c.ts";
 export { payloadChecksumOf, sealFrame } from "./frame.ts";
 export { FrameMemory } from "./frame-memory.ts";

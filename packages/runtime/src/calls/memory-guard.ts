@@ -116,6 +116,7 @@ export class MemoryGuard {
     this.#logBytes = this.#logBytesAfter(this.#host.node.firstIndex - 1);
     this.#stateBytes = this.#sizeOfState();
     this.#measureReserve();
+    this.#options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
   }
 
   /**

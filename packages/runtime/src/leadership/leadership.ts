@@ -29,6 +29,8 @@ export interface LeadershipTiming {
   readonly electionTimeoutTicks: Ticks;
   /** Whether the only voter skips its first election timeout. */
   readonly leadsAlone?: boolean;
+  /** Whether this node campaigns at each new connection, until it has known a leader. */
+  readonly leadsFirst?: boolean;
 }
 
 /** How many election timeouts a write may take before the disk counts as stuck. */
@@ -75,14 +77,16 @@ export class Leadership {
   #reason: { readonly term: Term; readonly end: LeadershipEnd } | undefined;
   #lastEnd: LeadershipEnd | undefined;
   #mayLeadAlone: boolean;
+  #firstCampaign: "due" | "waits" | "over";
 
   constructor(
-    { tickMs, electionTimeoutTicks, leadsAlone = false }: LeadershipTiming,
+    { tickMs, electionTimeoutTicks, leadsAlone = false, leadsFirst = false }: LeadershipTiming,
     host: LeadershipHost,
   ) {
     const timeoutMs = electionTimeoutTicks * tickMs;
     this.#host = host;
     this.#mayLeadAlone = leadsAlone;
+    this.#firstCampaign = leadsFirst ? "waits" : "over";
     this.#priority = new LeadershipPriority(electionTimeoutTicks, host);
     this.#diskMonitor = new DiskMonitor(stuckTimeouts * electionTimeoutTicks);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
@@ -123,9 +127,26 @@ export class Leadership {
     return confState.voters.some((id) => host.priorityOf(id) > host.priorityOf(own) && !isAway(id));
   }
 
-  /** Campaigns if this node has started as the only voter. */
-  leadIfAlone(): void {
-    if (!this.#mayLeadAlone) return;
+  /** Campaigns if no leader is worth waiting for. */
+  leadEarly(): void {
+    if (this.#mayLeadAlone) this.#leadIfAlone();
+    if (this.#firstCampaign === "over") return;
+    const { node } = this.#host;
+    if (node.leader !== none || node.role === "candidate") this.#firstCampaign = "over";
+    if (this.#firstCampaign !== "due") return;
+    node.campaign();
+    // It may have changes of members to apply first.
+    if (node.role !== "follower") this.#firstCampaign = "waits";
+  }
+
+  /** A connection to a peer was made. */
+  onConnected(): void {
+    if (this.#firstCampaign === "over") return;
+    this.#firstCampaign = "due";
+    this.#host.wake();
+  }
+
+  #leadIfAlone(): void {
     const { node } = this.#host;
     const { role, voters } = node.status();
     const isAlone = role === "follower" && voters.length === 1 && voters[0] === node.id;

@@ -307,7 +307,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#pumpIsDue = false;
     if (isOver(this.#state)) return;
     const { members, outbox, diskQueue, applyQueue, applyBacklog, reads } = this.#parts;
-    if (this.#state.kind === "running") this.#parts.leadership.leadIfAlone();
+    if (this.#state.kind === "running") this.#parts.leadership.leadEarly();
     members.observe();
     if (!this.#isSilent()) reads.request();
     this.#observe();

@@ -7,7 +7,7 @@ import {
   snapshotAtStart,
   type Storage,
 } from "@quorate/core";
-import type { OpenedWal, WalStart } from "@quorate/wal";
+import { type OpenedWal, openWal, type WalOptions, type WalStart } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
 import { checkWanted } from "../options/abort-signal.ts";
 import { newNode } from "../flight/recorded-node.ts";
@@ -29,6 +29,7 @@ import {
   type CompleteReplicaOptions,
   type ReplicaOptions,
   validateReplicaOptions,
+  validateWithoutNetwork,
 } from "../options/replica.ts";
 import { restoreAtStart } from "../snapshots/restore.ts";
 import { StartDisk } from "../start/disk.ts";
@@ -78,20 +79,10 @@ export async function openHostedReplica<Query, Answer>(
 async function open<Query, Answer>(
   complete: LoopOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
-  const { id, clusterId, random, segmentBytes, reserveBytes, reserveGrows, signal } = complete;
+  const { signal } = complete;
   checkWanted(signal);
-  const walOptions = {
-    identity: { clusterId, nodeId: id },
-    incarnation: newIncarnation(random, complete.join ? [] : complete.voters),
-    start: startOf(complete),
-    reserveBytes,
-    reserveGrows,
-    coveredBytesMax: complete.snapshotKeepBytesMax,
-    keepsVersion3: () => complete.stateMachine.mayGoBack?.() === true,
-    ...(segmentBytes === undefined ? {} : { segmentBytes }),
-  };
   const disk = new StartDisk(complete.disk, signal);
-  const { wal, network } = await openLog(complete, walOptions, disk);
+  const { wal, network } = await openLog(complete, walOptionsOf(complete), disk);
   let loop: ReplicaLoop<Query, Answer> | undefined;
   try {
     const counted = new CountedNetwork(network);
@@ -112,12 +103,41 @@ async function open<Query, Answer>(
   }
 }
 
+/**
+ * Writes the log that `openReplica` would begin with, unless there is one, and leaves the replica closed: it
+ * has promised nothing.
+ */
+export async function createLog<Query, Answer>(
+  options: Omit<ReplicaOptions<Query, Answer>, "network">,
+): Promise<void> {
+  const walOptions = { ...walOptionsOf(validateWithoutNetwork(options)), reserveBytes: 0 };
+  const { wal, snapshots } = await openWal(options.disk, walOptions);
+  await snapshots.close();
+  await wal.close();
+}
+
+function walOptionsOf<Query, Answer>(
+  options: Omit<CompleteReplicaOptions<Query, Answer>, "network">,
+): WalOptions {
+  const { id, clusterId, random, segmentBytes, reserveBytes, reserveGrows } = options;
+  return {
+    identity: { clusterId, nodeId: id },
+    incarnation: newIncarnation(random, options.join ? [] : options.voters),
+    start: startOf(options),
+    reserveBytes,
+    reserveGrows,
+    coveredBytesMax: options.snapshotKeepBytesMax,
+    keepsVersion3: () => options.stateMachine.mayGoBack?.() === true,
+    ...(segmentBytes === undefined ? {} : { segmentBytes }),
+  };
+}
+
 /** What an empty disk starts with: the first configuration, or none if this replica joins. */
 function startOf<Query, Answer>({
   voters,
   join,
   addresses,
-}: CompleteReplicaOptions<Query, Answer>): WalStart {
+}: Omit<CompleteReplicaOptions<Query, Answer>, "network">): WalStart {
   if (join) return { snapshot: joiningSnapshot, members: encodeMembers(emptyMemberTable) };
   const table = newMemberTable(voters.map((id) => [id, addresses.get(id) ?? ""]));
   return { snapshot: snapshotAtStart(confStateOf(voters)), members: encodeMembers(table) };

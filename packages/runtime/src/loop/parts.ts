@@ -204,6 +204,7 @@ export class ReplicaParts<Query, Answer> {
     this.events.emit({ kind: "peer-connected", peer });
     if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#loop.wake();
     if (this.#options.instance !== undefined) this.leadership.leadIfFirst();
+    this.leadership.onConnected();
     this.sender.onConnected(peer);
     this.digests.onConnected(peer);
     this.gate?.onConnected(peer);

@@ -42,6 +42,15 @@ export interface LeadershipOptions {
    * @default false; true for `openStore`
    */
   readonly leadsAlone?: boolean;
+
+  /**
+   * Whether a replica campaigns as soon as it is connected, until it has known a leader. For at most one
+   * member of a group.
+   *
+   * @default false
+   * @internal
+   */
+  readonly leadsFirst?: boolean;
 }
 
 /** The leadership options, with all defaults filled in. */
@@ -74,7 +83,15 @@ export function validateLeadershipOptions(
   const { earlyElections = isGuarded } = options;
   checkFlag("earlyElections", earlyElections);
   if (earlyElections && !isGuarded) refuse("earlyElections needs preVote and checkQuorum");
-  const { leadsAlone = false } = options;
+  const { leadsAlone = false, leadsFirst = false } = options;
   checkFlag("leadsAlone", leadsAlone);
-  return { clockDriftMax, handOverTimeoutMs, earlyElections, leadsAlone, leaseReads };
+  return {
+    clockDriftMax,
+    handOverTimeoutMs,
+    earlyElections,
+    leadsAlone,
+    // Otherwise it would depose a leader that it has not heard yet.
+    leadsFirst: leadsFirst && isGuarded,
+    leaseReads,
+  };
 }

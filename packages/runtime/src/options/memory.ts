@@ -30,10 +30,20 @@ export interface MemoryOptions {
    * @default nobody can tell
    */
   readonly isMemoryFull?: (() => boolean) | undefined;
+
+  /**
+   * Told what the state and the log take whenever they are measured, for replicas that share a limit.
+   *
+   * @default nobody is told
+   * @internal
+   */
+  readonly onMemoryUse?: ((stateBytes: number, logBytes: number) => void) | undefined;
 }
 
 /** The options for memory, with all defaults filled in. */
 export interface CompleteMemoryOptions {
+  /** @internal */
+  readonly onMemoryUse?: MemoryOptions["onMemoryUse"];
   /** `Infinity` for no limit. */
   readonly memoryBytesMax: number;
   /** Undefined for no limit. */
@@ -49,6 +59,7 @@ export function validateMemoryOptions(options: MemoryOptions): CompleteMemoryOpt
     memoryBytesMax: bytesMax === undefined ? Infinity : atLeastOne("memoryBytesMax", bytesMax),
     logCountMax: logCountMax === undefined ? undefined : atLeastOne("logCountMax", logCountMax),
     isMemoryFull,
+    ...(options.onMemoryUse && { onMemoryUse: options.onMemoryUse }),
   };
 }
 
