@@ -32,7 +32,7 @@ export const floorPlan: FloorPlan = {
     "testing/",
   ],
   typed: ["values/", "drafts/", "machine/"],
-  host: ["api/", "links/", "routing/"],
+  host: ["api/", "links/", "routing/", "catalog/", "placement/", "copies/", "open/"],
   store: [
     "model/",
     "tree/",

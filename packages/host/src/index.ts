@@ -7,6 +7,7 @@ export type {
   GroupOptions,
   Host,
   HostMembers,
+  NewGroupMachine,
   Shards,
   ShardsOptions,
 } from "./api/host.ts";
@@ -16,3 +17,4 @@ export type { CopyOptions, HostSettings, OpenHostOptions } from "./api/options.t
 export type { Disks, HostPorts, Requests, ValueBytes } from "./api/ports.ts";
 export type { HostStatus } from "./api/status.ts";
 export { openLinks } from "./links/links.ts";
+export { openHost } from "./open/open-host.ts";

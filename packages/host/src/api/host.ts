@@ -31,11 +31,25 @@ export type GroupLimits = Partial<
   >
 >;
 
-/** What a group replicates, or a function that makes it anew for each copy. Without shards, it gets 0. */
+/**
+ * Makes the state machine for a copy on this host. `shard` is 0 in a group without shards. If the copy `isNew`,
+ * it begins with an empty log: a state that is durable by itself must be emptied, since it is that of an
+ * earlier copy.
+ */
+export type NewGroupMachine<Query, Answer> = (
+  shard: number,
+  copy: { readonly isNew: boolean },
+) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>;
+
+/**
+ * What a group replicates. A copy may leave this host and return, and then needs an empty state again. A plain
+ * state machine is restored to its beginning for that; without snapshots of the kind `memory`, it serves one
+ * copy only.
+ */
 export type GroupMachine<Query, Answer> =
   | StateMachine<Query, Answer>
   | StateMachineMaker<Query, Answer>
-  | ((shard: number) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>);
+  | NewGroupMachine<Query, Answer>;
 
 /** The options of `Host.replica`. Where the copies go is decided once, by whoever creates the group. */
 export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
@@ -59,9 +73,7 @@ export interface ShardsOptions<Query, Answer> extends GroupLimits, CallOptions {
   /** How many shards there are. It never changes. */
   readonly count: number;
   /** The result of `replicated`, or a function that makes the state machine of a shard. */
-  readonly stateMachine:
-    | StateMachineMaker<Query, Answer>
-    | ((shard: number) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>);
+  readonly stateMachine: StateMachineMaker<Query, Answer> | NewGroupMachine<Query, Answer>;
   /** As for a group. */
   readonly copies?: number | undefined;
 }

@@ -14,6 +14,11 @@ export function nodeIdOf(host: NodeId, generation: number): NodeId {
   return host + generation * (hostIdMax + 1);
 }
 
+/** The generation of the copy `node`. */
+export function generationOf(node: NodeId): number {
+  return Math.floor(node / (hostIdMax + 1));
+}
+
 /** The host that holds the copy `node`. */
 export function hostOf(node: NodeId): NodeId {
   return node % (hostIdMax + 1);

@@ -1,0 +1,185 @@
+import { expected, none, RaftError } from "@quorate/core";
+import { type CallOptions, type Clock, type Replica, Sleeper } from "@quorate/runtime";
+import type { GroupId } from "../api/ids.ts";
+import type { Change } from "./changes.ts";
+import { encodeChanges } from "./format.ts";
+import type { CatalogMachine } from "./machine.ts";
+import type { CatalogState } from "./state.ts";
+
+/** A change that waits to be applied, and those who wait for that. */
+interface Submission {
+  readonly change: Change;
+  readonly waiters: Set<Waiter>;
+}
+
+interface Waiter {
+  readonly isWanted: () => boolean;
+  readonly resolve: () => void;
+}
+
+/** How many changes go into one entry at most. */
+const batchCountMax = 2000;
+
+const always = (): boolean => true;
+
+/** This host's member of the catalog's group: what it knows, and how it changes that. */
+export class Catalog {
+  readonly replica: Replica<undefined, undefined>;
+  /**
+   * Whether the state is at least as new as any that an earlier run of this host has seen. That needs a
+   * majority, once in each run.
+   */
+  isCurrent = false;
+  readonly #machine: CatalogMachine;
+  readonly #clock: Clock;
+  readonly #electionMs: number;
+  readonly #listeners = new Set<(groups: readonly GroupId[]) => void>();
+  /** By their bytes, so that a change waits only once however often it is asked for. */
+  readonly #submissions = new Map<string, Submission>();
+  readonly #sleeper: Sleeper;
+  /** The groups whose last change a restart without a majority might not know. */
+  #unsaved = new Set<GroupId>();
+  #saving: Promise<void> | undefined;
+  #isProposing = false;
+  #hasLookedInVain = false;
+
+  /** `machine` has applied all that `replica` knew to be committed when it started. */
+  constructor(
+    replica: Replica<undefined, undefined>,
+    machine: CatalogMachine,
+    { clock, electionMs }: { readonly clock: Clock; readonly electionMs: number },
+  ) {
+    this.replica = replica;
+    this.#machine = machine;
+    this.#clock = clock;
+    this.#electionMs = electionMs;
+    this.#sleeper = new Sleeper(clock);
+    machine.onChanged = (groups) => {
+      for (const id of groups) this.#unsaved.add(id);
+      this.#tell(groups);
+    };
+    void this.#becomeCurrent();
+  }
+
+  /** What this host has applied. */
+  get state(): CatalogState {
+    return this.#machine.state;
+  }
+
+  /** Calls `listener` when the state or `isCurrent` may have changed, until the result is called. */
+  onChange(listener: (groups: readonly GroupId[]) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /**
+   * Proposes `change` until it is applied here, and resolves then; never, if it is no longer wanted before, or
+   * the host closes. Changes that wait together share an entry.
+   */
+  submit(change: Change, isWanted: () => boolean = always): Promise<void> {
+    const key = encodeChanges([change]).join();
+    const submission = this.#submissions.get(key) ?? { change, waiters: new Set() };
+    this.#submissions.set(key, submission);
+    if (!this.#isProposing) {
+      this.#isProposing = true;
+      this.#clock.defer(() => void this.#propose());
+    }
+    return new Promise((resolve) => submission.waiters.add({ isWanted, resolve }));
+  }
+
+  /**
+   * Catches up with all that was committed before. Without a majority, that is given up after two election
+   * timeouts, and from then on at once until there is a leader. Returns whether it has succeeded.
+   */
+  async catchUp({ signal, timeoutMs = Infinity }: CallOptions = {}): Promise<boolean> {
+    if (this.#hasLookedInVain && this.replica.status().leader === none) return false;
+    try {
+      const options = { signal, timeoutMs: Math.min(timeoutMs, 2 * this.#electionMs) };
+      await this.replica.read(undefined, options);
+    } catch (error) {
+      if (expected(error).code === "aborted") throw error;
+      this.#hasLookedInVain = true;
+      return false;
+    }
+    this.#hasLookedInVain = false;
+    if (!this.isCurrent) {
+      this.isCurrent = true;
+      this.#tell([...this.state.groups.keys()]);
+    }
+    return true;
+  }
+
+  /**
+   * Resolves once a restart would know what is now known of `groups`, or of all. A log does not store at once
+   * what is committed, but a snapshot does. Only a restart without a majority needs it, so it may fail.
+   */
+  async save(groups?: readonly GroupId[]): Promise<void> {
+    const isUnsaved = (): boolean =>
+      groups?.some((id) => this.#unsaved.has(id)) ?? this.#unsaved.size > 0;
+    if (!isUnsaved()) return;
+    await this.#saving;
+    if (isUnsaved()) await (this.#saving ??= this.#takeSnapshot());
+  }
+
+  /** Proposes nothing more, and closes the replica. */
+  async close(): Promise<void> {
+    this.#sleeper.stop();
+    this.#submissions.clear();
+    await this.save();
+    await this.replica.close();
+  }
+
+  async #takeSnapshot(): Promise<void> {
+    // The replica learns what was applied after the listeners do.
+    await new Promise<void>((resolve) => this.#clock.defer(resolve));
+    const covered = new Map([...this.#unsaved].map((id) => [id, this.state.groups.get(id)]));
+    await this.replica.snapshot().catch(expected);
+    const isNewer = (id: GroupId): boolean =>
+      !covered.has(id) || covered.get(id) !== this.state.groups.get(id);
+    this.#unsaved = new Set([...this.#unsaved].filter(isNewer));
+    this.#saving = undefined;
+  }
+
+  async #becomeCurrent(): Promise<void> {
+    const stop = this.replica.subscribe((event) => {
+      if (this.isCurrent) stop();
+      else if (event.kind === "leader-changed" && event.leader !== none) void this.catchUp();
+    });
+    await this.catchUp();
+  }
+
+  async #propose(): Promise<void> {
+    while (this.#sleeper.isRunning) {
+      const batch = this.#takeBatch();
+      if (batch.length === 0) break;
+      try {
+        const { index } = await this.replica.propose(encodeChanges(batch.map(([, s]) => s.change)));
+        await this.replica.read(undefined, { consistency: "local", atLeast: index });
+      } catch (error) {
+        if (!(error instanceof RaftError)) throw error;
+        await this.#sleeper.sleep(this.#electionMs / 10);
+        continue;
+      }
+      for (const [key, { waiters }] of batch) {
+        this.#submissions.delete(key);
+        for (const { resolve } of waiters) resolve();
+      }
+    }
+    this.#isProposing = false;
+  }
+
+  #takeBatch(): [string, Submission][] {
+    const batch: [string, Submission][] = [];
+    for (const [key, submission] of this.#submissions) {
+      const { waiters } = submission;
+      for (const waiter of waiters) if (!waiter.isWanted()) waiters.delete(waiter);
+      if (waiters.size === 0) this.#submissions.delete(key);
+      else if (batch.push([key, submission]) === batchCountMax) break;
+    }
+    return batch;
+  }
+
+  #tell(groups: readonly GroupId[]): void {
+    for (const listener of [...this.#listeners]) listener(groups);
+  }
+}

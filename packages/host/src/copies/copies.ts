@@ -1,0 +1,144 @@
+import { RaftError } from "@quorate/core";
+import { StopSignal } from "@quorate/runtime";
+import type { GroupId } from "../api/ids.ts";
+import { copyOn } from "../catalog/state.ts";
+import { transferCountMax } from "../placement/leader-return.ts";
+import { Turns } from "../placement/turns.ts";
+import { type Definition, type GroupHost, HostedGroup } from "./hosted-group.ts";
+import { isSingle, Machines } from "./machines.ts";
+
+/** What the copies of a host work with. */
+export type CopiesHost = Omit<
+  GroupHost,
+  "machines" | "turns" | "transfers" | "signal" | "waiting" | "onGone" | "isAlive"
+>;
+
+/** How many directories are created, opened or removed at a time. */
+const diskWorkCountMax = 16;
+
+// In election timeouts:
+/** How long a copy waits for the program, or for anything else, before its host acts and says so. */
+export const patienceTimeouts = 10;
+/** How long a copy that has no log yet waits for the program before it makes room for one elsewhere. */
+const newPatienceTimeouts = 2;
+
+/** The groups that a host has to do with: it has a copy, or its program has asked for them. */
+export class Copies {
+  readonly #host: GroupHost;
+  readonly #groups = new Map<GroupId, HostedGroup>();
+  /** The group that each plain state machine was given for. */
+  readonly #owners = new WeakMap<object, GroupId>();
+
+  constructor(host: CopiesHost) {
+    const { catalog, links, clock, directories } = host;
+    this.#host = {
+      ...host,
+      machines: new Machines(clock),
+      turns: new Turns(diskWorkCountMax),
+      transfers: new Turns(transferCountMax),
+      signal: new StopSignal(),
+      waiting: new Map(),
+      isAlive: (id) => links.isAlive(id),
+      onGone: ({ id }) => this.#groups.delete(id),
+    };
+    catalog.onChange((ids) => this.#review(ids));
+    links.onLiveness((id) => {
+      if (links.isAlive(id)) for (const group of this.#groups.values()) group.onBack(id);
+    });
+    this.#review([...catalog.state.groups.keys(), ...directories.groups]);
+  }
+
+  /** The group `id`, if this host has to do with it. */
+  find(id: GroupId): HostedGroup | undefined {
+    return this.#groups.get(id);
+  }
+
+  /** Since when `group` has been waiting for what it `waitsFor`. */
+  waitedMs(group: HostedGroup): number {
+    const now = this.#host.clock.now();
+    return now - (this.#host.waiting.get(group) ?? now);
+  }
+
+  /** Throws `invalid_options` if `definition` has the state machine of a group other than `id`. */
+  checkOwner(id: GroupId | undefined, { stateMachine }: Definition): void {
+    const owner = this.#groups.get(this.#owners.get(stateMachine) ?? 0);
+    if (owner?.record === undefined || owner.id === id) return;
+    const message = `stateMachine is that of the group "${owner.name}": each group needs its own`;
+    throw new RaftError("invalid_options", message);
+  }
+
+  /** The program has asked for the group `id`. What it has said first counts. */
+  define(id: GroupId, definition: Definition): HostedGroup {
+    const group = this.#groupOf(id);
+    if (group.definition !== undefined) return group;
+    if (isSingle(definition.stateMachine)) this.#owners.set(definition.stateMachine, id);
+    group.definition = definition;
+    void group.review();
+    return group;
+  }
+
+  /** Acts on the groups that have waited too long. */
+  onLook(): void {
+    const { id: host, catalog, electionMs, troubles, waiting } = this.#host;
+    for (const group of [...waiting.keys()]) {
+      const { record, waitsFor, name } = group;
+      const timeouts = this.waitedMs(group) / electionMs;
+      const isLong = timeouts >= patienceTimeouts;
+      if (record === undefined) continue;
+      if (waitsFor === "machine") void group.review();
+      else if (waitsFor === "room" && isLong) group.retry();
+      else if (waitsFor === "replacement" && isLong) {
+        troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
+      } else if (waitsFor === "program") {
+        const isNew = copyOn(record, host)?.state === "new";
+        if (!isLong && !(isNew && timeouts >= newPatienceTimeouts)) continue;
+        troubles.note("unclaimed", name, (groups) => unclaimed(host, groups));
+        if (record.declined.includes(host)) continue;
+        const isWanted = (): boolean => group.definition === undefined;
+        void catalog.submit({ kind: "decline", group: group.id, host }, isWanted);
+      }
+    }
+  }
+
+  /** Hands over the leaderships, and closes all copies. */
+  async close(): Promise<void> {
+    this.#host.signal.abort();
+    await Promise.all([...this.#groups.values()].map((group) => group.review()));
+  }
+
+  #review(ids: readonly GroupId[]): void {
+    const { id: host, catalog, directories, signal } = this.#host;
+    if (signal.aborted) return;
+    for (const id of ids) {
+      const record = catalog.state.groups.get(id);
+      const isHere =
+        record !== undefined &&
+        (copyOn(record, host) !== undefined || record.declined.includes(host));
+      const concerns = isHere || this.#groups.has(id) || directories.nodesOf(id).length > 0;
+      if (concerns) void this.#groupOf(id).review();
+    }
+  }
+
+  #groupOf(id: GroupId): HostedGroup {
+    const group = this.#groups.get(id) ?? new HostedGroup(id, this.#host);
+    this.#groups.set(id, group);
+    return group;
+  }
+}
+
+function unclaimed(host: number, groups: string): RaftError {
+  return new RaftError(
+    "unavailable",
+    `host ${host} is to hold a copy of ${groups}, but its program has given no state machine: call ` +
+      "host.replica or host.shards on every host, or set the option groups. Meanwhile, other hosts hold " +
+      "what they can",
+  );
+}
+
+function unreplaced(host: number, groups: string): RaftError {
+  return new RaftError(
+    "log_lost",
+    `host ${host} has lost its copy of ${groups}, and has no new one yet: that needs a majority of the ` +
+      "copies, and of the hosts. If most copies are lost, only host.remove frees the name",
+  );
+}

@@ -1,0 +1,77 @@
+import { type NodeId, RaftError } from "@quorate/core";
+import type { Disk } from "@quorate/runtime";
+import type { GroupId } from "../api/ids.ts";
+import type { Disks } from "../api/ports.ts";
+
+const catalogName = "catalog";
+
+/** The directories of a host: that of the catalog, and one for each copy. Others are left alone. */
+export class Directories {
+  readonly #disks: Disks;
+  readonly #copies = new Map<GroupId, readonly NodeId[]>();
+
+  /** `names` are those that `disks` has. */
+  constructor(disks: Disks, names: readonly string[]) {
+    this.#disks = disks;
+    for (const name of names) {
+      const [, group, node] = /^group-([1-9]\d{0,14})-([1-9]\d{0,14})$/.exec(name) ?? [];
+      if (group !== undefined) this.#note(Number(group), Number(node));
+    }
+  }
+
+  /** The groups that have a directory. */
+  get groups(): GroupId[] {
+    return [...this.#copies.keys()];
+  }
+
+  /** The copies of `group` that have one. */
+  nodesOf(group: GroupId): readonly NodeId[] {
+    return this.#copies.get(group) ?? [];
+  }
+
+  /** Rejects with `log_lost` if copies have outlived it: a new catalog would give their ids to other groups. */
+  async openCatalog(): Promise<Disk> {
+    const disk = await this.#disks.open(catalogName);
+    if (this.#copies.size === 0 || (await holdsLog(disk))) return disk;
+    throw new RaftError(
+      "log_lost",
+      `this host has copies of ${this.#copies.size} groups, but its directory ${catalogName} was lost: ` +
+        "remove the host from its cluster, and add one with another id and an empty data directory",
+    );
+  }
+
+  /** Creates the directory if it is missing. */
+  open(group: GroupId, node: NodeId): Promise<Disk> {
+    this.#note(group, node);
+    return this.#disks.open(directoryOf(group, node));
+  }
+
+  /** The directory of a copy, unless that or its log is missing. */
+  async find(group: GroupId, node: NodeId): Promise<Disk | undefined> {
+    if (!this.nodesOf(group).includes(node)) return undefined;
+    const disk = await this.open(group, node);
+    return (await holdsLog(disk)) ? disk : undefined;
+  }
+
+  async remove(group: GroupId, node: NodeId): Promise<void> {
+    await this.#disks.remove(directoryOf(group, node));
+    const others = this.nodesOf(group).filter((other) => other !== node);
+    if (others.length === 0) this.#copies.delete(group);
+    else this.#copies.set(group, others);
+  }
+
+  #note(group: GroupId, node: NodeId): void {
+    const nodes = this.nodesOf(group);
+    if (!nodes.includes(node)) this.#copies.set(group, [...nodes, node]);
+  }
+}
+
+/** The name of the directory of a copy. */
+export function directoryOf(group: GroupId, node: NodeId): string {
+  return `group-${group}-${node}`;
+}
+
+/** If only a part of it is left, opening it says so. */
+async function holdsLog(disk: Disk): Promise<boolean> {
+  return (await disk.list()).some((name) => name.endsWith(".wal") || name.endsWith(".snap"));
+}

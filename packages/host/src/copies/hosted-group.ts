@@ -1,0 +1,326 @@
+import { asError, isDiskFull, type NodeId, none, RaftError } from "@quorate/core";
+import {
+  createLog,
+  type Disk,
+  type Random,
+  registryOf,
+  type Replica,
+  type ReplicaEvent,
+  type StopSignal,
+} from "@quorate/runtime";
+import { clusterIdBytesMax, decodeUtf8, encodeUtf8 } from "@quorate/wire";
+import type { GroupPlace } from "../api/groups.ts";
+import type { GroupLimits } from "../api/host.ts";
+import type { GroupId } from "../api/ids.ts";
+import type { HostStatus } from "../api/status.ts";
+import {
+  copyOn,
+  type GroupRecord,
+  hostsOf,
+  isGone,
+  nameOf,
+  type NameRecord,
+} from "../catalog/state.ts";
+import type { Turns } from "../placement/turns.ts";
+import { type Directories, directoryOf } from "./directories.ts";
+import type { GivenMachine, Machine, Machines } from "./machines.ts";
+import { type CopySetup, OpenCopy, type OpenCopyHost } from "./open-copy.ts";
+import type { Troubles } from "./troubles.ts";
+
+/** What the program has said about a group. */
+export interface Definition {
+  readonly stateMachine: GivenMachine;
+  readonly limits: GroupLimits;
+}
+
+/** What a group on a host works with. */
+export interface GroupHost extends OpenCopyHost {
+  readonly id: NodeId;
+  readonly clusterId: string;
+  readonly random: Random;
+  readonly directories: Directories;
+  readonly machines: Machines;
+  readonly troubles: Troubles;
+  /** For all work on directories. */
+  readonly turns: Turns;
+  /** Aborted when the host closes. */
+  readonly signal: StopSignal;
+  /** The groups that wait for something which may never come, with the time at which they began to. */
+  readonly waiting: Map<HostedGroup, number>;
+  /** What the option `groups` says. May throw. */
+  definitionOf(named: NameRecord): Definition | undefined;
+  /** Nothing is left of `group` on this host. */
+  onGone(group: HostedGroup): void;
+}
+
+/**
+ * One group as a host sees it. Whenever the catalog or the program says something new, it makes the copy and
+ * the directories here follow, one step at a time. Each step follows from the catalog and the disk alone, so a
+ * crash between two of them needs no recovery.
+ */
+export class HostedGroup implements GroupPlace {
+  readonly id: GroupId;
+  readonly name: string;
+  hosts: readonly NodeId[] = [];
+  definition: Definition | undefined;
+  /** Why the copy here does not run. */
+  failure: Error | undefined;
+  /** What it is among `waiting` for. */
+  waitsFor: "program" | "replacement" | "room" | "machine" | undefined;
+  readonly #host: GroupHost;
+  readonly #listeners = new Set<() => void>();
+  /** The copy that `#machine`, `#open` and `failure` belong to. */
+  #node: NodeId = none;
+  #machine: Machine | undefined;
+  #open: OpenCopy | undefined;
+  /** Whether a copy has failed before it could join, as any other would. */
+  #isUnfit = false;
+  #isDue = false;
+  #working: Promise<void> | undefined;
+
+  constructor(id: GroupId, host: GroupHost) {
+    this.id = id;
+    this.#host = host;
+    const { record } = this;
+    this.name = record === undefined ? `#${id}` : nameOf(record);
+    this.hosts = record === undefined ? [] : hostsOf(record);
+  }
+
+  /** What the catalog says; undefined once the group is removed. */
+  get record(): GroupRecord | undefined {
+    return this.#host.catalog.state.groups.get(this.id);
+  }
+
+  get copy(): Replica<unknown, unknown> | undefined {
+    return this.#open?.replica;
+  }
+
+  get state(): HostStatus["groups"][number]["state"] {
+    if (!this.hosts.includes(this.#host.id)) return "elsewhere";
+    if (this.failure !== undefined) return "failed";
+    const state = this.copy?.status().state;
+    if (state === "running" || state === "full") return state;
+    if (state === "removed") return "elsewhere";
+    return this.definition === undefined ? "unclaimed" : "opening";
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** `host` is heard again. */
+  onBack(host: NodeId): void {
+    this.#open?.onBack(host);
+  }
+
+  /** Something has changed. Resolves when nothing more can be done for now. Never rejects. */
+  review(): Promise<void> {
+    const { record } = this;
+    this.#open?.follow(record);
+    const hosts = record === undefined ? [] : hostsOf(record);
+    if (hosts.join() !== this.hosts.join()) {
+      this.hosts = hosts;
+      this.#tell();
+    }
+    this.#isDue = true;
+    return (this.#working ??= Promise.resolve().then(() => this.#work()));
+  }
+
+  /** Tries again what has failed for lack of room. */
+  retry(): void {
+    this.failure = undefined;
+    this.#isUnfit = false;
+    this.#wait(undefined);
+    void this.review();
+  }
+
+  async #work(): Promise<void> {
+    while (this.#isDue) {
+      this.#isDue = false;
+      await this.#step().catch((error: unknown) => this.#onFailed(asError(error)));
+    }
+    this.#working = undefined;
+    const isLeft = this.record !== undefined || this.#host.directories.nodesOf(this.id).length > 0;
+    if (!isLeft) this.#host.onGone(this);
+  }
+
+  async #step(): Promise<void> {
+    const { id: host, catalog, directories, turns, signal } = this.#host;
+    const { record } = this;
+    const own = signal.aborted ? undefined : record && copyOn(record, host);
+    if ((own?.node ?? none) !== this.#node) await this.#changeTo(own?.node ?? none);
+    if (signal.aborted) return;
+    for (const node of directories.nodesOf(this.id)) {
+      if (isGone(catalog.state, this.id, node)) await turns.take(() => this.#remove(node));
+    }
+    if (record === undefined || this.#isDue) return;
+    const hasDeclined = record.declined.includes(host);
+    if (own === undefined && !hasDeclined) return;
+    if (this.#isUnfit) return;
+    const definition = (this.definition ??= this.#host.definitionOf(record.named));
+    if (definition !== undefined && hasDeclined) {
+      void catalog.submit({ kind: "accept", group: this.id, host }, () => !this.#isUnfit);
+    }
+    if (own === undefined || this.#open !== undefined || this.failure !== undefined) return;
+    if (own.state === "lost") return this.#wait("replacement");
+    if (definition === undefined) return this.#wait("program");
+    // A group that had it before may still be closing.
+    const isHeld =
+      this.#machine === undefined && this.#host.machines.isHeld(definition.stateMachine);
+    if (isHeld) return this.#wait("machine");
+    this.#wait(undefined);
+    if (own.state === "new") await turns.take(() => this.#create(record, definition));
+    else {
+      await catalog.save([this.id]);
+      await turns.take(() => this.#start(record, definition));
+    }
+  }
+
+  /** Ends the copy here. `node` is the next one. */
+  async #changeTo(node: NodeId): Promise<void> {
+    const open = this.#open;
+    this.#open = undefined;
+    if (open !== undefined) {
+      this.#tell();
+      await open.close();
+    }
+    this.#release((open?.replica.status().commitIndex ?? none) !== none);
+    this.#node = node;
+    if (this.#isUnfit && !this.#host.signal.aborted) return;
+    this.failure = undefined;
+    this.#wait(undefined);
+  }
+
+  /** Gives a new copy its log. It takes part only once the catalog knows that it has one. */
+  async #create(record: GroupRecord, definition: Definition): Promise<void> {
+    const { catalog, directories, clock, signal } = this.#host;
+    // An earlier run may have seen it ready, and have voted with a log that is lost.
+    if (!catalog.isCurrent || signal.aborted || this.#machine !== undefined) return;
+    if (this.record !== record) return;
+    const node = this.#node;
+    const disk = await directories.open(this.id, node);
+    const setup = await this.#setup(record, definition, disk, true);
+    const founding = record.founders.includes(node) && { voters: record.founders, join: false };
+    await createLog({ ...setup, ...founding, clock });
+    void catalog.submit({ kind: "ready", group: this.id, node });
+  }
+
+  async #start(record: GroupRecord, definition: Definition): Promise<void> {
+    const { id: host, catalog, directories, troubles, signal } = this.#host;
+    if (signal.aborted || this.record === undefined) return;
+    const node = this.#node;
+    const disk = await directories.find(this.id, node);
+    if (disk === undefined) {
+      this.#wait("replacement");
+      // Otherwise this host may have removed it, and have forgotten that.
+      if (!catalog.isCurrent || this.record !== record) return;
+      troubles.note("lost", this.name, (groups) => {
+        const message = `host ${host} has lost its copy of ${groups}, and asks the others for a new one`;
+        return new RaftError("log_lost", `${message}: check its disk`);
+      });
+      void catalog.submit({ kind: "lost", group: this.id, node });
+      return;
+    }
+    const setup = await this.#setup(record, definition, disk, false);
+    const leadsFirst = record.leader === host && record.move?.to !== node;
+    try {
+      this.#open = await OpenCopy.open(record, { ...setup, leadsFirst, signal }, this.#host);
+    } catch (error) {
+      this.#release(true);
+      throw error;
+    }
+    this.#open.replica.subscribe((event) => this.#onEvent(event));
+    this.#open.follow(this.record);
+    this.#tell();
+  }
+
+  /** The options of the copy. With these, an empty disk founds nothing. */
+  async #setup(
+    { named }: GroupRecord,
+    { stateMachine, limits }: Definition,
+    disk: Disk,
+    isNew: boolean,
+  ): Promise<CopySetup> {
+    const { clusterId, random, machines, troubles } = this.#host;
+    this.#machine ??= await machines.take(stateMachine, this.id - named.first, isNew);
+    const registry = registryOf(this.#machine);
+    if (registry !== undefined) {
+      registry.warn = (warning) => troubles.note(warning.message, undefined, () => warning);
+    }
+    return {
+      ...limits,
+      id: this.#node,
+      voters: [],
+      join: true,
+      clusterId: decodeUtf8(encodeUtf8(`${this.id}/${clusterId}`, clusterIdBytesMax)),
+      stateMachine: this.#machine,
+      disk,
+      random,
+    };
+  }
+
+  async #remove(node: NodeId): Promise<void> {
+    const { id: host, directories, troubles, signal } = this.#host;
+    if (signal.aborted) return;
+    await directories.remove(this.id, node).catch((cause: unknown) => {
+      const message =
+        `host ${host} could not remove its directory ${directoryOf(this.id, node)}, which is no longer ` +
+        `needed, and tries again at its next start: ${asError(cause).message}`;
+      troubles.note("left", undefined, () => new RaftError("storage_failed", message, { cause }));
+    });
+  }
+
+  #onEvent(event: ReplicaEvent): void {
+    const { id: host, troubles } = this.#host;
+    if (event.kind === "failed") this.#onFailed(event.error);
+    if (event.kind !== "disk-full") return;
+    troubles.note("full", this.name, (groups) => {
+      const message = `the disk of host ${host} has no room for ${groups}: free some, or enlarge it`;
+      return new RaftError("disk_full", message);
+    });
+  }
+
+  #onFailed(error: Error): void {
+    const { id: host, catalog, troubles, signal } = this.#host;
+    if (signal.aborted) return;
+    const { record } = this;
+    const node = this.#node;
+    this.failure = error;
+    if (this.#open === undefined) this.#release(false);
+    const mayPass = isDiskFull(error) && this.#open === undefined;
+    this.#wait(mayPass ? "room" : undefined);
+    // A copy that has voted stays, with its directory, for somebody to look at.
+    if (record && (record.move?.to === node || copyOn(record, host)?.state === "new")) {
+      this.#isUnfit = true;
+      void catalog.submit({ kind: "decline", group: this.id, host }, () => this.#isUnfit);
+    }
+    const { code = "stopped", reason = error.message } = error instanceof RaftError ? error : {};
+    const remedy = mayPass ? "" : " Restart the host once that is mended.";
+    troubles.note(`${code} ${reason.replaceAll(/\d+/g, "")}`, this.name, (groups) => {
+      const message =
+        `the copy of ${groups} on host ${host} has stopped, and calls go to other copies: ${reason} ` +
+        `(in ${directoryOf(this.id, node)}).${remedy}`;
+      return new RaftError(code, message, { cause: error });
+    });
+    this.#tell();
+  }
+
+  #release(isUsed: boolean): void {
+    if (this.#machine !== undefined) this.#host.machines.release(this.#machine, isUsed);
+    this.#machine = undefined;
+  }
+
+  #wait(what: HostedGroup["waitsFor"]): void {
+    const { waiting, clock } = this.#host;
+    if (what === this.waitsFor) return;
+    this.waitsFor = what;
+    if (what === undefined) waiting.delete(this);
+    else waiting.set(this, clock.now());
+    this.#tell();
+  }
+
+  #tell(): void {
+    for (const listener of [...this.#listeners]) listener();
+  }
+}

@@ -1,0 +1,105 @@
+import { RaftError } from "@quorate/core";
+import type { Clock, StateMachine } from "@quorate/runtime";
+import type { GroupMachine } from "../api/host.ts";
+
+/** A state machine of any types. */
+export type Machine = StateMachine<unknown, unknown>;
+
+/** What a program may give as one. */
+export type GivenMachine = GroupMachine<unknown, unknown>;
+
+/** The state machines of the copies on a host. None of them gets an entry twice, or entries of two logs. */
+export class Machines {
+  readonly #clock: Clock;
+  readonly #held = new WeakSet<object>();
+  readonly #used = new WeakSet<Machine>();
+  /** The empty state of those that the program gave as objects. */
+  readonly #beginnings = new WeakMap<Machine, readonly Uint8Array[]>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Whether `given` is a state machine that a copy has now. */
+  isHeld(given: GivenMachine): boolean {
+    return this.#held.has(given);
+  }
+
+  /** The state machine for a copy, until `release`. Rejects with `invalid_options`, or what the program throws. */
+  async take(given: GivenMachine, shard: number, isNew: boolean): Promise<Machine> {
+    const made = typeof given === "function" ? given(shard, { isNew }) : given;
+    const machine = isMaker(made) ? made.newStateMachine(this.#clock) : made;
+    checkMachine(machine);
+    if (this.#held.has(machine)) throw unfit("is that of another group");
+    this.#held.add(machine);
+    try {
+      await this.#empty(machine, machine === given, isNew);
+    } catch (error) {
+      this.#held.delete(machine);
+      throw error;
+    }
+    return machine;
+  }
+
+  /** The copy has ended. `isUsed` says whether it may have applied anything. */
+  release(machine: Machine, isUsed: boolean): void {
+    this.#held.delete(machine);
+    if (isUsed) this.#used.add(machine);
+  }
+
+  async #empty(machine: Machine, isLasting: boolean, isNew: boolean): Promise<void> {
+    const { snapshots } = machine;
+    if (snapshots?.kind === "durable") {
+      // Otherwise it says itself where it goes on.
+      if (isNew && (await snapshots.appliedIndex()) !== 0) throw unfit(earlier);
+    } else if (this.#used.has(machine)) {
+      const beginning = this.#beginnings.get(machine);
+      if (snapshots === undefined || beginning === undefined) throw unfit(earlier);
+      await snapshots.restore(copiesOf(beginning));
+      this.#used.delete(machine);
+    } else if (snapshots !== undefined && isLasting && !this.#beginnings.has(machine)) {
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of snapshots.save()) chunks.push(Uint8Array.from(chunk));
+      this.#beginnings.set(machine, chunks);
+    }
+  }
+}
+
+/** Throws `invalid_options` unless `given`, which may come from JavaScript, is what its type says. */
+export function checkGiven(given: GivenMachine): void {
+  if (typeof given !== "function" && !isMaker(given)) checkMachine(given);
+}
+
+/** Whether `given` is one state machine, rather than a way to make any number. */
+export function isSingle(given: GivenMachine): given is Machine {
+  return typeof given !== "function" && !isMaker(given);
+}
+
+function isMaker(given: unknown): given is Extract<GivenMachine, { newStateMachine: unknown }> {
+  return (
+    typeof given === "object" && given !== null && !("apply" in given) && "newStateMachine" in given
+  );
+}
+
+function checkMachine(machine: Partial<Machine> | null | undefined): void {
+  if (typeof machine?.apply !== "function" || typeof machine.query !== "function") {
+    throw new RaftError("invalid_options", "stateMachine must be an object with apply and query");
+  }
+  const { snapshots } = machine;
+  if (snapshots !== undefined && !["memory", "durable"].includes(snapshots?.kind)) {
+    throw new RaftError("invalid_options", "snapshots must be of the kind memory or durable");
+  }
+}
+
+const earlier = "has the state of an earlier copy";
+
+function unfit(why: string): RaftError {
+  return new RaftError(
+    "invalid_options",
+    `the state machine ${why}: as stateMachine, give a function that makes an empty one for each new copy`,
+  );
+}
+
+async function* copiesOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void> {
+  for (const chunk of chunks) yield chunk.slice();
+}

@@ -1,0 +1,82 @@
+import { expected, type NodeId } from "@quorate/core";
+import type { Replica, ReplicaEvent, ReplicaOptions } from "@quorate/runtime";
+import type { Links } from "../api/links.ts";
+import type { GroupRecord } from "../catalog/state.ts";
+import { LeaderReturn, type LeaderReturnHost } from "../placement/leader-return.ts";
+import { Mover, type MoverHost } from "../placement/mover.ts";
+import type { MemoryShare, SharedMemory } from "./memory.ts";
+
+/** What an open copy works with. */
+export interface OpenCopyHost extends MoverHost, LeaderReturnHost {
+  readonly links: Links;
+  readonly memory: SharedMemory;
+}
+
+/** The options of a copy that its host does not provide. */
+export type CopySetup = Omit<ReplicaOptions<unknown, unknown>, "network" | "clock" | "tickMs">;
+
+/** The replica of a copy, and what it does for placement while it leads. */
+export class OpenCopy {
+  readonly replica: Replica<unknown, unknown>;
+  readonly #share: MemoryShare;
+  readonly #mover: Mover;
+  readonly #leaderReturn: LeaderReturn;
+  #group: GroupRecord | undefined;
+  #isLeader = false;
+
+  /** Rejects like `openReplica`. */
+  static async open(group: GroupRecord, setup: CopySetup, host: OpenCopyHost): Promise<OpenCopy> {
+    const { links, memory, clock } = host;
+    let replica: Replica<unknown, unknown> | undefined;
+    const share = memory.share(() => clock.defer(() => void replica?.snapshot().catch(expected)));
+    const { isMemoryFull } = setup;
+    try {
+      replica = await links.openCopy(group.id, {
+        ...setup,
+        onMemoryUse: share.onUse,
+        isMemoryFull: () => memory.isFull || isMemoryFull?.() === true,
+      });
+    } catch (error) {
+      share.end();
+      throw error;
+    }
+    return new OpenCopy(replica, share, host);
+  }
+
+  private constructor(replica: Replica<unknown, unknown>, share: MemoryShare, host: OpenCopyHost) {
+    this.replica = replica;
+    this.#share = share;
+    this.#mover = new Mover(replica.members, host);
+    this.#leaderReturn = new LeaderReturn(replica, host);
+    replica.subscribe((event) => this.#onEvent(event));
+    const { role, term } = replica.status();
+    this.#onEvent({ kind: "role-changed", role, term });
+  }
+
+  /** What the catalog says from now on; undefined if there is nothing more to do for it. */
+  follow(group: GroupRecord | undefined): void {
+    this.#group = group;
+    this.#mover.follow(this.#isLeader ? group : undefined);
+    this.#leaderReturn.follow(group);
+  }
+
+  /** `host` is heard again. */
+  onBack(host: NodeId): void {
+    this.#leaderReturn.onBack(host);
+  }
+
+  /** Never rejects: a replica that cannot be closed well has failed, and has said so. */
+  async close(): Promise<void> {
+    this.follow(undefined);
+    await Promise.allSettled([this.replica.close()]);
+    this.#share.end();
+  }
+
+  #onEvent(event: ReplicaEvent): void {
+    this.#leaderReturn.onEvent(event);
+    if (event.kind === "failed" || event.kind === "removed") this.#isLeader = false;
+    else if (event.kind === "role-changed") this.#isLeader = event.role === "leader";
+    else return;
+    this.follow(event.kind === "role-changed" ? this.#group : undefined);
+  }
+}

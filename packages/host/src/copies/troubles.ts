@@ -1,0 +1,51 @@
+import type { Clock } from "@quorate/runtime";
+
+/** Makes the error for a cause. `groups` names those that it concerns, such as `the group "orders"`. */
+export type Explanation = (groups: string) => Error;
+
+/** For how many election timeouts a cause must not have been noted before it is told again. */
+const overTimeouts = 60;
+/** How many groups an error names. */
+const namedCountMax = 3;
+
+/** Tells the program what is wrong: once for each cause, however many groups it concerns. */
+export class Troubles {
+  readonly #onError: (error: Error) => void;
+  readonly #clock: Clock;
+  readonly #overMs: number;
+  readonly #untold = new Map<string, { readonly names: Set<string>; explain: Explanation }>();
+  /** When each cause was last noted. */
+  readonly #notedAt = new Map<string, number>();
+
+  constructor(onError: (error: Error) => void, clock: Clock, electionMs: number) {
+    this.#onError = onError;
+    this.#clock = clock;
+    this.#overMs = overTimeouts * electionMs;
+  }
+
+  /** `cause` is the case, for the group `name` if it has to do with one. */
+  note(cause: string, name: string | undefined, explain: Explanation): void {
+    if (!this.#notedAt.has(cause)) this.#untold.set(cause, { names: new Set(), explain });
+    this.#notedAt.set(cause, this.#clock.now());
+    if (name !== undefined) this.#untold.get(cause)?.names.add(name);
+  }
+
+  /** Tells what is new since the last call. */
+  tell(): void {
+    for (const [cause, { names, explain }] of this.#untold) {
+      this.#untold.delete(cause);
+      this.#onError(explain(groupsCalled([...names])));
+    }
+    const now = this.#clock.now();
+    for (const [cause, atMs] of this.#notedAt) {
+      if (now - atMs > this.#overMs) this.#notedAt.delete(cause);
+    }
+  }
+}
+
+/** Names a few of the groups `names`, and counts the others. */
+export function groupsCalled(names: readonly string[]): string {
+  const named = names.slice(0, namedCountMax).map((name) => JSON.stringify(name));
+  const more = names.length > namedCountMax ? ` and ${names.length - namedCountMax} more` : "";
+  return `the group${names.length === 1 ? "" : "s"} ${named.join(", ")}${more}`;
+}

@@ -1,0 +1,78 @@
+import { type ReplicaOptions, validateWithoutNetwork } from "@quorate/runtime";
+import type { GroupLimits, GroupMachine } from "../api/host.ts";
+import type { OpenHostOptions } from "../api/options.ts";
+import type { Definition } from "../copies/hosted-group.ts";
+import { checkGiven, type GivenMachine, isSingle } from "../copies/machines.ts";
+import { copyDefaults } from "../copies/memory.ts";
+import { checkObject, refuse } from "./wishes.ts";
+
+/** The options of a call, or of a host, that are no limits of a replica. */
+const notLimits: ReadonlySet<string> = new Set([
+  "stateMachine",
+  "count",
+  "copies",
+  "hosts",
+  "signal",
+  "timeoutMs",
+  "companion",
+  "address",
+  "addresses",
+  "tickMs",
+]);
+
+/** Completes and checks what a program says about its groups, wherever their copies will be. */
+export class Definitions {
+  readonly #options: OpenHostOptions;
+  /** The options of some replica, beside which limits can be checked. */
+  readonly #example: Omit<ReplicaOptions<undefined, undefined>, "network">;
+
+  /** Throws `invalid_options` for the option `limits`. */
+  constructor(
+    options: OpenHostOptions,
+    example: Omit<ReplicaOptions<undefined, undefined>, "network">,
+  ) {
+    this.#options = options;
+    this.#example = example;
+    this.#limitsOf({});
+  }
+
+  /** Throws `invalid_options`. */
+  of<Query, Answer>(
+    options: GroupLimits & { readonly stateMachine: GroupMachine<Query, Answer> },
+    isShards: boolean,
+  ): Definition {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a host only passes queries on
+    const stateMachine = options.stateMachine as GivenMachine;
+    checkGiven(stateMachine);
+    if (isShards && isSingle(stateMachine)) {
+      refuse(
+        "each shard needs a state machine of its own: as stateMachine, give a function that makes one",
+      );
+    }
+    return { stateMachine, limits: this.#limitsOf(options) };
+  }
+
+  /** What the option `groups` says about `name`. Throws `invalid_options`, or what that throws. */
+  named(name: string, isShards: boolean): Definition | undefined {
+    const options = this.#options.groups?.(name);
+    if (options === undefined) return undefined;
+    checkObject(options);
+    return this.of(options, isShards);
+  }
+
+  #limitsOf(own: GroupLimits): GroupLimits {
+    const { limits: shared = {}, memoryBytesMax } = this.#options;
+    const given = [...Object.entries(shared), ...Object.entries(own)].filter(
+      ([key, value]) => value !== undefined && !notLimits.has(key),
+    );
+    const raft = { ...shared.raft, ...own.raft };
+    const limits: GroupLimits = {
+      ...copyDefaults,
+      memoryBytesMax,
+      ...Object.fromEntries(given),
+      raft,
+    };
+    validateWithoutNetwork({ ...this.#example, ...limits });
+    return limits;
+  }
+}

@@ -1,0 +1,204 @@
+import { expected, membersOf, type NodeId, none, RaftError } from "@quorate/core";
+import {
+  type CallOptions,
+  explain,
+  type Finding,
+  type Replica,
+  type ReplicaEvent,
+  StopSignal,
+} from "@quorate/runtime";
+import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
+import { hostOf } from "../api/ids.ts";
+import type { HostStatus } from "../api/status.ts";
+import { groupIdsOf, type GroupWish, hostsOf, nameOf, type NameRecord } from "../catalog/state.ts";
+import type { Definition, HostedGroup } from "../copies/hosted-group.ts";
+import type { Router } from "../routing/router.ts";
+import { shardsOf } from "../routing/shards.ts";
+import { type CallHost, HostCall } from "./call.ts";
+import type { Definitions } from "./definitions.ts";
+import { Members } from "./members.ts";
+import { Watch, type WatchHost } from "./watch.ts";
+import { checkFits, checkName, checkObject, type PlaceOptions, refuse, wishOf } from "./wishes.ts";
+
+/** The parts of a host. */
+export interface HostParts extends WatchHost {
+  readonly router: Router;
+  readonly definitions: Definitions;
+}
+
+/** A host that runs. */
+export class RunningHost implements Host {
+  readonly id: NodeId;
+  readonly members: HostMembers;
+  readonly #parts: HostParts & CallHost;
+  readonly #watch: Watch;
+  /** The handle of each group, so that a program may ask for it as often as it likes. */
+  readonly #handles = new WeakMap<HostedGroup, Replica<unknown, unknown>>();
+  #closing: Promise<void> | undefined;
+
+  constructor(parts: HostParts) {
+    this.id = parts.id;
+    this.#parts = { ...parts, signal: new StopSignal() };
+    this.members = new Members(this.#parts);
+    this.#watch = new Watch(parts);
+    parts.router.serve((id) => parts.copies.find(id));
+    parts.catalog.replica.subscribe((event) => this.#onEvent(event));
+  }
+
+  async replica<Query, Answer>(
+    name: string,
+    options: GroupOptions<Query, Answer>,
+  ): Promise<Replica<Query, Answer>> {
+    const [replica] = await this.#open<Query, Answer>(name, options, false);
+    if (replica === undefined) throw new RaftError("removed", `the group ${name} was removed`);
+    return replica;
+  }
+
+  async shards<Query, Answer>(
+    name: string,
+    options: ShardsOptions<Query, Answer>,
+  ): Promise<Shards<Query, Answer>> {
+    return shardsOf(await this.#open<Query, Answer>(name, options, true));
+  }
+
+  async remove(name: string, options: CallOptions = {}): Promise<void> {
+    const { catalog, copies } = this.#parts;
+    const call = new HostCall(this.#parts, options);
+    checkName(name);
+    await call.catchUp();
+    const named = catalog.state.names.get(name);
+    if (named === undefined) return;
+    await call.submit({ kind: "remove", group: named.first });
+    await Promise.all(groupIdsOf(named).map(async (id) => copies.find(id)?.review()));
+  }
+
+  status(): HostStatus {
+    const { catalog, copies, links } = this.#parts;
+    const groups = [...catalog.state.groups.values()].map((record) => {
+      const group = copies.find(record.id);
+      const leader = hostOf(group?.copy?.status().leader ?? none);
+      const state = group?.state ?? "elsewhere";
+      return { name: nameOf(record), hosts: hostsOf(record), leader, state };
+    });
+    const hosts = catalog.replica.members.list().members.map(({ id, address }) => ({
+      id,
+      address,
+      isAlive: links.isAlive(id),
+      isDrained: catalog.state.drains.has(id),
+      copies: groups.filter((group) => group.hosts.includes(id)).length,
+    }));
+    return { id: this.id, hosts, groups };
+  }
+
+  explain(): Finding[] {
+    return [...explain(this.#parts.catalog.replica.status())];
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    const { signal, router, copies, catalog, troubles } = this.#parts;
+    signal.abort();
+    this.#watch.stop();
+    router.close();
+    await copies.close();
+    // It closes the links, which the copies needed to hand over.
+    await catalog.close();
+    troubles.tell();
+  }
+
+  async #open<Query, Answer>(
+    name: string,
+    options: (GroupOptions<Query, Answer> | ShardsOptions<Query, Answer>) & PlaceOptions,
+    isShards: boolean,
+  ): Promise<Replica<Query, Answer>[]> {
+    const { catalog, copies, definitions } = this.#parts;
+    checkObject(options);
+    const wish = wishOf(name, options, isShards);
+    const definition = definitions.of(options, isShards);
+    const call = new HostCall(this.#parts, options);
+    // Without a majority, the groups that exist must work all the same.
+    const isCurrent = await catalog.catchUp(call.left);
+    for (;;) {
+      const named = catalog.state.names.get(name) ?? (await this.#create(wish, definition, call));
+      call.checkOpen();
+      if (named === undefined) continue;
+      checkFits(wish, named);
+      copies.checkOwner(named.first, definition);
+      const groups = groupIdsOf(named).map((id) => copies.define(id, definition));
+      for (const group of groups) {
+        await call.until(catalog, () => group.record === undefined || group.hosts.length > 0);
+      }
+      await Promise.all([catalog.save(groupIdsOf(named)), this.#opened(groups, call, isCurrent)]);
+      call.checkOpen();
+      // Otherwise somebody has removed it meanwhile.
+      if (groups[0]?.record !== undefined) return groups.map((group) => this.#handleOf(group));
+    }
+  }
+
+  async #create(
+    wish: GroupWish,
+    definition: Definition,
+    call: HostCall,
+  ): Promise<NameRecord | undefined> {
+    const { catalog, copies } = this.#parts;
+    if (!catalog.isCurrent) await call.catchUp();
+    if (!catalog.state.names.has(wish.name)) {
+      copies.checkOwner(undefined, definition);
+      const hosts = membersOf(catalog.replica.members.list().confState);
+      const unfit = wish.hosts.find((id) => !hosts.includes(id) || catalog.state.drains.has(id));
+      if (unfit !== undefined) refuse(`hosts names ${unfit}, which is no host, or is drained`);
+      await call.submit({ kind: "create", ...wish });
+    }
+    return catalog.state.names.get(wish.name);
+  }
+
+  /** Waits for the copies here, as far as they can open now. The groups work without them. */
+  async #opened(groups: readonly HostedGroup[], call: HostCall, isCurrent: boolean): Promise<void> {
+    for (const group of groups) {
+      const isSettled = (): boolean => {
+        const isNew = group.record?.copies.some(
+          (c) => c.state === "new" && hostOf(c.node) === this.id,
+        );
+        const isBlocked = group.waitsFor === "replacement" || (isNew === true && !isCurrent);
+        return isBlocked || group.state !== "opening";
+      };
+      await call.until(group, isSettled).catch((error: unknown) => {
+        const { code } = expected(error);
+        if (code !== "unavailable" && code !== "deadline_exceeded") throw error;
+      });
+    }
+  }
+
+  #handleOf<Query, Answer>(group: HostedGroup): Replica<Query, Answer> {
+    let handle = this.#handles.get(group);
+    if (handle === undefined || handle.status().state === "closed") {
+      handle = this.#parts.router.replicaOf(group, { ...group.definition?.limits, host: this.id });
+      this.#handles.set(group, handle);
+    }
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the types are those of its state machine
+    return handle as Replica<Query, Answer>;
+  }
+
+  /** Without the catalog's replica, a host has no links. */
+  #onEvent(event: ReplicaEvent): void {
+    if (event.kind !== "failed" && event.kind !== "removed") return;
+    this.#parts.troubles.note("end", undefined, () => {
+      if (event.kind === "removed") {
+        const message = `host ${this.id} was removed from its cluster, and has stopped: its id is used up`;
+        return new RaftError("removed", message);
+      }
+      const { error } = event;
+      const message = `host ${this.id} has stopped, since its catalog has failed: ${error.message}`;
+      return new RaftError(error instanceof RaftError ? error.code : "stopped", message, {
+        cause: error,
+      });
+    });
+    this.#parts.troubles.tell();
+    // Whoever closes it learns how that went.
+    void Promise.allSettled([this.close()]);
+  }
+}

@@ -1,0 +1,127 @@
+import { expected, isSafe, membersOf, type NodeId, RaftError, shownForNumber } from "@quorate/core";
+import type { CallOptions, MembersView, MemberWish, NewMember } from "@quorate/runtime";
+import type { HostMembers } from "../api/host.ts";
+import { hostIdMax } from "../api/ids.ts";
+import { copyOn, type Drain, type GroupRecord, hostsOf, nameOf } from "../catalog/state.ts";
+import { groupsCalled } from "../copies/troubles.ts";
+import { voterCountMax } from "../placement/voters.ts";
+import { type CallHost, HostCall } from "./call.ts";
+
+/** The codes after which a change of the catalog's members is simply asked for again. */
+const passing: ReadonlySet<string> = new Set([
+  "change_pending",
+  "leadership_lost",
+  "invalid_change",
+]);
+
+/** Adds, drains and removes hosts. The planner does what follows from that. */
+export class Members implements HostMembers {
+  readonly #host: CallHost;
+
+  constructor(host: CallHost) {
+    this.#host = host;
+  }
+
+  async add(host: Pick<NewMember, "id" | "address">, options: CallOptions = {}): Promise<void> {
+    const call = new HostCall(this.#host, options);
+    const id = checkedId(host?.id);
+    await call.catchUp();
+    await this.#change(call, ({ confState: { voters } }) => {
+      const as = voters.includes(id) || voters.length < voterCountMax ? "voter" : "learner";
+      return { kind: "add", id, address: host.address, as };
+    });
+    if (this.#host.catalog.state.drains.has(id)) {
+      await call.submit({ kind: "drain", host: id, drain: undefined });
+    }
+  }
+
+  async drain(id: NodeId, options: CallOptions = {}): Promise<void> {
+    const call = new HostCall(this.#host, options);
+    if (await this.#isMember(call, id)) await this.#empty(call, id, "drained");
+  }
+
+  async remove(id: NodeId, options: CallOptions = {}): Promise<void> {
+    const call = new HostCall(this.#host, options);
+    if (!(await this.#isMember(call, id))) return;
+    await this.#empty(call, id, "leaving");
+    try {
+      await this.#change(call, () => ({ kind: "remove", id }));
+    } catch (error) {
+      // A host that removes itself may end before it has the answer.
+      const { replica } = this.#host.catalog;
+      if (id !== replica.id || replica.status().state !== "removed") throw error;
+    }
+  }
+
+  /** Whether `id` is a host, rather than one that was removed. Rejects if it never was one. */
+  async #isMember(call: HostCall, id: NodeId): Promise<boolean> {
+    checkedId(id);
+    await call.catchUp();
+    const { confState, removed } = this.#host.catalog.replica.members.list();
+    if (removed.includes(id)) return false;
+    if (membersOf(confState).includes(id)) return true;
+    throw new RaftError("invalid_change", `there is no host ${id}`);
+  }
+
+  async #empty(call: HostCall, id: NodeId, drain: Drain): Promise<void> {
+    const { catalog } = this.#host;
+    const held = (): GroupRecord[] =>
+      [...catalog.state.groups.values()].filter((group) => copyOn(group, id) !== undefined);
+    const hosts = membersOf(catalog.replica.members.list().confState);
+    const others = hosts.filter((host) => host !== id && !catalog.state.drains.has(host));
+    const before = catalog.state.drains.get(id);
+    const stranded = held().filter(
+      (group) => others.length < group.named.copies && !isSpare(group),
+    );
+    function isSpare(group: GroupRecord): boolean {
+      return group.move !== undefined || others.some((host) => !hostsOf(group).includes(host));
+    }
+    if (others.length === 0) throw noOther(`host ${id} is the last that takes copies`);
+    if (drain === "drained" && before === undefined && stranded.length > 0) {
+      throw noOther(`no other host can take the copy of ${groupsCalled(stranded.map(nameOf))}`);
+    }
+    if (before !== drain && before !== "leaving")
+      await call.submit({ kind: "drain", host: id, drain });
+    const isCalledOff = (): boolean => !catalog.state.drains.has(id);
+    await call.until(
+      catalog,
+      () => isCalledOff() || held().length === 0,
+      () =>
+        `host ${id} to give away its copy of ${groupsCalled(held().map(nameOf))}. The moves go on, if ` +
+        "a group has a majority and another host can take the copy: ask again, or see explain()",
+    );
+    if (isCalledOff()) throw new RaftError("configuration_changed", `host ${id} was added again`);
+  }
+
+  async #change(call: HostCall, wishFor: (view: MembersView) => MemberWish): Promise<void> {
+    const { catalog, electionMs } = this.#host;
+    const { members } = catalog.replica;
+    for (;;) {
+      const wish = wishFor(members.list());
+      try {
+        await members.change(wish, call.left);
+        break;
+      } catch (error) {
+        const { code, reason } = expected(error);
+        if (!passing.has(code)) throw error;
+        await call.catchUp();
+        // The planner may have promoted the host meanwhile.
+        const isSame = JSON.stringify(wish) === JSON.stringify(wishFor(members.list()));
+        if (code === "invalid_change" && isSame) throw error;
+        await call.pause(electionMs / 10, `its turn: ${reason}`);
+      }
+    }
+    // So that the next call here knows of it.
+    if (wishFor(members.list()).kind === "add") await call.catchUp();
+  }
+}
+
+function checkedId(id: NodeId): NodeId {
+  if (isSafe(id) && id >= 1 && id <= hostIdMax) return id;
+  const message = `the id of a host must be an integer from 1 to ${hostIdMax}: got ${shownForNumber(id)}`;
+  throw new RaftError("invalid_argument", message);
+}
+
+function noOther(why: string): RaftError {
+  return new RaftError("invalid_change", `${why}: add a host first`);
+}

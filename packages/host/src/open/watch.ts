@@ -1,0 +1,145 @@
+import { membersOf, type NodeId, none, RaftError } from "@quorate/core";
+import { type Clock, explain, routinely, type Timer } from "@quorate/runtime";
+import type { GroupId } from "../api/ids.ts";
+import type { Links } from "../api/links.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import { nameOf } from "../catalog/state.ts";
+import { type Copies, patienceTimeouts } from "../copies/copies.ts";
+import type { Troubles } from "../copies/troubles.ts";
+import { Planner } from "../placement/planner.ts";
+
+/** What the watch works with. */
+export interface WatchHost {
+  readonly id: NodeId;
+  readonly clock: Clock;
+  readonly electionMs: number;
+  readonly links: Links;
+  readonly catalog: Catalog;
+  readonly copies: Copies;
+  readonly troubles: Troubles;
+}
+
+/** After how many election timeouts a move is overdue. */
+const overdueTimeouts = 60;
+
+/**
+ * The one timer of placement on a host. Once in an election timeout, it looks at what is waiting: hosts that
+ * are not heard, moves, and copies that do not run. It never looks at a group that is well.
+ */
+export class Watch {
+  readonly #host: WatchHost;
+  readonly #planner: Planner;
+  /** When this host first saw each move. */
+  readonly #moves = new Map<GroupId, { readonly generation: number; readonly sinceMs: number }>();
+  /** For how many looks each host has been silent, and the catalog (`none`) has had no leader. */
+  #silences = new Map<NodeId, number>();
+  #timer: Timer | undefined;
+
+  constructor(host: WatchHost) {
+    const { catalog, clock, links } = host;
+    this.#host = host;
+    this.#planner = new Planner({
+      catalog,
+      clock,
+      isAlive: (id) => links.isAlive(id),
+      isOverdue: (id) => this.#isOverdue(id),
+    });
+    links.onLiveness(() => this.#planner.wake());
+    catalog.onChange((ids) => this.#noteMoves(ids));
+    this.#noteMoves([...catalog.state.groups.keys()]);
+    this.#planner.wake();
+    this.#schedule();
+  }
+
+  /** For how long the group `id` has been moving. */
+  movedMs(id: GroupId): number {
+    const now = this.#host.clock.now();
+    return now - (this.#moves.get(id)?.sinceMs ?? now);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#planner.stop();
+  }
+
+  #schedule(): void {
+    this.#timer = this.#host.clock.setTimer(this.#host.electionMs, () => {
+      this.#schedule();
+      this.#look();
+    });
+    this.#timer.keepAlive?.(false);
+    routinely(this.#timer);
+  }
+
+  #look(): void {
+    const { catalog, copies, troubles } = this.#host;
+    copies.onLook();
+    this.#planner.onLook();
+    if (!catalog.isCurrent) void catalog.catchUp();
+    void catalog.save();
+    const isAnySilent = this.#lookAtHosts();
+    for (const id of this.#moves.keys()) {
+      const group = catalog.state.groups.get(id);
+      if (group === undefined || !this.#isOverdue(id)) continue;
+      this.#planner.wake();
+      if (!isAnySilent && copies.find(id)?.copy !== undefined) {
+        troubles.note("overdue", nameOf(group), overdue);
+      }
+    }
+    troubles.tell();
+  }
+
+  /** Returns whether a host has been silent for long. */
+  #lookAtHosts(): boolean {
+    const { id, catalog, links, troubles } = this.#host;
+    const status = catalog.replica.status();
+    const silent = membersOf(status.confState).filter((host) => !links.isAlive(host));
+    if (status.leader === none && silent.length === 0) silent.push(none);
+    this.#silences = new Map(silent.map((host) => [host, (this.#silences.get(host) ?? 0) + 1]));
+    const long = silent.filter((host) => (this.#silences.get(host) ?? 0) >= patienceTimeouts);
+    for (const host of long) {
+      troubles.note(`silent ${host}`, undefined, () => {
+        const peer = status.peers.find((each) => each.id === host);
+        if (host !== none) return unheard(id, host, peer?.lostReason);
+        const [finding] = explain(status);
+        const detail = finding === undefined ? "" : ` ${finding.message} ${finding.remedy}`;
+        return new RaftError("unavailable", `the hosts have no leader for their catalog.${detail}`);
+      });
+    }
+    if (status.state === "full") {
+      const message = `the disk of host ${id} has no room for its catalog: free some, or enlarge it`;
+      troubles.note("full", undefined, () => new RaftError("disk_full", message));
+    }
+    return long.length > 0;
+  }
+
+  #noteMoves(ids: readonly GroupId[]): void {
+    const { catalog, clock } = this.#host;
+    for (const id of ids) {
+      const group = catalog.state.groups.get(id);
+      if (group?.move === undefined) this.#moves.delete(id);
+      else if (this.#moves.get(id)?.generation !== group.generation) {
+        this.#moves.set(id, { generation: group.generation, sinceMs: clock.now() });
+      }
+    }
+  }
+
+  #isOverdue(id: GroupId): boolean {
+    return this.movedMs(id) >= overdueTimeouts * this.#host.electionMs;
+  }
+}
+
+function unheard(self: NodeId, host: NodeId, reason: string | undefined): RaftError {
+  return new RaftError(
+    "unavailable",
+    `host ${self} does not hear host ${host}${reason === undefined ? "" : ` (${reason})`}: start it, or ` +
+      `call members.remove(${host}) if it is lost, so that its copies are made anew`,
+  );
+}
+
+function overdue(groups: string): RaftError {
+  return new RaftError(
+    "catch_up_failed",
+    `a copy of ${groups} has been moving for long, and goes on: explain() on its hosts says what for`,
+  );
+}

@@ -1,0 +1,128 @@
+import { expected, type NodeId, none, type RoleKind } from "@quorate/core";
+import type { Clock, Replica, ReplicaEvent, Timer } from "@quorate/runtime";
+import { hostOf } from "../api/ids.ts";
+import { copyOn, type GroupRecord } from "../catalog/state.ts";
+import type { Turns } from "./turns.ts";
+
+/** What the return of a leadership works with. */
+export interface LeaderReturnHost {
+  readonly clock: Clock;
+  readonly electionMs: number;
+  /** Shared by all groups of the host. */
+  readonly transfers: Turns;
+  isAlive(host: NodeId): boolean;
+}
+
+/** How many leaderships a host hands on at a time. */
+export const transferCountMax = 4;
+
+// In election timeouts:
+/** How long a host must have been back before it leads again. */
+const settleTimeouts = 2;
+/** How long a leadership that was transferred here stays. */
+const giftTimeouts = 600;
+/** The longest pause between two attempts. It doubles, so a host that cannot keep leading does little harm. */
+const pauseTimeoutsMax = 256;
+
+/** Hands the leadership of one group to the host that should have it. It has no timer while that one does. */
+export class LeaderReturn {
+  readonly #replica: Replica<unknown, unknown>;
+  readonly #host: LeaderReturnHost;
+  #group: GroupRecord | undefined;
+  #role: RoleKind = "follower";
+  #lastLeader: NodeId = none;
+  /** Who has transferred the leadership to this copy, and when. Probably a program has asked for that. */
+  #gift: { readonly from: NodeId; readonly atMs: number } | undefined;
+  #notBeforeMs = Number.NEGATIVE_INFINITY;
+  #pauseTimeouts = 1;
+  #timer: Timer | undefined;
+  #isTrying = false;
+
+  constructor(replica: Replica<unknown, unknown>, host: LeaderReturnHost) {
+    this.#replica = replica;
+    this.#host = host;
+  }
+
+  /** What the catalog says from now on; undefined once the copy has ended. */
+  follow(group: GroupRecord | undefined): void {
+    if (group?.leader !== this.#group?.leader) this.#gift = undefined;
+    this.#group = group;
+    this.#schedule();
+  }
+
+  onEvent(event: ReplicaEvent): void {
+    if (event.kind === "leader-changed") {
+      if (event.leader !== none) this.#lastLeader = event.leader;
+    } else if (event.kind === "role-changed") {
+      // Only a transfer skips the pre-vote.
+      if (event.role === "candidate" && this.#role === "follower") {
+        this.#gift = { from: this.#lastLeader, atMs: this.#host.clock.now() };
+      } else if (event.role !== "leader") this.#gift = undefined;
+      this.#role = event.role;
+      this.#schedule();
+    } else if (event.kind === "peer-connected") this.onBack(hostOf(event.peer));
+    else if (event.kind === "peer-disconnected" && event.peer === this.#gift?.from) {
+      this.#gift = undefined;
+      this.#schedule();
+    }
+  }
+
+  /** `host`, or its copy, can be reached again. */
+  onBack(host: NodeId): void {
+    if (host !== this.#group?.leader) return;
+    const { clock, electionMs } = this.#host;
+    this.#gift = undefined;
+    this.#notBeforeMs = Math.max(this.#notBeforeMs, clock.now() + settleTimeouts * electionMs);
+    this.#schedule();
+  }
+
+  /** The copy that should lead instead of this one, if this one does. */
+  get #target(): NodeId | undefined {
+    const group = this.#group;
+    if (this.#role !== "leader" || group === undefined || group.move !== undefined)
+      return undefined;
+    const node = copyOn(group, group.leader)?.node;
+    return node === this.#replica.id ? undefined : node;
+  }
+
+  get #waitMs(): number {
+    const { clock, electionMs } = this.#host;
+    const gift = this.#gift;
+    // A copy that leaves transfers its leadership too.
+    const isKept = gift !== undefined && this.#group?.copies.some(({ node }) => node === gift.from);
+    const keptUntilMs = isKept === true ? gift.atMs + giftTimeouts * electionMs : -Infinity;
+    return Math.max(0, this.#notBeforeMs - clock.now(), keptUntilMs - clock.now());
+  }
+
+  #schedule(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (this.#isTrying || this.#target === undefined) return;
+    this.#timer = this.#host.clock.setTimer(this.#waitMs, () => {
+      this.#isTrying = true;
+      void this.#host.transfers.take(() => this.#try());
+    });
+    this.#timer.keepAlive?.(false);
+  }
+
+  async #try(): Promise<void> {
+    const { clock, electionMs } = this.#host;
+    const to = this.#target;
+    const { connected, progress } = this.#replica.status();
+    const isThere = to !== undefined && connected.includes(to) && this.#host.isAlive(hostOf(to));
+    if (isThere && this.#waitMs === 0) {
+      if (clock.now() - this.#notBeforeMs > pauseTimeoutsMax * electionMs) this.#pauseTimeouts = 1;
+      // Commands wait during a transfer, so the other copy must be able to take over at once.
+      const isReady = progress.some(({ id, kind }) => id === to && kind === "replicate");
+      const pauseTimeouts = isReady ? this.#pauseTimeouts : 1;
+      this.#notBeforeMs = clock.now() + pauseTimeouts * electionMs;
+      if (isReady) {
+        this.#pauseTimeouts = Math.min(pauseTimeoutsMax, 2 * pauseTimeouts);
+        await this.#replica.transferLeadership(to).catch(expected);
+      }
+    }
+    this.#isTrying = false;
+    // Otherwise `onBack` goes on.
+    if (isThere) this.#schedule();
+  }
+}

@@ -1,0 +1,86 @@
+import { expected, isMember, none } from "@quorate/core";
+import {
+  type CallOptions,
+  type Clock,
+  type ReplicaMembers,
+  Sleeper,
+  StopSignal,
+} from "@quorate/runtime";
+import type { Catalog } from "../catalog/catalog.ts";
+import type { GroupRecord, Move } from "../catalog/state.ts";
+
+/** What a mover works with. */
+export interface MoverHost {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  readonly electionMs: number;
+}
+
+/** Carries out the moves of a group while the copy here leads it, and tells the catalog. */
+export class Mover {
+  readonly #members: ReplicaMembers;
+  readonly #host: MoverHost;
+  #work: { readonly key: string; readonly stop: StopSignal } | undefined;
+
+  constructor(members: ReplicaMembers, host: MoverHost) {
+    this.#members = members;
+    this.#host = host;
+  }
+
+  /** Works on the move of `group` from now on; on none without a group. */
+  follow(group: GroupRecord | undefined): void {
+    const move = group?.move;
+    const isDue =
+      move !== undefined &&
+      !group?.copies.some(({ node, state }) => node === move.to && state === "new");
+    const key = isDue ? `${group?.generation} ${move.isCancelled}` : undefined;
+    if (key === this.#work?.key) return;
+    this.#work?.stop.abort();
+    this.#work = key === undefined ? undefined : { key, stop: new StopSignal() };
+    if (group && move && this.#work) void this.#persist(group, move, this.#work.stop);
+  }
+
+  async #persist({ id, generation }: GroupRecord, move: Move, signal: StopSignal): Promise<void> {
+    const { catalog, clock, electionMs } = this.#host;
+    const sleeper = new Sleeper(clock);
+    signal.addEventListener("abort", () => sleeper.stop());
+    // This may have been called from within an event of the replica.
+    await new Promise<void>((resolve) => clock.defer(resolve));
+    while (sleeper.isRunning) {
+      try {
+        const kind = await carryOut(this.#members, move, { signal });
+        void catalog.submit({ kind, group: id, generation });
+        return;
+      } catch (error) {
+        expected(error);
+        await sleeper.sleep(electionMs / 2);
+      }
+    }
+  }
+}
+
+/**
+ * Changes the members of a group as `move` says. Resolves with what became of it, once a majority of the group
+ * knows that. It may be repeated, and by a host whose catalog is behind: the copy that goes is removed for good,
+ * so a move that was done cannot be undone, and one that was undone cannot be done.
+ */
+async function carryOut(
+  members: ReplicaMembers,
+  { from, to, isCancelled }: Move,
+  options: CallOptions,
+): Promise<"moved" | "undone"> {
+  const joiner = { id: to, address: "" };
+  let view = members.list();
+  if (isCancelled && !view.confState.voters.includes(to)) {
+    // Only a member can be removed. Without `ifIndex`, it might have replaced `from` meanwhile.
+    if (!isMember(view.confState, to) && !view.removed.includes(to)) {
+      view = await members.add({ ...joiner, as: "learner" }, { ...options, ifIndex: view.index });
+    }
+    await members.remove(to, { ...options, ifIndex: view.index });
+    return "undone";
+  }
+  if (to === none) await members.remove(from, options);
+  else if (from === none) await members.add(joiner, options);
+  else await members.replace(from, joiner, options);
+  return "moved";
+}

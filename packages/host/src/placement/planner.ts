@@ -1,0 +1,94 @@
+import { expected, membersOf, type NodeId } from "@quorate/core";
+import type { Clock } from "@quorate/runtime";
+import type { GroupId } from "../api/ids.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import { plan } from "./rules.ts";
+import { voterChange } from "./voters.ts";
+
+/** What the planner works with. */
+export interface PlannerHost {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  isAlive(host: NodeId): boolean;
+  isOverdue(group: GroupId): boolean;
+}
+
+/** Applies the rules of placement, on the host that leads the catalog's group. It works only when told to. */
+export class Planner {
+  readonly #host: PlannerHost;
+  #isLeader: boolean;
+  #isDue = false;
+  /** How often this host has begun or ceased to lead. A plan belongs to one leadership. */
+  #turn = 0;
+  #isBusy = false;
+  #isChangingVoters = false;
+
+  constructor(host: PlannerHost) {
+    this.#host = host;
+    const { catalog } = host;
+    this.#isLeader = catalog.replica.status().role === "leader";
+    catalog.onChange(() => this.wake());
+    catalog.replica.subscribe((event) => {
+      if (event.kind === "role-changed") this.#onRole(event.role === "leader");
+      else if (event.kind === "members-changed") this.wake();
+    });
+  }
+
+  /** Something has changed that the rules depend on. */
+  wake(): void {
+    this.#isDue = true;
+    if (!this.#isLeader || this.#isBusy) return;
+    this.#isBusy = true;
+    const turn = this.#turn;
+    this.#host.clock.defer(() => void this.#plan(turn));
+  }
+
+  /** Tries again what may have failed. */
+  onLook(): void {
+    if (this.#isLeader) void this.#changeVoters();
+  }
+
+  stop(): void {
+    this.#onRole(false);
+  }
+
+  #onRole(isLeader: boolean): void {
+    this.#isLeader = isLeader;
+    this.#isBusy = false;
+    this.#turn += 1;
+    this.wake();
+  }
+
+  async #plan(turn: number): Promise<void> {
+    const { catalog } = this.#host;
+    const isWanted = (): boolean => turn === this.#turn;
+    if (!isWanted()) return;
+    this.#isDue = false;
+    if (catalog.isCurrent) {
+      void this.#changeVoters();
+      const changes = plan(catalog.state, {
+        hosts: membersOf(catalog.replica.members.list().confState),
+        isAlive: (host) => this.#host.isAlive(host),
+        isOverdue: (group) => this.#host.isOverdue(group),
+      });
+      // The next plan must count these.
+      await Promise.all(changes.map((change) => catalog.submit(change, isWanted)));
+    }
+    if (!isWanted()) return;
+    this.#isBusy = false;
+    if (this.#isDue) this.wake();
+  }
+
+  async #changeVoters(): Promise<void> {
+    const { catalog } = this.#host;
+    const { id, members } = catalog.replica;
+    const { confState, index } = members.list();
+    const isFit = (host: NodeId): boolean =>
+      this.#host.isAlive(host) && catalog.state.drains.get(host) !== "leaving";
+    const wish = voterChange(confState, id, isFit);
+    if (wish === undefined || this.#isChangingVoters) return;
+    this.#isChangingVoters = true;
+    await members.change(wish, { ifIndex: index }).catch(expected);
+    this.#isChangingVoters = false;
+  }
+}

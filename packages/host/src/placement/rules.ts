@@ -1,0 +1,246 @@
+import { type NodeId, none, quorum } from "@quorate/core";
+import { type GroupId, hostOf } from "../api/ids.ts";
+import type { GroupChange } from "../catalog/changes.ts";
+import {
+  type CatalogState,
+  copyOn,
+  type CopyRecord,
+  type GroupRecord,
+  hostsOf,
+  stayingOf,
+} from "../catalog/state.ts";
+import { Load } from "./loads.ts";
+
+/** What the rules know beyond the catalog. */
+export interface Circumstances {
+  /** All hosts of the cluster. */
+  readonly hosts: readonly NodeId[];
+  isAlive(host: NodeId): boolean;
+  /** Whether the move of a group takes so long that others should not wait for it. */
+  isOverdue(group: GroupId): boolean;
+}
+
+/** How many moves go on at once in a cluster, without and with those that are overdue. */
+export const moveCountMax = 4;
+const overdueCountMax = 16;
+
+/**
+ * What should change in the catalog now. Nothing, once the copies and the leaders of any two hosts differ by at
+ * most one, or no group can make that better. Each move for evenness lessens the sum of the squares of the
+ * counts, so there is no oscillation.
+ */
+export function plan(state: CatalogState, circumstances: Circumstances): GroupChange[] {
+  return new Plan(state, circumstances).make();
+}
+
+class Plan {
+  readonly #state: CatalogState;
+  readonly #given: Circumstances;
+  /** The hosts that are not drained. */
+  readonly #hosts: readonly NodeId[];
+  /** What the hosts will have once all moves are done. */
+  readonly #copies = new Load();
+  readonly #leaders = new Load();
+  /** At most one for each group. */
+  readonly #changes = new Map<GroupId, GroupChange>();
+  #freeMoves = moveCountMax;
+
+  constructor(state: CatalogState, circumstances: Circumstances) {
+    this.#state = state;
+    this.#given = circumstances;
+    this.#hosts = circumstances.hosts.filter((host) => !state.drains.has(host));
+    for (const group of state.groups.values()) this.#count(group, 1);
+  }
+
+  make(): GroupChange[] {
+    const groups = [...this.#state.groups.values()];
+    for (const group of groups) if (!group.hasBegun) this.#place(group);
+    const moving = groups.filter(({ move }) => move !== undefined);
+    for (const group of moving) this.#cancelIfHopeless(group);
+    const going = moving.filter((g) => this.#hasMajority(g) && !this.#given.isOverdue(g.id));
+    this.#freeMoves = Math.min(moveCountMax - going.length, overdueCountMax - moving.length);
+
+    const settled = groups.filter((group) => group.hasBegun && group.move === undefined);
+    const able = settled.filter((group) => this.#hasMajority(group));
+    // Groups that lack a copy come before those whose copy only has to leave.
+    for (const group of able) if (!this.#isWhole(group)) this.#mend(group);
+    const whole = able.filter((group) => this.#isWhole(group));
+    for (const group of whole) this.#mend(group);
+    const free = whole.filter(({ named }) => named.hosts.length === 0);
+    while (this.#freeMoves > 0 && this.#evenOutCopies(free));
+
+    for (const group of settled) this.#replaceUnfitLeader(group);
+    if (this.#freeMoves === moveCountMax || (this.#changes.size === 0 && going.length === 0)) {
+      for (const margin of [2, -Infinity]) for (const g of settled) this.#evenOutLeader(g, margin);
+    }
+    return [...this.#changes.values()];
+  }
+
+  /** Chooses the founders, and others if some of them will not do. */
+  #place(group: GroupRecord): void {
+    const { named, copies } = group;
+    const before = hostsOf(group);
+    const chosen = named.hosts.filter((host) => this.#hosts.includes(host));
+    const kept = named.hosts.length > 0 ? chosen : before.filter((h) => this.#canRun(group, h));
+    const others = this.#copies.sorted(
+      group,
+      this.#hosts.filter((host) => !kept.includes(host)),
+    );
+    // Rather a copy that has to wait for its host than one too few.
+    const best = [
+      ...kept,
+      ...others.filter((host) => this.#canRun(group, host)),
+      ...before,
+      ...others,
+    ];
+    const hosts = [...new Set(best)].filter((h) => this.#hosts.includes(h)).slice(0, named.copies);
+    const running = hosts.filter((host) => this.#canRun(group, host));
+    const isBetter = running.some((host) => !before.includes(host));
+    const isBroken = copies.length === 0 || copies.some((copy) => this.#mustGo(copy));
+    const [leader] = this.#leaders.sorted(group, running.length > 0 ? running : hosts);
+    if (leader === undefined || !(isBetter || isBroken)) return;
+    this.#count(group, -1);
+    for (const host of hosts) this.#copies.add(group, host, 1);
+    this.#leaders.add(group, leader, 1);
+    this.#add({ kind: "place", group: group.id, generation: group.generation, hosts, leader });
+  }
+
+  #cancelIfHopeless(group: GroupRecord): void {
+    const { id, generation, move, copies } = group;
+    if (move === undefined || move.to === none || move.isCancelled) return;
+    const isLost = copies.some(({ node, state }) => node === move.to && state === "lost");
+    if (isLost || !this.#canRun(group, hostOf(move.to))) {
+      this.#add({ kind: "cancel", group: id, generation });
+    }
+  }
+
+  /** Replaces a copy that cannot stay, or adds one that is missing. */
+  #mend(group: GroupRecord): void {
+    if (this.#freeMoves <= 0) return;
+    const { named, copies, declined } = group;
+    const bad = copies
+      .filter(
+        (copy) =>
+          this.#mustGo(copy) || (named.hosts.length === 0 && declined.includes(hostOf(copy.node))),
+      )
+      .sort((a, b) => Number(this.#runs(group, a)) - Number(this.#runs(group, b)));
+    if (bad.length === 0 && copies.length >= named.copies) return;
+    const spare = this.#hosts.filter((host) => copyOn(group, host) === undefined);
+    const [to] = this.#sparesOf(group);
+    for (const copy of bad) {
+      const host = hostOf(copy.node);
+      if (copy.state === "lost" && this.#canRun(group, host)) return this.#move(group, copy, host);
+      if (to !== undefined) return this.#move(group, copy, to);
+      const mayShrink = spare.length === 0 && this.#state.drains.get(host) === "leaving";
+      if (mayShrink && this.#hasMajority(group, copy)) return this.#move(group, copy, none);
+    }
+    if (to !== undefined) this.#move(group, undefined, to);
+  }
+
+  /** Moves one copy of `groups` off the fullest host that can give one away. Returns whether there was any. */
+  #evenOutCopies(groups: readonly GroupRecord[]): boolean {
+    const load = this.#copies;
+    const hosts = this.#hosts.filter((host) => this.#given.isAlive(host));
+    hosts.sort((a, b) => load.of(a) - load.of(b) || a - b);
+    for (const from of hosts.toReversed()) {
+      const emptier = hosts.filter((host) => load.of(from) - load.of(host) >= 2);
+      if (emptier.length === 0) return false;
+      const own = groups.filter((g) => copyOn(g, from) !== undefined && !this.#changes.has(g.id));
+      for (const to of emptier) {
+        const givesLeader = this.#leaders.of(from) - this.#leaders.of(to) >= 2;
+        const gain = (group: GroupRecord): number =>
+          2 * (load.ofShards(group, from) - load.ofShards(group, to)) +
+          Number((group.leader === from) === givesLeader);
+        const fitting = own.filter((g) => copyOn(g, to) === undefined && this.#canRun(g, to));
+        if (fitting.length === 0) continue;
+        const group = fitting.reduce((best, next) => (gain(next) > gain(best) ? next : best));
+        this.#move(group, copyOn(group, from), to);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** A host that is only down keeps its share, and takes it back when it returns. */
+  #replaceUnfitLeader(group: GroupRecord): void {
+    const copy = copyOn(group, group.leader);
+    if (copy !== undefined && !this.#mustGo(copy) && !group.declined.includes(group.leader)) return;
+    const [host] = this.#leaders.sorted(group, this.#mayLead(group));
+    if (host !== undefined) this.#lead(group, host);
+  }
+
+  /** Chooses a host that leads at least two groups fewer, and `shardsMargin` fewer of the same shards. */
+  #evenOutLeader(group: GroupRecord, shardsMargin: number): void {
+    const load = this.#leaders;
+    const { leader } = group;
+    const fewer = this.#mayLead(group).filter(
+      (host) =>
+        load.of(leader) - load.of(host) >= 2 &&
+        load.ofShards(group, leader) - load.ofShards(group, host) >= shardsMargin,
+    );
+    const [host] = load.sorted(group, fewer);
+    if (host !== undefined) this.#lead(group, host);
+  }
+
+  #mayLead(group: GroupRecord): NodeId[] {
+    const running = group.copies.filter((copy) => this.#runs(group, copy) && !this.#mustGo(copy));
+    return running.map(({ node }) => hostOf(node));
+  }
+
+  #lead(group: GroupRecord, host: NodeId): void {
+    if (this.#changes.has(group.id)) return;
+    this.#leaders.shift(group, group.leader, host);
+    this.#add({ kind: "lead", group: group.id, host });
+  }
+
+  #move(group: GroupRecord, copy: CopyRecord | undefined, host: NodeId): void {
+    const from = copy?.node ?? none;
+    this.#copies.shift(group, hostOf(from), host);
+    if (group.leader === hostOf(from)) this.#leaders.shift(group, group.leader, host);
+    this.#freeMoves -= 1;
+    this.#add({ kind: "move", group: group.id, generation: group.generation, from, host });
+  }
+
+  #add(change: GroupChange): void {
+    this.#changes.set(change.group, change);
+  }
+
+  #count(group: GroupRecord, count: number): void {
+    const hosts = stayingOf(group).map(({ node }) => hostOf(node));
+    for (const host of hosts) this.#copies.add(group, host, count);
+    const leader = hosts.includes(group.leader) ? group.leader : hosts.at(-1);
+    if (leader !== undefined) this.#leaders.add(group, leader, count);
+  }
+
+  /** The hosts that could take another copy now, the best first. */
+  #sparesOf(group: GroupRecord): NodeId[] {
+    const hosts = this.#hosts.filter(
+      (h) => copyOn(group, h) === undefined && this.#canRun(group, h),
+    );
+    return this.#copies.sorted(group, hosts);
+  }
+
+  #canRun({ declined }: GroupRecord, host: NodeId): boolean {
+    return !this.#state.drains.has(host) && this.#given.isAlive(host) && !declined.includes(host);
+  }
+
+  #runs({ declined }: GroupRecord, { node, state }: CopyRecord): boolean {
+    const host = hostOf(node);
+    return state === "ready" && this.#given.isAlive(host) && !declined.includes(host);
+  }
+
+  #mustGo({ node, state }: CopyRecord): boolean {
+    return state === "lost" || this.#state.drains.has(hostOf(node));
+  }
+
+  #isWhole(group: GroupRecord): boolean {
+    const { copies, named } = group;
+    return copies.length >= named.copies && copies.every((copy) => this.#runs(group, copy));
+  }
+
+  /** Whether most of the voters run, not counting `leaving`. */
+  #hasMajority(group: GroupRecord, leaving?: CopyRecord): boolean {
+    const voters = group.copies.filter((copy) => copy !== leaving && copy.node !== group.move?.to);
+    return voters.filter((copy) => this.#runs(group, copy)).length >= quorum(voters.length);
+  }
+}

@@ -1,0 +1,22 @@
+/** Lets a few tasks run at a time, in the order in which they come. */
+export class Turns {
+  #freeCount: number;
+  readonly #waiting = new Set<() => void>();
+
+  constructor(count: number) {
+    this.#freeCount = count;
+  }
+
+  async take<T>(task: () => Promise<T>): Promise<T> {
+    if (this.#freeCount > 0) this.#freeCount -= 1;
+    else await new Promise<void>((resolve) => this.#waiting.add(resolve));
+    try {
+      return await task();
+    } finally {
+      const [next] = this.#waiting;
+      if (next === undefined) this.#freeCount += 1;
+      else this.#waiting.delete(next);
+      next?.();
+    }
+  }
+}
