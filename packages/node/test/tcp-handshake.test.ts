@@ -209,3 +209,20 @@ test("bad bytes and oversized frames end a connection, and only that", async () 
   await until("a frame arrives", () => texts(one).includes("undisturbed"));
   expect(one.frames.length).toBe(1);
 });
+
+test("hosts connect with each other, and with no plain replica of the same name", async () => {
+  const [one, two] = [await openNode(1, { isHost: true }), await openNode(2, { isHost: true })];
+  const plain = await openNode(3);
+  introduce(one, two, plain);
+  const reasonAt = (node: typeof one, peer: number): string | undefined =>
+    node.refusals.find((refusal) => refusal.peer === peer && refusal.direction === "outgoing")
+      ?.error.message;
+  await until(
+    "all have been heard",
+    () => one.connected.has(2) && !!reasonAt(one, 3) && !!reasonAt(plain, 1),
+  );
+  const reason = /^wrong_identity: .*node 1 is a host of many groups, and node 3 the replica of a/;
+  expect(reasonAt(one, 3)).toMatch(reason);
+  expect(reasonAt(plain, 1)).toMatch(reason);
+  expect([one.connected.has(3), plain.connected.size]).toEqual([false, 0]);
+});

@@ -30,7 +30,7 @@ export interface TcpNode {
 /** Opens node `id` of the group 1, 2, 3 on a port that the system picks. It ends with the test. */
 export async function openNode(
   id: NodeId,
-  options: Partial<TcpNetworkOptions> = {},
+  options: Partial<TcpNetworkOptions> & { readonly isHost?: boolean } = {},
   incarnation: Uint8Array = new Uint8Array(16),
 ): Promise<TcpNode> {
   const frames: TcpNode["frames"] = [];
@@ -42,6 +42,7 @@ export async function openNode(
   const removedBy: NodeId[] = [];
   const seen: Introduction[] = [];
   const others = [1, 2, 3].filter((other) => other !== id);
+  const { isHost = false, ...given } = options;
   const network = new TcpNetwork({
     id,
     clusterId: "test",
@@ -51,8 +52,9 @@ export async function openNode(
     reconnectMsMin: 5,
     reconnectMsMax: 50,
     lingerMs: 100,
-    ...options,
+    ...given,
   });
+  if (isHost) network.setHost();
   onTestFinished(() => network.close());
   const receiver: Receiver = {
     onFrame: (from, frame) => frames.push({ from, frame }),

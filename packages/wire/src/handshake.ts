@@ -10,6 +10,9 @@ import { addressBytesMax, addressFlaw, encodeUtf8, nameProblem } from "./utf8.ts
  */
 export const protocolVersion = 2;
 
+/** What hosts of many groups say in its place, so that they and plain replicas of any release stay apart. */
+export const hostProtocolVersion = 1001;
+
 /** The longest cluster id, in bytes of UTF-8. */
 export const clusterIdBytesMax = 255;
 

@@ -5,7 +5,7 @@ export { addressFlaw } from "./utf8.ts";
 export { BatchFramer } from "./batch-framer.ts";
 export { referenceBytesMin } from "./chunk-writer.ts";
 export { encodedEntryBytes, readEntry, writeEntry } from "./entry.ts";
-export { clusterIdFlaw } from "./handshake.ts";
+export { clusterIdFlaw, hostProtocolVersion } from "./handshake.ts";
 export { prefixedBytes, ProtoReader } from "./protobuf.ts";
 export { encodeRecord, type FieldValue } from "./record.ts";
 export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";

@@ -26,6 +26,7 @@ export class CatalogNetwork extends WrappedNetwork {
 
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void> {
     const tap = this.#tap;
+    this.#network.setHost?.();
     tap.onOpen();
     const both: Receiver = {
       onFrame: (from, frame) => {

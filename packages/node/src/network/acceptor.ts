@@ -7,7 +7,14 @@ import {
   pieceBytesMax,
   type Receiver,
 } from "@quorate/runtime";
-import { decodeHello, decodeProbe, type Frame, FrameReader, isOfHandshake } from "@quorate/wire";
+import {
+  decodeHello,
+  decodeProbe,
+  type Frame,
+  FrameReader,
+  hostProtocolVersion,
+  isOfHandshake,
+} from "@quorate/wire";
 import type { Address } from "../addresses/address.ts";
 import {
   checkHello,
@@ -158,11 +165,13 @@ export class Acceptor {
       peer = hello.from;
       const problem = tls?.problemOf(socket, peer);
       if (problem !== undefined) throw problem;
-      isMeant = hello.clusterId === own.clusterId && hello.to === own.id;
+      const isAlike = (hello.protocolVersion === hostProtocolVersion) === (own.isHost === true);
+      const isOfCluster = isAlike && hello.clusterId === own.clusterId;
+      isMeant = isOfCluster && hello.to === own.id;
       const error = checkHello(hello, own, book);
       const node = introductionOf(hello);
       if (error === undefined) return node;
-      if (hello.clusterId === own.clusterId && book.reject(node)) receiver.onForeignSeen?.(node);
+      if (isOfCluster && book.reject(node)) receiver.onForeignSeen?.(node);
       throw error;
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;

@@ -9,6 +9,7 @@ import {
   encodeRefusal,
   encodeWelcome,
   type Hello,
+  hostProtocolVersion,
   type Origin,
   paddingBytesMax,
   protocolVersion,
@@ -29,6 +30,8 @@ export interface Identity {
   readonly address: string | undefined;
   /** Where its group began; undefined until its log says so. */
   readonly origin: Origin | undefined;
+  /** Whether it is a host of many groups. */
+  readonly isHost?: boolean;
 }
 
 /** A connection that one side refused, and the reason. */
@@ -60,13 +63,22 @@ export function introductionOf(hello: Hello): Introduction {
 /** Why a node with `book` refuses the sender of `hello`, or undefined if it does not. */
 export function checkHello(
   hello: Hello,
-  own: Pick<Identity, "id" | "clusterId">,
+  own: Pick<Identity, "id" | "clusterId" | "isHost">,
   book: PeerBook,
 ): RaftError | undefined {
-  if (hello.protocolVersion !== protocolVersion) {
+  const { isHost = false } = own;
+  if (hello.protocolVersion === versionOf(!isHost)) {
+    const [host, plain] = isHost ? [own.id, hello.from] : [hello.from, own.id];
+    return new RaftError(
+      "wrong_identity",
+      `node ${host} is a host of many groups, and node ${plain} the replica of a single one: ` +
+        "give them different addresses, or start both in the same way",
+    );
+  }
+  if (hello.protocolVersion !== versionOf(isHost)) {
     return new RaftError(
       "unsupported_version",
-      `node ${own.id} speaks version ${protocolVersion} of the protocol, not ${hello.protocolVersion}`,
+      `node ${own.id} speaks version ${versionOf(isHost)} of the protocol, not ${hello.protocolVersion}`,
     );
   }
   if (hello.clusterId !== own.clusterId) {
@@ -81,10 +93,14 @@ export function checkHello(
   return book.refusal(introductionOf(hello));
 }
 
+function versionOf(isHost: boolean): number {
+  return isHost ? hostProtocolVersion : protocolVersion;
+}
+
 /** The frame with which `own` introduces itself to `peer`. */
 export function helloFrame(own: Identity, peer: NodeId): Uint8Array {
-  const { id: from, ...said } = own;
-  const hello = { protocolVersion, from, to: peer, ...said };
+  const { id: from, isHost = false, ...said } = own;
+  const hello = { protocolVersion: versionOf(isHost), from, to: peer, ...said };
   return Buffer.concat(encodeFrame("hello", encodeHello(hello)));
 }
 

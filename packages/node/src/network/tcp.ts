@@ -87,6 +87,7 @@ export class TcpNetwork implements Network {
   #acceptor: Acceptor | undefined;
   #opened: Opened | undefined;
   #address: Address | undefined;
+  #isHost = false;
   #closing: Promise<void> | undefined;
 
   /** Throws `invalid_options`. Does nothing else until `open`. */
@@ -177,6 +178,11 @@ export class TcpNetwork implements Network {
    */
   unref(): void {
     this.#acceptor?.unref();
+  }
+
+  /** @internal */
+  setHost(): void {
+    this.#isHost = true;
   }
 
   setPeers(peers: readonly Peer[]): void {
@@ -314,6 +320,7 @@ export class TcpNetwork implements Network {
       id,
       clusterId,
       incarnation,
+      isHost: this.#isHost,
       get address() {
         return addressOf();
       },

@@ -115,6 +115,12 @@ export interface Network {
    * leaves this out does not tell groups of the same name apart.
    */
   setOrigin?(origin: Origin): void;
+  /**
+   * Before `open`: this node is a host of many groups, and must connect with no plain replica. A network that
+   * can meet none leaves this out.
+   * @internal
+   */
+  setHost?(): void;
   /** Stops delivering, and frees everything once what was sent has left, or would take too long to leave. */
   close(): Promise<void>;
 }
