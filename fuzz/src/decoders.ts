@@ -3,6 +3,7 @@ import { coordinationTargets } from "./coordination-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
 import { etcdPortTargets } from "./etcd-port-targets.ts";
 import { flightTargets } from "./flight-targets.ts";
+import { linkTargets } from "./link-targets.ts";
 import { newDraw } from "./mutation.ts";
 import { nodeTargets } from "./node-targets.ts";
 import { replicaTargets } from "./replica-targets.ts";
@@ -29,6 +30,7 @@ export async function tryDecoders(
     ...wireTargets,
     ...(await newDiskTargets()),
     ...replicaTargets,
+    ...linkTargets,
     ...flightTargets,
     ...(await newStoreTargets()),
     ...(await newOrderedStoreTargets()),

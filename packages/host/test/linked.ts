@@ -91,7 +91,7 @@ export class Linked extends VirtualTime {
     };
     const network = this.#network(id, enter);
     const options = { id, network, clock, random, tickMs, electionTimeoutTicks: 10 };
-    const links = openLinks({ ...options, clusterId: "hosts" });
+    const links = openLinks(options);
     const run: Run = { links, copies: new Map(), timerCount: 0, held: undefined };
     this.#runs.set(id, run);
     const deaf = { onFrame: ignore, onConnected: ignore, onDisconnected: ignore };

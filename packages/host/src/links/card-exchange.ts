@@ -1,8 +1,8 @@
+import { joinChunks } from "@quorate/core";
 import { malformed } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import type { CardBatch } from "./bundle.ts";
 import { type Card, decodeCards, encodeCard } from "./card.ts";
-import { joined } from "./pieces.ts";
 
 /** A batch takes no more cards once it has this many bytes. */
 const batchBytesMax = 32 * 1024;
@@ -84,6 +84,6 @@ export class CardExchange {
       bytes += card.length;
       if (bytes >= batchBytesMax) break;
     }
-    return joined(encoded);
+    return joinChunks(encoded);
   }
 }

@@ -29,7 +29,7 @@ describe("the network of a copy", () => {
       const network = hub.network(id);
       const random = new SeededRandom(id);
       const times = { tickMs: 10, electionTimeoutTicks: 10 };
-      const board = new Switchboard({ id, clusterId: "c", network, clock, random, ...times });
+      const board = new Switchboard({ id, network, clock, random, ...times });
       boards.set(id, board);
       await new CatalogNetwork(network, board).open(deaf);
     }

@@ -1,5 +1,6 @@
 // A frame that would hold up the others of its link travels in pieces.
-import { viewOf, writeRaw } from "@quorate/wire";
+import { joinChunks } from "@quorate/core";
+import { viewOf } from "@quorate/wire";
 import type { Parcel, Piece } from "./bundle.ts";
 
 /** The size of all pieces but the last, in bytes. */
@@ -53,14 +54,6 @@ export class Assembly {
       return undefined;
     }
     this.#partial.delete(whole);
-    return joined([...pieces].toSorted(([a], [b]) => a - b).map(([, piece]) => piece));
+    return joinChunks([...pieces].toSorted(([a], [b]) => a - b).map(([, piece]) => piece));
   }
-}
-
-/** A copy of `chunks` in a row. */
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
-  let offset = 0;
-  for (const chunk of chunks) offset = writeRaw(bytes, offset, chunk);
-  return bytes;
 }

@@ -12,8 +12,6 @@ import type { Session } from "./session.ts";
 export interface LinksOptions {
   /** The id of this host. */
   readonly id: NodeId;
-  /** The name of the cluster of hosts. */
-  readonly clusterId: string;
   /** Connects the hosts. It is opened and closed through `Links.catalogNetwork`. */
   readonly network: Network;
   readonly clock: Clock;

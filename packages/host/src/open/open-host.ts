@@ -38,7 +38,7 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
   };
   validateWithoutNetwork(setup);
   const definitions = new Definitions(options, setup);
-  const links = openLinks({ id, clusterId, network, clock, random, tickMs, electionTimeoutTicks });
+  const links = openLinks({ id, network, clock, random, tickMs, electionTimeoutTicks });
   const replica = await openReplica({ ...setup, network: links.catalogNetwork });
   await replayed(replica, options);
 

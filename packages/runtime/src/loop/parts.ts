@@ -32,7 +32,7 @@ import { MemoryGuard } from "../calls/memory-guard.ts";
 import { type MembersCalls, membersCallsOf } from "../members/calls.ts";
 import { Observer } from "../observe/observer.ts";
 import { HeartbeatFilter } from "../network/heartbeat-filter.ts";
-import type { Pace } from "../time/idle.ts";
+import type { TickSchedule } from "../time/idle.ts";
 import type { IdleGroup } from "../time/idle-group.ts";
 import { IdleTicks } from "../time/idle-ticks.ts";
 import { Outbox } from "../network/outbox.ts";
@@ -94,7 +94,7 @@ export class ReplicaParts<Query, Answer> {
   readonly #loop: LoopControl;
   readonly #forwarding: Forwarding;
   readonly #instrumentation: Instrumentation | undefined;
-  readonly #pace: Pace | undefined;
+  readonly #schedule: TickSchedule | undefined;
   readonly #commitNotifier: CommitNotifier | undefined;
   readonly #sessionSupport: SessionSupport;
   /** The snapshot that the state machine was restored from, until the core is told. */
@@ -130,7 +130,7 @@ export class ReplicaParts<Query, Answer> {
     );
     const wiring = { options, opened, loop, parts: this };
     this.idleGroup = newIdleGroup(wiring);
-    this.#pace = options.instance ? new IdleTicks(options, opened.node) : this.idleGroup;
+    this.#schedule = options.instance ? new IdleTicks(options, opened.node) : this.idleGroup;
     this.leadership = newLeadership(wiring);
     this.failover = newFastFailover(wiring);
     this.leaderMonitor = newLeaderMonitor(wiring);
@@ -182,7 +182,7 @@ export class ReplicaParts<Query, Answer> {
 
   /** How many ticks the loop is to take at a time. */
   get stride(): number {
-    return this.#pace?.stride(this.#isCalm) ?? 1;
+    return this.#schedule?.stride(this.#isCalm) ?? 1;
   }
 
   /** Tells the parts that count ticks. Returns how many the core is to get. */
@@ -192,7 +192,7 @@ export class ReplicaParts<Query, Answer> {
     this.diskGuard.onTicks(count);
     this.memory.onTicks();
     this.gate?.onTicks();
-    return this.#pace?.onTicks(count) ?? count;
+    return this.#schedule?.onTicks(count) ?? count;
   }
 
   /** Tells the parts that a connection to `peer` was made. */
@@ -200,7 +200,7 @@ export class ReplicaParts<Query, Answer> {
     this.observer.contacts.onConnected(peer);
     this.members.onConnected(peer, incarnation);
     this.heartbeats?.onConnected(peer);
-    this.#pace?.onConnected?.();
+    this.#schedule?.onConnected?.();
     this.events.emit({ kind: "peer-connected", peer });
     if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#loop.wake();
     if (this.#options.instance !== undefined) this.leadership.leadIfFirst();
@@ -455,7 +455,7 @@ export class ReplicaParts<Query, Answer> {
       receiver: this.receiver,
       onMessage: (message) => {
         this.observer.onMessage(message);
-        this.#pace?.onMessage?.(message);
+        this.#schedule?.onMessage?.(message);
       },
       isBehind: () =>
         this.diskQueue.unpersistedBytes > this.#options.unpersistedBytesMax ||

@@ -10,6 +10,7 @@ import { SnapshotSender } from "../snapshots/sender.ts";
 import { Snapshotter } from "../snapshots/snapshotter.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import type { Entries } from "./opened.ts";
+import type { IdleGroup } from "../time/idle-group.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
@@ -18,6 +19,7 @@ interface Neighbours {
   readonly diskGuard: DiskGuard;
   readonly events: Events;
   readonly members: Members;
+  readonly idleGroup: IdleGroup | undefined;
   interrupt(task: ExclusiveTask): void;
 }
 
@@ -42,8 +44,11 @@ export function newSnapshotter<Query, Answer>(
       dropsFirstEntry: options.instance !== undefined,
       neededIndex: () => parts.sender.neededIndex,
       onProgress: () => parts.diskGuard.onSnapshotProgress(),
-      onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) =>
-        parts.events.emit({ kind: "snapshot-taken", index, bytes, ms }),
+      onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) => {
+        // A tick finds out how much memory that has freed.
+        parts.idleGroup?.stir();
+        parts.events.emit({ kind: "snapshot-taken", index, bytes, ms });
+      },
       onFailed: (error) => parts.events.emit({ kind: "snapshot-failed", error }),
       onStorageFailed: (error) => loop.fail(failureOf("storage_failed", error)),
       resume: (work) => loop.resume(work),

@@ -10,7 +10,7 @@ import {
   type Ticks,
 } from "@quorate/core";
 import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
-import type { Pace, TickOptions } from "./idle.ts";
+import type { TickSchedule, TickOptions } from "./idle.ts";
 
 /** What an idle group depends on. */
 export interface IdleGroupHost {
@@ -41,7 +41,7 @@ const quietTicksMin = 2;
  * Every pump checks that this is still so, and starts the ticks if not. Only a tick changes what is
  * announced, so a call that is over by then, such as a read, costs the others nothing.
  */
-export class IdleGroup implements Pace {
+export class IdleGroup implements TickSchedule {
   readonly #timeoutTicks: Ticks;
   readonly #liveness: Liveness;
   readonly #host: IdleGroupHost;
@@ -90,9 +90,11 @@ export class IdleGroup implements Pace {
     return this.#isHolding ? 0 : count;
   }
 
-  /** Something has happened that asks for no pump itself, but may need ticks. */
+  /** Something has happened that the next tick must look at. */
   stir(): void {
-    if (this.#isHolding) this.#host.wake();
+    if (!this.#isHolding) return;
+    this.#isHolding = false;
+    this.#host.wake();
   }
 
   /** The replica has ended. Its network may stay open for long, if its disk or its state machine hangs. */

@@ -1,5 +1,11 @@
 import { type LogIndex, type Message, none, type RaftNode, type Ticks } from "@quorate/core";
-import { isOneOfMany, leaderStride, type Pace, standbyTimeouts, type TickOptions } from "./idle.ts";
+import {
+  isOneOfMany,
+  leaderStride,
+  type TickSchedule,
+  standbyTimeouts,
+  type TickOptions,
+} from "./idle.ts";
 
 /** What these ticks depend on. */
 export type TickedNode = Pick<
@@ -15,7 +21,7 @@ export type TickedNode = Pick<
  * So its core gets no ticks for that long after each. A candidate that asks for its vote ends this: a change
  * that it has not heard of may have made it a voter.
  */
-export class IdleTicks implements Pace {
+export class IdleTicks implements TickSchedule {
   readonly #options: TickOptions;
   readonly #node: TickedNode;
   /** The end of the log, and the ticks since that last moved, or something else happened. */

@@ -3,7 +3,7 @@ import type { ConfState, Message, NodeId, Ticks } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 
 /** When a replica takes its ticks. Without one, it takes each as it comes. */
-export interface Pace {
+export interface TickSchedule {
   /**
    * How many ticks to take at a time; infinitely many to set no timer. Asked after every pump. `isCalm`: the
    * group forms itself, all members are well, and no change of them waits.

@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import type { Parcel } from "./bundle.ts";
+import { FairQueue, Flow, sizeOf } from "./fair-queue.ts";
+import { SendWindow } from "./window.ts";
+
+const kibi = 1024;
+const block = new Uint8Array(1024 * kibi);
+
+function parcelOf(group: number, bytes: number): Parcel {
+  const chunks = [block.subarray(0, bytes)];
+  return { route: { group, from: 1, to: 1 }, type: "raft", chunks, skippedBytes: 0, bytes };
+}
+
+/** A queue whose window is full. */
+function fullQueue(): { queue: FairQueue; window: SendWindow } {
+  const window = new SendWindow(25);
+  window.onSent(1, window.bytes, 0);
+  return { queue: new FairQueue(window), window };
+}
+
+test("flows that flood share the link by bytes, whatever the size of their frames", () => {
+  const { queue, window } = fullQueue();
+  for (const [group, bytes] of [10 * kibi, 100 * kibi, 1024 * kibi].entries()) {
+    const flow = new Flow();
+    while (flow.bytes < 4096 * kibi) queue.push(flow, parcelOf(group, bytes));
+  }
+  const shares = [0, 0, 0];
+  for (let number = 1; number <= 40; number++) {
+    window.onEcho(number, 1000 * number * number);
+    const parcels = queue.take();
+    for (const { route, bytes } of parcels)
+      shares[route.group] = (shares[route.group] ?? 0) + bytes;
+    window.onSent(
+      number + 1,
+      parcels.reduce((sum, parcel) => sum + sizeOf(parcel), 0),
+      0,
+    );
+  }
+  expect(Math.min(...shares)).toBeGreaterThan(1024 * kibi);
+  expect(Math.max(...shares) - Math.min(...shares)).toBeLessThan(200 * kibi);
+});
+
+test("what waits is limited, and a flow that sends little passes all the same", () => {
+  const { queue } = fullQueue();
+  const floods = Array.from({ length: 6 }, () => new Flow());
+  for (const flow of floods) while (queue.push(flow, parcelOf(1, block.length)));
+  expect(floods.map(({ bytes }) => Math.round(bytes / block.length))).toEqual([
+    15, 15, 15, 15, 4, 0,
+  ]);
+  const light = new Flow();
+  for (let count = 0; count < 10; count++) expect(queue.push(light, parcelOf(2, kibi))).toBe(true);
+  expect(queue.take().map(({ route }) => route.group)).toEqual([2, 2, 2, 2, 2, 2, 2]);
+});
+
+test("the window grows while the link keeps up, however long it is, and shrinks when it does not", () => {
+  const window = new SendWindow(25);
+  let number = 0;
+  const sizeAfter = (roundTripMs: number): number => {
+    for (let round = 0; round < 20; round++) {
+      window.onSent(++number, window.bytes, 0);
+      window.onEcho(number, roundTripMs);
+    }
+    return window.bytes / kibi;
+  };
+  expect([sizeAfter(200), sizeAfter(300)]).toEqual([8192, 128]);
+});
