@@ -32,7 +32,7 @@ export const floorPlan: FloorPlan = {
     "testing/",
   ],
   typed: ["values/", "drafts/", "machine/"],
-  host: ["api/", "links/", "routing/", "catalog/", "placement/", "copies/", "open/"],
+  host: ["api/", "links/", "routing/", "catalog/", "placement/", "observe/", "copies/", "open/"],
   store: [
     "model/",
     "tree/",
@@ -120,6 +120,7 @@ export const floorPlan: FloorPlan = {
     "packed-page.ts",
     "store/",
     "overview/",
+    "hosts/",
     "jobs/",
     "page/",
     "http/admission/",

@@ -14,9 +14,18 @@ export type {
 export { type GroupId, hostIdMax, hostOf, nodeIdOf } from "./api/ids.ts";
 export type { Links } from "./api/links.ts";
 export type { CopyOptions, HostSettings, OpenHostOptions } from "./api/options.ts";
+export type {
+  CopyReport,
+  GroupSummary,
+  HostReport,
+  HostsUpdate,
+  HostUpdate,
+  InspectedCopy,
+} from "./api/overview.ts";
 export type { Disks, HostPorts, Requests, ValueBytes } from "./api/ports.ts";
 export type { HostStatus } from "./api/status.ts";
 export { decodeBundle, frameBundle } from "./links/bundle.ts";
 export { decodeCards, encodeCard } from "./links/card.ts";
 export { openLinks } from "./links/links.ts";
+export { decodeCopyQuestion } from "./observe/question.ts";
 export { openHost } from "./open/open-host.ts";

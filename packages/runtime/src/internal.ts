@@ -52,7 +52,7 @@ export {
 } from "./network/link-probe.ts";
 export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book.ts";
 export { eventTextLengthMax, reportedEventOf } from "./observe/event-words.ts";
-export { LoadRing, sampleCountMax } from "./observe/load.ts";
+export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
 export { Events } from "./observe/events.ts";
 export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";

@@ -8,6 +8,7 @@ import type {
   StateMachine,
 } from "@quorate/runtime";
 import type { StateMachineMaker } from "@quorate/typed";
+import type { HostInspector } from "./overview.ts";
 import type { HostStatus } from "./status.ts";
 
 /** The limits of a replica that a group may set for itself. The host provides all else. */
@@ -101,6 +102,12 @@ export interface Host {
   readonly id: NodeId;
   readonly members: HostMembers;
   /**
+   * For metrics and the dashboard.
+   *
+   * @internal
+   */
+  readonly inspector: HostInspector;
+  /**
    * The group `name`, which is created unless it exists. The result works wherever the copies are, also
    * while they move: without one here, calls go to a host that has one.
    */
@@ -115,9 +122,12 @@ export interface Host {
   ): Promise<Shards<Query, Answer>>;
   /** Removes a group, or shards, with their data, from all hosts. The name is free again. */
   remove(name: string, options?: CallOptions): Promise<void>;
-  /** What this host knows of the hosts and the groups. */
+  /** What this host knows of the hosts and the groups. The details of one are in the status of its replica. */
   status(): HostStatus;
-  /** What is wrong with this host and its groups, and what to do. One cause is told once. */
+  /**
+   * What is wrong with the hosts and the copies here, and what to do; empty if all is well. One cause is told
+   * once, however many groups it concerns, and the most important comes first.
+   */
   explain(): Finding[];
   /** Hands over its leaderships, and stops all its copies. Safe to call again. */
   close(): Promise<void>;

@@ -1,7 +1,9 @@
 import { expected, type NodeId } from "@quorate/core";
 import type { Replica, ReplicaEvent, ReplicaOptions } from "@quorate/runtime";
+import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { GroupRecord } from "../catalog/state.ts";
+import type { Journals } from "../observe/journals.ts";
 import { LeaderReturn, type LeaderReturnHost } from "../placement/leader-return.ts";
 import { Mover, type MoverHost } from "../placement/mover.ts";
 import type { MemoryShare, SharedMemory } from "./memory.ts";
@@ -10,6 +12,7 @@ import type { MemoryShare, SharedMemory } from "./memory.ts";
 export interface OpenCopyHost extends MoverHost, LeaderReturnHost {
   readonly links: Links;
   readonly memory: SharedMemory;
+  readonly journals: Journals;
 }
 
 /** The options of a copy that its host does not provide. */
@@ -18,7 +21,7 @@ export type CopySetup = Omit<ReplicaOptions<unknown, unknown>, "network" | "cloc
 /** The replica of a copy, and what it does for placement while it leads. */
 export class OpenCopy {
   readonly replica: Replica<unknown, unknown>;
-  readonly #share: MemoryShare;
+  readonly #end: () => void;
   readonly #mover: Mover;
   readonly #leaderReturn: LeaderReturn;
   #group: GroupRecord | undefined;
@@ -26,26 +29,37 @@ export class OpenCopy {
 
   /** Rejects like `openReplica`. */
   static async open(group: GroupRecord, setup: CopySetup, host: OpenCopyHost): Promise<OpenCopy> {
-    const { links, memory, clock } = host;
+    const { links, memory, clock, journals } = host;
     let replica: Replica<unknown, unknown> | undefined;
     const share = memory.share(() => clock.defer(() => void replica?.snapshot().catch(expected)));
     const { isMemoryFull } = setup;
     try {
-      replica = await links.openCopy(group.id, {
-        ...setup,
-        onMemoryUse: share.onUse,
-        isMemoryFull: () => memory.isFull || isMemoryFull?.() === true,
-      });
+      replica = await journals.begin(group, setup.observer, (observer) =>
+        links.openCopy(group.id, {
+          ...setup,
+          observer,
+          onMemoryUse: share.onUse,
+          isMemoryFull: () => memory.isFull || isMemoryFull?.() === true,
+        }),
+      );
     } catch (error) {
       share.end();
       throw error;
     }
-    return new OpenCopy(replica, share, host);
+    return new OpenCopy(group.id, replica, share, host);
   }
 
-  private constructor(replica: Replica<unknown, unknown>, share: MemoryShare, host: OpenCopyHost) {
+  private constructor(
+    id: GroupId,
+    replica: Replica<unknown, unknown>,
+    share: MemoryShare,
+    host: OpenCopyHost,
+  ) {
     this.replica = replica;
-    this.#share = share;
+    this.#end = () => {
+      share.end();
+      host.journals.end(id);
+    };
     this.#mover = new Mover(replica.members, host);
     this.#leaderReturn = new LeaderReturn(replica, host);
     replica.subscribe((event) => this.#onEvent(event));
@@ -69,7 +83,7 @@ export class OpenCopy {
   async close(): Promise<void> {
     this.follow(undefined);
     await Promise.allSettled([this.replica.close()]);
-    this.#share.end();
+    this.#end();
   }
 
   #onEvent(event: ReplicaEvent): void {

@@ -1,7 +1,6 @@
-import { expected, membersOf, type NodeId, none, RaftError } from "@quorate/core";
+import { expected, membersOf, type NodeId, RaftError } from "@quorate/core";
 import {
   type CallOptions,
-  explain,
   type Finding,
   type Replica,
   type ReplicaEvent,
@@ -10,8 +9,10 @@ import {
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
 import { hostOf } from "../api/ids.ts";
 import type { HostStatus } from "../api/status.ts";
-import { groupIdsOf, type GroupWish, hostsOf, nameOf, type NameRecord } from "../catalog/state.ts";
+import { groupIdsOf, type GroupWish, type NameRecord } from "../catalog/state.ts";
 import type { Definition, HostedGroup } from "../copies/hosted-group.ts";
+import { Inspector } from "../observe/inspector.ts";
+import type { Journals } from "../observe/journals.ts";
 import type { Router } from "../routing/router.ts";
 import { shardsOf } from "../routing/shards.ts";
 import { type CallHost, HostCall } from "./call.ts";
@@ -24,12 +25,14 @@ import { checkFits, checkName, checkObject, type PlaceOptions, refuse, wishOf } 
 export interface HostParts extends WatchHost {
   readonly router: Router;
   readonly definitions: Definitions;
+  readonly journals: Journals;
 }
 
 /** A host that runs. */
 export class RunningHost implements Host {
   readonly id: NodeId;
   readonly members: HostMembers;
+  readonly inspector: Inspector;
   readonly #parts: HostParts & CallHost;
   readonly #watch: Watch;
   /** The handle of each group, so that a program may ask for it as often as it likes. */
@@ -41,6 +44,11 @@ export class RunningHost implements Host {
     this.#parts = { ...parts, signal: new StopSignal() };
     this.members = new Members(this.#parts);
     this.#watch = new Watch(parts);
+    this.inspector = new Inspector({
+      ...parts,
+      isOverdue: (id) => this.#watch.isOverdue(id),
+      isClosed: () => this.#closing !== undefined,
+    });
     parts.router.serve((id) => parts.copies.find(id));
     parts.catalog.replica.subscribe((event) => this.#onEvent(event));
   }
@@ -73,25 +81,11 @@ export class RunningHost implements Host {
   }
 
   status(): HostStatus {
-    const { catalog, copies, links } = this.#parts;
-    const groups = [...catalog.state.groups.values()].map((record) => {
-      const group = copies.find(record.id);
-      const leader = hostOf(group?.copy?.status().leader ?? none);
-      const state = group?.state ?? "elsewhere";
-      return { name: nameOf(record), hosts: hostsOf(record), leader, state };
-    });
-    const hosts = catalog.replica.members.list().members.map(({ id, address }) => ({
-      id,
-      address,
-      isAlive: links.isAlive(id),
-      isDrained: catalog.state.drains.has(id),
-      copies: groups.filter((group) => group.hosts.includes(id)).length,
-    }));
-    return { id: this.id, hosts, groups };
+    return this.inspector.status();
   }
 
   explain(): Finding[] {
-    return [...explain(this.#parts.catalog.replica.status())];
+    return [...this.inspector.report().findings];
   }
 
   close(): Promise<void> {

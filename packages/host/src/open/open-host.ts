@@ -10,6 +10,7 @@ import { Directories } from "../copies/directories.ts";
 import { SharedMemory } from "../copies/memory.ts";
 import { Troubles } from "../copies/troubles.ts";
 import { openLinks } from "../links/links.ts";
+import { Journals } from "../observe/journals.ts";
 import { Router } from "../routing/router.ts";
 import { Definitions } from "./definitions.ts";
 import { RunningHost } from "./host.ts";
@@ -44,7 +45,7 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
 
   const catalog = new Catalog(replica, machine, { clock, electionMs });
   const troubles = new Troubles(onError, clock, electionMs);
-  const common = { id, clock, electionMs, links, catalog, troubles };
+  const common = { id, clock, electionMs, links, catalog, troubles, journals: new Journals(clock) };
   const copies = new Copies({
     ...common,
     clusterId,

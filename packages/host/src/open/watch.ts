@@ -42,7 +42,7 @@ export class Watch {
       catalog,
       clock,
       isAlive: (id) => links.isAlive(id),
-      isOverdue: (id) => this.#isOverdue(id),
+      isOverdue: (id) => this.isOverdue(id),
     });
     links.onLiveness(() => this.#planner.wake());
     catalog.onChange((ids) => this.#noteMoves(ids));
@@ -51,10 +51,11 @@ export class Watch {
     this.#schedule();
   }
 
-  /** For how long the group `id` has been moving. */
-  movedMs(id: GroupId): number {
-    const now = this.#host.clock.now();
-    return now - (this.#moves.get(id)?.sinceMs ?? now);
+  /** Whether the group `id` has been moving for long. */
+  isOverdue(id: GroupId): boolean {
+    const { clock, electionMs } = this.#host;
+    const sinceMs = this.#moves.get(id)?.sinceMs ?? Infinity;
+    return clock.now() - sinceMs >= overdueTimeouts * electionMs;
   }
 
   stop(): void {
@@ -80,7 +81,7 @@ export class Watch {
     const isAnySilent = this.#lookAtHosts();
     for (const id of this.#moves.keys()) {
       const group = catalog.state.groups.get(id);
-      if (group === undefined || !this.#isOverdue(id)) continue;
+      if (group === undefined || !this.isOverdue(id)) continue;
       this.#planner.wake();
       if (!isAnySilent && copies.find(id)?.copy !== undefined) {
         troubles.note("overdue", nameOf(group), overdue);
@@ -122,10 +123,6 @@ export class Watch {
         this.#moves.set(id, { generation: group.generation, sinceMs: clock.now() });
       }
     }
-  }
-
-  #isOverdue(id: GroupId): boolean {
-    return this.movedMs(id) >= overdueTimeouts * this.#host.electionMs;
   }
 }
 

@@ -28,6 +28,10 @@ export const findingCodes = [
   "certificate_expires",
   // What keeps nodes from reaching one another.
   "packets_lost",
+  // What keeps the copies of many groups on hosts from working.
+  "host_down",
+  "catalog_unavailable",
+  "copy_unclaimed",
   // Why there is no leader, or no stable one.
   "no_majority",
   "instance_stranded",
@@ -55,9 +59,10 @@ export const findingCodes = [
   "peer_silent",
   "peer_stalled",
   "instance_silent",
-  // What the next loss would cost a group that forms itself.
+  // What the next loss would cost a group that forms itself, or the groups on hosts.
   "no_spare_voter",
   "voters_not_spread",
+  "copies_not_spread",
   // Why calls are refused, or wait.
   "writes_busy",
   "reads_stalled",
@@ -71,6 +76,7 @@ export const findingCodes = [
   // What is in progress.
   "instance_joining",
   "instance_leaving",
+  "move_under_way",
   "change_under_way",
   "joint_configuration",
   "transfer_under_way",

@@ -1,4 +1,5 @@
 import type { LoadSample } from "../api/group-update.ts";
+import type { ReplicaObserver } from "../api/replica-observer.ts";
 
 /** How many seconds of load are kept. */
 export const sampleCountMax = 300;
@@ -7,6 +8,29 @@ export const sampleCountMax = 300;
 const durationCountMax = 256;
 /** A second in the ring: its number, the count, and the median and the longest of writes and of syncs. */
 const slotLength = 6;
+
+/** An observer that adds to the ring of `load`, whenever there is one. `other` is told everything as well. */
+export function loadObserver(
+  load: () => LoadRing | undefined,
+  other: ReplicaObserver = {},
+): ReplicaObserver {
+  return {
+    ...(other.onCommitted && { onCommitted: other.onCommitted.bind(other) }),
+    onPersisted: (batch) => {
+      load()?.addSync(batch.ms);
+      other.onPersisted?.(batch);
+    },
+    onApplied: (batch) => {
+      load()?.countApplied(batch.entryCount);
+      other.onApplied?.(batch);
+    },
+    onProposal: (stages) => {
+      const { queuedMs, persistedMs, committedMs, appliedMs } = stages;
+      load()?.addWrite(queuedMs + persistedMs + committedMs + appliedMs);
+      other.onProposal?.(stages);
+    },
+  };
+}
 
 /** The load of a replica in each of the last seconds. It has no timer, and does not grow. */
 export class LoadRing {

@@ -1,12 +1,13 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { NodeClock } from "@quorate/node";
-import type {
-  Clock,
-  Companion,
-  CompanionHost,
-  LibraryCompanion,
-  ReplicaObserver,
-  ReplicaStatus,
+import {
+  type Clock,
+  type Companion,
+  type CompanionHost,
+  type LibraryCompanion,
+  loadObserver,
+  type ReplicaObserver,
+  type ReplicaStatus,
 } from "@quorate/runtime";
 import { FormingWords, sharedKinds } from "./forming-words.ts";
 import { Journal } from "./journal.ts";
@@ -68,22 +69,7 @@ export class GroupOverview {
 
   /** The observer for the replica. `other` is told everything as well. */
   observer(other: ReplicaObserver = {}): ReplicaObserver {
-    const { load } = this.#journal;
-    return {
-      ...(other.onCommitted && { onCommitted: other.onCommitted.bind(other) }),
-      onPersisted: (batch) => {
-        load.addSync(batch.ms);
-        other.onPersisted?.(batch);
-      },
-      onApplied: (batch) => {
-        load.countApplied(batch.entryCount);
-        other.onApplied?.(batch);
-      },
-      onProposal: (stages) => {
-        load.addWrite(stages.queuedMs + stages.persistedMs + stages.committedMs + stages.appliedMs);
-        other.onProposal?.(stages);
-      },
-    };
+    return loadObserver(() => this.#journal.load, other);
   }
 
   /**

@@ -1,0 +1,205 @@
+// What is wrong with the hosts, as far as it follows from the catalog and the links.
+import { type NodeId, none, quorum, RaftError } from "@quorate/core";
+import type { Finding, ReplicaStatus } from "@quorate/runtime";
+import { downIn, type GroupFacts, type HostFacts, hostStatusOf, spareOf } from "./facts.ts";
+import { groupsNamed, hostsNamed } from "./words.ts";
+
+/** From how many copies on, and which share of the fuller host's, a difference is worth telling. */
+const uneven = { countMin: 8, shareMin: 1 / 4 };
+
+/** The findings about hosts and placement. `catalog` is the status of this host in the catalog's group. */
+export function causesIn(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
+  return [
+    ...hostsDown(facts),
+    ...catalogUnavailable(facts, catalog),
+    ...unclaimed(facts, catalog),
+    ...failed(facts),
+    ...lostLogs(facts),
+    ...moves(facts),
+    ...stranded(facts),
+    ...unevenSpread(facts),
+  ];
+}
+
+function hostsDown(facts: HostFacts): Finding[] {
+  const down = downIn(facts);
+  if (down.size === 0) return [];
+  const peers = [...down];
+  const hit = facts.groups.filter(({ voters }) => voters.some((id) => down.has(id)));
+  const spare = ({ voters, lost }: GroupFacts): number =>
+    spareOf(voters, lost.length === 0 ? down : new Set([...down, ...lost]));
+  const [stopped, bare] = [
+    hit.filter((one) => spare(one) < 0),
+    hit.filter((one) => spare(one) === 0),
+  ];
+  const costs = [
+    ...(stopped.length > 0 ? [`${groupsNamed(stopped)} without a majority`] : []),
+    ...(bare.length > 0 ? [`${groupsNamed(bare)} without a spare copy`] : []),
+  ];
+  const cost = costs.length > 0 ? `That leaves ${costs.join(", and ")}.` : "No group is at risk.";
+  const isSpared = facts.hosts.every(({ isAlive, isDrained }) => isAlive || isDrained);
+  return [
+    {
+      code: "host_down",
+      severity: stopped.length > 0 ? "error" : isSpared && hit.length === 0 ? "info" : "warning",
+      message: `Host ${facts.id} does not hear from ${hostsNamed(peers)}. ${cost}`,
+      remedy:
+        `Start ${hostsNamed(peers)}, or fix the connection. ` +
+        (stopped.length > 0
+          ? "No data is lost as long as the disks of a majority of each group come back."
+          : "If a host is gone for good, call members.remove: the others then replace its copies."),
+      peers,
+    },
+  ];
+}
+
+function catalogUnavailable(facts: HostFacts, { voters }: ReplicaStatus): Finding[] {
+  const down = downIn(facts);
+  if (voters.length === 0 || spareOf(voters, down) >= 0) return [];
+  const peers = voters.filter((id) => down.has(id));
+  return [
+    {
+      code: "catalog_unavailable",
+      severity: "error",
+      message:
+        `Host ${facts.id} hears ${voters.length - peers.length} of the catalog's ${voters.length} voters, ` +
+        `and ${quorum(voters.length)} are needed. No group can be created, moved or removed, and no host ` +
+        "added. Groups with a majority of their own go on.",
+      remedy: `Bring back ${hostsNamed(peers)}, or enough of them.`,
+      peers,
+    },
+  ];
+}
+
+function unclaimed({ id, groups }: HostFacts, { electionTimeoutMs }: ReplicaStatus): Finding[] {
+  const waiting = groups.filter(({ state }) => state === "unclaimed");
+  if (waiting.length === 0) return [];
+  // The programs on the hosts never ask for a new group at the same moment.
+  const isLate = waiting.some(({ waitedMs }) => waitedMs > 2 * electionTimeoutMs);
+  return [
+    {
+      code: "copy_unclaimed",
+      severity: isLate ? "warning" : "info",
+      message: `Host ${id} has no state machine for ${groupsNamed(waiting)}, and runs no copy until then.`,
+      remedy: `Let the program on host ${id} call replica or shards for every name, or set the option groups.`,
+    },
+  ];
+}
+
+/** One finding for each code of error. */
+function failed({ id, groups }: HostFacts): Finding[] {
+  const all = groups.filter(({ state }) => state === "failed");
+  const codeOf = ({ failure }: GroupFacts): string =>
+    failure instanceof RaftError ? failure.code : "unknown";
+  return Array.from(new Set(all.map(codeOf)), (subject) => {
+    const same = all.filter((group) => codeOf(group) === subject);
+    const reason = same[0]?.failure?.message.replace(/\.$/, "") ?? "it does not say why";
+    const which = same.length > 1 ? "copies" : "copy";
+    return {
+      code: subject === "diverged" ? "state_diverged" : "replica_failed",
+      severity: "error",
+      message:
+        `On host ${id}, the ${which} of ${groupsNamed(same)} stopped` +
+        `${same.length > 1 ? ". The first says" : ""}: ${reason}.`,
+      remedy: `Fix what the reason names, then start host ${id} again.`,
+      subject,
+    };
+  });
+}
+
+function lostLogs({ id, groups }: HostFacts): Finding[] {
+  const lacking = groups.filter(({ lost }) => lost.includes(id));
+  if (lacking.length === 0) return [];
+  return [
+    {
+      code: "replica_failed",
+      severity: "warning",
+      message: `Host ${id} has lost its copy of ${groupsNamed(lacking)}, and waits for a new one.`,
+      remedy: `Check the disk of host ${id}. A new copy needs a majority of the group, and of the catalog.`,
+      subject: "lost",
+    },
+  ];
+}
+
+function moves({ groups }: HostFacts): Finding[] {
+  const moving = groups.filter(({ move }) => move !== undefined);
+  const overdue = moving.filter(({ move }) => move?.isOverdue);
+  const told = overdue.length > 0 ? overdue : moving;
+  if (told.length === 0) return [];
+  const ends = (end: "from" | "to"): NodeId[] =>
+    [...new Set(told.map(({ move }) => move?.[end] ?? none))]
+      .filter((id) => id !== none)
+      .sort((a, b) => a - b);
+  const way = (["from", "to"] as const)
+    .filter((end) => ends(end).length > 0)
+    .map((end) => `${end} ${hostsNamed(ends(end))}`);
+  const what = `${told.length > 1 ? "Copies" : "A copy"} of ${groupsNamed(told)}`;
+  const verb = told.length > 1 ? "are" : "is";
+  return [
+    {
+      code: "move_under_way",
+      severity: overdue.length > 0 ? "warning" : "info",
+      message: `${what} ${verb} moving ${way.join(" ")}${overdue.length > 0 ? ", and overdue" : ""}.`,
+      remedy:
+        overdue.length > 0
+          ? "Unless the state is large, look at the findings of those hosts, and at the status of the group."
+          : "",
+      peers: [],
+    },
+  ];
+}
+
+/** Copies that have to leave their host, and that no other can take. */
+function stranded({ hosts, groups }: HostFacts): Finding[] {
+  const drained = hosts.filter(({ isDrained }) => isDrained).map(({ id }) => id);
+  const able = hosts.filter(({ isAlive, isDrained }) => isAlive && !isDrained).map(({ id }) => id);
+  const stuck = groups.filter(
+    (group) =>
+      group.move === undefined &&
+      drained.some((id) => group.hosts.includes(id)) &&
+      able.every((id) => group.hosts.includes(id) || group.declined.includes(id)),
+  );
+  if (stuck.length === 0) return [];
+  const peers = drained.filter((id) => stuck.some((group) => group.hosts.includes(id)));
+  return [
+    {
+      code: "copies_not_spread",
+      severity: "warning",
+      message:
+        `No host can take over ${groupsNamed(stuck)} from ${hostsNamed(peers)}, which should be drained: ` +
+        "every other has a copy already, is down, or cannot run one.",
+      remedy: "Add a host. Or call members.remove, after which these groups have a copy less.",
+      peers,
+      subject: "drain",
+    },
+  ];
+}
+
+/** A large difference between the fullest host and the emptiest, which no move can lessen. */
+function unevenSpread(facts: HostFacts): Finding[] {
+  const able = hostStatusOf(facts).hosts.filter(({ isAlive, isDrained }) => isAlive && !isDrained);
+  able.sort((a, b) => a.copies - b.copies);
+  const [least, most] = [able[0], able.at(-1)];
+  if (least === undefined || most === undefined) return [];
+  const gap = most.copies - least.copies;
+  if (gap < Math.max(uneven.countMin, uneven.shareMin * most.copies)) return [];
+  const fixed = facts.groups.filter(
+    ({ hosts }) => hosts.includes(most.id) && !hosts.includes(least.id),
+  );
+  if (!fixed.every(({ isPinned, declined }) => isPinned || declined.includes(least.id))) return [];
+  const why = fixed.every(({ isPinned }) => isPinned)
+    ? "were created with the option hosts"
+    : `cannot run on host ${least.id}, or were created with the option hosts`;
+  return [
+    {
+      code: "copies_not_spread",
+      severity: "info",
+      message:
+        `Host ${most.id} has ${most.copies} copies and host ${least.id} has ${least.copies}, and no move ` +
+        `can change that: ${groupsNamed(fixed)} ${why}.`,
+      remedy: "Nothing, if you meant that. Otherwise let every host run every group.",
+      peers: [most.id, least.id],
+      subject: "uneven",
+    },
+  ];
+}

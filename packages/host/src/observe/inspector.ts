@@ -1,0 +1,196 @@
+import { type NodeId, none, RaftError } from "@quorate/core";
+import {
+  type Clock,
+  explain,
+  type Finding,
+  ranked,
+  type Replica,
+  type ReplicaStatus,
+} from "@quorate/runtime";
+import { type GroupId, hostOf } from "../api/ids.ts";
+import type { CopyQuestion, CopyReport, HostInspector, HostReport } from "../api/overview.ts";
+import type { Requests } from "../api/ports.ts";
+import type { HostStatus } from "../api/status.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import { type GroupRecord, hostsOf, nameOf } from "../catalog/state.ts";
+import { causesIn } from "./causes.ts";
+import { downIn, type GroupFacts, type HostFacts, hostStatusOf, spareOf } from "./facts.ts";
+import type { Journals } from "./journals.ts";
+import { decodeCopyQuestion, jsonOf } from "./question.ts";
+import { type GroupFindings, summedUp, unexplained } from "./summary.ts";
+
+/** What an inspector looks at. */
+export interface InspectorHost {
+  readonly id: NodeId;
+  readonly clock: Clock;
+  readonly links: Requests;
+  readonly catalog: Catalog;
+  readonly journals: Journals;
+  readonly copies: {
+    /** What this host has of a group, if anything. */
+    find(group: GroupId): LocalGroup | undefined;
+    waitedMs(group: LocalGroup): number;
+  };
+  isOverdue(group: GroupId): boolean;
+  isClosed(): boolean;
+}
+
+interface LocalGroup extends Pick<GroupFacts, "state" | "failure"> {
+  readonly copy: Replica<unknown, unknown> | undefined;
+}
+
+/** Says how a host is doing, to its program and to the other hosts. It works only when it is asked. */
+export class Inspector implements HostInspector {
+  readonly catalog: Replica<undefined, undefined>;
+  readonly #host: InspectorHost;
+
+  constructor(host: InspectorHost) {
+    this.#host = host;
+    this.catalog = host.catalog.replica;
+    host.links.serve("overview", async (_, request) =>
+      jsonOf(request.length === 0 ? this.report() : this.#copyReport(decodeCopyQuestion(request))),
+    );
+  }
+
+  status(): HostStatus {
+    return hostStatusOf(this.#facts());
+  }
+
+  /** Looks at every copy. */
+  report(): HostReport {
+    const facts = this.#facts();
+    const down = downIn(facts);
+    const own = this.catalog.status();
+    const told: GroupFindings[] = [];
+    const copies: CopyReport[] = [];
+    const sizes = sizesOf(own);
+    for (const group of facts.groups) {
+      const { name, state, leader } = group;
+      if (state === "elsewhere") continue;
+      const status =
+        state === "failed" ? undefined : this.#host.copies.find(group.id)?.copy?.status();
+      if (status === undefined) {
+        const severity = group.move?.to === facts.id ? "info" : "warning";
+        copies.push({ name, term: 0, leader, appliedIndex: 0, severity });
+        continue;
+      }
+      const findings = unexplained(explain(status), group, down);
+      if (findings.length > 0) told.push({ name, findings });
+      const { term, appliedIndex } = status;
+      copies.push({ name, term, leader, appliedIndex, severity: findings[0]?.severity });
+      sizes.memoryBytes += sizesOf(status).memoryBytes;
+      sizes.logBytes += status.logBytes;
+    }
+    const ofCatalog = unexplained(explain(own), { voters: own.voters, move: undefined }, down);
+    const findings = this.#host.isClosed()
+      ? [endOf(own)]
+      : ranked([...causesIn(facts, own), ...summedUp([...told, { findings: ofCatalog }])]);
+    return { atMs: this.#host.clock.now(), findings, copies, ...sizes };
+  }
+
+  isReady(isLocal: boolean): boolean {
+    if (this.#host.isClosed()) return false;
+    if (isLocal) return true;
+    const { links, catalog } = this.#host;
+    const { members, confState } = this.catalog.members.list();
+    const down = new Set(members.map(({ id }) => id).filter((id) => !links.isAlive(id)));
+    const works = (voters: readonly NodeId[]): boolean => spareOf(voters, down) >= 0;
+    return works(confState.voters) || [...catalog.state.groups.values()].map(votersOf).some(works);
+  }
+
+  followCopies(onOpen: Parameters<HostInspector["followCopies"]>[0]): void {
+    this.#host.journals.follow(onOpen);
+  }
+
+  copiesOf(name: string): ReturnType<HostInspector["copiesOf"]> {
+    return this.#recordOf(name)?.copies.map(({ node }) => ({ id: node, host: hostOf(node) }));
+  }
+
+  ask(to: NodeId, question: CopyQuestion | undefined, timeoutMs: number): Promise<Uint8Array> {
+    const request = question === undefined ? new Uint8Array() : jsonOf(question);
+    return this.#host.links.ask(to, "overview", request, timeoutMs);
+  }
+
+  /** As a member of the store reports itself. A host does not know the version of the package. */
+  #copyReport(question: CopyQuestion): object {
+    const record = this.#recordOf(question.group);
+    const local = record && this.#host.copies.find(record.id);
+    const journal = record && this.#host.journals.of(record.id);
+    if (local?.copy === undefined || journal === undefined) {
+      const why = local?.failure === undefined ? "" : `: ${local.failure.message}`;
+      throw new RaftError("unavailable", `its copy is ${local?.state ?? "elsewhere"}${why}`);
+    }
+    const status = local.copy.status();
+    const hosts = this.catalog.members.list().members;
+    const members = local.copy.members.list().members.map(({ id, role, priority }) => {
+      const address = hosts.find((host) => host.id === hostOf(id))?.address ?? "";
+      return { id, role, priority, address: `${address} (host ${hostOf(id)})`.trimStart() };
+    });
+    const findings = explain(status);
+    return { ...journal.newsFor(question, status.id), version: "", status, findings, members };
+  }
+
+  #recordOf(name: string): GroupRecord | undefined {
+    return [...this.#host.catalog.state.groups.values()].find((group) => nameOf(group) === name);
+  }
+
+  #facts(): HostFacts {
+    const { id, catalog, links } = this.#host;
+    const hosts = this.catalog.members.list().members.map(({ id: host, address }) => ({
+      id: host,
+      address,
+      isAlive: links.isAlive(host),
+      isDrained: catalog.state.drains.has(host),
+    }));
+    return {
+      id,
+      hosts,
+      groups: Array.from(catalog.state.groups.values(), (g) => this.#factsOf(g)),
+    };
+  }
+
+  #factsOf(record: GroupRecord): GroupFacts {
+    const { id, copies, move, declined, named } = record;
+    const local = this.#host.copies.find(id);
+    const { state = "elsewhere", failure } = local ?? {};
+    const waitedMs = local && state === "unclaimed" ? this.#host.copies.waitedMs(local) : 0;
+    const isOverdue = move !== undefined && this.#host.isOverdue(id);
+    return {
+      id,
+      name: nameOf(record),
+      hosts: hostsOf(record),
+      voters: votersOf(record),
+      leader: hostOf(this.#host.journals.of(id)?.leader ?? none),
+      lost: copies.filter((copy) => copy.state === "lost").map(({ node }) => hostOf(node)),
+      declined,
+      isPinned: named.hosts.length > 0,
+      move: move && { from: hostOf(move.from), to: hostOf(move.to), isOverdue },
+      state,
+      failure,
+      waitedMs,
+    };
+  }
+}
+
+function votersOf({ copies, move }: GroupRecord): NodeId[] {
+  return copies.filter(({ node }) => node !== move?.to).map(({ node }) => hostOf(node));
+}
+
+function sizesOf({ memory, logBytes }: ReplicaStatus): { memoryBytes: number; logBytes: number } {
+  return { memoryBytes: memory.stateBytes + memory.logBytes, logBytes };
+}
+
+/** Why a host has stopped. All else follows from that. */
+function endOf({ id, state, failure }: ReplicaStatus): Finding {
+  if (state === "removed") {
+    const message = `Host ${id} was removed from its cluster for good.`;
+    const remedy = "To come back, it needs an empty data directory and an id that was never used.";
+    return { code: "replica_removed", severity: "error", message, remedy };
+  }
+  const remedy = `Start host ${id} again.`;
+  if (failure === undefined) {
+    return { code: "replica_closed", severity: "error", message: `Host ${id} is closed.`, remedy };
+  }
+  const message = `Host ${id} has stopped, since its catalog has failed: ${failure}.`;
+  return { code: "replica_failed", severity: "error", message, remedy };
+}

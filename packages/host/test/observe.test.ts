@@ -1,0 +1,139 @@
+import { expect, test } from "vitest";
+import type { Host } from "../src/index.ts";
+import { Cluster, Words, words } from "./cluster.ts";
+
+const carts = { ...words, count: 12 };
+
+/** Hosts with twelve shards, which have become idle. */
+async function withCarts(hostCount: number): Promise<Cluster> {
+  const cluster = await Cluster.start(hostCount);
+  await cluster.onAll((host) => host.shards("carts", carts));
+  await cluster.until(() => cluster.leaderCounts.every((count) => count === 12 / hostCount));
+  await cluster.pass(5000);
+  return cluster;
+}
+
+function said(host: Host): string[] {
+  return host.explain().map(({ severity, code, message }) => `${severity} ${code}: ${message}`);
+}
+
+test("idle hosts have no findings, and looking at them wakes no group", async () => {
+  const cluster = await withCarts(4);
+  const host = cluster.host(1);
+  let frameCount = 0;
+  const copies: (() => number)[] = [];
+  host.inspector.followCopies(({ replica }) => {
+    frameCount += replica.status().counters.sent.frames;
+    copies.push(() => replica.status().counters.sent.frames);
+    return () => {};
+  });
+  for (let look = 0; look < 3; look++) {
+    expect([...cluster.hosts.values()].flatMap(said)).toEqual([]);
+    await cluster.pass(4000);
+  }
+  expect(copies.reduce((sum, count) => sum + count(), 0)).toBe(frameCount);
+
+  const { hosts, groups } = host.status();
+  const own = { id: 1, address: "", isAlive: true, isDrained: false };
+  expect(hosts[0]).toEqual({ ...own, copies: 9, leaders: 3, moves: 0 });
+  expect(hosts.map((one) => one.copies)).toEqual([9, 9, 9, 9]);
+  const states = groups.map(({ state, leader }) => `${state} ${leader > 0}`).toSorted();
+  expect(states).toEqual(groups.map((_, at) => (at < 3 ? "elsewhere false" : "running true")));
+});
+
+test("hosts that are down are told once, with what that costs", async () => {
+  const cluster = await withCarts(3);
+  const names = '12 groups ("carts/0", "carts/1", "carts/2" and 9 more)';
+  cluster.kill(3);
+  await cluster.pass(6000);
+  expect(said(cluster.host(1))).toEqual([
+    `warning host_down: Host 1 does not hear from host 3. That leaves ${names} without a spare copy.`,
+  ]);
+  cluster.kill(2);
+  await cluster.pass(6000);
+  expect(said(cluster.host(1))).toEqual([
+    `error host_down: Host 1 does not hear from hosts 2, 3. That leaves ${names} without a majority.`,
+    expect.stringMatching(/^error catalog_unavailable: Host 1 hears 1 of the catalog's 3 voters/),
+  ]);
+  expect([false, true].map((isLocal) => cluster.host(1).inspector.isReady(isLocal))).toEqual([
+    false,
+    true,
+  ]);
+  await cluster.run(cluster.host(1).close());
+  expect(said(cluster.host(1))).toEqual(["error replica_closed: Host 1 is closed."]);
+});
+
+test("copies that wait for a state machine are told there, and missed by the others", async () => {
+  const cluster = await withCarts(3);
+  cluster.kill(3);
+  const host = await cluster.start(3);
+  expect(said(host).at(-1)).toMatch(
+    /^info copy_unclaimed: Host 3 has no state machine for 12 groups/,
+  );
+  await cluster.pass(6000);
+  expect(said(host)).toEqual([expect.stringMatching(/^warning copy_unclaimed/)]);
+  expect(said(cluster.host(1))).toEqual([
+    expect.stringMatching(
+      /^warning peer_unreachable: .* not connected to host 3.* concerns 12 groups/,
+    ),
+  ]);
+  await cluster.run(host.shards("carts", carts));
+  await cluster.until(() => [...cluster.hosts.values()].flatMap(said).length === 0);
+});
+
+test("copies that have failed alike are one finding", async () => {
+  class Broken extends Words {
+    override apply(): never {
+      throw new Error("no such cart");
+    }
+  }
+  const cluster = await Cluster.start(3);
+  const [shards] = await cluster.onAll((host) =>
+    host.shards("carts", {
+      count: 4,
+      stateMachine: () => (host.id === 2 ? new Broken() : new Words()),
+    }),
+  );
+  await cluster.run(Promise.allSettled(shards!.all.map((shard) => shard.propose("a"))));
+  await cluster.pass(6000);
+  expect(said(cluster.host(2))).toEqual([
+    expect.stringMatching(/^error replica_failed: On host 2, the copies of 4 groups.*no such cart/),
+  ]);
+});
+
+test("a drain without room is told, then its moves, and a move that takes long is a warning", async () => {
+  const cluster = await Cluster.start(4);
+  await cluster.onAll((host) => host.replica("orders", { ...words, hosts: [1, 2, 3] }));
+  const host = cluster.host(1);
+  cluster.kill(4);
+  void host.members.drain(3, { timeoutMs: 600_000 }).catch(() => {});
+  await cluster.pass(3000);
+  expect(said(host)).toEqual([
+    "warning host_down: Host 1 does not hear from host 4. No group is at risk.",
+    expect.stringMatching(
+      /^warning copies_not_spread: No host can take over the group "orders" from host 3/,
+    ),
+  ]);
+  // A directory that is never made holds the move up.
+  await cluster.start(4, { groups: () => words });
+  cluster.disks.get(4)!.open = () => new Promise(() => {});
+  await cluster.until(() => host.status().groups[0]?.isMoving === true);
+  expect(host.status().hosts.map(({ moves }) => moves)).toEqual([0, 0, 1, 1]);
+  const what = 'move_under_way: A copy of the group "orders" is moving from host 3 to host 4';
+  expect(said(host)).toEqual([`info ${what}.`]);
+  await cluster.pass(61_000);
+  expect(said(host)).toEqual([`warning ${what}, and overdue.`]);
+});
+
+test("a spread that the program has made uneven is told", async () => {
+  const cluster = await Cluster.start(2);
+  const create = (name: string): Promise<unknown> =>
+    cluster.host(1).replica(name, { ...words, hosts: [1] });
+  await cluster.run(Promise.all("abcdefgh".split("").map(create)));
+  await cluster.pass(3000);
+  expect(said(cluster.host(2))).toEqual([
+    expect.stringMatching(
+      /^info copies_not_spread: Host 1 has 8 copies and host 2 has 0.* hosts\.$/,
+    ),
+  ]);
+});
