@@ -103,3 +103,22 @@ export const reportQuestionTarget: Target = target(
   [server.encodeReportQuestion({ run: "a run", fromMs: 1_700_000_001_000, eventCount: 3 })],
   { share: 0.5, encode: server.encodeReportQuestion },
 );
+
+/** What a host tells of all its copies. */
+export const hostReportTarget: Target = target(
+  server.decodeHostReport,
+  [
+    jsonOf({
+      atMs: 5000.5,
+      findings: report.findings,
+      memoryBytes: 4096,
+      logBytes: 65_536,
+      copies: [{ name: "carts/7", term: 2, leader: 1, appliedIndex: 9, severity: "warning" }],
+    }),
+  ],
+  { name: "decodeHostReport", share: 0.5, encode: jsonOf },
+);
+
+function jsonOf(value: object): Uint8Array {
+  return Buffer.from(JSON.stringify(value));
+}

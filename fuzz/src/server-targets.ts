@@ -9,7 +9,7 @@ import {
   sharedTargets,
   storeAnswers,
 } from "./http-store-targets.ts";
-import { reportQuestionTarget, reportTarget } from "./overview-targets.ts";
+import { hostReportTarget, reportQuestionTarget, reportTarget } from "./overview-targets.ts";
 import { type DecoderOf, type Target, target, textTarget } from "./target.ts";
 
 const key = Buffer.from("a key/\u00fc");
@@ -125,6 +125,7 @@ const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof s
   decodeOperation: operationTarget,
   decodeIncrement: incrementTarget,
   ...sharedTargets,
+  decodeHostReport: hostReportTarget,
   decodeReport: reportTarget,
   decodeReportQuestion: reportQuestionTarget,
   parseEventId: textTarget(client.parseEventId, ["7", "8.2"], ofRequests),

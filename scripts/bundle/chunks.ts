@@ -33,7 +33,7 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
-  http: /packages\/server\/src\/(http|mount)\//,
+  http: /packages\/server\/src\/(http|mount|hosts)\//,
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|native)|keys\/(single|arguments|lines|with))/,
   "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/|campaigns\/settings)/,

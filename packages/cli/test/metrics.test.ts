@@ -131,7 +131,11 @@ test("what has not happened yet is counted as 0, so that an alert sees the first
 
 test("the guide lists the metrics that there are, and no others", async () => {
   const guide = await readFile(new URL("../../../docs/guides/monitor.md", import.meta.url), "utf8");
-  const listed = [...guide.matchAll(/^\| `(quorate_\w+)[^`]*` \| (\w+) \| ([^|]*) \|$/gm)];
+  const listed = [
+    ...guide
+      .slice(0, guide.indexOf("\n## Metrics of hosts"))
+      .matchAll(/^\| `(quorate_\w+)[^`]*` \| (\w+) \| ([^|]*) \|$/gm),
+  ];
   const metrics = await new NodeMetrics().registry.getMetricsAsJSON();
   const found = metrics
     .filter(({ name }) => name.startsWith("quorate_"))

@@ -13,6 +13,7 @@ export { version } from "./version.ts";
 // For fuzz/.
 export { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./http/admin-request.ts";
 export { clientAddressOf } from "./http/admission/client-address.ts";
+export { decodeHostReport } from "./hosts/report.ts";
 export { conditionsOf } from "./http/conditions.ts";
 export { partOf } from "./http/range.ts";
 export { SnapshotDecoder } from "./store/snapshot.ts";

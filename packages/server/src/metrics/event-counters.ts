@@ -99,6 +99,12 @@ export class EventCounters {
     }
   }
 
+  /** Counts an event of a copy on a host. The catalog's group alone tells of peers and members. */
+  countOfCopy(event: ReplicaEvent): void {
+    if (event.kind === "members-changed" || event.kind === "peer-disconnected") return;
+    this.count(event, () => false);
+  }
+
   #labelOf(peer: NodeId, isMember: (id: NodeId) => boolean): { readonly peer: string } {
     if (!isMember(peer)) return { peer: other };
     this.#peers.add(peer);

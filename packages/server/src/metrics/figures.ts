@@ -4,13 +4,13 @@ import type { ReplicaStatus } from "@quorate/runtime";
 type Sample = readonly [value: number, ...labels: string[]];
 
 /** A metric that is read from what a replica counts and measures. */
-export interface FigureMetric {
+export interface FigureMetric<Figures = ReplicaStatus> {
   readonly name: string;
   /** A counter only increases while the replica is running. */
   readonly type: "gauge" | "counter";
   readonly help: string;
   readonly labels: readonly string[];
-  readonly read: (status: ReplicaStatus) => readonly Sample[];
+  readonly read: (figures: Figures) => readonly Sample[];
 }
 
 /** All metrics that are read from the figures of a replica. */

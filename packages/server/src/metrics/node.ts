@@ -1,4 +1,5 @@
-import { membersOf, type NodeId } from "@quorate/core";
+import { membersOf, type NodeId, RaftError, shown } from "@quorate/core";
+import type { Host } from "@quorate/host";
 import { isBun } from "@quorate/node";
 import type { Replica, ReplicaObserver, ReplicaStatus } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
@@ -9,6 +10,7 @@ import { version } from "../version.ts";
 import { EventCounters } from "./event-counters.ts";
 import { type FigureMetric, figureMetrics } from "./figures.ts";
 import { formingMetrics } from "./forming.ts";
+import { hostMetrics, MeasuredHost } from "./host.ts";
 import { addJobMetrics } from "./jobs.ts";
 import { observerOf } from "./observer.ts";
 import { addStoreMetrics } from "./store.ts";
@@ -24,6 +26,8 @@ const peerKinds = ["probe", "replicate", "snapshot"] as const;
  * What a node reports to Prometheus about its replica: gauges, which are read on request, and counters of
  * what has happened since the process started. Pass `observer` to the replica when starting it, and then
  * call `watch` with the replica. Uses a registry of its own, so that an application can have others.
+ *
+ * For a host, pass `observer` among its `limits`. Counters, queues and sizes are then sums over its copies.
  */
 export class NodeMetrics {
   readonly registry: Registry = new Registry();
@@ -34,8 +38,21 @@ export class NodeMetrics {
   #store: { status(): StoreStatus } | undefined;
   /** The status from which all metrics of one answer are read. */
   #status: ReplicaStatus | undefined;
+  readonly #groups: readonly string[];
+  #host: MeasuredHost | undefined;
 
-  constructor() {
+  /** `groups` are the names of a host's groups, or sets of shards, that get series of their own. */
+  constructor({ groups = [] }: { readonly groups?: readonly string[] | undefined } = {}) {
+    if (
+      !Array.isArray(groups) ||
+      !groups.every((name) => typeof name === "string" && name !== "")
+    ) {
+      throw new RaftError(
+        "invalid_options",
+        `groups must be a list of names: got ${shown(groups)}`,
+      );
+    }
+    this.#groups = groups.map(String);
     const { registry } = this;
     collectDefaultMetrics({ register: registry });
     // Bun has no such spaces, and visits every object in order to make them up.
@@ -55,7 +72,9 @@ export class NodeMetrics {
     this.#addLog();
     this.#addQueues();
     this.#addPeers();
-    for (const metric of [...figureMetrics, ...formingMetrics]) this.#addFigure(metric);
+    for (const metric of [...figureMetrics, ...formingMetrics]) {
+      this.#addFigure(metric, () => this.#status ?? this.#replica?.status());
+    }
     addStoreMetrics(registry, () => this.#store?.status());
     addJobMetrics(registry, () => {
       const status = this.#status ?? this.#replica?.status();
@@ -65,8 +84,9 @@ export class NodeMetrics {
     });
   }
 
-  /** From now on, the metrics are those of `replica`, and of its `store` if it has one. */
-  watch(replica: MeasuredReplica, store?: { status(): StoreStatus }): void {
+  /** From now on, the metrics are those of `replica`, and of its `store` if it has one; or of a host. */
+  watch(replica: MeasuredReplica | Host, store?: { status(): StoreStatus }): void {
+    if (!("subscribe" in replica)) return this.#watchHost(replica);
     this.#store = store;
     this.#replica = replica;
     const isMember = (id: NodeId): boolean => membersOf(replica.status().confState).includes(id);
@@ -88,6 +108,14 @@ export class NodeMetrics {
     } finally {
       this.#status = undefined;
     }
+  }
+
+  #watchHost(host: Host): void {
+    for (const metric of this.#host === undefined ? hostMetrics : []) {
+      this.#addFigure(metric, () => this.#host?.figures());
+    }
+    this.#host = new MeasuredHost(host, this.#groups, (event) => this.#events.countOfCopy(event));
+    this.watch(this.#host);
   }
 
   #addNode(): void {
@@ -261,14 +289,16 @@ export class NodeMetrics {
     );
   }
 
-  #addFigure({ name, help, type, labels, read }: FigureMetric): void {
-    const now = (): ReplicaStatus | undefined => this.#status ?? this.#replica?.status();
+  #addFigure<Figures>(
+    { name, help, type, labels, read }: FigureMetric<Figures>,
+    now: () => Figures | undefined,
+  ): void {
     const collect = (): void => {
       target.reset();
       // A reset leaves a 0 where there are no labels.
       if (labels.length === 0) target.remove({});
-      const status = now();
-      for (const [value, ...values] of status === undefined ? [] : read(status)) {
+      const figures = now();
+      for (const [value, ...values] of figures === undefined ? [] : read(figures)) {
         const named = labels.map((label, at): [string, string] => [label, values[at] ?? ""]);
         target.inc(Object.fromEntries(named), value);
       }

@@ -31,13 +31,16 @@ export interface Dashboard {
   (request: NodeRequest, response: NodeResponse): Promise<void>;
   /** Answers a web `Request`, as a route handler of Next.js does. Never rejects. */
   readonly fetch: (request: Request) => Promise<Response>;
-  /** What `readyz` answers: whether the store is open, and its group serves reads and writes. */
+  /**
+   * What `readyz` answers: whether the store is open, and its group serves reads and writes; or whether the
+   * host is open, and hears a majority of some group.
+   */
   readonly isReady: () => Promise<boolean>;
 }
 
 /**
- * The dashboard of `store`, to mount under any path. Below that, `readyz` answers 200 or 503 to anybody. A
- * function such as `defaultStore` is called at the first request. Throws `invalid_options`.
+ * The dashboard of a store or a host, to mount under any path. Below that, `readyz` answers 200 or 503 to
+ * anybody. A function such as `defaultStore` is called at the first request. Throws `invalid_options`.
  *
  * @example
  * ```ts

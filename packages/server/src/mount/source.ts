@@ -2,12 +2,15 @@ import { ApiError } from "@quorate/client";
 import { type Relay, relayOf, resultWithin } from "@quorate/client/internal";
 import type { Store } from "@quorate/coordinate";
 import { messageOf, RaftError } from "@quorate/core";
+import type { Host } from "@quorate/host";
 import type { Warn } from "@quorate/node";
+import { isPromiseLike } from "@quorate/runtime";
+import { relayToHost } from "./hosts.ts";
 
-/** What is used of a store, whatever its values are. */
-type AnyStore = Pick<Store, "raw">;
+/** What is used of a store, whatever its values are; or a host. */
+type AnyStore = Pick<Store, "raw"> | Host;
 
-/** A store, the promise of one, or a function that gives either. */
+/** A store or a host, the promise of one, or a function that gives either. */
 export type StoreSource =
   | AnyStore
   | PromiseLike<AnyStore>
@@ -18,18 +21,18 @@ const openingMs = 1000;
 /** How long a client looks for a node that is ready, in milliseconds. */
 const readyMs = 2000;
 
-/** The store of a mounted page, which may still be opening. */
+/** The store or the host of a mounted page, which may still be opening. */
 export class MountedStore {
   readonly #source: StoreSource;
   readonly #warn: Warn;
   #opening: Promise<AnyStore | ApiError> | undefined;
+  #hostRelay: Relay | undefined;
   #warned: string | undefined;
   readonly #checks = new Map<boolean, Promise<boolean>>();
 
   /** Throws `invalid_options`. */
   constructor(source: StoreSource, warn: Warn) {
-    const isObject = typeof source === "object" && source !== null;
-    if (typeof source !== "function" && !(isObject && ("raw" in source || "then" in source))) {
+    if (typeof source !== "function" && !isShown(source) && !isPromiseLike(source)) {
       throw notAStore();
     }
     this.#source = source;
@@ -39,7 +42,9 @@ export class MountedStore {
 
   /** Rejects with an `ApiError` unless the store is open. */
   async relay(): Promise<Relay> {
-    const relay = relayOf((await this.#store()).raw);
+    const store = await this.#store();
+    if (!("raw" in store)) return (this.#hostRelay ??= relayToHost(store, this.#warn));
+    const relay = relayOf(store.raw);
     if (relay !== undefined) return relay;
     throw new ApiError(
       "not_implemented",
@@ -60,7 +65,9 @@ export class MountedStore {
   }
 
   async #check(consistency: "local" | "linearizable"): Promise<boolean> {
-    const { raw } = await this.#store();
+    const store = await this.#store();
+    if (!("raw" in store)) return store.inspector.isReady(consistency === "local");
+    const { raw } = store;
     const relay = relayOf(raw);
     if (relay === undefined) {
       await raw.range({ key: "\0" }, { consistency, timeoutMs: readyMs });
@@ -93,7 +100,7 @@ export class MountedStore {
     try {
       const source = this.#source;
       const store = await (typeof source === "function" ? source() : source);
-      if (typeof store?.raw !== "object") throw notAStore();
+      if (!isShown(store)) throw notAStore();
       return store;
     } catch (error) {
       const reason = error instanceof RaftError ? error.reason : messageOf(error);
@@ -104,9 +111,14 @@ export class MountedStore {
   }
 }
 
+function isShown(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return "raw" in value ? typeof value.raw === "object" : "inspector" in value;
+}
+
 function notAStore(): RaftError {
   return new RaftError(
     "invalid_options",
-    "createDashboard needs a store, the promise of one, or a function such as defaultStore",
+    "createDashboard needs a store or a host, the promise of one, or a function such as defaultStore",
   );
 }

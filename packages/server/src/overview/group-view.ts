@@ -35,6 +35,16 @@ export function groupViewOf(
   sources: readonly Source[],
   atMs: number,
 ): GroupView {
+  return viewOf(own, sources, atMs, (source) => silenceIn(source, own, sources));
+}
+
+/** What any reporter knows from `sources`, if it can tell why one is silent. */
+export function viewOf(
+  own: Pick<ReplicaStatus, "id" | "clusterId">,
+  sources: readonly Source[],
+  atMs: number,
+  silenceOf: (source: Source) => MemberSilence | undefined,
+): GroupView {
   const listed = newestMembers(sources);
   const reports: GroupReport[] = [];
   const members = sources
@@ -44,7 +54,7 @@ export function groupViewOf(
       const isRemoved = report?.status.state === "removed";
       const listing = isRemoved ? undefined : listed.get(id);
       const { role = "none", address = "", priority = 0 } = listing ?? {};
-      const silence = silenceOf(source, own, sources);
+      const silence = silenceOf(source);
       const endpoint = address === "" ? `node ${id}` : address;
       if (silence?.kind === "down") {
         reports.push({ kind: "unreachable", endpoint, reason: silence.reason, member: id });
@@ -62,7 +72,7 @@ export function groupViewOf(
   return { clusterId: own.clusterId, reporter: own.id, atMs, members, findings };
 }
 
-function silenceOf(
+function silenceIn(
   source: Source,
   own: ReplicaStatus,
   sources: readonly Source[],

@@ -73,7 +73,8 @@ const questionShape = objectOf<ReportQuestion>({
   of: optional(whole),
 });
 
-const findingShape = objectOf<Finding>({
+/** A finding of another member, which may have a code of a later version. */
+export const findingShape: Shape<Finding> = objectOf<Finding>({
   code: word,
   severity,
   message: text,
@@ -140,7 +141,8 @@ export function decodeReport(bytes: Uint8Array): MemberReport {
   return valueIn(bytes, "the report", reportBytesMax, reportShape);
 }
 
-function valueIn<Value>(
+/** The JSON in `bytes`, which must have `shape`. Throws `malformed`. */
+export function valueIn<Value>(
   bytes: Uint8Array,
   name: string,
   bytesMax: number,

@@ -1,0 +1,65 @@
+import { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ApiError } from "@quorate/client";
+import {
+  apiErrorOf,
+  endEvent,
+  eventStreamType,
+  type Relay,
+  splitTarget,
+} from "@quorate/client/internal";
+import type { Host } from "@quorate/host";
+import type { Warn } from "@quorate/node";
+import { GroupSurvey } from "../hosts/group.ts";
+import { HostSurvey, times } from "../hosts/survey.ts";
+
+/** How many streams may be open, as on a node. */
+const viewerCountMax = 128;
+
+/** Serves `GET /v1/group` and nothing else: events about all hosts, or with `?name=` about one group. */
+export function relayToHost(host: Host, warn: Warn): Relay {
+  const all = new HostSurvey(host);
+  let viewerCount = 0;
+  return async (request) => {
+    const { path, query } = splitTarget(request.path);
+    if (path !== "/v1/group") throw new ApiError("not_implemented", "a host has no store");
+    if (viewerCount >= viewerCountMax) {
+      throw new ApiError("busy", `this host serves ${viewerCountMax} views: close some`);
+    }
+    const name = new URLSearchParams(query).get("name");
+    const survey = name === null ? all : new GroupSurvey(host, name);
+    const next = async (): Promise<string> => {
+      if (!host.inspector.isReady(true)) throw new ApiError("unavailable", "the host has stopped");
+      const data = JSON.stringify(await survey.update());
+      return `event: ${name === null ? "hosts" : "group"}\ndata: ${data}\n\n`;
+    };
+    viewerCount += 1;
+    try {
+      const body = Readable.from(eventsOf(await next(), next, warn), { objectMode: false });
+      body.once("close", () => (viewerCount -= 1));
+      return { status: 200, contentType: eventStreamType, body };
+    } catch (error) {
+      viewerCount -= 1;
+      throw error;
+    }
+  };
+}
+
+/** Nothing is gathered for a viewer who does not read. */
+async function* eventsOf(
+  first: string,
+  next: () => Promise<string>,
+  warn: Warn,
+): AsyncGenerator<string> {
+  yield first;
+  try {
+    for (;;) {
+      await sleep(times.roundMs, undefined, { ref: false });
+      yield await next();
+    }
+  } catch (thrown) {
+    const error = apiErrorOf(thrown, "read");
+    if (error.code === "internal") warn(error.cause);
+    yield endEvent(error);
+  }
+}
