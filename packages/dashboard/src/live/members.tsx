@@ -157,7 +157,7 @@ function Cells({ member, isLagging, instance }: CellsProps): VNode {
       <td>
         <code>{address || "–"}</code>
       </td>
-      <td>{version ?? "–"}</td>
+      <td>{version || "–"}</td>
       {!instance && <td>{priority}</td>}
       <td>
         {status === undefined

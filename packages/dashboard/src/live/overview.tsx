@@ -70,7 +70,8 @@ function Level({ severity }: { readonly severity: Severity }): VNode {
   return <span class={`badge ${severity === "info" ? "muted" : severity}`}>{severity}</span>;
 }
 
-function Findings({ findings }: { readonly findings: readonly Finding[] }): VNode {
+/** What is wrong, and what to do. */
+export function Findings({ findings }: { readonly findings: readonly Finding[] }): VNode {
   return (
     <section class="card">
       <h2>Findings</h2>

@@ -1,3 +1,5 @@
+import { type Signal, signal as signalOf } from "@preact/signals";
+import type { HostsUpdate } from "@quorate/host";
 import type { GroupUpdate } from "@quorate/runtime";
 import { useState } from "preact/hooks";
 import type { CallError } from "./calls/call.ts";
@@ -11,31 +13,40 @@ import { type GroupHistory, withUpdate } from "./history.ts";
 export interface Source {
   /** Undefined before the first update, and while access is denied. */
   readonly history?: GroupHistory | undefined;
-  /** Why no updates come, which makes `history` old. */
+  /** In place of that, if a host serves the page, and no group was asked for. */
+  readonly hosts?: HostsUpdate | undefined;
+  /** Why no updates come, which makes the others old. */
   readonly error?: CallError | undefined;
 }
 
 /** A node sends an update every second. After this many milliseconds without one, it counts as gone. */
 const silenceMs = 5000;
 
-/** Follows the group while the tab can be seen. */
-export function useSource(): Source {
+/** Whether a host has turned out to serve the page. It has many groups, and no store. */
+export const isOfHosts: Signal<boolean> = signalOf(false);
+
+/** Follows the group while the tab can be seen; or, on a host, all hosts or the group `name`. */
+export function useSource(name: string | undefined): Source {
+  const path = name === undefined ? "v1/group" : `v1/group?name=${encodeURIComponent(name)}`;
   const [source, setSource] = useState<Source>({});
   useWhileVisible(
     (signal) =>
       keepTrying(
         async (onWorking) => {
           let updateCount = 0;
-          for await (const { event, data, isReadOnly } of eventsAt("v1/group", signal, silenceMs)) {
-            if (event !== "group") continue;
-            const told = trusted<GroupUpdate>(data);
-            const update = isReadOnly ? { ...told, mayWrite: false } : told;
-            const isFirst = updateCount++ === 0;
-            setSource(({ history }) => ({ history: withUpdate(history, update, isFirst) }));
+          for await (const { event, data, isReadOnly } of eventsAt(path, signal, silenceMs)) {
+            if (event === "hosts") setSource({ hosts: trusted<HostsUpdate>(data) });
+            else if (event === "group") {
+              const told = trusted<GroupUpdate>(data);
+              const update = isReadOnly ? { ...told, mayWrite: false } : told;
+              const isFirst = updateCount++ === 0;
+              setSource(({ history }) => ({ history: withUpdate(history, update, isFirst) }));
+            } else continue;
+            isOfHosts.value = event === "hosts" || name !== undefined;
             onWorking();
           }
         },
-        (error) => setSource(({ history }) => (isDenial(error) ? { error } : { history, error })),
+        (error) => setSource((before) => (isDenial(error) ? { error } : { ...before, error })),
         signal,
       ),
     [token.value, login.value],

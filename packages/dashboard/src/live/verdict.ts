@@ -20,6 +20,13 @@ export interface Verdict {
   readonly forming: FormingGroup | undefined;
 }
 
+/** The sign of each tone, for those who do not see colours. */
+export const marks: Readonly<Record<Verdict["tone"], string>> = {
+  good: "✓",
+  warning: "!",
+  error: "✕",
+};
+
 /** A member lags if it lacks what was committed this long before, in milliseconds. */
 const lagMsMin = 1000;
 

@@ -10,11 +10,12 @@ import { Name } from "./coordination/parts.tsx";
 import type { FormingGroup } from "./forming.ts";
 import { ForgetToken, Gate } from "./gate.tsx";
 import type { GroupHistory } from "./history.ts";
+import { Hosts } from "./hosts.tsx";
 import { Keys } from "./keys/view.tsx";
 import { LoginBadge, LoginForm } from "./login.tsx";
 import { Overview } from "./overview.tsx";
-import { useSource } from "./source.ts";
-import { type Verdict, verdictOf } from "./verdict.ts";
+import { isOfHosts, useSource } from "./source.ts";
+import { marks, type Verdict, verdictOf } from "./verdict.ts";
 
 /** The tabs that need a live group. */
 export const liveTabs = ["live", "jobs", "locks", "keys"] as const;
@@ -27,10 +28,31 @@ export function isLiveTab(name: string | undefined): name is LiveTab {
   return liveTabs.some((tab) => tab === name);
 }
 
+interface LiveProps {
+  readonly tab: LiveTab;
+  /** One of the groups on the hosts. */
+  readonly group: string | undefined;
+}
+
 /** The group of the node that serves the page: how it is doing, or what applications do with it. */
-export function LiveView({ tab }: { readonly tab: LiveTab }): VNode {
-  const { history, error } = useSource();
+export function LiveView({ tab, group }: LiveProps): VNode {
+  const { history, hosts, error } = useSource(group);
   if (error && isDenial(error)) return <Gate error={error} />;
+  if (error?.code === "not_found") {
+    return (
+      <p role="alert" class="notice warning">
+        {sentence(error.message)} <a href="#live">See all groups</a>
+      </p>
+    );
+  }
+  if (hosts !== undefined) {
+    return (
+      <div class="stack live">
+        {error && <Gone error={error} update={hosts} />}
+        <Hosts update={hosts} isOld={error !== undefined} />
+      </div>
+    );
+  }
   if (history === undefined) {
     return error ? <Gone error={error} /> : <p class="muted">Asking the node…</p>;
   }
@@ -40,7 +62,12 @@ export function LiveView({ tab }: { readonly tab: LiveTab }): VNode {
   const isStranger = login !== undefined && login.user === undefined;
   return (
     <div class="stack live">
-      {error && <Gone error={error} history={history} />}
+      {error && <Gone error={error} update={history.update} />}
+      {group !== undefined && (
+        <nav class="row" aria-label="Place">
+          <a href="#live">All hosts</a> <span aria-hidden="true">›</span> <Name name={group} />
+        </nav>
+      )}
       <div class={error ? "stack old" : "stack"}>
         <Headline history={history} verdict={verdict} isOld={error !== undefined} />
         {tab === "live" && <Overview history={history} verdict={verdict} mayWrite={mayOperate} />}
@@ -53,9 +80,11 @@ export function LiveView({ tab }: { readonly tab: LiveTab }): VNode {
   );
 }
 
-function Gone(props: { readonly error: CallError; readonly history?: GroupHistory }): VNode {
-  const { error } = props;
-  const update = props.history?.update;
+function Gone(props: {
+  readonly error: CallError;
+  readonly update?: Pick<GroupHistory["update"], "reporter" | "atMs">;
+}): VNode {
+  const { error, update } = props;
   const isNode = servedBy() === "node";
   const server = isNode ? (update ? `node ${update.reporter}` : "the node") : "the application";
   return (
@@ -69,8 +98,6 @@ function Gone(props: { readonly error: CallError; readonly history?: GroupHistor
     </p>
   );
 }
-
-const marks = { good: "✓", warning: "!", error: "✕" };
 
 function rolesIn({ instances }: FormingGroup): string {
   const all = [...instances.values()];
@@ -142,9 +169,10 @@ function Headline({ history: { update }, verdict, isOld }: HeadlineProps): VNode
       </p>
       <p class="row muted origin">
         <span>
-          Group <bdi>{update.clusterId}</bdi>, seen from node {update.reporter}
+          Group <bdi>{update.clusterId}</bdi>, seen from {isOfHosts.value ? "host" : "node"}{" "}
+          {update.reporter}
         </span>
-        {!update.mayWrite && (
+        {!update.mayWrite && !isOfHosts.value && (
           <span class="badge">
             Read-only {servedBy() === "node" ? "token" : "access"}: nothing can be changed
           </span>

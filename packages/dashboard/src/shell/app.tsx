@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
+import { isOfHosts } from "../live/source.ts";
 import { isLiveTab, LiveView } from "../live/view.tsx";
 import { Unopened } from "../player/view.tsx";
 import { OpenPage, StoryList } from "./pages.tsx";
@@ -30,6 +31,7 @@ export function App({ router }: { readonly router: Router }): JSX.Element {
         <nav>
           {Object.entries(tabs)
             .filter(([tab]) => router.hasGroup || !isLiveTab(tab))
+            .filter(([tab]) => !isOfHosts.value || tab === "live" || !isLiveTab(tab))
             .map(([tab, [label, href]]) => (
               <a key={tab} href={href} aria-current={tab === current ? "page" : undefined}>
                 {label}
@@ -48,7 +50,7 @@ function viewOf(route: Route, router: Router): JSX.Element {
     case "jobs":
     case "locks":
     case "keys":
-      return <LiveView tab={route.kind} />;
+      return <LiveView key={route.group} tab={route.kind} group={route.group} />;
     case "stories":
       return <StoryList />;
     case "open":

@@ -8,7 +8,9 @@ import { type Opened, opened } from "./files.ts";
 
 /** What the page shows. */
 export type Route =
-  | { readonly kind: LiveTab | "stories" | "open" }
+  /** `group` is one of the many on hosts. */
+  | { readonly kind: LiveTab; readonly group?: string | undefined }
+  | { readonly kind: "stories" | "open" }
   | { readonly kind: "unopened"; readonly error: string | undefined }
   | { readonly kind: "run"; readonly parameters: URLSearchParams; readonly place: PlayerLocation };
 
@@ -68,6 +70,7 @@ export class Router {
         "no node serves this page: for a live group, open the HTTP address of one",
       );
     }
+    if (kind === "live") return { kind, group: parameters.get("group") ?? undefined };
     if (kind !== undefined) return { kind };
     if (has("file")) return this.#served(parameters);
     if (has("dropped")) {

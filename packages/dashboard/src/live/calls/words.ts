@@ -8,6 +8,7 @@ export function counted(count: number, one: string, many: string = `${one}s`): s
 /** A number of bytes in the unit that suits it. */
 export function size(bytes: number): string {
   if (bytes < 1024) return counted(bytes, "byte");
+  if (bytes >= 2 ** 30) return `${(bytes / 2 ** 30).toFixed(1)} GiB`;
   return bytes < 2 ** 20
     ? `${(bytes / 1024).toFixed(1)} KiB`
     : `${(bytes / 2 ** 20).toFixed(1)} MiB`;
