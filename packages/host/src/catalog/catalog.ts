@@ -1,4 +1,4 @@
-import { expected, none, RaftError } from "@quorate/core";
+import { expected, none } from "@quorate/core";
 import { type CallOptions, type Clock, type Replica, Sleeper } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Change } from "./changes.ts";
@@ -9,7 +9,7 @@ import type { CatalogState } from "./state.ts";
 /** A change that waits to be applied, and those who wait for that. */
 interface Submission {
   readonly change: Change;
-  readonly waiters: Set<Waiter>;
+  readonly waiters: Waiter[];
 }
 
 interface Waiter {
@@ -21,6 +21,7 @@ interface Waiter {
 const batchCountMax = 2000;
 
 const always = (): boolean => true;
+const isStillWanted = ({ waiters }: Submission): boolean => waiters.some((one) => one.isWanted());
 
 /** This host's member of the catalog's group: what it knows, and how it changes that. */
 export class Catalog {
@@ -58,12 +59,20 @@ export class Catalog {
       for (const id of groups) this.#unsaved.add(id);
       this.#tell(groups);
     };
-    void this.#becomeCurrent();
+    replica.subscribe((event) => {
+      if (event.kind === "leader-changed" && !this.isCurrent) void this.catchUp();
+    });
+    void this.catchUp();
   }
 
   /** What this host has applied. */
   get state(): CatalogState {
     return this.#machine.state;
+  }
+
+  /** Whether the last attempt to catch up has found a majority, or there was none yet. */
+  get hasMajority(): boolean {
+    return !this.#hasLookedInVain;
   }
 
   /** Calls `listener` when the state or `isCurrent` may have changed, until the result is called. */
@@ -78,13 +87,13 @@ export class Catalog {
    */
   submit(change: Change, isWanted: () => boolean = always): Promise<void> {
     const key = encodeChanges([change]).join();
-    const submission = this.#submissions.get(key) ?? { change, waiters: new Set() };
+    const submission = this.#submissions.get(key) ?? { change, waiters: [] };
     this.#submissions.set(key, submission);
     if (!this.#isProposing) {
       this.#isProposing = true;
       this.#clock.defer(() => void this.#propose());
     }
-    return new Promise((resolve) => submission.waiters.add({ isWanted, resolve }));
+    return new Promise((resolve) => submission.waiters.push({ isWanted, resolve }));
   }
 
   /**
@@ -140,41 +149,30 @@ export class Catalog {
     this.#saving = undefined;
   }
 
-  async #becomeCurrent(): Promise<void> {
-    const stop = this.replica.subscribe((event) => {
-      if (this.isCurrent) stop();
-      else if (event.kind === "leader-changed" && event.leader !== none) void this.catchUp();
-    });
-    await this.catchUp();
-  }
-
   async #propose(): Promise<void> {
-    while (this.#sleeper.isRunning) {
-      const batch = this.#takeBatch();
-      if (batch.length === 0) break;
+    let batch: Submission[] = [];
+    while (this.#sleeper.isRunning && (batch = this.#filled(batch)).length > 0) {
       try {
-        const { index } = await this.replica.propose(encodeChanges(batch.map(([, s]) => s.change)));
+        const command = encodeChanges(batch.map(({ change }) => change));
+        const { index } = await this.replica.propose(command);
         await this.replica.read(undefined, { consistency: "local", atLeast: index });
       } catch (error) {
-        if (!(error instanceof RaftError)) throw error;
+        expected(error);
         await this.#sleeper.sleep(this.#electionMs / 10);
         continue;
       }
-      for (const [key, { waiters }] of batch) {
-        this.#submissions.delete(key);
-        for (const { resolve } of waiters) resolve();
-      }
+      for (const { waiters } of batch.splice(0)) for (const { resolve } of waiters) resolve();
     }
     this.#isProposing = false;
   }
 
-  #takeBatch(): [string, Submission][] {
-    const batch: [string, Submission][] = [];
+  /** What is still wanted of a batch that has failed, or else the next one. */
+  #filled(failed: readonly Submission[]): Submission[] {
+    const batch = failed.filter(isStillWanted);
+    if (batch.length > 0) return batch;
     for (const [key, submission] of this.#submissions) {
-      const { waiters } = submission;
-      for (const waiter of waiters) if (!waiter.isWanted()) waiters.delete(waiter);
-      if (waiters.size === 0) this.#submissions.delete(key);
-      else if (batch.push([key, submission]) === batchCountMax) break;
+      this.#submissions.delete(key);
+      if (isStillWanted(submission) && batch.push(submission) === batchCountMax) break;
     }
     return batch;
   }

@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { StopSignal } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
-import { copyOn } from "../catalog/state.ts";
+import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { transferCountMax } from "../placement/leader-return.ts";
 import { Turns } from "../placement/turns.ts";
 import { type Definition, type GroupHost, HostedGroup } from "./hosted-group.ts";
@@ -28,6 +28,8 @@ export class Copies {
   readonly #groups = new Map<GroupId, HostedGroup>();
   /** The group that each plain state machine was given for. */
   readonly #owners = new WeakMap<object, GroupId>();
+  /** The names that were declined as a whole. */
+  readonly #declined = new WeakSet<NameRecord>();
 
   constructor(host: CopiesHost) {
     const { catalog, links, clock, directories } = host;
@@ -41,7 +43,12 @@ export class Copies {
       isAlive: (id) => links.isAlive(id),
       onGone: ({ id }) => this.#groups.delete(id),
     };
-    catalog.onChange((ids) => this.#review(ids));
+    let wasCurrent = false;
+    catalog.onChange((ids) => {
+      // A snapshot may have skipped the whole life of a group that has a directory.
+      this.#review(catalog.isCurrent === wasCurrent ? ids : [...ids, ...directories.groups]);
+      wasCurrent = catalog.isCurrent;
+    });
     links.onLiveness((id) => {
       if (links.isAlive(id)) for (const group of this.#groups.values()) group.onBack(id);
     });
@@ -61,9 +68,12 @@ export class Copies {
 
   /** Throws `invalid_options` if `definition` has the state machine of a group other than `id`. */
   checkOwner(id: GroupId | undefined, { stateMachine }: Definition): void {
-    const owner = this.#groups.get(this.#owners.get(stateMachine) ?? 0);
-    if (owner?.record === undefined || owner.id === id) return;
-    const message = `stateMachine is that of the group "${owner.name}": each group needs its own`;
+    const ownerId = this.#owners.get(stateMachine);
+    if (ownerId === undefined || ownerId === id || !isSingle(stateMachine)) return;
+    const owner = this.#groups.get(ownerId);
+    if (owner?.record === undefined && stateMachine.snapshots !== undefined) return;
+    const which = owner?.record === undefined ? "a removed group" : `the group "${owner.name}"`;
+    const message = `stateMachine is that of ${which}: each group needs one of its own`;
     throw new RaftError("invalid_options", message);
   }
 
@@ -73,30 +83,21 @@ export class Copies {
     if (group.definition !== undefined) return group;
     if (isSingle(definition.stateMachine)) this.#owners.set(definition.stateMachine, id);
     group.definition = definition;
-    void group.review();
+    group.retry();
     return group;
   }
 
   /** Acts on the groups that have waited too long. */
   onLook(): void {
-    const { id: host, catalog, electionMs, troubles, waiting } = this.#host;
+    const { id: host, electionMs, troubles, waiting } = this.#host;
     for (const group of [...waiting.keys()]) {
-      const { record, waitsFor, name } = group;
+      const { waitsFor, name } = group;
       const timeouts = this.waitedMs(group) / electionMs;
-      const isLong = timeouts >= patienceTimeouts;
-      if (record === undefined) continue;
       if (waitsFor === "machine") void group.review();
-      else if (waitsFor === "room" && isLong) group.retry();
-      else if (waitsFor === "replacement" && isLong) {
-        troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
-      } else if (waitsFor === "program") {
-        const isNew = copyOn(record, host)?.state === "new";
-        if (!isLong && !(isNew && timeouts >= newPatienceTimeouts)) continue;
-        troubles.note("unclaimed", name, (groups) => unclaimed(host, groups));
-        if (record.declined.includes(host)) continue;
-        const isWanted = (): boolean => group.definition === undefined;
-        void catalog.submit({ kind: "decline", group: group.id, host }, isWanted);
-      }
+      else if (waitsFor === "program") this.#onUnclaimed(group, timeouts);
+      else if (timeouts < patienceTimeouts) continue;
+      else if (waitsFor === "room") group.retry();
+      else troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
     }
   }
 
@@ -104,6 +105,29 @@ export class Copies {
   async close(): Promise<void> {
     this.#host.signal.abort();
     await Promise.all([...this.#groups.values()].map((group) => group.review()));
+  }
+
+  #onUnclaimed(group: HostedGroup, timeouts: number): void {
+    const { id: host, catalog, troubles } = this.#host;
+    const { record, name } = group;
+    if (record === undefined) return;
+    const own = copyOn(record, host);
+    if (timeouts >= patienceTimeouts) {
+      troubles.note("unclaimed", name, (groups) => unclaimed(host, groups));
+      if (own === undefined) group.giveUp();
+    }
+    const patience = own?.state === "new" ? newPatienceTimeouts : patienceTimeouts;
+    if (timeouts < patience || record.declined.includes(host)) return;
+    const isWanted = (): boolean => group.definition === undefined;
+    void catalog.submit({ kind: "decline", group: group.id, host }, isWanted);
+    if (this.#declined.has(record.named)) return;
+    // Otherwise each of the other shards would be sent here in turn, only to wait.
+    this.#declined.add(record.named);
+    for (const id of groupIdsOf(record.named)) {
+      const other = catalog.state.groups.get(id);
+      if (other === undefined || copyOn(other, host) !== undefined) continue;
+      void catalog.submit({ kind: "decline", group: id, host }, isWanted);
+    }
   }
 
   #review(ids: readonly GroupId[]): void {

@@ -15,6 +15,7 @@ import type { GroupId } from "../api/ids.ts";
 import type { HostStatus } from "../api/status.ts";
 import {
   copyOn,
+  type CopyRecord,
   type GroupRecord,
   hostsOf,
   isGone,
@@ -60,7 +61,7 @@ export interface GroupHost extends OpenCopyHost {
  */
 export class HostedGroup implements GroupPlace {
   readonly id: GroupId;
-  readonly name: string;
+  name: string;
   hosts: readonly NodeId[] = [];
   definition: Definition | undefined;
   /** Why the copy here does not run. */
@@ -81,9 +82,7 @@ export class HostedGroup implements GroupPlace {
   constructor(id: GroupId, host: GroupHost) {
     this.id = id;
     this.#host = host;
-    const { record } = this;
-    this.name = record === undefined ? `#${id}` : nameOf(record);
-    this.hosts = record === undefined ? [] : hostsOf(record);
+    this.name = `#${id}`;
   }
 
   /** What the catalog says; undefined once the group is removed. */
@@ -104,9 +103,23 @@ export class HostedGroup implements GroupPlace {
     return this.definition === undefined ? "unclaimed" : "opening";
   }
 
+  /** Whether the copy here is about to open, without the help of anybody who may be away. */
+  get isOpening(): boolean {
+    const { id: host, catalog } = this.#host;
+    const own = this.record && copyOn(this.record, host);
+    const isBlocked =
+      this.waitsFor === "replacement" || (own?.state === "new" && !catalog.hasMajority);
+    return !isBlocked && this.state === "opening";
+  }
+
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
+  }
+
+  /** The program has had its time, and no copy here waits for it. */
+  giveUp(): void {
+    this.#wait(undefined);
   }
 
   /** `host` is heard again. */
@@ -118,6 +131,7 @@ export class HostedGroup implements GroupPlace {
   review(): Promise<void> {
     const { record } = this;
     this.#open?.follow(record);
+    if (record !== undefined) this.name = nameOf(record);
     const hosts = record === undefined ? [] : hostsOf(record);
     if (hosts.join() !== this.hosts.join()) {
       this.hosts = hosts;
@@ -127,7 +141,7 @@ export class HostedGroup implements GroupPlace {
     return (this.#working ??= Promise.resolve().then(() => this.#work()));
   }
 
-  /** Tries again what has failed for lack of room. */
+  /** Tries again what has failed for lack of room, or of a definition. */
   retry(): void {
     this.failure = undefined;
     this.#isUnfit = false;
@@ -142,6 +156,7 @@ export class HostedGroup implements GroupPlace {
     }
     this.#working = undefined;
     const isLeft = this.record !== undefined || this.#host.directories.nodesOf(this.id).length > 0;
+    if (this.record === undefined) this.#wait(undefined);
     if (!isLeft) this.#host.onGone(this);
   }
 
@@ -189,15 +204,16 @@ export class HostedGroup implements GroupPlace {
     this.#node = node;
     if (this.#isUnfit && !this.#host.signal.aborted) return;
     this.failure = undefined;
-    this.#wait(undefined);
+    // The program is told even if the copy has gone elsewhere.
+    if (this.waitsFor !== "program") this.#wait(undefined);
   }
 
   /** Gives a new copy its log. It takes part only once the catalog knows that it has one. */
   async #create(record: GroupRecord, definition: Definition): Promise<void> {
     const { catalog, directories, clock, signal } = this.#host;
     // An earlier run may have seen it ready, and have voted with a log that is lost.
-    if (!catalog.isCurrent || signal.aborted || this.#machine !== undefined) return;
-    if (this.record !== record) return;
+    if (!catalog.isCurrent || !this.#is("new")) return;
+    if (signal.aborted || this.#machine !== undefined) return;
     const node = this.#node;
     const disk = await directories.open(this.id, node);
     const setup = await this.#setup(record, definition, disk, true);
@@ -208,13 +224,13 @@ export class HostedGroup implements GroupPlace {
 
   async #start(record: GroupRecord, definition: Definition): Promise<void> {
     const { id: host, catalog, directories, troubles, signal } = this.#host;
-    if (signal.aborted || this.record === undefined) return;
+    if (signal.aborted || !this.#is("ready")) return;
     const node = this.#node;
     const disk = await directories.find(this.id, node);
     if (disk === undefined) {
       this.#wait("replacement");
       // Otherwise this host may have removed it, and have forgotten that.
-      if (!catalog.isCurrent || this.record !== record) return;
+      if (!catalog.isCurrent || !this.#is("ready")) return;
       troubles.note("lost", this.name, (groups) => {
         const message = `host ${host} has lost its copy of ${groups}, and asks the others for a new one`;
         return new RaftError("log_lost", `${message}: check its disk`);
@@ -227,7 +243,7 @@ export class HostedGroup implements GroupPlace {
     try {
       this.#open = await OpenCopy.open(record, { ...setup, leadsFirst, signal }, this.#host);
     } catch (error) {
-      this.#release(true);
+      this.#release(setup.stateMachine.snapshots !== undefined);
       throw error;
     }
     this.#open.replica.subscribe((event) => this.#onEvent(event));
@@ -284,14 +300,13 @@ export class HostedGroup implements GroupPlace {
   #onFailed(error: Error): void {
     const { id: host, catalog, troubles, signal } = this.#host;
     if (signal.aborted) return;
-    const { record } = this;
     const node = this.#node;
     this.failure = error;
     if (this.#open === undefined) this.#release(false);
     const mayPass = isDiskFull(error) && this.#open === undefined;
     this.#wait(mayPass ? "room" : undefined);
     // A copy that has voted stays, with its directory, for somebody to look at.
-    if (record && (record.move?.to === node || copyOn(record, host)?.state === "new")) {
+    if (this.record?.move?.to === node || this.#is("new")) {
       this.#isUnfit = true;
       void catalog.submit({ kind: "decline", group: this.id, host }, () => this.#isUnfit);
     }
@@ -304,6 +319,11 @@ export class HostedGroup implements GroupPlace {
       return new RaftError(code, message, { cause: error });
     });
     this.#tell();
+  }
+
+  /** Whether the catalog has the copy here in `state` at this moment. */
+  #is(state: CopyRecord["state"]): boolean {
+    return this.record?.copies.find(({ node }) => node === this.#node)?.state === state;
   }
 
   #release(isUsed: boolean): void {

@@ -115,7 +115,7 @@ export class RunningHost implements Host {
     const definition = definitions.of(options, isShards);
     const call = new HostCall(this.#parts, options);
     // Without a majority, the groups that exist must work all the same.
-    const isCurrent = await catalog.catchUp(call.left);
+    await catalog.catchUp(call.left);
     for (;;) {
       const named = catalog.state.names.get(name) ?? (await this.#create(wish, definition, call));
       call.checkOpen();
@@ -126,7 +126,7 @@ export class RunningHost implements Host {
       for (const group of groups) {
         await call.until(catalog, () => group.record === undefined || group.hosts.length > 0);
       }
-      await Promise.all([catalog.save(groupIdsOf(named)), this.#opened(groups, call, isCurrent)]);
+      await Promise.all([catalog.save(groupIdsOf(named)), this.#opened(groups, call)]);
       call.checkOpen();
       // Otherwise somebody has removed it meanwhile.
       if (groups[0]?.record !== undefined) return groups.map((group) => this.#handleOf(group));
@@ -139,7 +139,7 @@ export class RunningHost implements Host {
     call: HostCall,
   ): Promise<NameRecord | undefined> {
     const { catalog, copies } = this.#parts;
-    if (!catalog.isCurrent) await call.catchUp();
+    if (!catalog.hasMajority) await call.catchUp();
     if (!catalog.state.names.has(wish.name)) {
       copies.checkOwner(undefined, definition);
       const hosts = membersOf(catalog.replica.members.list().confState);
@@ -151,15 +151,9 @@ export class RunningHost implements Host {
   }
 
   /** Waits for the copies here, as far as they can open now. The groups work without them. */
-  async #opened(groups: readonly HostedGroup[], call: HostCall, isCurrent: boolean): Promise<void> {
+  async #opened(groups: readonly HostedGroup[], call: HostCall): Promise<void> {
     for (const group of groups) {
-      const isSettled = (): boolean => {
-        const isNew = group.record?.copies.some(
-          (c) => c.state === "new" && hostOf(c.node) === this.id,
-        );
-        const isBlocked = group.waitsFor === "replacement" || (isNew === true && !isCurrent);
-        return isBlocked || group.state !== "opening";
-      };
+      const isSettled = (): boolean => !group.isOpening;
       await call.until(group, isSettled).catch((error: unknown) => {
         const { code } = expected(error);
         if (code !== "unavailable" && code !== "deadline_exceeded") throw error;

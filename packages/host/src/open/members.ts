@@ -2,7 +2,7 @@ import { expected, isSafe, membersOf, type NodeId, RaftError, shownForNumber } f
 import type { CallOptions, MembersView, MemberWish, NewMember } from "@quorate/runtime";
 import type { HostMembers } from "../api/host.ts";
 import { hostIdMax } from "../api/ids.ts";
-import { copyOn, type Drain, type GroupRecord, hostsOf, nameOf } from "../catalog/state.ts";
+import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsCalled } from "../copies/troubles.ts";
 import { voterCountMax } from "../placement/voters.ts";
 import { type CallHost, HostCall } from "./call.ts";
@@ -71,11 +71,9 @@ export class Members implements HostMembers {
     const others = hosts.filter((host) => host !== id && !catalog.state.drains.has(host));
     const before = catalog.state.drains.get(id);
     const stranded = held().filter(
-      (group) => others.length < group.named.copies && !isSpare(group),
+      (group) =>
+        group.move === undefined && others.every((host) => copyOn(group, host) !== undefined),
     );
-    function isSpare(group: GroupRecord): boolean {
-      return group.move !== undefined || others.some((host) => !hostsOf(group).includes(host));
-    }
     if (others.length === 0) throw noOther(`host ${id} is the last that takes copies`);
     if (drain === "drained" && before === undefined && stranded.length > 0) {
       throw noOther(`no other host can take the copy of ${groupsCalled(stranded.map(nameOf))}`);
@@ -88,7 +86,8 @@ export class Members implements HostMembers {
       () => isCalledOff() || held().length === 0,
       () =>
         `host ${id} to give away its copy of ${groupsCalled(held().map(nameOf))}. The moves go on, if ` +
-        "a group has a majority and another host can take the copy: ask again, or see explain()",
+        "a group has a majority and another host can take the copy: ask again, or see explain(). A " +
+        "group that has lost its majority for good can only be removed",
     );
     if (isCalledOff()) throw new RaftError("configuration_changed", `host ${id} was added again`);
   }

@@ -33,6 +33,8 @@ export class LeaderReturn {
   #lastLeader: NodeId = none;
   /** Who has transferred the leadership to this copy, and when. Probably a program has asked for that. */
   #gift: { readonly from: NodeId; readonly atMs: number } | undefined;
+  /** When this host ceased to be the one that should lead. Another may not have known that yet. */
+  #passedOverMs = Number.NEGATIVE_INFINITY;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #pauseTimeouts = 1;
   #timer: Timer | undefined;
@@ -45,7 +47,11 @@ export class LeaderReturn {
 
   /** What the catalog says from now on; undefined once the copy has ended. */
   follow(group: GroupRecord | undefined): void {
-    if (group?.leader !== this.#group?.leader) this.#gift = undefined;
+    const before = this.#group?.leader;
+    if (group?.leader !== before) {
+      this.#gift = undefined;
+      if (before === hostOf(this.#replica.id)) this.#passedOverMs = this.#host.clock.now();
+    }
     this.#group = group;
     this.#schedule();
   }
@@ -87,10 +93,12 @@ export class LeaderReturn {
 
   get #waitMs(): number {
     const { clock, electionMs } = this.#host;
-    const gift = this.#gift;
+    const { from, atMs = -Infinity } = this.#gift ?? {};
     // A copy that leaves transfers its leadership too.
-    const isKept = gift !== undefined && this.#group?.copies.some(({ node }) => node === gift.from);
-    const keptUntilMs = isKept === true ? gift.atMs + giftTimeouts * electionMs : -Infinity;
+    const isKept =
+      this.#group?.copies.some(({ node }) => node === from) === true &&
+      atMs - this.#passedOverMs > settleTimeouts * electionMs;
+    const keptUntilMs = isKept ? atMs + giftTimeouts * electionMs : -Infinity;
     return Math.max(0, this.#notBeforeMs - clock.now(), keptUntilMs - clock.now());
   }
 

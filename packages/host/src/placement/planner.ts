@@ -1,9 +1,9 @@
-import { expected, membersOf, type NodeId } from "@quorate/core";
+import { expected, type NodeId } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { plan } from "./rules.ts";
-import { voterChange } from "./voters.ts";
+import { hostsToUse, voterChange } from "./voters.ts";
 
 /** What the planner works with. */
 export interface PlannerHost {
@@ -20,6 +20,8 @@ export class Planner {
   #isDue = false;
   /** How often this host has begun or ceased to lead. A plan belongs to one leadership. */
   #turn = 0;
+  /** The last one in which it has caught up. */
+  #currentTurn = -1;
   #isBusy = false;
   #isChangingVoters = false;
 
@@ -45,7 +47,9 @@ export class Planner {
 
   /** Tries again what may have failed. */
   onLook(): void {
-    if (this.#isLeader) void this.#changeVoters();
+    if (!this.#isLeader) return;
+    if (this.#currentTurn === this.#turn) void this.#changeVoters();
+    else this.wake();
   }
 
   stop(): void {
@@ -63,12 +67,16 @@ export class Planner {
     const { catalog } = this.#host;
     const isWanted = (): boolean => turn === this.#turn;
     if (!isWanted()) return;
+    // A new leader must count the moves of the last one.
+    if (this.#currentTurn !== turn && (await catalog.catchUp())) this.#currentTurn = turn;
+    if (!isWanted()) return;
     this.#isDue = false;
-    if (catalog.isCurrent) {
+    if (this.#currentTurn === turn) {
       void this.#changeVoters();
+      const isAlive = (host: NodeId): boolean => this.#host.isAlive(host);
       const changes = plan(catalog.state, {
-        hosts: membersOf(catalog.replica.members.list().confState),
-        isAlive: (host) => this.#host.isAlive(host),
+        hosts: hostsToUse(catalog.replica.members.list().confState, isAlive),
+        isAlive,
         isOverdue: (group) => this.#host.isOverdue(group),
       });
       // The next plan must count these.

@@ -58,7 +58,8 @@ class Plan {
     const moving = groups.filter(({ move }) => move !== undefined);
     for (const group of moving) this.#cancelIfHopeless(group);
     const going = moving.filter((g) => this.#hasMajority(g) && !this.#given.isOverdue(g.id));
-    this.#freeMoves = Math.min(moveCountMax - going.length, overdueCountMax - moving.length);
+    const freeMoves = Math.min(moveCountMax - going.length, overdueCountMax - moving.length);
+    this.#freeMoves = freeMoves;
 
     const settled = groups.filter((group) => group.hasBegun && group.move === undefined);
     const able = settled.filter((group) => this.#hasMajority(group));
@@ -70,7 +71,8 @@ class Plan {
     while (this.#freeMoves > 0 && this.#evenOutCopies(free));
 
     for (const group of settled) this.#replaceUnfitLeader(group);
-    if (this.#freeMoves === moveCountMax || (this.#changes.size === 0 && going.length === 0)) {
+    // A copy that moves takes its leadership along.
+    if (going.length === 0 && this.#freeMoves === freeMoves) {
       for (const margin of [2, -Infinity]) for (const g of settled) this.#evenOutLeader(g, margin);
     }
     return [...this.#changes.values()];
@@ -80,20 +82,13 @@ class Plan {
   #place(group: GroupRecord): void {
     const { named, copies } = group;
     const before = hostsOf(group);
-    const chosen = named.hosts.filter((host) => this.#hosts.includes(host));
-    const kept = named.hosts.length > 0 ? chosen : before.filter((h) => this.#canRun(group, h));
-    const others = this.#copies.sorted(
-      group,
-      this.#hosts.filter((host) => !kept.includes(host)),
-    );
+    const runningFirst = (hosts: readonly NodeId[]): NodeId[] =>
+      hosts.toSorted((a, b) => Number(this.#canRun(group, b)) - Number(this.#canRun(group, a)));
     // Rather a copy that has to wait for its host than one too few.
-    const best = [
-      ...kept,
-      ...others.filter((host) => this.#canRun(group, host)),
-      ...before,
-      ...others,
-    ];
-    const hosts = [...new Set(best)].filter((h) => this.#hosts.includes(h)).slice(0, named.copies);
+    const others = runningFirst([...before, ...this.#copies.sorted(group, this.#hosts)]);
+    const hosts = [...new Set([...named.hosts, ...others])]
+      .filter((host) => this.#hosts.includes(host))
+      .slice(0, named.copies);
     const running = hosts.filter((host) => this.#canRun(group, host));
     const isBetter = running.some((host) => !before.includes(host));
     const isBroken = copies.length === 0 || copies.some((copy) => this.#mustGo(copy));

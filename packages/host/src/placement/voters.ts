@@ -1,4 +1,4 @@
-import type { ConfState, NodeId } from "@quorate/core";
+import { type ConfState, membersOf, type NodeId } from "@quorate/core";
 import type { MemberWish } from "@quorate/runtime";
 
 /** How many hosts vote in the catalog's group at most. More would only make its commits wait. */
@@ -18,4 +18,11 @@ export function voterChange(
   const hosts = voters.toSorted((a, b) => rank(a) - rank(b) || a - b);
   const others = [...hosts.slice(voterCountMax), ...learners];
   return { kind: "set", voters: hosts.slice(0, voterCountMax), learners: others };
+}
+
+/** The hosts that may get copies: all but those that were added in vain, and so are still without a vote. */
+export function hostsToUse(confState: ConfState, isAlive: (host: NodeId) => boolean): NodeId[] {
+  const { voters, learners } = confState;
+  const hasSeats = voters.length < voterCountMax;
+  return membersOf(confState).filter((id) => !hasSeats || !learners.includes(id) || isAlive(id));
 }

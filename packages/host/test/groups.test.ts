@@ -1,0 +1,185 @@
+import type { Replica } from "@quorate/runtime";
+import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
+import { Cluster, Words, words } from "./cluster.ts";
+
+async function wordsOf(cluster: Cluster, replica: Replica<undefined, string[]>): Promise<string[]> {
+  return (await cluster.run(replica.read(undefined))).answer;
+}
+
+test("calls on all hosts create shards once, whose leaders are even without an election timeout", async () => {
+  const cluster = await Cluster.start(3);
+  const [shards] = await cluster.onAll((host) => host.shards("../ä b", { count: 6, ...words }));
+  await cluster.run(Promise.all(shards!.all.map((shard) => shard.propose("a"))));
+  expect(cluster.clock.now()).toBeLessThan(1000);
+  expect(cluster.leaderCounts).toEqual([2, 2, 2]);
+  expect(cluster.directoriesOf(2)).toEqual([1, 2, 3, 4, 5, 6].map((id) => `group-${id}-2`));
+  const host = cluster.host(1);
+  const again = await cluster.run(host.shards("../ä b", { count: 6, ...words }));
+  expect(again.all[0]).toBe(shards!.all[0]);
+  await expect(cluster.run(host.shards("../ä b", { count: 5, ...words }))).rejects.toThrow(
+    "exists as 6 shards, and cannot become 5 shards",
+  );
+  await expect(cluster.run(host.replica("../ä b", words))).rejects.toThrow("become one group");
+  await cluster.onAll((each) => each.close());
+  expect([cluster.errors, cluster.clock.timerCount]).toEqual([[], 0]);
+  await expect(host.replica("b", words)).rejects.toMatchObject({ code: "closed" });
+});
+
+test("what cannot be a group is refused before anything is created", async () => {
+  const cluster = await Cluster.start(1);
+  const host = cluster.host(1);
+  const stateMachine = new Words();
+  await cluster.run(host.replica("first", { stateMachine }));
+  const calls: [() => Promise<unknown>, string][] = [
+    [() => host.replica("", words), "a name must have 1 to 255 bytes"],
+    [() => host.replica("a", undefined as never), "options must be an object"],
+    [() => host.replica("a", { stateMachine: {} as never }), "an object with apply and query"],
+    [() => host.replica("a", { stateMachine }), 'is that of the group "first"'],
+    [() => host.replica("a", { ...words, copies: 0 }), "copies must be an integer from 1 to 9"],
+    [() => host.replica("a", { ...words, hosts: [2] }), "names 2, which is no host"],
+    [() => host.replica("a", { ...words, hosts: [1], copies: 3 }), "the number of hosts"],
+    [() => host.replica("a", { ...words, readCountMax: 0 }), "readCountMax must be"],
+    [() => host.shards("a", { ...words, count: 1.5 }), "count must be an integer"],
+    [() => host.shards("a", { count: 2, stateMachine: new Words() as never }), "of its own"],
+    [() => host.members.drain(1), "the last that takes copies"],
+    [() => host.members.remove(2), "there is no host 2"],
+    [() => host.members.add({ id: 10_000, address: "" }), "from 1 to 9999"],
+  ];
+  for (const [call, message] of calls) await expect(cluster.run(call())).rejects.toThrow(message);
+  expect(host.status().groups.map(({ name }) => name)).toEqual(["first"]);
+});
+
+test("a name that is used again is another group, also for a host that was down", async () => {
+  const cluster = await Cluster.start(3);
+  const stateMachine = new Words();
+  const old = await cluster.run(cluster.host(1).replica("a", { stateMachine }));
+  await cluster.onAll((host) => host.replica("a", words));
+  await cluster.run(old.propose("old"));
+  await wordsOf(cluster, old);
+  cluster.kill(3);
+  await cluster.run(cluster.host(2).remove("a"));
+  const fresh = await cluster.run(cluster.host(1).replica("a", { stateMachine }));
+  await expect(old.propose("late")).rejects.toMatchObject({ code: "removed" });
+  const third = await cluster.run((await cluster.start(3)).replica("a", words));
+  await cluster.run(fresh.propose("new"));
+  expect([await wordsOf(cluster, third), await wordsOf(cluster, fresh)]).toEqual([
+    ["new"],
+    ["new"],
+  ]);
+  expect(cluster.directoriesOf(3)).toEqual(["group-2-3"]);
+});
+
+test("a host that has lost a directory neither founds nor votes again, even with an old catalog", async () => {
+  const cluster = await Cluster.start(3);
+  const [first] = await cluster.run(Promise.all([1, 2].map((id) => cluster.host(id).replica("a", words))));
+  // Without a snapshot, host 3 will remember that it is to found the group, and not that it has.
+  cluster.disks.get(3)!.directories.get("catalog")!.rename = () => new Promise(() => {});
+  await cluster.run(cluster.host(3).replica("a", words));
+  await cluster.run(first!.propose("kept"));
+  cluster.kill(3);
+  cluster.disks.get(3)!.directories.delete("group-1-3");
+  cluster.hub.cut(1, 3);
+  cluster.hub.cut(2, 3);
+  const host = await cluster.start(3);
+  const calling = host.replica("a", words);
+  await cluster.pass(3000);
+  expect(cluster.directoriesOf(3)).toEqual([]);
+  cluster.hub.rejoin(3);
+  const third = await cluster.run(calling);
+  await cluster.until(() => third.members.list().confState.voters.join() === "1,2,10003");
+  expect(await wordsOf(cluster, third)).toEqual(["kept"]);
+  await cluster.until(() => cluster.errors.length > 0);
+  expect(cluster.errors).toEqual([expect.stringContaining('has lost its copy of the group "a"')]);
+  expect(cluster.directoriesOf(3)).toEqual(["group-1-10003"]);
+});
+
+longTest("a group whose only copy is lost is not founded anew, and says so", async () => {
+  const cluster = await Cluster.start(1);
+  await cluster.run((await cluster.run(cluster.host(1).replica("a", words))).propose("a"));
+  cluster.kill(1);
+  const disk = cluster.disks.get(1)!.directories.get("group-1-1")!;
+  for (const name of await disk.list()) await disk.remove(name);
+  const replica = await cluster.run((await cluster.start(1)).replica("a", words));
+  await expect(wordsOf(cluster, replica)).rejects.toMatchObject({ code: "unavailable" });
+  await cluster.until(() => cluster.errors.length === 2);
+  expect(cluster.errors[1]).toContain("only host.remove frees the name");
+  cluster.kill(1);
+  cluster.disks.get(1)!.directories.delete("catalog");
+  await expect(cluster.start(1)).rejects.toMatchObject({ code: "log_lost" });
+});
+
+longTest("groups work after a crash of all hosts, while the catalog has no majority", async () => {
+  const cluster = await Cluster.start(5);
+  const options = { ...words, hosts: [1, 2, 3] };
+  const [first] = await cluster.onAll((host) => host.replica("a", options));
+  await cluster.run(first!.propose("before"));
+  for (const id of [1, 2, 3, 4, 5]) cluster.kill(id);
+  for (const id of [2, 3]) await cluster.start(id);
+  const [second] = await cluster.onAll((host) => host.replica("a", options));
+  await cluster.run(second!.propose("after"));
+  expect(await wordsOf(cluster, second!)).toEqual(["before", "after"]);
+  await expect(
+    cluster.run(cluster.host(2).replica("b", { ...words, timeoutMs: 500 })),
+  ).rejects.toMatchObject({ code: "unavailable", outcome: "not-applied" });
+});
+
+longTest("hosts whose programs never ask make room for others, and say so once", async () => {
+  const cluster = await Cluster.start(5);
+  await cluster.pass(500);
+  const ask = (id: number) => cluster.host(id).shards("a", { count: 5, ...words });
+  const [shards] = await cluster.run(Promise.all([ask(1), ask(4), ask(5)]));
+  await cluster.run(
+    Promise.all(shards.all.map((shard) => shard.propose("a", { timeoutMs: 8000 }))),
+  );
+  await cluster.pass(15_000);
+  expect(cluster.copyCounts).toEqual([5, 0, 0, 5, 5]);
+  expect(cluster.errors.toSorted().map((error) => error.slice(0, 46))).toEqual([
+    "2 unavailable: host 2 is to hold a copy of the",
+    "3 unavailable: host 3 is to hold a copy of the",
+  ]);
+  await cluster.run(Promise.all([ask(2), ask(3)]));
+  await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3,3");
+});
+
+longTest("the option groups runs what the program has never asked for", async () => {
+  const cluster = await Cluster.start(3, { groups: (name) => (name === "a" ? words : undefined) });
+  const replica = await cluster.run(cluster.host(2).replica("a", words));
+  await cluster.run(replica.propose("a"));
+  expect(cluster.copyCounts).toEqual([1, 1, 1]);
+});
+
+test("shards that fail on one host stop alone, with one error", async () => {
+  const cluster = await Cluster.start(3);
+  const broken = Object.assign(new Words(), {
+    apply: () => {
+      throw new Error("no such word");
+    },
+  });
+  const [shards] = await cluster.onAll((host) =>
+    host.shards("a", {
+      count: 3,
+      stateMachine: (shard) => (host.id === 1 && shard > 0 ? Object.create(broken) : new Words()),
+    }),
+  );
+  await cluster.run(Promise.allSettled(shards!.all.map((shard) => shard.propose("a"))));
+  await cluster.until(() => cluster.errors.length > 0);
+  for (const shard of shards!.all) expect(await wordsOf(cluster, shard)).toEqual(["a"]);
+  const { groups } = cluster.host(1).status();
+  expect(groups.map(({ state }) => state)).toEqual(["running", "failed", "failed"]);
+  expect(cluster.errors).toEqual([
+    expect.stringMatching(/^1 .*groups "a\/.", "a\/.".*no such word/),
+  ]);
+});
+
+longTest("all copies on a host share its memory", async () => {
+  const cluster = await Cluster.start(1, { memoryBytesMax: 4_000_000 });
+  const sized = (): Words => {
+    const machine = new Words();
+    return Object.assign(machine, { memoryBytes: () => machine.words.length * 1_500_000 });
+  };
+  const { all } = await cluster.run(cluster.host(1).shards("a", { count: 4, stateMachine: sized }));
+  for (const shard of all.slice(0, 3)) await cluster.run(shard.propose("a"));
+  await cluster.pass(1000);
+  await expect(cluster.run(all[3]!.propose("a"))).rejects.toMatchObject({ code: "busy" });
+});
