@@ -13,6 +13,7 @@ import { type Figure, formatFigures, formatPeers } from "./figure.ts";
 import { fullForming, measureForming, quickForming } from "./forming/measure-forming.ts";
 import { measureCoreRecorder, measureWholeOverheads } from "./overheads.ts";
 import { fullGrowth, measureGrowth, quickGrowth } from "./growth/measure-growth.ts";
+import { measureHttp } from "./http/measure-http.ts";
 import { measureMessages } from "./messages.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
 import { measureServerPeers } from "./peers/server-peers.ts";
@@ -30,7 +31,7 @@ import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
                             [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
-                            [--peers [--server] [--only NAME,...]]
+                            [--http] [--peers [--server] [--only NAME,...]]
                             [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
@@ -48,6 +49,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
   --forming    groups that form themselves: starting, leaving, deploys, 30 idle instances, 1,000 replaced ones
   --skeleton   replicas beside three processes that only frame, checksum, sync and acknowledge
+  --http       the leader's processor time for a write to quorate serve, beside node:http alone
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them: builds the others
@@ -90,6 +92,7 @@ interface Choice {
   readonly typed: boolean;
   readonly forming: boolean;
   readonly skeleton: boolean;
+  readonly http: boolean;
   /** The peers to measure. */
   readonly only: readonly string[];
   /** How long memory is observed. */
@@ -114,6 +117,7 @@ async function main(): Promise<void> {
       typed: { type: "boolean", default: false },
       forming: { type: "boolean", default: false },
       skeleton: { type: "boolean", default: false },
+      http: { type: "boolean", default: false },
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
       server: { type: "boolean", default: false },
@@ -175,9 +179,9 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
-  const { store, locks, jobs, forming, skeleton } = values;
+  const { store, locks, jobs, forming, skeleton, http } = values;
   const isAlone =
-    counts || catchUp || growth || typed || store || locks || jobs || forming || skeleton;
+    counts || catchUp || growth || typed || store || locks || jobs || forming || skeleton || http;
   if (values.peers && isAlone) {
     throw new Error("--peers is about --core, --whole, --failover and --server alone");
   }
@@ -254,6 +258,9 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
   }
   if (choice.skeleton) {
     figures.push(...(await withRunDir(choice.dir, (dir) => measureSkeleton(dir, choice.quick))));
+  }
+  if (choice.http) {
+    figures.push(...(await withRunDir(choice.dir, (dir) => measureHttp(dir, choice.quick))));
   }
   const order = ["elections", "latency", "throughput", "catch-up", "messages", "counts", "growth"];
   return figures.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group));
