@@ -1,5 +1,5 @@
 import { type LogIndex, none, type RaftNode } from "@quorate/core";
-import type { Clock } from "../api/ports.ts";
+import type { Clock, Timer } from "../api/ports.ts";
 
 /** What a commit notifier may ask of the loop. */
 export interface CommitNotifierHost {
@@ -7,17 +7,36 @@ export interface CommitNotifierHost {
   resume(work: () => void): void;
 }
 
+type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "announceCommit">;
+
+/** How long the announcement of a commit may wait for the next entry, in milliseconds. */
+const delayMs = 2;
+/** It waits only after so many announcements in a row that an entry has followed within that time. */
+const streakMin = 16;
+const streakMax = 1024;
+
 /**
  * Tells followers of a commit that no further entry follows, so that they need not wait for a heartbeat. It
  * gives the proposers one turn first: if they go on, their appends carry the news at no cost.
+ *
+ * A proposer in another process takes longer than a turn, and announcing each of its writes would double the
+ * messages. So while entries keep following closely, announcements are delayed, as TCP delays acknowledgements.
+ * But a proposer may be waiting for the very announcement, through a watch: each time that delays have saved
+ * only a few, it takes twice the streak to try again.
  */
 export class CommitNotifier {
-  readonly #node: RaftNode;
+  readonly #node: NotifiedNode;
   readonly #clock: Clock;
   readonly #host: CommitNotifierHost;
   #index: LogIndex = none;
+  /** Since when the log has ended with a commit, if it does. */
+  #quietAt: number | undefined;
+  /** How many such commits in a row an entry has followed closely, and how many it takes for a delay. */
+  #streak = 0;
+  #streakNeeded = streakMin;
+  #timer: Timer | undefined;
 
-  constructor(node: RaftNode, clock: Clock, host: CommitNotifierHost) {
+  constructor(node: NotifiedNode, clock: Clock, host: CommitNotifierHost) {
     this.#node = node;
     this.#clock = clock;
     this.#host = host;
@@ -29,10 +48,43 @@ export class CommitNotifier {
     const index = node.commitIndex;
     if (node.role !== "leader" || index !== node.lastIndex || index === this.#index) return;
     this.#index = index;
-    this.#clock.defer(() => {
-      if (node.lastIndex !== index) return;
-      this.#host.resume(() => node.announceCommit());
-      this.#host.wake();
+    if (this.#streak < this.#streakNeeded) this.#clock.defer(() => this.#announce(index));
+    else this.#delay(index);
+    this.#quietAt = this.#clock.now();
+  }
+
+  /** Call this when entries may have been appended. */
+  observe(): void {
+    if (this.#quietAt === undefined || this.#node.lastIndex === this.#index) return;
+    const quietMs = this.#clock.now() - this.#quietAt;
+    this.#quietAt = undefined;
+    // A clock that stands still, as that of a test may, would never end a delay.
+    const isClose = this.#timer !== undefined || (quietMs > 0 && quietMs < delayMs);
+    this.#streak = isClose ? this.#streak + 1 : 0;
+    this.stop();
+  }
+
+  /** Drops an announcement that is delayed. */
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #delay(index: LogIndex): void {
+    this.stop();
+    this.#timer = this.#clock.setTimer(delayMs, () => {
+      const hasSaved = this.#streak >= this.#streakNeeded + streakMin;
+      this.#streakNeeded = hasSaved ? streakMin : Math.min(2 * this.#streakNeeded, streakMax);
+      this.#streak = 0;
+      this.#timer = undefined;
+      this.#announce(index);
     });
+    this.#timer.keepAlive?.(false);
+  }
+
+  #announce(index: LogIndex): void {
+    if (this.#node.lastIndex !== index) return;
+    this.#host.resume(() => this.#node.announceCommit());
+    this.#host.wake();
   }
 }

@@ -321,6 +321,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     if (isOver(this.#state)) return;
     outbox.flush();
     diskQueue.flush();
+    this.#parts.commitNotifier?.observe();
     applyQueue.run();
     applyBacklog.count();
     this.#ticker?.keepAlive(!this.#parts.leadership.isAlone);

@@ -66,6 +66,8 @@ export class ReplicaParts<Query, Answer> {
   readonly heartbeats: HeartbeatFilter | undefined;
   /** Only on a host. */
   readonly idleGroup: IdleGroup | undefined;
+  /** Only with a companion that awaits commits. */
+  readonly commitNotifier: CommitNotifier | undefined;
   readonly leadership: Leadership;
   readonly failover: FastFailover;
   readonly leaderMonitor: LeaderMonitor;
@@ -95,7 +97,6 @@ export class ReplicaParts<Query, Answer> {
   readonly #forwarding: Forwarding;
   readonly #instrumentation: Instrumentation | undefined;
   readonly #schedule: TickSchedule | undefined;
-  readonly #commitNotifier: CommitNotifier | undefined;
   readonly #sessionSupport: SessionSupport;
   /** The snapshot that the state machine was restored from, until the core is told. */
   #restored: Restorable | undefined;
@@ -113,7 +114,7 @@ export class ReplicaParts<Query, Answer> {
     this.#instrumentation = options.observer && new Instrumentation(options.observer, clock);
     this.#sessionSupport = new SessionSupport(options.stateMachine);
     const announces = options.companion?.awaitsCommits === true;
-    this.#commitNotifier = announces ? new CommitNotifier(opened.node, clock, loop) : undefined;
+    this.commitNotifier = announces ? new CommitNotifier(opened.node, clock, loop) : undefined;
     this.deadlines = new Deadlines(clock, (work) => loop.resume(work));
     this.events = new Events(clock, (id) => isMember(opened.node.confState, id));
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
@@ -235,6 +236,7 @@ export class ReplicaParts<Query, Answer> {
     this.leadership.stop(pending);
     this.failover.close();
     this.idleGroup?.stop();
+    this.commitNotifier?.stop();
     this.deadlines.clear();
     // First comes whatever waits for its turn at the state machine, so that its queue can finish.
     await Promise.all([
@@ -292,7 +294,7 @@ export class ReplicaParts<Query, Answer> {
     this.receiver.onApplied(index);
     this.snapshotter.onApplied();
     this.memory.measure();
-    this.#commitNotifier?.onApplied();
+    this.commitNotifier?.onApplied();
     this.gate?.observe();
     this.#loop.wake();
   }
