@@ -32,10 +32,28 @@ test("a request may come byte by byte, padded, continued, and with trailers", as
     frame("continuation", 4, 1, request.subarray(1)),
     frame("data", 8, 1, Buffer.from("\x02body\0\0")),
     frame("ping", 0, 0, words(1, 2)),
-    trailers,
   ]);
-  expect(await say(...[...bytes].map((byte) => Buffer.of(byte)))).toEqual(["ping 0 8"]);
+  const byByte = (all: Buffer): Buffer[] => [...all].map((byte) => Buffer.of(byte));
+  expect(await say(...byByte(bytes))).toEqual(["ping 0 8"]);
+  await say(...byByte(trailers));
   expect(wire.body).toBe("body.");
+});
+
+test("a ping that comes with a request is answered with it, or after 5 ms", async () => {
+  const { say, streams } = await connected();
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const ping = frame("ping", 0, 0, words(1, 2));
+  expect(await say(ping, frame("headers", 5, 1, request))).toEqual([]);
+  streams[0]?.end(Buffer.of(0x88));
+  expect(await say()).toEqual(["ping 0 8", "headers 1 2"]);
+  expect(await say(ping, frame("headers", 5, 3, request))).toEqual([]);
+  vi.advanceTimersByTime(5);
+  expect(await say()).toEqual(["ping 0 8"]);
+  // A stream that has begun to answer, such as a watch, may be silent for long.
+  streams[1]?.begin(Buffer.of(0x88));
+  await say();
+  expect(await say(ping)).toEqual(["ping 0 8"]);
 });
 
 test("an answer keeps within the windows, even one that shrinks, and its trailers come last", async () => {

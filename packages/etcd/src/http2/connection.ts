@@ -15,7 +15,7 @@ import {
 } from "./protocol.ts";
 import { type Frame, FrameReader } from "./reader.ts";
 import { Stream, type StreamHost, streamWindowBytes } from "./stream.ts";
-import { FrameWriter } from "./writer.ts";
+import { FrameWriter, type WriterHost } from "./writer.ts";
 
 /** What a connection is made with. */
 export interface ConnectionOptions {
@@ -39,7 +39,7 @@ const windowBytes = 16 * 1024 * 1024;
 const backlogBytesMax = 1024 * 1024;
 
 /** The server's side of a connection of HTTP/2. It never pushes, and ignores priorities. */
-export class Connection implements StreamHost {
+export class Connection implements StreamHost, WriterHost {
   readonly writer: FrameWriter;
   readonly meter: Meter;
   readonly guard: FloodGuard = new FloodGuard();
@@ -76,7 +76,7 @@ export class Connection implements StreamHost {
     this.#socket = socket;
     this.#options = options;
     this.meter = options.meter;
-    this.writer = new FrameWriter(socket, () => this.#onWritten());
+    this.writer = new FrameWriter(socket, this);
     socket.on("data", (chunk: Buffer) => this.receive(chunk));
     socket.on("close", () => {
       this.#closeStreams();
@@ -127,6 +127,15 @@ export class Connection implements StreamHost {
   onClosed({ id }: Stream): void {
     this.#streams.delete(id);
     if (this.#phase === "leaving" && this.#streams.size === 0) this.#hangUp();
+  }
+
+  isAboutToAnswer(): boolean {
+    return this.#streams.get(this.#servedId)?.isAwaited === true;
+  }
+
+  onWritten(): void {
+    this.#listen();
+    this.#giveTurns();
   }
 
   #read(): void {
@@ -309,11 +318,6 @@ export class Connection implements StreamHost {
     if (this.sendWindow > int31Max) {
       throw new ConnectionError(Reason.flowControl, "a window is too wide");
     }
-  }
-
-  #onWritten(): void {
-    this.#listen();
-    this.#giveTurns();
   }
 
   /** A stream that cannot send all that it has goes to the end of the line. */

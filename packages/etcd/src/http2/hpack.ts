@@ -13,6 +13,9 @@ interface Field {
   readonly value: string;
   /** Whether a request may have it. */
   readonly isSound: boolean;
+  readonly isPseudo: boolean;
+  /** What it counts towards the table, and towards `headerBytesMax`. */
+  readonly bytes: number;
 }
 
 const tableBytesMax = 4096;
@@ -53,16 +56,18 @@ export class HeaderDecoder {
     this.#at = 0;
     while (((block[this.#at] ?? 0) & 0xe0) === 0x20) this.#resize(this.#integer(5));
     const headers: HeaderValues = {};
-    let [bytes, isSound, hasPlain] = [0, true, false];
+    let bytes = 0;
+    let isSound = true;
+    let hasPlain = false;
     while (this.#at < block.length) {
       const field = this.#field();
       const { name } = field;
-      bytes += sizeOf(field);
+      bytes += field.bytes;
       if (bytes > headerBytesMax) {
         throw new ConnectionError(Reason.calm, "the headers are too large");
       }
       const isNew = headers[name] === undefined;
-      if (!name.startsWith(":")) hasPlain = true;
+      if (!field.isPseudo) hasPlain = true;
       else if (hasPlain || !isNew) isSound = false;
       if (!isNew && name === "content-length") isSound = false;
       isSound &&= field.isSound;
@@ -78,10 +83,11 @@ export class HeaderDecoder {
     const isKept = first >= 0x40;
     if (!isKept && first >= 0x20) throw malformed("the size of the table changes amid headers");
     const index = this.#integer(isKept ? 6 : 4);
-    const field = fieldOf(index === 0 ? this.#text() : this.#lookUp(index).name, this.#text());
+    const named = index === 0 ? undefined : this.#lookUp(index);
+    const field = fieldOf(named?.name ?? this.#text(), this.#text(), named?.isSound);
     if (isKept) {
       this.#table.push(field);
-      this.#tableBytes += sizeOf(field);
+      this.#tableBytes += field.bytes;
       this.#resize(this.#capacity);
     }
     return field;
@@ -100,7 +106,7 @@ export class HeaderDecoder {
     if (capacity > tableBytesMax) throw malformed("the table of headers is too large");
     this.#capacity = capacity;
     for (let oldest; this.#tableBytes > capacity && (oldest = this.#table.shift());) {
-      this.#tableBytes -= sizeOf(oldest);
+      this.#tableBytes -= oldest.bytes;
     }
   }
 
@@ -152,19 +158,15 @@ function counted(text: string): string {
   return String.fromCharCode(...codes, rest) + text;
 }
 
-function fieldOf(name: string, value: string): Field {
+function fieldOf(name: string, value: string, hasSoundName = false): Field {
   const isSound =
-    soundName.test(name) &&
-    !namesOfHttp1.test(name) &&
+    (hasSoundName || (soundName.test(name) && !namesOfHttp1.test(name))) &&
     !value.includes("\0") &&
     !/[\r\n]/.test(value) &&
     (name !== "te" || value === "trailers") &&
     (name !== "content-length" || /^\d{1,15}$/.test(value));
-  return { name, value, isSound };
-}
-
-function sizeOf({ name, value }: Field): number {
-  return name.length + value.length + fieldOverheadBytes;
+  const bytes = name.length + value.length + fieldOverheadBytes;
+  return { name, value, isSound, isPseudo: name.startsWith(":"), bytes };
 }
 
 function malformed(message: string): ConnectionError {

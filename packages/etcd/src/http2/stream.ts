@@ -66,6 +66,11 @@ export class Stream implements Channel {
     this.#dueBytes = contentLength;
   }
 
+  /** Whether its request is complete, and its answer has not begun. */
+  get isAwaited(): boolean {
+    return this.#isRequestComplete && !this.#hasResponded;
+  }
+
   get #sendWindow(): number {
     return this.#host.streamSendWindow + this.#credit;
   }
