@@ -185,3 +185,24 @@ test("a wrong request is refused with its reason, and changes nothing", async ()
   }
   expect(member.status()).toMatchObject({ keyCount: 1, leaseCount: 0 });
 });
+
+test("an increment is refused with a remedy unless both the key and `by` are integers", async () => {
+  const { ask } = await served();
+  await ask("PUT /v1/kv/a", "dark");
+  const message = '"a" holds no integer: delete it, or count in another key';
+  const refused = { status: 409, json: { code: "malformed", message, outcome: "not-applied" } };
+  expect(await ask("POST /v1/increment", '{"key":"a"}', once)).toMatchObject(refused);
+  await ask("DELETE /v1/kv/a");
+  expect(await ask("POST /v1/increment", '{"key":"a"}', once)).toMatchObject({
+    ...refused,
+    headers: { "x-quorate-replayed": "true" },
+  });
+  expect(await ask("POST /v1/increment", '{"key":"a","by":0.5}')).toMatchObject({
+    status: 400,
+    json: { message: "by must be a safe integer" },
+  });
+  expect(await ask("POST /v1/increment", '{"key":"a","by":2,"max":1}')).toMatchObject({
+    status: 200,
+    json: { succeeded: false, value: 0 },
+  });
+});

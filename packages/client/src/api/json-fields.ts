@@ -36,10 +36,11 @@ export class JsonFields {
     return new JsonFields(new Map(Object.entries(value)), path === "" ? "" : `${path}.`);
   }
 
-  /** The integer in field `name`, at least `least`. */
-  integer(name: string, least: number): number | undefined {
-    return this.#take(name, `an integer of at least ${least}`, (value): value is number => {
-      return Number.isSafeInteger(value) && Number(value) >= least;
+  /** The integer in field `name`, at least `least` if that is given. */
+  integer(name: string, least?: number): number | undefined {
+    const what = least === undefined ? "a safe integer" : `an integer of at least ${least}`;
+    return this.#take(name, what, (value): value is number => {
+      return Number.isSafeInteger(value) && Number(value) >= (least ?? -Infinity);
     });
   }
 

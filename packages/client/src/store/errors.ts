@@ -11,7 +11,13 @@ const codes = new Map<string, ErrorCode>([
 ]);
 
 /** The state machine's verdicts. It repeats the first one, so no earlier attempt has had an effect either. */
-const verdicts = new Set(["future_revision", "key_not_found", "lease_not_found", "lease_exists"]);
+const verdicts = new Set([
+  "future_revision",
+  "key_not_found",
+  "lease_not_found",
+  "lease_exists",
+  "malformed",
+]);
 
 /** The error that a member would have for an `ApiError`; anything else unchanged. */
 export function storeErrorOf(cause: unknown): unknown {

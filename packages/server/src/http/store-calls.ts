@@ -16,6 +16,7 @@ import {
   restOf,
   resultJson,
 } from "@quorate/client/internal";
+import { shown } from "@quorate/core";
 import {
   endOfKeys,
   type KeyRange,
@@ -26,7 +27,7 @@ import {
   type StoreReadOptions,
   type StoreStatus,
 } from "@quorate/store";
-import { type HttpAnswer, jsonAnswer, marked, withHeaders } from "./answer.ts";
+import { errorAnswer, type HttpAnswer, jsonAnswer, marked, withHeaders } from "./answer.ts";
 
 /** A request to the store. */
 export interface StoreCall {
@@ -112,8 +113,14 @@ export async function transact({ store, query, body, options }: StoreCall): Prom
 /** Adds to the counter that the body names. */
 export async function increment({ store, query, body, options }: StoreCall): Promise<HttpAnswer> {
   query.finish();
-  const written = await store.increment(decodeIncrement(body), options);
-  return writtenAnswer(written, incrementedJson(written.result));
+  const asked = decodeIncrement(body);
+  const written = await store.increment(asked, options);
+  const { result } = written;
+  if (result.value !== undefined) return writtenAnswer(written, incrementedJson(result));
+  const key = shown(Buffer.from(asked.key, "latin1").toString());
+  const reason = `${key} holds no integer: delete it, or count in another key`;
+  const error = new ApiError("malformed", reason, { status: 409, outcome: "not-applied" });
+  return marked(written, errorAnswer(error, written.index));
 }
 
 /** Answers with how much history there is, as far as this node knows, and with its limits. */

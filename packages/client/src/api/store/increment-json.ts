@@ -2,15 +2,13 @@ import { type Increment, type Incremented, noLease } from "@quorate/store";
 import { JsonFields } from "../json-fields.ts";
 import { base64 } from "./operation-json.ts";
 
-const least = Number.MIN_SAFE_INTEGER;
-
 /** The body of `POST /v1/increment`. Throws `invalid_argument`. */
 export function decodeIncrement(body: Uint8Array): Increment {
   const fields = JsonFields.parse(body);
   const increment = {
     key: fields.require("key", fields.bytes("key")),
-    by: fields.integer("by", least) ?? 1,
-    max: fields.integer("max", least),
+    by: fields.integer("by") ?? 1,
+    max: fields.integer("max"),
     ttlMs: fields.integer("ttlMs", 1),
   };
   fields.finish();
@@ -31,7 +29,7 @@ export function incrementedJson({ succeeded, value, lease, isNewLease }: Increme
 export function incrementedIn(fields: JsonFields): Incremented {
   return {
     succeeded: fields.require("succeeded", fields.boolean("succeeded")),
-    value: fields.integer("value", least),
+    value: fields.integer("value"),
     lease: fields.text("lease") ?? noLease,
     isNewLease: fields.boolean("isNewLease") ?? false,
   };
