@@ -7,11 +7,52 @@ const secondsBuckets = [
 ];
 const countBuckets = [1, 4, 16, 64, 256, 1024, 4096, 16_384];
 
+/** How many values may wait for their metric. */
+const waitingCountMax = 256;
+
+type RecordValue = (value: number) => void;
+
+/**
+ * Keeps values until their metric is read, or there are many. One at a time, between the system calls of a
+ * lone write, prom-client takes several times as long for each as in a loop.
+ */
+class Backlog {
+  readonly #flushes: (() => void)[] = [];
+
+  /** Passes on all that waits. */
+  readonly collect = (): void => {
+    for (const flush of this.#flushes) flush();
+  };
+
+  /** Returns a function that does the same as `record`, later. */
+  defer(record: RecordValue): RecordValue {
+    const values = new Float64Array(waitingCountMax);
+    let count = 0;
+    const flush = (): void => {
+      const waiting = values.subarray(0, count);
+      count = 0;
+      for (const value of waiting) record(value);
+    };
+    this.#flushes.push(flush);
+    return (value) => {
+      values[count++] = value;
+      if (count === waitingCountMax) flush();
+    };
+  }
+}
+
 /** An observer that reports to `registry` what passes through a replica. */
 export function observerOf(registry: Registry): ReplicaObserver {
-  const registers = [registry];
-  const histogram = (name: string, help: string, buckets: number[]): Histogram =>
-    new Histogram({ name, help, buckets, registers });
+  const backlog = new Backlog();
+  const shared = { registers: [registry], collect: backlog.collect };
+  const histogram = (name: string, help: string, buckets: number[]): RecordValue => {
+    const metric = new Histogram({ name, help, buckets, ...shared });
+    return backlog.defer((value) => metric.observe(value));
+  };
+  const counter = (name: string, help: string): RecordValue => {
+    const metric = new Counter({ name, help, ...shared });
+    return backlog.defer((value) => metric.inc(value));
+  };
   const disk = histogram(
     "quorate_disk_sync_seconds",
     "Duration of a write to the log and its data sync.",
@@ -22,21 +63,16 @@ export function observerOf(registry: Registry): ReplicaObserver {
     "Entries per write to the log.",
     countBuckets,
   );
-  const written = new Counter({
-    name: "quorate_log_written_bytes_total",
-    help: "Bytes of entries written to the log.",
-    registers,
-  });
+  const written = counter(
+    "quorate_log_written_bytes_total",
+    "Bytes of entries written to the log.",
+  );
   const apply = histogram(
     "quorate_apply_seconds",
     "Time the state machine took to apply one batch of commands.",
     secondsBuckets,
   );
-  const applied = new Counter({
-    name: "quorate_applied_commands_total",
-    help: "Commands applied.",
-    registers,
-  });
+  const applied = counter("quorate_applied_commands_total", "Commands applied.");
   const commit = histogram(
     "quorate_commit_seconds",
     "Time from the write of a batch until it was committed and handed to the state machine.",
@@ -47,24 +83,28 @@ export function observerOf(registry: Registry): ReplicaObserver {
     help: "Latency of commands proposed on this leader, by stage; one command is followed at a time.",
     labelNames: ["stage"],
     buckets: secondsBuckets,
-    registers,
+    ...shared,
   });
+  const stage = (name: string): RecordValue =>
+    backlog.defer((value) => stages.observe({ stage: name }, value));
+  const [queuing, persisting] = [stage("queued"), stage("persisted")];
+  const [committing, applying] = [stage("committed"), stage("applied")];
   return {
     onPersisted: ({ entryCount, bytes, ms }) => {
-      disk.observe(ms / 1000);
-      batch.observe(entryCount);
-      written.inc(bytes);
+      disk(ms / 1000);
+      batch(entryCount);
+      written(bytes);
     },
     onApplied: ({ entryCount, ms }) => {
-      apply.observe(ms / 1000);
-      applied.inc(entryCount);
+      apply(ms / 1000);
+      applied(entryCount);
     },
-    onCommitted: ({ ms }) => commit.observe(ms / 1000),
+    onCommitted: ({ ms }) => commit(ms / 1000),
     onProposal: ({ queuedMs, persistedMs, committedMs, appliedMs }) => {
-      stages.observe({ stage: "queued" }, queuedMs / 1000);
-      stages.observe({ stage: "persisted" }, persistedMs / 1000);
-      stages.observe({ stage: "committed" }, committedMs / 1000);
-      stages.observe({ stage: "applied" }, appliedMs / 1000);
+      queuing(queuedMs / 1000);
+      persisting(persistedMs / 1000);
+      committing(committedMs / 1000);
+      applying(appliedMs / 1000);
     },
   };
 }
