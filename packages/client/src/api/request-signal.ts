@@ -6,25 +6,29 @@ import type { AbortSignalLike } from "@quorate/runtime";
  * with a stack trace, even if nobody listens any more.
  */
 export class RequestSignal implements AbortSignalLike {
+  readonly isLight = true;
   #isAborted = false;
-  #listeners: readonly (() => void)[] = [];
+  /** Made on first use. */
+  #listeners: Set<() => void> | undefined;
 
   get aborted(): boolean {
     return this.#isAborted;
   }
 
   addEventListener(_type: "abort", listener: () => void): void {
-    if (!this.#listeners.includes(listener)) this.#listeners = [...this.#listeners, listener];
+    (this.#listeners ??= new Set()).add(listener);
   }
 
   removeEventListener(_type: "abort", listener: () => void): void {
-    this.#listeners = this.#listeners.filter((each) => each !== listener);
+    this.#listeners?.delete(listener);
   }
 
   /** Calls the listeners, the first time only; not those that an earlier one removes. */
   abort(): void {
     if (this.#isAborted) return;
     this.#isAborted = true;
-    for (const listener of this.#listeners) if (this.#listeners.includes(listener)) listener();
+    const listeners = this.#listeners;
+    if (listeners === undefined || listeners.size === 0) return;
+    for (const listener of [...listeners]) if (listeners.has(listener)) listener();
   }
 }

@@ -94,6 +94,8 @@ export interface AbortSignalLike {
   readonly reason?: unknown;
   addEventListener(type: "abort", listener: () => void): void;
   removeEventListener(type: "abort", listener: () => void): void;
+  /** @internal Whether a listener costs it little, and it takes any number of them without a warning. */
+  readonly isLight?: boolean;
 }
 
 /**

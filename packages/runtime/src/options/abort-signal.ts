@@ -27,6 +27,12 @@ const audiences = new WeakMap<AbortSignalLike, AbortListeners>();
  * throws.
  */
 export function whenAborted(signal: AbortSignalLike, onAbort: () => void): () => void {
+  if (signal.isLight === true) {
+    // A function of its own, since a signal takes each only once.
+    const listener = (): void => onAbort();
+    signal.addEventListener("abort", listener);
+    return () => signal.removeEventListener("abort", listener);
+  }
   const audience = audiences.get(signal) ?? gather(signal);
   const call = { onAbort };
   audience.calls.add(call);

@@ -13,9 +13,15 @@ export interface HttpAnswer {
   /** Further headers, with lower-case names. */
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
-  /** A function writes a body of unknown length to the response, and ends it. */
-  readonly body: Uint8Array | StreamedBody | (() => Promise<void>);
+  /** Text is sent as UTF-8. A function writes a body of unknown length to the response, and ends it. */
+  readonly body: string | Uint8Array | StreamedBody | (() => Promise<void>);
 }
+
+/**
+ * An answer, now or later; its maker may throw instead of rejecting. What only passes a request on is not
+ * `async`, which would cost each request a promise and three turns of the microtask queue.
+ */
+export type Answering = HttpAnswer | Promise<HttpAnswer>;
 
 /** A body that is read while it is being sent. */
 export interface StreamedBody {
@@ -28,7 +34,7 @@ export interface StreamedBody {
 
 /** An answer whose body is already available. */
 export interface WholeAnswer extends HttpAnswer {
-  readonly body: Uint8Array;
+  readonly body: string | Uint8Array;
 }
 
 /** An answer with `value` as JSON. */
@@ -43,8 +49,13 @@ export function jsonAnswer(
     index,
     headers,
     contentType: "application/json",
-    body: Buffer.from(`${JSON.stringify(value)}\n`),
+    body: `${JSON.stringify(value)}\n`,
   };
+}
+
+/** The body of `answer`, as it is sent. */
+export function bytesOf({ body }: WholeAnswer): Uint8Array {
+  return typeof body === "string" ? Buffer.from(body) : body;
 }
 
 /** `answer` with further headers. */
@@ -69,18 +80,30 @@ export function errorAnswer(error: ApiError, index?: LogIndex): WholeAnswer {
 
 /**
  * Writes `answer` and ends the response; does nothing if the client is gone. The answers to `HEAD`, and those
- * with status 304, have the head of the whole answer and no body. If a body cannot be read or sent
- * completely, closes the connection and rejects.
+ * with status 304, have the head of the whole answer and no body. Returns a promise for a body that is
+ * streamed. If that cannot be read or sent completely, closes the connection and rejects.
  */
-export async function sendAnswer(response: ServerResponse, answer: HttpAnswer): Promise<void> {
-  const { body } = answer;
-  if (body instanceof Uint8Array) {
-    if (!isAwaited(response)) return;
-    // All headers at once take much less time than one by one. Node.js leaves out the body if there must be
-    // none.
-    response.writeHead(answer.status, headersOf(answer, body.length)).end(body);
-    return;
+export function sendAnswer(
+  response: ServerResponse,
+  answer: HttpAnswer,
+): Promise<void> | undefined {
+  const { status, body } = answer;
+  if (typeof body !== "string" && !(body instanceof Uint8Array)) {
+    return stream(response, answer, body);
   }
+  // All headers at once take much less time than one by one. Node.js leaves out the body if there must be
+  // none.
+  if (isAwaited(response)) {
+    response.writeHead(status, headersOf(answer, Buffer.byteLength(body))).end(body);
+  }
+  return undefined;
+}
+
+async function stream(
+  response: ServerResponse,
+  answer: HttpAnswer,
+  body: StreamedBody | (() => Promise<void>),
+): Promise<void> {
   if (typeof body === "function") {
     if (!setHead(response, answer)) return;
     if (response.req.method === "HEAD") response.end();

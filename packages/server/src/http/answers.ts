@@ -2,13 +2,10 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError, type NodeStatus } from "@quorate/client";
 import {
   adminTimeoutMsMax,
-  batchPath,
   consistencyOf,
   jsonBytesMax,
   methods,
   refuseQuery,
-  resourceOf,
-  splitTarget,
   statusIndexOf,
   timeoutMsMax,
   timeoutMsOf,
@@ -35,7 +32,8 @@ import {
   takeSnapshot,
   transferLeadership,
 } from "./admin-calls.ts";
-import { type HttpAnswer, jsonAnswer } from "./answer.ts";
+import type { Exchange } from "./admission/exchange.ts";
+import { type Answering, type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { GroupStreams } from "./group-streams.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import type { HttpPage } from "./page.ts";
@@ -93,14 +91,9 @@ export class Answers {
     this.#readiness = new Readiness(replica);
   }
 
-  /** The answer to `request`. Rejects with an `ApiError` if it is refused. */
-  async answer(
-    request: IncomingMessage,
-    response: ServerResponse,
-    signal: AbortSignalLike,
-  ): Promise<HttpAnswer> {
-    const { path, query } = splitTarget(request.url ?? "");
-    const resource = path === batchPath ? ({ kind: "batch" } as const) : resourceOf(path);
+  /** The answer to a request. Fails with an `ApiError` if it is refused. */
+  answer(exchange: Exchange): Answering {
+    const { request, response, path, query, resource, signal } = exchange;
     if (resource === undefined) throw new ApiError("unknown_path", `nothing is served at ${path}`);
     const allowed = resource.kind === "batch" ? ["POST"] : methods[resource.kind];
     const method = request.method ?? "";
@@ -113,7 +106,9 @@ export class Answers {
         return this.#answerWithStatus(statusIndexOf(query));
       case "group":
         refuseQuery(query);
-        return groupStreams.answer(response, await users.anybody(request, { signal }));
+        return users
+          .anybody(request, { signal })
+          .then((caller) => groupStreams.answer(response, caller));
       case "health":
         refuseQuery(query);
         return this.#answerAboutHealth();
@@ -143,7 +138,7 @@ export class Answers {
       case "list":
       case "job-action":
       case "history":
-        return this.#answerAboutStore(resource, { request, response, query }, signal);
+        return this.#answerAboutStore(resource, exchange);
       case "session": {
         refuseQuery(query);
         if (this.#options.isDraining()) throw stopping();
@@ -161,8 +156,7 @@ export class Answers {
 
   #answerAboutStore(
     resource: Parameters<typeof answerAboutStore>[1],
-    { request, response, query }: Pick<StoreRequest, "request" | "response" | "query">,
-    signal: AbortSignalLike,
+    { request, response, query, signal }: Exchange,
   ): Promise<HttpAnswer> {
     if (this.#options.isDraining()) return this.#refuseWhileStopping(request, response);
     const options = this.#optionsOf(request, signal);

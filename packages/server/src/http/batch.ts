@@ -56,7 +56,7 @@ export function answerBatch(
     }
     const { status, headers, body } = answer;
     const isReplay = "x-quorate-replayed" in headers;
-    const json = body instanceof Uint8Array ? Buffer.from(body).toString() : "{}";
+    const json = typeof body === "string" ? body : "{}";
     await sendEvents(response, answerEvent({ request: place, status, isReplay, json }));
     leave?.();
   };

@@ -110,7 +110,8 @@ export async function propose(
   { idempotency, signal, timeoutMs }: RawWriteOptions,
 ): Promise<KeyWritten> {
   const options = { signal, timeoutMs };
-  const bytes = encodePlainCommand(command);
+  // From Node's pool, since the replica makes a copy.
+  const bytes = encodePlainCommand(command, (length) => Buffer.allocUnsafe(length));
   if (idempotency === undefined) {
     const { index, result } = await replica.propose(bytes, options);
     return writeOf(index, result, false);

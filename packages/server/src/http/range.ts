@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { ApiError } from "@quorate/client";
-import { errorAnswer, type WholeAnswer } from "./answer.ts";
+import { bytesOf, errorAnswer, type WholeAnswer } from "./answer.ts";
 
 /**
  * The part of a value that `range` asks for (RFC 9110, 14.2), given the answer with all of it. That answer
@@ -15,7 +15,8 @@ export function partOf(answer: WholeAnswer, headers: IncomingHttpHeaders): Whole
   if (from === undefined || to === undefined || `${from}${to}` === "") return whole;
   if (version !== undefined && version !== answer.headers["etag"]) return whole;
 
-  const { length } = answer.body;
+  const body = bytesOf(answer);
+  const { length } = body;
   const first = from === "" ? Math.max(0, length - Number(to)) : Number(from);
   const last = from === "" || to === "" ? length - 1 : Math.min(Number(to), length - 1);
   if (from !== "" && to !== "" && Number(to) < Number(from)) return whole;
@@ -30,6 +31,6 @@ export function partOf(answer: WholeAnswer, headers: IncomingHttpHeaders): Whole
     ...whole,
     status: 206,
     headers: { ...whole.headers, "content-range": `bytes ${first}-${last}/${length}` },
-    body: answer.body.subarray(first, last + 1),
+    body: body.subarray(first, last + 1),
   };
 }

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { ApiError, type ApiErrorCode } from "@quorate/client";
 import { methodOf, type Resource } from "@quorate/client/internal";
-import { errorAnswer, type WholeAnswer } from "./answer.ts";
+import { bytesOf, errorAnswer, type WholeAnswer } from "./answer.ts";
 
 /** The answer to a method that the resource does not support; `allowed` lists those that it does. */
 export function methodNotAllowed(method: string, allowed: readonly string[]): WholeAnswer {
@@ -71,7 +71,7 @@ export function answerClientError(error: Error & { code?: string }, socket: Dupl
     clientErrorCode(error.code),
     `the request could not be read${advice}`,
   );
-  const { body } = errorAnswer(refusal);
+  const body = bytesOf(errorAnswer(refusal));
   const head = [
     `HTTP/1.1 ${refusal.status} ${refusal.code}`,
     "connection: close",

@@ -2,14 +2,22 @@ import type { IncomingMessage, RequestListener, ServerResponse } from "node:http
 import type { Server as NetServer, Socket } from "node:net";
 import { assert, isOn, withNumbers } from "@quorate/core";
 import { ApiError } from "@quorate/client";
-import { apiErrorOf, onlyReads, RequestSignal, timeoutMsMax } from "@quorate/client/internal";
+import { apiErrorOf, onlyReads, timeoutMsMax } from "@quorate/client/internal";
 import type { RegisteredTracer } from "@quorate/node";
 import type { ReplicaStatus } from "@quorate/runtime";
-import { closeWithConnection, errorAnswer, type HttpAnswer, sendAnswer, turnOf } from "./answer.ts";
+import {
+  type Answering,
+  closeWithConnection,
+  errorAnswer,
+  type HttpAnswer,
+  sendAnswer,
+  turnOf,
+} from "./answer.ts";
 import { idleMs } from "./answers.ts";
 import { HttpAccess } from "./admission/access.ts";
 import { HttpConnections } from "./admission/connections.ts";
 import { AdmissionControl } from "./admission/control.ts";
+import { type Exchange, exchangeOf } from "./admission/exchange.ts";
 import { HttpListener, requestEvents } from "./admission/listener.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import type { HttpServerOptions } from "./options.ts";
@@ -222,60 +230,66 @@ class KvHttpServer implements InstanceHttpServer {
   }
 
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const signal = new RequestSignal();
+    const exchange = exchangeOf(request, response);
+    let leave: (() => void) | undefined;
     this.#active.add(request);
     if (response.socket === null) closeWithConnection(response);
     response.on("close", () => {
-      signal.abort();
-      if (this.#active.delete(request)) for (const look of this.#onEnd) look();
+      exchange.signal.abort();
+      if (!this.#active.delete(request)) return;
+      leave?.();
+      for (const look of this.#onEnd) look();
     });
     try {
       let answer: HttpAnswer;
       try {
-        answer = await this.#answer(request, response, signal);
+        leave = this.#admit(exchange);
+        if (response.socket === null) await turnOf(response);
+        answer = await this.#answer(exchange);
       } catch (thrown) {
-        const kind = onlyReads(request) ? "read" : "write";
-        const refusal = apiErrorOf(thrown, kind);
-        const error = this.#service?.users.explain(request, refusal) ?? refusal;
-        // Behind a load balancer, only a new connection can lead to an instance that is ready.
-        if (error.waitsFor !== undefined) await closeAfterBody(request, response);
-        if (error.code === "internal") this.#onDefect(error);
-        answer = refusalAsStream(request, error) ?? errorAnswer(error);
+        answer = await this.#refusal(exchange, thrown);
       }
       // Nobody wanted the body, or looked at it.
       if (!request.complete && request.readableFlowing === null) refuseBody(request, response);
       if (this.#draining && !response.headersSent) response.setHeader("connection", "close");
-      await sendAnswer(response, answer);
+      const sending = sendAnswer(response, answer);
+      if (sending !== undefined) await sending;
     } catch (thrown) {
       const isGone = response.destroyed && response.errored === null;
       if (!isGone) this.#onDefect(new Error("an answer could not be sent", { cause: thrown }));
     }
   }
 
-  async #answer(
-    request: IncomingMessage,
-    response: ServerResponse,
-    signal: RequestSignal,
-  ): Promise<HttpAnswer> {
+  #admit(exchange: Exchange): (() => void) | undefined {
     try {
-      this.#admission.enter(response, this.#service?.streamCount ?? 0);
+      return this.#admission.enter(exchange, this.#service?.streamCount ?? 0);
     } catch (error) {
       // A client with an untrusted certificate gets another chance on a new connection.
+      const { request, response } = exchange;
       const isUnknown = error instanceof ApiError && error.code === "unauthenticated";
       if (isUnknown && !hasBody(request)) response.setHeader("connection", "close");
       throw error;
     }
-    if (response.socket === null) await turnOf(response);
+  }
+
+  #answer(exchange: Exchange): Answering {
+    const { request, signal } = exchange;
     if (signal.aborted) throw new ApiError("aborted", "the connection ended before it was served");
+    const answer = (): Answering =>
+      this.#continueTrace(request.headers, () => this.#attached.answers.answer(exchange));
     const waitsFor = this.#waitsFor();
-    if (waitsFor !== undefined) {
-      const newcomer = { waitsFor, hasReplica: this.#service !== undefined, page: this.#page };
-      const early = await answerBeforeJoining(request, newcomer);
-      if (early !== undefined) return early;
-    }
-    const answer = (): Promise<HttpAnswer> =>
-      this.#attached.answers.answer(request, response, signal);
-    return this.#continueTrace(request.headers, answer);
+    if (waitsFor === undefined) return answer();
+    const newcomer = { waitsFor, hasReplica: this.#service !== undefined, page: this.#page };
+    return answerBeforeJoining(request, newcomer).then((early) => early ?? answer());
+  }
+
+  async #refusal({ request, response }: Exchange, thrown: unknown): Promise<HttpAnswer> {
+    const refusal = apiErrorOf(thrown, onlyReads(request) ? "read" : "write");
+    const error = this.#service?.users.explain(request, refusal) ?? refusal;
+    // Behind a load balancer, only a new connection can lead to an instance that is ready.
+    if (error.waitsFor !== undefined) await closeAfterBody(request, response);
+    if (error.code === "internal") this.#onDefect(error);
+    return refusalAsStream(request, error) ?? errorAnswer(error);
   }
 }
 

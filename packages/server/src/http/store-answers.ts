@@ -24,7 +24,7 @@ import {
   untilBumped,
 } from "@quorate/store";
 import { actOnJob, listAnswerOf } from "../jobs/calls.ts";
-import { type HttpAnswer, jsonAnswer, type WholeAnswer } from "./answer.ts";
+import { type Answering, type HttpAnswer, jsonAnswer, type WholeAnswer } from "./answer.ts";
 import { answerBatch, type BatchedResource, type BatchHost, isBatched } from "./batch.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
 import { putWithTtl, writeIf } from "./key-transactions.ts";
@@ -83,15 +83,27 @@ export interface StoreParts {
   readonly admitBatched: (batch: IncomingMessage, method: string) => () => void;
 }
 
-/** The answer to a request about the store. Rejects if it is refused. */
-export async function answerAboutStore(
+type AskedResource = StoreResource | { readonly kind: "batch" };
+
+/** The answer to a request about the store. Throws or rejects if it is refused. */
+export function answerAboutStore(
   parts: StoreParts,
-  resource: StoreResource | { readonly kind: "batch" },
+  resource: AskedResource,
   asked: StoreRequest,
 ): Promise<HttpAnswer> {
+  const answer = (): Promise<HttpAnswer> =>
+    resource.kind === "key"
+      ? answerAboutKey(parts, decodeKey(resource.key), asked)
+      : answerWithJson(parts, resource, asked);
   const bumping = parts.store && untilBumped(parts.store, asked.options);
-  if (bumping !== undefined) await bumping;
-  if (resource.kind === "key") return answerAboutKey(parts, decodeKey(resource.key), asked);
+  return bumping === undefined ? answer() : bumping.then(answer);
+}
+
+async function answerWithJson(
+  parts: StoreParts,
+  resource: Exclude<AskedResource, { kind: "key" }>,
+  asked: StoreRequest,
+): Promise<HttpAnswer> {
   const { request, response } = asked;
   const { budget } = parts;
   const method = methodOf(request);
@@ -197,11 +209,7 @@ async function checkReplay(users: HttpUsers, { caller, options }: Asked): Promis
   checkCaller(users.access, caller);
 }
 
-async function serve(
-  resource: BatchedResource,
-  call: StoreCall,
-  request: Asked["request"],
-): Promise<HttpAnswer> {
+function serve(resource: BatchedResource, call: StoreCall, request: Asked["request"]): Answering {
   const method = methodOf(request);
   switch (resource.kind) {
     case "keys":
@@ -222,15 +230,15 @@ async function serve(
   }
 }
 
-async function answerAboutKey(
+function answerAboutKey(
   parts: StoreParts,
   key: Uint8Array,
   asked: StoreRequest,
 ): Promise<HttpAnswer> {
   const { request } = asked;
-  if (methodOf(request) === "GET") return partOf(await get(parts, key, asked), request.headers);
-  if (request.method === "PUT") return putAnswer(await put(parts, key, asked));
-  return deleteAnswer(await remove(parts, key, asked));
+  if (request.method === "PUT") return put(parts, key, asked);
+  if (request.method === "DELETE") return remove(parts, key, asked).then(deleteAnswer);
+  return get(parts, key, asked).then((answer) => partOf(answer, request.headers));
 }
 
 async function get(
@@ -265,7 +273,7 @@ async function put(
   { replica, store, budget, users }: StoreParts,
   key: Uint8Array,
   asked: StoreRequest,
-): Promise<KeyWritten> {
+): Promise<WholeAnswer> {
   const { request, response, query, caller } = asked;
   const fields = new QueryFields(query);
   const lease = fields.text("lease");
@@ -286,14 +294,16 @@ async function put(
   try {
     const value = body.bytes;
     if ((condition ?? lease ?? ttlMs) === undefined && caller.user === "") {
-      return await propose(replica, { kind: "put", key, value }, once);
+      return putAnswer(await propose(replica, { kind: "put", key, value }, once));
     }
     const usable = usableStore(replica, store).as(caller);
     const guarded = { ...once, condition, mayRead: mayRead(users, caller, key) };
     const operation = { kind: "put", key: byteStringOf(key), value, lease } as const;
-    return await (ttlMs === undefined
-      ? writeIf(usable, operation, guarded)
-      : putWithTtl(usable, operation, ttlMs, guarded));
+    const writing =
+      ttlMs === undefined
+        ? writeIf(usable, operation, guarded)
+        : putWithTtl(usable, operation, ttlMs, guarded);
+    return putAnswer(await writing);
   } finally {
     body.release();
   }
@@ -316,7 +326,7 @@ function mayRead({ access }: HttpUsers, caller: Caller, key: Uint8Array): boolea
   }
 }
 
-async function remove(
+function remove(
   { replica, store, users }: StoreParts,
   key: Uint8Array,
   asked: StoreRequest,

@@ -7,8 +7,9 @@ test.for([1, 256, 600])(
   async (count) => {
     const registry = new Registry();
     const observer = observerOf(registry);
-    for (let done = 0; done < count; done++)
+    for (let done = 0; done < count; done++) {
       observer.onPersisted?.({ entryCount: 3, bytes: 10, ms: 1 });
+    }
     const written = await registry.getSingleMetricAsString("quorate_log_written_bytes_total");
     expect(written.split("\n")).toContain(`quorate_log_written_bytes_total ${10 * count}`);
     const lines = (await registry.metrics()).split("\n");

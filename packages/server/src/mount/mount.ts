@@ -2,7 +2,7 @@ import { ApiError } from "@quorate/client";
 import { apiErrorOf, eventStreamType, jsonBytesMax, splitTarget } from "@quorate/client/internal";
 import { RaftError, shown } from "@quorate/core";
 import type { Warn } from "@quorate/node";
-import { errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
+import { bytesOf, errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
 import { streamHead } from "../http/event-stream.ts";
 import { loadPageFiles } from "../page/files.ts";
 import { HttpPage } from "../http/page.ts";
@@ -128,8 +128,8 @@ export class Mount {
 }
 
 function whole(answer: WholeAnswer): VisitAnswer {
-  const { status, body } = answer;
-  return { status, headers: headersOf(answer, body.length), body };
+  const body = bytesOf(answer);
+  return { status: answer.status, headers: headersOf(answer, body.length), body };
 }
 
 async function bodyOf(visit: Visit): Promise<Uint8Array> {

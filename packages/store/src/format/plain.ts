@@ -30,14 +30,23 @@ export type PlainResult =
 const headBytes = 4;
 const kinds = { put: 1, delete: 2 } as const;
 
-/** Encodes `command`. Throws a `RangeError` if the key or the value is outside the limits. */
-export function encodePlainCommand(command: PlainCommand): Uint8Array {
+/**
+ * Encodes `command`, into what `allocate` returns. Throws a `RangeError` if the key or the value is outside
+ * the limits.
+ */
+export function encodePlainCommand(
+  command: PlainCommand,
+  allocate: (length: number) => Uint8Array = (length) => new Uint8Array(length),
+): Uint8Array {
   const { key } = command;
   const value = command.kind === "put" ? command.value : [];
   const problem = sizeProblem(key.length, value.length);
   if (problem !== undefined) throw new RangeError(problem);
-  const bytes = new Uint8Array(headBytes + key.length + value.length);
-  bytes.set([1, kinds[command.kind], key.length >> 8, key.length & 0xff]);
+  const bytes = allocate(headBytes + key.length + value.length);
+  bytes[0] = 1;
+  bytes[1] = kinds[command.kind];
+  bytes[2] = key.length >> 8;
+  bytes[3] = key.length & 0xff;
   bytes.set(key, headBytes);
   bytes.set(value, headBytes + key.length);
   return bytes;

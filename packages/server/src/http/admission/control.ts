@@ -1,9 +1,9 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { ApiError } from "@quorate/client";
-import { resourceOf, splitTarget } from "@quorate/client/internal";
 import { type HttpAccess, readingOnly } from "./access.ts";
 import { clientAddressOf } from "./client-address.ts";
 import type { ConnectionLimits } from "./connections.ts";
+import type { Exchange } from "./exchange.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
 /** How much is accepted. Every limit has a default. */
@@ -55,20 +55,18 @@ export class AdmissionControl {
   }
 
   /**
-   * Lets in the request of `response`, or throws `rate_limited`, `busy`, `unauthenticated` or `forbidden`.
+   * Lets in a request, or throws `rate_limited`, `busy`, `unauthenticated` or `forbidden`.
    * Of those in progress, `streamCount` have limits of their own. Anybody may ask whether the node is alive
-   * and ready, and load the dashboard, which holds no data and asks for the token.
+   * and ready, and load the dashboard, which holds no data and asks for the token. Returns what to call when it is
+   * over, if it was counted.
    */
-  enter(response: ServerResponse, streamCount: number): void {
-    const request = response.req;
+  enter({ request, resource }: Exchange, streamCount: number): (() => void) | undefined {
     this.#checkRate(request);
-    const kind = resourceOf(splitTarget(request.url ?? "").path)?.kind;
-    if (kind === "health" || kind === "readiness") return;
-    if (kind !== "page") this.#access.check(request);
-    response.once(
-      "close",
-      kind === "page" ? this.#count("page", 0) : this.#count("checked", streamCount),
-    );
+    const kind = resource?.kind;
+    if (kind === "health" || kind === "readiness") return undefined;
+    if (kind === "page") return this.#count("page", 0);
+    this.#access.check(request);
+    return this.#count("checked", streamCount);
   }
 
   /** The same for a request with `method` in `batch`. Returns what to call when it is over. */

@@ -98,13 +98,7 @@ export class HttpListener {
       acceptor.prependListener("tlsClientError", (_, socket) => socket.destroy());
       this.acceptor = acceptor;
     }
-    this.server.on("request", ({ socket }: IncomingMessage, response: ServerResponse) => {
-      response.on("finish", () => {
-        // Recent versions of Node.js add a margin by themselves.
-        if (socket.timeout !== limits.idleTimeoutMs) return;
-        socket.setTimeout(limits.idleTimeoutMs + idleMarginMs);
-      });
-    });
+    addIdleMargin(this.server, limits.idleTimeoutMs);
   }
 
   /** The certificates that connections of clients depend on. */
@@ -152,6 +146,20 @@ export class HttpListener {
       this.server.closeAllConnections();
     });
   }
+}
+
+/** Keeps idle connections open for `idleMarginMs` longer, unless it turns out that Node.js does so itself. */
+function addIdleMargin(server: Server | SecureServer, idleTimeoutMs: number): void {
+  const timeoutMs = idleTimeoutMs + idleMarginMs;
+  const onRequest = ({ socket }: IncomingMessage, response: ServerResponse): void => {
+    response.on("finish", () => {
+      if (socket.timeout === idleTimeoutMs) socket.setTimeout(timeoutMs);
+      else if (socket.timeout === timeoutMs && server.timeout !== timeoutMs) {
+        server.off("request", onRequest);
+      }
+    });
+  };
+  server.on("request", onRequest);
 }
 
 function isOfNet(server: object): boolean {
