@@ -1,4 +1,5 @@
 import { newBackupTargets } from "./backup-targets.ts";
+import { catalogTargets } from "./catalog-targets.ts";
 import { coordinationTargets } from "./coordination-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
 import { etcdPortTargets } from "./etcd-port-targets.ts";
@@ -31,6 +32,7 @@ export async function tryDecoders(
     ...(await newDiskTargets()),
     ...replicaTargets,
     ...linkTargets,
+    ...catalogTargets,
     ...flightTargets,
     ...(await newStoreTargets()),
     ...(await newOrderedStoreTargets()),

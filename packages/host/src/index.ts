@@ -24,6 +24,9 @@ export type {
 } from "./api/overview.ts";
 export type { Disks, HostPorts, Requests, ValueBytes } from "./api/ports.ts";
 export type { HostStatus } from "./api/status.ts";
+export { applyChange, type Change } from "./catalog/changes.ts";
+export { decodeCatalog, decodeChanges, encodeCatalog, encodeChanges } from "./catalog/format.ts";
+export { type CatalogState, newCatalogState } from "./catalog/state.ts";
 export { decodeBundle, frameBundle } from "./links/bundle.ts";
 export { decodeCards, encodeCard } from "./links/card.ts";
 export { openLinks } from "./links/links.ts";

@@ -105,18 +105,18 @@ test("a request is handled once, though the network repeats it, and its error co
     calls.push(call);
     return bytes.toReversed();
   });
-  world.links(2).serve("placement", async () => {
+  const links = world.links(1);
+  const unsent = { code: "unavailable", outcome: "not-applied" };
+  await expect(world.done(links.ask(2, "overview", bytes, 500))).rejects.toMatchObject(unsent);
+  world.links(2).serve("overview", async () => {
     throw new RaftError("aborted", "never mind", { leader: 7, outcome: "not-applied" });
   });
-  const links = world.links(1);
   expect(await world.done(links.ask(2, "route", bytes, 500))).toEqual(Uint8Array.of(3, 2, 1));
-  await expect(world.done(links.ask(2, "placement", bytes, 500))).rejects.toMatchObject({
+  await expect(world.done(links.ask(2, "overview", bytes, 500))).rejects.toMatchObject({
     message: "aborted: never mind",
     leader: 7,
     outcome: "not-applied",
   });
-  const unsent = { code: "unavailable", outcome: "not-applied" };
-  await expect(world.done(links.ask(2, "overview", bytes, 500))).rejects.toMatchObject(unsent);
   await expect(links.ask(3, "route", bytes, 500)).rejects.toMatchObject(unsent);
   await world.run(tickMs);
   expect(calls).toEqual([[1, bytes, 500]]);

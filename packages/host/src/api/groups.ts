@@ -10,6 +10,8 @@ export interface GroupPlace {
   readonly hosts: readonly NodeId[];
   /** The copy on this host, while it is open. It may still be joining, or have failed. */
   readonly copy: Replica<unknown, unknown> | undefined;
+  /** Whether that copy may yet be replaced, since the group has not begun. No listener is told. */
+  readonly isProvisional?: boolean;
   /** Calls `listener` whenever any of this changes, until the returned function is called. */
   onChange(listener: () => void): () => void;
 }

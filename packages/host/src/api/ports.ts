@@ -29,7 +29,7 @@ export interface HostPorts {
 }
 
 /** What one host may ask of another. Each kind has one handler. */
-export type RequestKind = "route" | "placement" | "overview";
+export type RequestKind = "route" | "overview";
 
 /** Answers a request of the host `from`. The asker gets the `RaftError` that it rejects with. */
 export type RequestHandler = (

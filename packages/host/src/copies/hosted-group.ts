@@ -63,6 +63,7 @@ export class HostedGroup implements GroupPlace {
   readonly id: GroupId;
   name: string;
   hosts: readonly NodeId[] = [];
+  isProvisional = true;
   definition: Definition | undefined;
   /** Why the copy here does not run. */
   failure: Error | undefined;
@@ -132,6 +133,7 @@ export class HostedGroup implements GroupPlace {
     const { record } = this;
     this.#open?.follow(record);
     if (record !== undefined) this.name = nameOf(record);
+    this.isProvisional = record?.hasBegun !== true;
     const hosts = record === undefined ? [] : hostsOf(record);
     if (hosts.join() !== this.hosts.join()) {
       this.hosts = hosts;

@@ -15,7 +15,7 @@ import { Flow } from "./fair-queue.ts";
 import type { Session } from "./session.ts";
 
 /** The kinds of requests. Their numbers in `FORMAT.md` are positions in this list plus one. */
-const kinds: readonly RequestKind[] = ["route", "placement", "overview"];
+const kinds: readonly RequestKind[] = ["route", "overview"];
 
 /** How many requests to one host may be pending, and how many of it may be handled, at a time. */
 const requestCountMax = 65_536;

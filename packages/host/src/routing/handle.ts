@@ -85,8 +85,8 @@ export class Handle implements Replica<unknown, unknown> {
   }
 
   propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
-    const { copy, isFull } = this.#route;
-    if (copy === undefined || isFull || this.#end !== undefined) {
+    const { copy, isFull, place } = this.#route;
+    if (copy === undefined || isFull || place.isProvisional === true || this.#end !== undefined) {
       return this.#proposeAnywhere(command, options);
     }
     // The command is not kept for another attempt, which would cost every call a copy of it.
