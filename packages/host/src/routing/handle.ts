@@ -18,9 +18,9 @@ import { withLocalCopy } from "@quorate/typed";
 import type { GroupLimits } from "../api/host.ts";
 import type { ValueBytes } from "../api/ports.ts";
 import { absentMembers, absentStatus } from "./absent.ts";
-import { proposing, reading, snapshotting, transferring } from "./errands.ts";
+import { proposing, reading, snapshotting, transferring } from "./calls.ts";
 import { type Route, withoutEnd } from "./route.ts";
-import { type Errand, Search, type SearchHost } from "./search.ts";
+import { type GroupCall, Search, type SearchHost } from "./search.ts";
 
 const mebi = 1024 * 1024;
 
@@ -112,6 +112,9 @@ export class Handle implements Replica<unknown, unknown> {
 
   async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
     this.#check("calls", options);
+    // Whoever is about to copy the files here must not get the snapshot of another host instead.
+    const { copy } = this.#route;
+    if (copy !== undefined) return copy.snapshot(options).catch(this.#rethrow);
     return this.#search("calls", snapshotting(this.#route.place.id, this.#host.values), options);
   }
 
@@ -184,12 +187,12 @@ export class Handle implements Replica<unknown, unknown> {
 
   async #search<Result>(
     kind: CallKind,
-    errand: Errand<Result>,
+    call: GroupCall<Result>,
     options: CallOptions,
     spentMs = 0,
   ): Promise<Result> {
     const timeoutMs = options.timeoutMs ?? this.#host.limits.callTimeoutMs ?? 5000;
-    const search = new Search(this.#host, errand, Math.max(0, timeoutMs - spentMs), options);
+    const search = new Search(this.#host, call, Math.max(0, timeoutMs - spentMs), options);
     this.#searches.add(search);
     this.#pending[kind] += 1;
     try {

@@ -16,7 +16,7 @@ import { type Copy, type Route, withoutEnd } from "./route.ts";
 const pauseMsMax = 250;
 
 /** A call that any copy can take. */
-export interface Errand<Result> {
+export interface GroupCall<Result> {
   /** Whether it must not be made again once a copy may have taken it. */
   readonly hasEffect: boolean;
   here(copy: Copy, options: CallOptions): Promise<Result>;
@@ -41,7 +41,7 @@ export interface SearchHost {
 export class Search<Result> {
   readonly result: Promise<Result>;
   readonly #host: SearchHost;
-  readonly #errand: Errand<Result>;
+  readonly #call: GroupCall<Result>;
   readonly #signal: CallOptions["signal"];
   readonly #endMs: number;
   /** Why each host that was asked did not take the call. */
@@ -54,12 +54,12 @@ export class Search<Result> {
 
   constructor(
     host: SearchHost,
-    errand: Errand<Result>,
+    call: GroupCall<Result>,
     timeoutMs: number,
     { signal }: CallOptions,
   ) {
     this.#host = host;
-    this.#errand = errand;
+    this.#call = call;
     this.#signal = signal;
     this.#endMs = host.clock.now() + timeoutMs;
     const unlisten = signal && listen(signal, () => this.#onAbort());
@@ -86,7 +86,7 @@ export class Search<Result> {
   }
 
   get #mayApply(): boolean {
-    return this.#holder !== "none" && this.#errand.hasEffect;
+    return this.#holder !== "none" && this.#call.hasEffect;
   }
 
   #onAbort(): void {
@@ -142,11 +142,11 @@ export class Search<Result> {
 
   async #attempt(host: NodeId, timeoutMs: number): Promise<Result> {
     const { id, route } = this.#host;
-    if (host !== id) return this.#errand.resultOf(await this.#ask(host, timeoutMs));
+    if (host !== id) return this.#call.resultOf(await this.#ask(host, timeoutMs));
     if (route.copy === undefined) throw route.absence();
     this.#holder = "here";
     try {
-      return await this.#errand.here(route.copy, { timeoutMs, signal: this.#signal });
+      return await this.#call.here(route.copy, { timeoutMs, signal: this.#signal });
     } catch (error) {
       throw withoutEnd(error);
     }
@@ -154,7 +154,7 @@ export class Search<Result> {
 
   async #ask(host: NodeId, timeoutMs: number): Promise<Reply> {
     const { route, requests } = this.#host;
-    const request = this.#errand.request();
+    const request = this.#call.request();
     this.#holder = "there";
     let bytes: Uint8Array;
     try {
@@ -172,7 +172,7 @@ export class Search<Result> {
 
   #mayRepeatAfter(error: unknown): error is RaftError {
     if (!(error instanceof RaftError)) return false;
-    if (error.outcome === "unknown") return !this.#errand.hasEffect;
+    if (error.outcome === "unknown") return !this.#call.hasEffect;
     return error.code === "unavailable" || error.code === "disk_full";
   }
 

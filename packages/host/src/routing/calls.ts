@@ -12,11 +12,11 @@ import type { GroupId } from "../api/ids.ts";
 import type { ValueBytes } from "../api/ports.ts";
 import { encodeRouted } from "./codec.ts";
 import { transferOn } from "./route.ts";
-import type { Errand } from "./search.ts";
+import type { GroupCall } from "./search.ts";
 import { decodeList, decodeThrown, encodeValue } from "./values.ts";
 
 /** Proposes a copy of `command`. */
-export function proposing(group: GroupId, command: Uint8Array): Errand<Applied> {
+export function proposing(group: GroupId, command: Uint8Array): GroupCall<Applied> {
   const payload = new Uint8Array(command);
   return {
     hasEffect: true,
@@ -32,7 +32,7 @@ export function reading(
   query: unknown,
   options: ReadOptions,
   values: ValueBytes,
-): Errand<Answered<unknown>> {
+): GroupCall<Answered<unknown>> {
   // Whether there are leases is for the copy to say.
   const demand = readDemandOf(options, true);
   if (demand instanceof RaftError) throw demand;
@@ -53,7 +53,7 @@ export function reading(
 }
 
 /** Transfers leadership. */
-export function transferring(group: GroupId, to: NodeId | undefined): Errand<NodeId> {
+export function transferring(group: GroupId, to: NodeId | undefined): GroupCall<NodeId> {
   if (to !== undefined && !isSafe(to)) {
     throw new RaftError(
       "invalid_argument",
@@ -69,7 +69,7 @@ export function transferring(group: GroupId, to: NodeId | undefined): Errand<Nod
 }
 
 /** Takes a snapshot. */
-export function snapshotting(group: GroupId, values: ValueBytes): Errand<SnapshotTaken> {
+export function snapshotting(group: GroupId, values: ValueBytes): GroupCall<SnapshotTaken> {
   return {
     hasEffect: false,
     here: (copy, options) => copy.snapshot(options),
