@@ -26,7 +26,9 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   "node-clients": /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|common-name))/,
   address: /node\/src\/addresses\/address\./,
   "node-store": /node\/src\/platform\/(store|jobs)/,
-  node: /packages\/node\/src\/(?!index|addresses\/free-ports)/,
+  node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/)/,
+  // Loaded when `startHost` is called.
+  host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host))/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
     /client\/src\/\w+\/(loopback|relay|text|user|tls|connect)\.|server\/src\/(http\/\w+\/tokens|version)\./,
@@ -50,7 +52,7 @@ export const typeChunks: CodeSplittingOptions = chunksOf({
   "core.d": /packages\/core\/src\//,
   "runtime.d": /packages\/(wire|wal|runtime)\/src\//,
   "client.d": /packages\/client\/src\/calls\/client\./,
-  "node.d": /packages\/(typed|store|coordinate|node)\/src\/|packages\/app\/src\/open-store\./,
+  "node.d": /packages\/(typed|host|store|coordinate|node)\/src\/|packages\/app\/src\/open-store\./,
 });
 
 /** Each chunk gets the modules whose paths match, and all that they import, unless one above has them. */

@@ -93,6 +93,7 @@ export const floorPlan: FloorPlan = {
     "forming/",
     "platform/",
     "logins/",
+    "host/",
   ],
   client: ["api/", "api/store/", "calls/", "store/"],
   etcd: [

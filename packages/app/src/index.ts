@@ -25,6 +25,9 @@ export { structured } from "@quorate/node";
 // Replicate your own state: as plain functions, or as a state machine over bytes.
 export { replicated, startReplica } from "@quorate/node";
 
+// Many groups in one process, and shards over many hosts.
+export { startHost } from "@quorate/node";
+
 // What calls reject with.
 export { RaftError } from "@quorate/core";
 export { CompactedError } from "@quorate/store";
@@ -168,6 +171,10 @@ export type {
   CompanionHost,
 } from "@quorate/runtime";
 export type { RaftOptions } from "@quorate/core";
+
+// Hosts of many groups.
+export type { HostOptions } from "@quorate/node";
+export type { GroupOptions, Host, HostStatus, Shards, ShardsOptions } from "@quorate/host";
 
 // Calling a replica.
 export type {

@@ -21,6 +21,8 @@ export {
 } from "./forming/start.ts";
 export { discovers, startReplica } from "./forming/start-replica.ts";
 export { discoverOptionsIn } from "./forming/variables.ts";
+export type { HostOptions } from "./host/options.ts";
+export { startHost } from "./host/start-host.ts";
 export { Logins } from "./logins/logins.ts";
 export { parseLoginToken } from "./logins/tokens.ts";
 export { checkWelcome, readRefusal, type RefusedConnection } from "./network/handshake.ts";

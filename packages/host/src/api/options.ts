@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { AbortSignalLike } from "@quorate/runtime";
+import type { AbortSignalLike, Replica } from "@quorate/runtime";
 import type { GroupLimits, GroupMachine } from "./host.ts";
 import type { HostPorts } from "./ports.ts";
 
@@ -79,4 +79,16 @@ export interface HostSettings {
 }
 
 /** The options of `openHost`. */
-export interface OpenHostOptions extends HostSettings, HostPorts {}
+export interface OpenHostOptions extends HostSettings, HostPorts {
+  /** Called when an open copy, whose log is in `directory`, has failed. Must not throw. */
+  readonly onCopyFailed?: CopyFailureListener | undefined;
+  /** Called once the host has ended, also by itself, and uses no disk any more. `close` waits for it. */
+  readonly onClosed?: (() => Promise<void>) | undefined;
+}
+
+/** See `OpenHostOptions.onCopyFailed`. */
+export type CopyFailureListener = (
+  directory: string,
+  copy: Replica<unknown, unknown>,
+  error: Error,
+) => void;

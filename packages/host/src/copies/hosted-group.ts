@@ -12,6 +12,7 @@ import { clusterIdBytesMax, decodeUtf8, encodeUtf8 } from "@quorate/wire";
 import type { GroupPlace } from "../api/groups.ts";
 import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
+import type { CopyFailureListener } from "../api/options.ts";
 import type { HostStatus } from "../api/status.ts";
 import {
   copyOn,
@@ -50,6 +51,7 @@ export interface GroupHost extends OpenCopyHost {
   readonly waiting: Map<HostedGroup, number>;
   /** What the option `groups` says. May throw. */
   definitionOf(named: NameRecord): Definition | undefined;
+  readonly onCopyFailed: CopyFailureListener | undefined;
   /** Nothing is left of `group` on this host. */
   onGone(group: HostedGroup): void;
 }
@@ -291,7 +293,11 @@ export class HostedGroup implements GroupPlace {
 
   #onEvent(event: ReplicaEvent): void {
     const { id: host, troubles } = this.#host;
-    if (event.kind === "failed") this.#onFailed(event.error);
+    if (event.kind === "failed") {
+      if (this.copy)
+        this.#host.onCopyFailed?.(directoryOf(this.id, this.#node), this.copy, event.error);
+      this.#onFailed(event.error);
+    }
     if (event.kind !== "disk-full") return;
     troubles.note("full", this.name, (groups) => {
       const message = `the disk of host ${host} has no room for ${groups}: free some, or enlarge it`;

@@ -26,6 +26,7 @@ export interface HostParts extends WatchHost {
   readonly router: Router;
   readonly definitions: Definitions;
   readonly journals: Journals;
+  readonly onClosed: (() => Promise<void>) | undefined;
 }
 
 /** A host that runs. */
@@ -102,6 +103,7 @@ export class RunningHost implements Host {
     // It closes the links, which the copies needed to hand over.
     await catalog.close();
     troubles.tell();
+    await this.#parts.onClosed?.();
   }
 
   async #open<Query, Answer>(

@@ -52,9 +52,11 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
     random,
     directories,
     memory: new SharedMemory(memoryBytesMax),
+    onCopyFailed: options.onCopyFailed,
     definitionOf: ({ name, count }) => definitions.named(name, count > 0),
   });
-  return new RunningHost({ ...common, copies, definitions, router: new Router(links, options) });
+  const router = new Router(links, options);
+  return new RunningHost({ ...common, copies, definitions, router, onClosed: options.onClosed });
 }
 
 function checkOptions(options: OpenHostOptions): void {

@@ -35,6 +35,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { processWide, RaftError } from "@quorate/core";
 import { type AbortSignalLike, checkWanted } from "@quorate/runtime";
 import { storageError, systemCode } from "../system/storage-error.ts";
+import { hostDirectoryOf } from "./host-directory.ts";
 
 /** A directory that only this process uses until `release`, or until the process ends in any way. */
 export interface DirectoryLock {
@@ -83,7 +84,9 @@ export interface DirectoryHolder {
  */
 export async function findHolder(directory: string): Promise<DirectoryHolder | undefined> {
   try {
-    const path = await fs.realpath(resolve(directory));
+    const own = await fs.realpath(resolve(directory));
+    // A host has one lock for all its logs.
+    const path = hostDirectoryOf(own) ?? own;
     if (process.platform === "win32") {
       return (await probe(pipeName(path))) === "dead" ? undefined : { pid: undefined };
     }

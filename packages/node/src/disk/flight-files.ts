@@ -81,14 +81,23 @@ export function recordFailure(
 ): () => Promise<void> {
   let writing: Promise<void> = Promise.resolve();
   replica.subscribe((event) => {
-    if (event.kind !== "failed") return;
-    if (event.error instanceof RaftError && ofDisk.has(event.error.code)) return;
-    const record = replica.flightRecord();
-    if (record === undefined) return;
-    writing = writeFlightRecord(directory, record).then(
-      (path) => onResult({ kind: "written", path }),
-      (error: unknown) => onResult({ kind: "lost", error: asError(error) }),
-    );
+    if (event.kind === "failed") writing = writeFailure(replica, event.error, directory, onResult);
   });
   return () => writing;
+}
+
+/** The same for a replica that has just failed with `error`. Never rejects. */
+export async function writeFailure(
+  replica: Pick<Replica<never, unknown>, "flightRecord">,
+  error: Error,
+  directory: string,
+  onResult: (result: FlightRecordResult) => void,
+): Promise<void> {
+  if (error instanceof RaftError && ofDisk.has(error.code)) return;
+  const record = replica.flightRecord();
+  if (record === undefined) return;
+  await writeFlightRecord(directory, record).then(
+    (path) => onResult({ kind: "written", path }),
+    (cause: unknown) => onResult({ kind: "lost", error: asError(cause) }),
+  );
 }

@@ -11,6 +11,7 @@ import {
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
 import { lockDirectory } from "../disk/directory-lock.ts";
 import { openNodeDisk } from "../disk/disk.ts";
+import { checkNotOfHost } from "../disk/host-directory.ts";
 import { recordFailure } from "../disk/flight-files.ts";
 import { parsePeerAddress } from "../network/options.ts";
 import type { AnyStartOptions } from "../replica/options.ts";
@@ -140,6 +141,7 @@ interface Home {
 }
 
 async function soleHome(root: string, signal: AbortSignalLike | undefined): Promise<Home> {
+  await checkNotOfHost(root);
   const path = await folderWithLog(root);
   const disk = await openNodeDisk(path);
   const lock = await lockDirectory(path, signal);

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ConfState, emptyConfState, type Entry, newEntry, RaftError } from "@quorate/core";
 import {
@@ -16,6 +17,7 @@ import {
 } from "@quorate/wal";
 import { isRemoved } from "../disk/busy-files.ts";
 import { type DirectoryHolder, findHolder } from "../disk/directory-lock.ts";
+import { hostFolderName, ownerOf } from "../disk/host-directory.ts";
 import { type LineageStep, readLineage } from "./lineage.ts";
 import { type LogTrail, trailOf } from "./log-trail.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
@@ -60,13 +62,19 @@ const beginMax = 100;
  * any damage.
  *
  * A directory in use can be read, but anything that is being written at that moment looks torn, or even
- * damaged: see `verifyDataDir`. Rejects with `storage_failed`, or with the error of the watcher.
+ * damaged: see `verifyDataDir`. Rejects with `storage_failed`, or with the error of the watcher; and with
+ * `invalid_options` for the directory of a host, whose logs are each in a directory below `host-logs`.
  */
 export async function inspectDataDir(
   path: string,
   options: InspectOptions = {},
 ): Promise<InspectedDataDir> {
   const holder = await findHolder(path);
+  if ((await ownerOf(path)) === "host") {
+    const reason = `${path} is the data directory of a host, which has a log for each group`;
+    const remedy = `name one of the directories in ${join(path, hostFolderName)}`;
+    throw new RaftError("invalid_options", `${reason}: ${remedy}`);
+  }
   const lineage = await readLineage(path);
   const changes = new ConfChanges(options.watcher);
   const log = await inspectLog(new ReadOnlyDisk(path), { ...options, watcher: changes });

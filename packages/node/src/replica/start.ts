@@ -19,6 +19,7 @@ import {
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
 import { openNodeDisk } from "../disk/disk.ts";
 import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
+import { checkNotOfHost } from "../disk/host-directory.ts";
 import { TcpNetwork } from "../network/tcp.ts";
 import { GuestClock, NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
@@ -140,6 +141,7 @@ export async function openInDirectory<Query, Answer>(
   options: OptionsInProcess<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
   checkWanted(options.signal);
+  await checkNotOfHost(dataDir);
   const disk = await openNodeDisk(dataDir);
   const lock = await lockDirectory(dataDir, options.signal);
   try {

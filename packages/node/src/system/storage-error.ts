@@ -13,7 +13,8 @@ export function systemCode(error: unknown): string {
 export function storageError(doing: string, cause: unknown): RaftError {
   const code = systemCode(cause);
   const full = code === "ENOSPC" || code === "EDQUOT" || isUnnamedQuotaError(cause);
-  const message = `cannot ${doing}: ${messageOf(cause)}`;
+  const remedy = code === "EMFILE" ? ". Raise the limit on open files (ulimit -n)" : "";
+  const message = `cannot ${doing}: ${messageOf(cause)}${remedy}`;
   return new RaftError(full ? "disk_full" : "storage_failed", message, { cause });
 }
 

@@ -1,0 +1,113 @@
+import { readdir, rename, rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { assert, RaftError } from "@quorate/core";
+import type { Disks } from "@quorate/host";
+import type { Disk } from "@quorate/runtime";
+import { despiteReaders } from "../disk/busy-files.ts";
+import { type NodeDisk, openNodeDisk } from "../disk/disk.ts";
+import { hostFolderName } from "../disk/host-directory.ts";
+import { GuestClock } from "../system/clock.ts";
+import { isDeno } from "../system/host.ts";
+import { storageError, systemCode } from "../system/storage-error.ts";
+import { BusyDisks, GroupDisk } from "./group-disk.ts";
+
+const logName = /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/;
+/** A directory has this before its name while its files are being removed. */
+const removedPrefix = ".removed-";
+
+/** A log has its last file open, and often the next one or a snapshot. */
+const descriptorsPerLog = 2;
+/** The part of all descriptors that is left to the rest of the program, and the part for busy logs. */
+const otherShare = 1 / 8;
+const busyShare = 1 / 4;
+/** Three more for each of two files. */
+const descriptorsPerBusyLog = 6;
+/** Each takes up to 5 MiB of memory, and mostly a tenth of that. */
+const busyCountMax = 128;
+
+/**
+ * The logs of the host in `dataDir`, which must be locked, for a process that may have `descriptorCount` files
+ * open. Finishes removals that a crash has interrupted.
+ */
+export async function openHostDisks(dataDir: string, descriptorCount: number): Promise<HostDisks> {
+  const path = resolve(dataDir, hostFolderName);
+  const disks = new HostDisks(path, await openNodeDisk(path), descriptorCount);
+  for (const name of await directoriesIn(path)) {
+    if (name.startsWith(removedPrefix)) await removeAll(join(path, name));
+  }
+  return disks;
+}
+
+/** A directory for each log. */
+export class HostDisks implements Disks {
+  readonly #path: string;
+  readonly #folder: NodeDisk;
+  readonly #descriptorCount: number;
+  readonly #logCountMax: number;
+  readonly #busyDisks: BusyDisks;
+  readonly #opened = new Set<string>();
+
+  constructor(path: string, folder: NodeDisk, descriptorCount: number) {
+    this.#path = path;
+    this.#folder = folder;
+    this.#descriptorCount = descriptorCount;
+    const busyCount = Math.floor((descriptorCount * busyShare) / descriptorsPerBusyLog);
+    this.#busyDisks = new BusyDisks(new GuestClock(), Math.min(busyCountMax, busyCount));
+    const forBusy = Math.min(busyCountMax, busyCount) * descriptorsPerBusyLog;
+    const forLogs = descriptorCount * (1 - otherShare) - forBusy;
+    this.#logCountMax = Math.floor(forLogs / descriptorsPerLog);
+  }
+
+  async list(): Promise<readonly string[]> {
+    return (await directoriesIn(this.#path)).filter((name) => logName.test(name));
+  }
+
+  async open(name: string): Promise<Disk> {
+    // Otherwise any log, also one that has run for long, would fail when it next needs a file.
+    if (this.#opened.size >= this.#logCountMax && !this.#opened.has(name)) {
+      throw new RaftError(
+        "storage_failed",
+        `this process may have ${this.#descriptorCount} files open, which is enough for ` +
+          `${this.#logCountMax} logs: raise the limit (ulimit -n, LimitNOFILE), or add hosts`,
+      );
+    }
+    this.#opened.add(name);
+    const path = this.pathOf(name);
+    const disk = await openNodeDisk(path);
+    // Elsewhere, a file has no further descriptors, or cannot do without them.
+    return process.platform === "linux" && !isDeno() ? new GroupDisk(path, this.#busyDisks) : disk;
+  }
+
+  async remove(name: string): Promise<void> {
+    const [path, aside] = [this.pathOf(name), join(this.#path, removedPrefix + name)];
+    await removeAll(aside);
+    await despiteReaders(() => rename(path, aside)).catch((error: unknown) => {
+      if (systemCode(error) !== "ENOENT") throw storageError(`remove ${path}`, error);
+    });
+    this.#opened.delete(name);
+    // No file goes before the name has: a log that lacks some would be taken for a damaged one.
+    await this.#folder.syncDirectory();
+    await removeAll(aside);
+  }
+
+  /** Where the log `name` is. */
+  pathOf(name: string): string {
+    assert(logName.test(name), "a log of a host has a plain name");
+    return join(this.#path, name);
+  }
+}
+
+async function directoriesIn(path: string): Promise<string[]> {
+  const found = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
+    throw storageError(`list ${path}`, error);
+  });
+  return found.filter((entry) => !entry.isFile()).map(({ name }) => name);
+}
+
+function removeAll(path: string): Promise<void> {
+  return despiteReaders(() => rm(path, { recursive: true, force: true })).catch(
+    (error: unknown) => {
+      throw storageError(`remove ${path}`, error);
+    },
+  );
+}

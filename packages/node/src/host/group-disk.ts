@@ -1,0 +1,208 @@
+// A file of a `NodeDisk` has three descriptors on Linux, and memory for direct writes. A thousand logs cannot
+// have that, and few of them are busy at once: so a file here has one descriptor, and the rest while it is.
+
+import { join } from "node:path";
+import type { Clock, DiskFile } from "@quorate/runtime";
+import { NodeDisk, openFile } from "../disk/disk.ts";
+
+/** A disk is busy after this many synced writes within `busyMs`, until it makes none for `restMs`. */
+const busyWriteCount = 8;
+const busyMs = 1000;
+const restMs = 5000;
+
+/** The disks of a host that are busy. If there are too many, the others write and sync in two steps. */
+export class BusyDisks {
+  readonly clock: Clock;
+  readonly #countMax: number;
+  readonly #disks = new Set<GroupDisk>();
+  #isWatching = false;
+
+  constructor(clock: Clock, countMax: number) {
+    this.clock = clock;
+    this.#countMax = countMax;
+  }
+
+  /** Whether there is room for `disk`. It keeps its place until it rests. */
+  admit(disk: GroupDisk): boolean {
+    if (this.#disks.size >= this.#countMax) return false;
+    this.#disks.add(disk);
+    this.#watch();
+    return true;
+  }
+
+  #watch(): void {
+    if (this.#isWatching || this.#disks.size === 0) return;
+    this.#isWatching = true;
+    const timer = this.clock.setTimer(restMs, () => {
+      this.#isWatching = false;
+      for (const disk of this.#disks) if (disk.restIfIdle()) this.#disks.delete(disk);
+      this.#watch();
+    });
+    timer.keepAlive?.(false);
+  }
+}
+
+/** The directory of one copy of a group. */
+export class GroupDisk extends NodeDisk {
+  readonly #directory: string;
+  readonly #busyDisks: BusyDisks;
+  readonly #files = new Set<GroupFile>();
+  /** Opens the files a second time while the disk is busy, and has their memory. */
+  #quick: NodeDisk | undefined;
+  #writeCount = 0;
+  #countedSinceMs = -Infinity;
+
+  constructor(directory: string, busyDisks: BusyDisks) {
+    super(directory);
+    this.#directory = directory;
+    this.#busyDisks = busyDisks;
+  }
+
+  override create(name: string): Promise<DiskFile> {
+    return this.#open(name, "wx+", "create");
+  }
+
+  override open(name: string): Promise<DiskFile> {
+    return this.#open(name, "r+", "open");
+  }
+
+  override async rename(from: string, to: string): Promise<void> {
+    const files = this.#unname(from);
+    await super.rename(from, to);
+    for (const file of files) file.name = to;
+  }
+
+  override remove(name: string): Promise<void> {
+    this.#unname(name);
+    return super.remove(name);
+  }
+
+  /** Gives up what a busy disk has, unless there was a write since the last call. Returns whether it did. */
+  restIfIdle(): boolean {
+    const isIdle = this.#writeCount === 0;
+    this.#writeCount = 0;
+    if (!isIdle) return false;
+    this.#quick = undefined;
+    for (const file of this.#files) void file.rest();
+    return true;
+  }
+
+  /** Counts a synced write, and returns the disk for it if this one is busy. */
+  #onWrite(): NodeDisk | undefined {
+    this.#writeCount += 1;
+    if (this.#quick !== undefined) return this.#quick;
+    const nowMs = this.#busyDisks.clock.now();
+    if (nowMs - this.#countedSinceMs > busyMs)
+      [this.#countedSinceMs, this.#writeCount] = [nowMs, 1];
+    if (this.#writeCount >= busyWriteCount && this.#busyDisks.admit(this)) {
+      this.#quick = new NodeDisk(this.#directory);
+    }
+    return this.#quick;
+  }
+
+  async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
+    const plain = await openFile(join(this.#directory, name), flags, verb);
+    const file: GroupFile = new GroupFile(name, plain, {
+      onWrite: () => this.#onWrite(),
+      onClose: () => this.#files.delete(file),
+    });
+    this.#files.add(file);
+    return file;
+  }
+
+  #unname(name: string): GroupFile[] {
+    const files = [...this.#files].filter((file) => file.name === name);
+    for (const file of files) file.name = undefined;
+    return files;
+  }
+}
+
+interface FileHost {
+  onWrite(): NodeDisk | undefined;
+  onClose(): void;
+}
+
+class GroupFile implements DiskFile {
+  /** Undefined while no name is certain to be this file's. */
+  name: string | undefined;
+  readonly #plain: DiskFile;
+  readonly #host: FileHost;
+  /** The same file. While there is one, it makes all changes, since it remembers what the file ends with. */
+  #quick: DiskFile | undefined;
+  /** The latest change through `#quick`. */
+  #changing: Promise<void> | undefined;
+  #resting: Promise<void> | undefined;
+
+  constructor(name: string, plain: DiskFile, host: FileHost) {
+    this.name = name;
+    this.#plain = plain;
+    this.#host = host;
+  }
+
+  size(): Promise<number> {
+    return this.#plain.size();
+  }
+
+  read(offset: number, length: number): Promise<Uint8Array> {
+    return this.#plain.read(offset, length);
+  }
+
+  sync(): Promise<void> {
+    return this.#plain.sync();
+  }
+
+  write(offset: number, chunks: readonly Uint8Array[]): Promise<void> {
+    return this.#change((file) => file.write(offset, chunks));
+  }
+
+  truncate(size: number): Promise<void> {
+    return this.#change((file) => file.truncate(size));
+  }
+
+  memoryFor(offset: number, length: number): Uint8Array | undefined {
+    return this.#quick?.memoryFor?.(offset, length);
+  }
+
+  writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void> {
+    return this.#changeSynced((file) => file.writeSynced(offset, chunks, fill));
+  }
+
+  fillSynced(offset: number, length: number, fill: Uint8Array): Promise<void> {
+    return this.#changeSynced(async (file) => file.fillSynced?.(offset, length, fill));
+  }
+
+  /** Closes the further descriptors, once they are no longer in use. Never rejects. */
+  async rest(): Promise<void> {
+    const [quick, before] = [this.#quick, [this.#changing, this.#resting]];
+    this.#quick = undefined;
+    // All that was written through them is either durable, or synced through the first one.
+    this.#resting = Promise.allSettled(before).then(() => quick?.close().catch(() => {}));
+    return this.#resting;
+  }
+
+  async close(): Promise<void> {
+    this.name = undefined;
+    this.#host.onClose();
+    await this.rest();
+    await this.#plain.close();
+  }
+
+  #change(change: (file: DiskFile) => Promise<void>): Promise<void> {
+    return this.#quick === undefined ? change(this.#plain) : (this.#changing = change(this.#quick));
+  }
+
+  #changeSynced(change: (file: DiskFile) => Promise<void>): Promise<void> {
+    const { name } = this;
+    const disk = this.#host.onWrite();
+    if (disk === undefined || name === undefined || this.#quick !== undefined) {
+      return this.#change(change);
+    }
+    return this.#hasten(disk, name).then(() => this.#change(change));
+  }
+
+  /** If this fails, as for want of descriptors, the file works as before. */
+  async #hasten(disk: NodeDisk, name: string): Promise<void> {
+    this.#quick = await disk.open(name).catch(() => undefined);
+    if (this.name !== name) await this.rest();
+  }
+}

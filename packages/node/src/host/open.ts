@@ -1,0 +1,126 @@
+import { RaftError, shown } from "@quorate/core";
+import { type Host, openHost, type OpenHostOptions } from "@quorate/host";
+import { checkWanted, type Clock } from "@quorate/runtime";
+import { decodeData, encodeData } from "@quorate/typed";
+import { lockDirectory } from "../disk/directory-lock.ts";
+import { openNodeDisk } from "../disk/disk.ts";
+import { type FlightRecordResult, writeFailure } from "../disk/flight-files.ts";
+import { ownerOf } from "../disk/host-directory.ts";
+import { TcpNetwork } from "../network/tcp.ts";
+import { Troubles } from "../replica/troubles.ts";
+import {
+  ownAddressIn,
+  validateCluster,
+  validateDataDir,
+  validateFrameBytesMax,
+} from "../replica/validate.ts";
+import { GuestClock } from "../system/clock.ts";
+import { warnOfWeakSync } from "../system/host.ts";
+import { openFileCountMax } from "../system/open-files.ts";
+import { limitsOfProcess } from "../system/process-memory.ts";
+import { NodeRandom } from "../system/random.ts";
+import { warnThrough } from "../system/warnings.ts";
+import { openHostDisks } from "./disks.ts";
+import type { HostOptions } from "./options.ts";
+
+/** For how long all copies share one look at the heap, in milliseconds. */
+const heapLookMs = 10;
+
+/** See `startHost`. */
+export async function openInProcess(options: HostOptions): Promise<Host> {
+  if (typeof options !== "object" || options === null) {
+    throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
+  }
+  const { id, dataDir, clusterId = "hosts", join, connections, limits = {} } = options;
+  const addresses = validateCluster(options.cluster);
+  const own = ownAddressIn(addresses, id);
+  const { listen = own, advertise = own, onFlightRecord = () => {} } = options;
+  validateDataDir(dataDir);
+  const warn = warnThrough(options.onError);
+  const troubles = new Troubles(warn);
+  const network = new TcpNetwork({
+    ...connections,
+    // The links cut what groups send into pieces.
+    frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, undefined),
+    id,
+    clusterId,
+    listen,
+    advertise,
+    peers: new Map([...addresses].filter(([peer]) => peer !== id)),
+    tls: options.tls,
+    onRefused: options.onRefused ?? ((refusal) => troubles.onRefused(refusal)),
+  });
+  const clock = new GuestClock();
+  const { memoryBytesMax, logCountMax, isMemoryFull } = limitsOfProcess();
+  const host = await openInDirectory(dataDir, onFlightRecord, {
+    id,
+    clusterId,
+    join,
+    voters: join === true ? [] : [...addresses.keys()],
+    addresses: join === true ? new Map() : addresses,
+    address: advertise,
+    tickMs: options.tickMs,
+    groups: options.groups,
+    signal: options.signal,
+    memoryBytesMax: options.memoryBytesMax ?? memoryBytesMax,
+    limits: { logCountMax, isMemoryFull: shared(isMemoryFull, clock), ...limits },
+    onError: warn,
+    network,
+    clock,
+    random: new NodeRandom(),
+    values: { encode: encodeData, decode: decodeData },
+  }).catch(async (error: unknown) => {
+    await network.close();
+    throw error;
+  });
+  warnOfWeakSync(warn);
+  return host;
+}
+
+/** Opens a host in `dataDir`, which stays locked until the host has ended. */
+async function openInDirectory(
+  dataDir: string,
+  onFlightRecord: (result: FlightRecordResult) => void,
+  options: Omit<OpenHostOptions, "disks">,
+): Promise<Host> {
+  checkWanted(options.signal);
+  if ((await ownerOf(dataDir)) === "replica") {
+    throw new RaftError(
+      "wrong_identity",
+      `${dataDir} is the data directory of a single replica or store, which no host can take over: ` +
+        "give the host a directory of its own",
+    );
+  }
+  await openNodeDisk(dataDir);
+  const lock = await lockDirectory(dataDir, options.signal);
+  try {
+    const disks = await openHostDisks(dataDir, openFileCountMax());
+    const records = new Set<Promise<void>>();
+    return await openHost({
+      ...options,
+      disks,
+      onCopyFailed(directory, copy, error) {
+        const writing = writeFailure(copy, error, disks.pathOf(directory), onFlightRecord);
+        records.add(writing);
+        void writing.then(() => records.delete(writing));
+      },
+      async onClosed() {
+        await Promise.all(records);
+        await lock.release();
+      },
+    });
+  } catch (error) {
+    await lock.release();
+    throw error;
+  }
+}
+
+/** Each busy copy asks `isFull` at every tick. */
+function shared(isFull: () => boolean, clock: Clock): () => boolean {
+  let [answer, askedMs] = [false, -Infinity];
+  return () => {
+    const nowMs = clock.now();
+    if (nowMs - askedMs >= heapLookMs) [answer, askedMs] = [isFull(), nowMs];
+    return answer;
+  };
+}

@@ -1,0 +1,48 @@
+import type { NodeId } from "@quorate/core";
+import type { HostSettings } from "@quorate/host";
+import type { StartOptions } from "../replica/options.ts";
+
+/** The options of `startHost`. */
+export interface HostOptions
+  extends
+    Pick<HostSettings, "id" | "join" | "tickMs" | "limits" | "groups" | "signal">,
+    Pick<
+      StartOptions<never, unknown>,
+      "listen" | "advertise" | "tls" | "connections" | "onRefused" | "onFlightRecord"
+    > {
+  /**
+   * The address of each host, by id: `HOST:PORT` or `[IPV6]:PORT`. A record or a map that includes `id`.
+   *
+   * On an empty data directory, these are the hosts that the cluster starts with, and must be the same on
+   * each of them; a host that joins need only list itself. After that, the cluster keeps track of its hosts.
+   */
+  readonly cluster: Readonly<Record<NodeId, string>> | ReadonlyMap<NodeId, string>;
+
+  /**
+   * The directory for the logs of all copies here: used by this host only, on a local disk, and created if it
+   * is missing. A host that has lost it must not come back under the same id, but is replaced by a new one.
+   */
+  readonly dataDir: string;
+
+  /**
+   * The name of the cluster: 1 to 255 bytes of UTF-8, the same on every host. It keeps out the hosts of
+   * another cluster, and single replicas, that were given the wrong addresses.
+   *
+   * @default "hosts"
+   */
+  readonly clusterId?: string | undefined;
+
+  /**
+   * How many bytes the states and the logs of all copies here may take in memory together.
+   *
+   * @default 0.8 times what the process may use, less 128 MiB for everything else
+   */
+  readonly memoryBytesMax?: number | undefined;
+
+  /**
+   * Told what makes no progress, with the remedy: once for each cause, however many groups it concerns.
+   *
+   * @default it is printed on standard error
+   */
+  readonly onError?: ((error: Error) => unknown) | undefined;
+}

@@ -1,0 +1,162 @@
+import { existsSync, readdirSync, readlinkSync } from "node:fs";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { StateMachine } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
+import { diskConformance } from "@quorate/wal/testing";
+import { describe, expect, onTestFinished, test } from "vitest";
+import type { FlightRecordResult } from "../src/disk/flight-files.ts";
+import { startReplica } from "../src/forming/start-replica.ts";
+import { openHostDisks } from "../src/host/disks.ts";
+import { BusyDisks, GroupDisk } from "../src/host/group-disk.ts";
+import type { HostOptions } from "../src/host/options.ts";
+import { startHost } from "../src/host/start-host.ts";
+import { inspectDataDir } from "../src/recovery/inspect-data-dir.ts";
+import { temporaryDirectory } from "./processes.ts";
+import { freeAddresses } from "./tcp-nodes.ts";
+import { until } from "./until.ts";
+
+/** Counts commands, and throws at the command 0. */
+function counter(): StateMachine<undefined, number> {
+  let count = 0;
+  return {
+    apply: (entries) =>
+      entries.map(({ data }) => {
+        if (data[0] === 0) throw new Error("a bug");
+        return Uint8Array.of(++count);
+      }),
+    query: () => count,
+  };
+}
+
+async function alone() {
+  const [address = ""] = await freeAddresses(1);
+  return { id: 1, cluster: { 1: address }, dataDir: await temporaryDirectory() };
+}
+
+async function start(options: HostOptions) {
+  const host = await startHost(options);
+  onTestFinished(() => host.close());
+  return host;
+}
+
+test("a host keeps its groups across a restart, and its directory to itself", async () => {
+  const options = await alone();
+  const { dataDir } = options;
+  const first = await start(options);
+  await (await first.replica("a", { stateMachine: counter })).propose("one");
+  await expect(startHost(options)).rejects.toMatchObject({ code: "locked" });
+  const log = join(dataDir, "host-logs", "group-1-1");
+  expect(await inspectDataDir(log)).toMatchObject({ holder: { pid: process.pid } });
+  await expect(inspectDataDir(dataDir)).rejects.toThrow(
+    `one of the directories in ${dirname(log)}`,
+  );
+  await first.close();
+
+  for (const path of [dataDir, log]) {
+    await expect(
+      startReplica({ ...options, dataDir: path, stateMachine: counter() }),
+    ).rejects.toThrow(`wrong_identity: ${dataDir} is the data directory of a host`);
+  }
+  await expect(startHost({ ...options, clusterId: "other" })).rejects.toThrow("wrong_identity");
+  const again = await start(options);
+  const replica = await again.replica("a", { stateMachine: counter });
+  expect((await replica.read(undefined)).answer).toBe(1);
+});
+
+test("a host refuses the directory of a single replica, and leaves it as it is", async () => {
+  const options = await alone();
+  await (await startReplica({ ...options, stateMachine: counter() })).close();
+  const before = await readdir(options.dataDir);
+  await expect(startHost(options)).rejects.toThrow("is the data directory of a single replica");
+  expect(await readdir(options.dataDir)).toEqual(before);
+});
+
+test("a copy that fails is reported, and leaves its flight record beside its log", async () => {
+  const options = await alone();
+  const [errors, records]: [string[], FlightRecordResult[]] = [[], []];
+  const host = await start({
+    ...options,
+    onError: ({ message }) => errors.push(message),
+    onFlightRecord: (result) => records.push(result),
+  });
+  const replica = await host.replica("a", { stateMachine: counter, flightRecorderBytes: 65_536 });
+  await expect(replica.propose(Uint8Array.of(0))).rejects.toThrow("state_machine_failed");
+  await host.close();
+  const path = join(options.dataDir, "host-logs", "group-1-1", "flight-1.qfr");
+  expect(records).toEqual([{ kind: "written", path }]);
+  expect(errors).toEqual([expect.stringContaining("a bug")]);
+});
+
+test("a removal is finished after a crash, and logs beyond the descriptors are refused", async () => {
+  const dataDir = await temporaryDirectory();
+  const left = join(dataDir, "host-logs", ".removed-old");
+  await mkdir(left, { recursive: true });
+  await writeFile(join(left, "file"), "");
+  const disks = await openHostDisks(dataDir, 5);
+  expect(existsSync(left)).toBe(false);
+  for (const name of ["a", "b", "a"]) await disks.open(name);
+  await expect(disks.open("c")).rejects.toThrow("enough for 2 logs: raise the limit");
+  for (const name of ["a", "a"]) await disks.remove(name);
+  await disks.open("c");
+  expect((await readdir(dirname(left))).toSorted()).toEqual(["b", "c"]);
+});
+
+describe("the disk of a copy", () => {
+  async function newDisk(busyDisks: BusyDisks, writeCount: number) {
+    const directory = await temporaryDirectory();
+    const disk = new GroupDisk(directory, busyDisks);
+    const file = await disk.create("first");
+    for (let i = 0; i < writeCount; i++) await file.writeSynced(i, [Uint8Array.of(i)]);
+    return { directory, disk, file };
+  }
+
+  // A busy one, since the files of any other are those of a `NodeDisk` with less.
+  diskConformance(
+    async () => {
+      const { disk, file } = await newDisk(new BusyDisks(new ManualClock(), 1), 8);
+      await file.close();
+      await disk.remove("first");
+      return disk;
+    },
+    {
+      test,
+      equal: (actual, expected, claim) =>
+        expect({ [claim]: actual }).toEqual({ [claim]: expected }),
+    },
+  );
+
+  test("has one descriptor for a file, unless it is one of the few that are busy", async () => {
+    const clock = new ManualClock();
+    const busyDisks = new BusyDisks(clock, 1);
+    const quiet = await newDisk(busyDisks, 7);
+    const busy = await newDisk(busyDisks, 8);
+    const late = await newDisk(busyDisks, 8);
+    const [isLinux, all] = [process.platform === "linux", [quiet, busy, late]];
+    const haveMore = () => all.map(({ directory }) => descriptorsIn(directory) > 1);
+    expect(haveMore()).toEqual([false, isLinux, false]);
+    clock.advance(10_000);
+    await until("the disk rests", () => !haveMore().includes(true));
+
+    // Another file has its first name by now.
+    await late.disk.rename("first", "second");
+    await (await late.disk.create("first")).close();
+    for (let i = 8; i < 20; i++) await late.file.writeSynced(i, [Uint8Array.of(i)]);
+    expect(haveMore()).toEqual([false, false, isLinux]);
+    expect([...(await readFile(join(late.directory, "second")))]).toEqual([...Array(20).keys()]);
+    for (const { file } of all) await file.close();
+    expect(descriptorsIn(late.directory)).toBe(0);
+  });
+});
+
+/** 0 on other systems than Linux. */
+function descriptorsIn(directory: string): number {
+  if (process.platform !== "linux") return 0;
+  return readdirSync("/proc/self/fd").filter((fd) => {
+    try {
+      return readlinkSync(`/proc/self/fd/${fd}`).startsWith(`${directory}/`);
+    } catch {
+      return false;
+    }
+  }).length;
+}
