@@ -14,6 +14,7 @@ import { fullForming, measureForming, quickForming } from "./forming/measure-for
 import { measureCoreRecorder, measureWholeOverheads } from "./overheads.ts";
 import { fullGrowth, measureGrowth, quickGrowth } from "./growth/measure-growth.ts";
 import { measureHttp } from "./http/measure-http.ts";
+import { measureHosts } from "./hosts/measure-hosts.ts";
 import { measureMessages } from "./messages.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
 import { measureServerPeers } from "./peers/server-peers.ts";
@@ -31,7 +32,7 @@ import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
                             [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
-                            [--http] [--peers [--server] [--only NAME,...]]
+                            [--http] [--hosts] [--peers [--server] [--only NAME,...]]
                             [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
@@ -50,10 +51,11 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --forming    groups that form themselves: starting, leaving, deploys, 30 idle instances, 1,000 replaced ones
   --skeleton   replicas beside three processes that only frame, checksum, sync and acknowledge
   --http       the leader's processor time for a write to quorate serve, beside node:http alone
+  --hosts      1,000 groups on three hosts: idle, starting, after a kill; 16 and 64 busy groups
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
-  --peers      beside other systems instead, the first three and --server, or some of them: builds the others
-               first, and takes turns with them
+  --peers      beside other systems instead, the first three and --server, or some of them, or --hosts: builds
+               the others first, and takes turns with them
   --server     with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
@@ -93,6 +95,7 @@ interface Choice {
   readonly forming: boolean;
   readonly skeleton: boolean;
   readonly http: boolean;
+  readonly hosts: boolean;
   /** The peers to measure. */
   readonly only: readonly string[];
   /** How long memory is observed. */
@@ -118,6 +121,7 @@ async function main(): Promise<void> {
       forming: { type: "boolean", default: false },
       skeleton: { type: "boolean", default: false },
       http: { type: "boolean", default: false },
+      hosts: { type: "boolean", default: false },
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
       server: { type: "boolean", default: false },
@@ -183,7 +187,7 @@ function choiceOf(values: Values): Choice {
   const isAlone =
     counts || catchUp || growth || typed || store || locks || jobs || forming || skeleton || http;
   if (values.peers && isAlone) {
-    throw new Error("--peers is about --core, --whole, --failover and --server alone");
+    throw new Error("--peers is about --core, --whole, --failover, --server and --hosts alone");
   }
   if (!values.peers && (server || values.only !== undefined)) {
     throw new Error("--server and --only need --peers");
@@ -193,7 +197,7 @@ function choiceOf(values: Values): Choice {
   if (unknown !== undefined) {
     throw new Error(`--only takes some of ${peerWords.join(",")}, not "${unknown}"`);
   }
-  const isAll = !(core || whole || failover || server || isAlone);
+  const isAll = !(core || whole || failover || server || values.hosts || isAlone);
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) throw new Error(`--minutes takes a number above 0, not ${values.minutes}`);
   return {
@@ -262,6 +266,11 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
   if (choice.http) {
     figures.push(...(await withRunDir(choice.dir, (dir) => measureHttp(dir, choice.quick))));
   }
+  if (choice.hosts) {
+    const alone = { only: [], log: console.error };
+    const part = await withRunDir(choice.dir, (dir) => measureHosts(dir, choice.quick, alone));
+    figures.push(...part.figures);
+  }
   const order = ["elections", "latency", "throughput", "catch-up", "messages", "counts", "growth"];
   return figures.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group));
 }
@@ -284,6 +293,9 @@ async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
   if (choice.failover) {
     const { elections } = effort;
     parts.push(await withRunDir(choice.dir, (dir) => measureFailoverPeers(dir, elections, peers)));
+  }
+  if (choice.hosts) {
+    parts.push(await withRunDir(choice.dir, (dir) => measureHosts(dir, choice.quick, peers)));
   }
   return parts;
 }

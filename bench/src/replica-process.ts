@@ -1,84 +1,25 @@
 import { performance } from "node:perf_hooks";
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import {
-  type Entry,
-  type Replica,
-  type ReplicaEvent,
-  startReplica,
-  type StateMachine,
-} from "@quorate/app";
+import { type Replica, type ReplicaEvent, startReplica } from "@quorate/app";
 import { BulkState } from "./bulk-state.ts";
 import {
   type ReplicaAllocations,
   ReplicaMeters,
   watchAllocations,
 } from "./counts/replica-meters.ts";
-import type { Command, LoadResult, Reply, ReplicaConfig, Usage } from "./replica-protocol.ts";
-import { Samples } from "./samples.ts";
+import type { Command, Reply, ReplicaConfig, Usage } from "./replica-protocol.ts";
+import { counter, load } from "./workload.ts";
 
 /**
  * One replica of the measured group, in a separate process. It executes its parent's commands, which arrive
  * over IPC. So the clients use the library as an application would: within the replica's process.
  */
 
-const nothing = new Uint8Array(0);
-
-/** Counts commands: applying them costs almost nothing, so that the measurement shows the library. */
-function counter(keepsLog: boolean): StateMachine<undefined, number> {
-  let count = 0;
-  return {
-    apply(entries: readonly Entry[]): Uint8Array[] {
-      count += entries.length;
-      return entries.map(() => nothing);
-    },
-    query: () => count,
-    snapshots: keepsLog
-      ? undefined
-      : {
-          kind: "memory",
-          save: () => [Buffer.from(String(count))],
-          async restore(chunks) {
-            let text = "";
-            for await (const chunk of chunks) text += Buffer.from(chunk).toString();
-            count = Number(text);
-          },
-        },
-  };
-}
-
 type Bench = Replica<undefined, number>;
 
 /** The times of events, by name. */
 type EventTimes = Record<string, number[]>;
-
-/** Keeps `clients` proposals in progress until `writes` have been made, or `seconds` have passed. */
-async function load(
-  replica: Bench,
-  events: Readonly<EventTimes>,
-  command: Command & { kind: "load" },
-): Promise<LoadResult> {
-  const data = new Uint8Array(command.bytes).fill(7);
-  const times: number[] = [];
-  const start = performance.now();
-  const end = start + command.seconds * 1000;
-  let left = command.writes;
-  const isOver = (): boolean => command.until !== undefined && command.until in events;
-  const client = async (): Promise<void> => {
-    // The clock is read twice for a write, as by the clients of the other systems.
-    for (let began = performance.now(); left > 0 && began < end; began = performance.now()) {
-      if (isOver()) return;
-      left -= 1;
-      await replica.propose(data, { timeoutMs: 60_000 });
-      times.push(performance.now() - began);
-    }
-  };
-  await Promise.all(Array.from({ length: command.clients }, client));
-  const seconds = (performance.now() - start) / 1000;
-  const samples = new Samples(times);
-  const { median } = samples;
-  return { writes: times.length, seconds, medianMs: median, p99Ms: samples.percentile(99) };
-}
 
 /** Proposes until a leader other than `besides` has committed a write, and returns the time of that. */
 async function firstCommit(replica: Bench, besides: number): Promise<number> {
@@ -133,8 +74,10 @@ interface Notes {
 
 async function handle(replica: Bench, command: Command, notes: Notes): Promise<Reply> {
   switch (command.kind) {
-    case "load":
-      return { kind: "load", result: await load(replica, notes.events, command) };
+    case "load": {
+      const isOver = (): boolean => command.until !== undefined && command.until in notes.events;
+      return { kind: "load", result: await load([replica], command, isOver) };
+    }
     case "status": {
       const { role, appliedIndex, commitIndex, leader } = replica.status();
       return { kind: "status", role, appliedIndex, commitIndex, leader };

@@ -59,6 +59,9 @@ export type Command =
   | { readonly kind: "snapshot" }
   | { readonly kind: "usage" }
   | { readonly kind: "collect-garbage" }
+  /** Of a host: waits until each of its groups has answered a write, or else a linearizable read. */
+  | { readonly kind: "serve"; readonly isWrite: boolean }
+  | { readonly kind: "host-status" }
   | { readonly kind: "close" };
 
 /** The result of a load. */
@@ -101,5 +104,8 @@ export type Reply =
   | { readonly kind: "snapshot"; readonly bytes: number }
   | { readonly kind: "usage"; readonly usage: Usage }
   | { readonly kind: "collected" }
+  | { readonly kind: "served"; readonly atMs: number }
+  /** How many groups a host leads. The product also tells how many frames it has sent. */
+  | { readonly kind: "host-status"; readonly leads: number; readonly frames?: number }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly reason: string };

@@ -6,7 +6,11 @@ import type { Reply } from "../replica-protocol.ts";
 import type { PeerProgram } from "./peer-builds.ts";
 
 /** Returns what starts the nodes of a peer: processes that talk in lines of JSON, and log to a file. */
-export function peerLauncher({ command: path, args }: PeerProgram, electionMs: number): Launch {
+export function peerLauncher(
+  { command: path, args }: PeerProgram,
+  electionMs: number,
+  flags: readonly string[] = [],
+): Launch {
   return (id, cluster, dir) => {
     mkdirSync(dir, { recursive: true });
     const addresses = Object.entries(cluster).map(([node, address]) => `${node}=${address}`);
@@ -17,6 +21,7 @@ export function peerLauncher({ command: path, args }: PeerProgram, electionMs: n
       ...["--cluster", addresses.join(",")],
       ...["--dir", dir],
       ...["--election-ms", String(electionMs)],
+      ...flags,
     ]);
     child.stderr.pipe(createWriteStream(`${dir}.log`));
     // If the process has ended, its exit event reports that.

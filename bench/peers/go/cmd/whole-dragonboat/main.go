@@ -1,9 +1,13 @@
-// Command whole-dragonboat is one node of dragonboat with one shard, measured as a whole system.
+// Command whole-dragonboat is one node of dragonboat, measured as a whole system. It has one shard, or as
+// many as --groups says. With --pebble before all other arguments, the shards share the library's default
+// store; otherwise each has a log of Tan.
 package main
 
 import (
 	"context"
 	"io"
+	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -21,16 +25,24 @@ const (
 	timeout = time.Minute
 )
 
-func main() { peer.Main(start) }
+func main() {
+	isPebble := len(os.Args) > 1 && os.Args[1] == "--pebble"
+	if isPebble {
+		os.Args = slices.Delete(os.Args, 1, 2)
+	}
+	peer.Main(func(options peer.Config) (peer.Node, error) { return start(options, isPebble) })
+}
 
 type node struct {
 	id   uint64
 	host *dragonboat.NodeHost
+	// groups is the number of shards, whose ids count from 1.
+	groups uint64
 	// applied is the index of the last command. The library tells no commit index.
 	applied *atomic.Uint64
 }
 
-func start(options peer.Config) (peer.Node, error) {
+func start(options peer.Config, isPebble bool) (peer.Node, error) {
 	for _, name := range []string{"dragonboat", "raft", "rsm", "transport", "grpc", "logdb", "tan"} {
 		logger.GetLogger(name).SetLevel(logger.WARNING)
 	}
@@ -39,7 +51,9 @@ func start(options peer.Config) (peer.Node, error) {
 		RTTMillisecond: uint64(options.Heartbeat().Milliseconds()),
 		RaftAddress:    options.Address(),
 	}
-	hostConfig.Expert.LogDBFactory = tan.Factory
+	if !isPebble {
+		hostConfig.Expert.LogDBFactory = tan.Factory
+	}
 	host, err := dragonboat.NewNodeHost(hostConfig)
 	if err != nil {
 		return nil, err
@@ -48,30 +62,39 @@ func start(options peer.Config) (peer.Node, error) {
 	create := func(uint64, uint64) statemachine.IConcurrentStateMachine {
 		return &counter{applied: applied}
 	}
-	err = host.StartConcurrentReplica(options.Cluster, false, create, config.Config{
+	shardConfig := config.Config{
 		ReplicaID:    options.ID,
-		ShardID:      shardID,
 		CheckQuorum:  true,
 		PreVote:      true,
 		ElectionRTT:  10,
 		HeartbeatRTT: 1,
 		// No snapshot is ever due: the product's counter takes none either.
 		SnapshotEntries: 0,
-	})
-	if err != nil {
-		return nil, err
 	}
-	return &node{id: options.ID, host: host, applied: applied}, nil
+	self := &node{id: options.ID, host: host, groups: uint64(options.Groups), applied: applied}
+	return self, self.eachShard(func(shard uint64) error {
+		own := shardConfig
+		own.ShardID = shard
+		return host.StartConcurrentReplica(options.Cluster, false, create, own)
+	})
 }
 
 func (node *node) Clients(count int) ([]func([]byte) error, error) {
-	session := node.host.GetNoOPSession(shardID)
-	return peer.Repeat(count, func(command []byte) error {
-		deadline, cancel := context.WithTimeout(context.Background(), timeout)
-		defer cancel()
-		_, err := node.host.SyncPropose(deadline, session, command)
-		return err
-	}), nil
+	shards := []uint64{shardID}
+	if node.groups > 1 {
+		shards = node.led()
+	}
+	var clients []func([]byte) error
+	for _, shard := range shards {
+		session := node.host.GetNoOPSession(shard)
+		clients = append(clients, peer.Repeat(count, func(command []byte) error {
+			deadline, cancel := context.WithTimeout(context.Background(), timeout)
+			defer cancel()
+			_, err := node.host.SyncPropose(deadline, session, command)
+			return err
+		})...)
+	}
+	return clients, nil
 }
 
 func (node *node) Status() (peer.Status, error) {

@@ -30,6 +30,8 @@ type Config struct {
 	Dir string
 	// Election is the least time without a leader before an election. Heartbeats come ten times in it.
 	Election time.Duration
+	// Groups is how many groups the node has a copy of. Only a Host has more than one.
+	Groups int
 }
 
 // Address is where this node is reached.
@@ -55,6 +57,14 @@ type Node interface {
 	Close() error
 }
 
+// Host is a node with many groups. Its Clients are count for each group that it leads.
+type Host interface {
+	// Serve returns once every group has answered a write, or else a linearizable read.
+	Serve(isWrite bool) error
+	// Leads is the number of groups that the node leads.
+	Leads() int
+}
+
 type request struct {
 	ID      int     `json:"id"`
 	Kind    string  `json:"kind"`
@@ -62,6 +72,7 @@ type request struct {
 	Bytes   int     `json:"bytes"`
 	Writes  int64   `json:"writes"`
 	Seconds float64 `json:"seconds"`
+	IsWrite bool    `json:"isWrite"`
 }
 
 type reply struct {
@@ -70,6 +81,7 @@ type reply struct {
 	Reason string      `json:"reason,omitempty"`
 	Result *LoadResult `json:"result,omitempty"`
 	AtMs   int64       `json:"atMs,omitempty"`
+	Leads  int         `json:"leads"`
 	*Status
 }
 
@@ -135,9 +147,17 @@ func handle(node Node, command request) (reply, error) {
 	case "first-commit":
 		at, err := firstCommit(node)
 		return reply{Kind: "first-commit", AtMs: at.UnixMilli()}, err
-	default:
-		return reply{}, fmt.Errorf("this peer does not answer %q", command.Kind)
 	}
+	if host, isHost := node.(Host); isHost {
+		switch command.Kind {
+		case "serve":
+			err := host.Serve(command.IsWrite)
+			return reply{Kind: "served", AtMs: time.Now().UnixMilli()}, err
+		case "host-status":
+			return reply{Kind: "host-status", Leads: host.Leads()}, nil
+		}
+	}
+	return reply{}, fmt.Errorf("this peer does not answer %q", command.Kind)
 }
 
 func parse(args []string) (Config, error) {
@@ -149,6 +169,7 @@ func parse(args []string) (Config, error) {
 	cluster := flags.String("cluster", "", "ID=HOST:PORT,…")
 	dir := flags.String("dir", "", "this node's files")
 	electionMs := flags.Int("election-ms", 1000, "the least election timeout")
+	groups := flags.Int("groups", 1, "how many groups there are")
 	if err := flags.Parse(args[1:]); err != nil {
 		return Config{}, err
 	}
@@ -156,6 +177,7 @@ func parse(args []string) (Config, error) {
 		ID:       *id,
 		Cluster:  map[uint64]string{},
 		Election: time.Duration(*electionMs) * time.Millisecond,
+		Groups:   *groups,
 	}
 	for _, pair := range strings.Split(*cluster, ",") {
 		name, address, _ := strings.Cut(pair, "=")

@@ -1,0 +1,70 @@
+import { fork } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { freePorts } from "@quorate/app/testing";
+import { type Launch, ProcessGroup } from "../process-group.ts";
+import type { HostConfig } from "./host-process.ts";
+
+/** The compiled program of a host, for the source as well as for the build. */
+const program = new URL("../../dist/hosts/host-process.js", import.meta.url);
+
+/** How often to look whether leaders have come to rest, and how often at most. */
+const lookMs = 500;
+const lookCountMax = 60;
+
+/** A system whose nodes have many groups. */
+export interface HostSystem {
+  readonly name: string;
+  launcher(groups: number): Launch;
+}
+
+/** Quorate, with its default options. */
+export const product: HostSystem = {
+  name: "Quorate",
+  launcher: (groups) => (id, cluster, dataDir) => {
+    const child = fork(program);
+    child.send({ id, cluster, dataDir, groups } satisfies HostConfig);
+    return {
+      child,
+      send: (command) => child.send(command),
+      onReply: (listener) => child.on("message", listener),
+    };
+  },
+};
+
+/** Calls `work` with three hosts whose groups have all taken a write. They and their files are gone after. */
+export async function withHosts<T>(
+  system: HostSystem,
+  groups: number,
+  parent: string,
+  work: (hosts: ProcessGroup) => Promise<T>,
+): Promise<T> {
+  const dir = mkdtempSync(join(parent, "hosts-"));
+  const ports = await freePorts(3);
+  const cluster = Object.fromEntries(ports.map((port, i) => [i + 1, `127.0.0.1:${port}`]));
+  const hosts = new ProcessGroup(system.launcher(groups), cluster, dir);
+  try {
+    await Promise.all(hosts.ids.map((id) => hosts.startReplica(id)));
+    await hosts.ask(1, { kind: "serve", isWrite: true }, "served");
+    await restingLeads(hosts, groups);
+    return await work(hosts);
+  } finally {
+    await hosts.close();
+    rmSync(dir, { recursive: true, force: true });
+  }
+}
+
+/** How many groups each running host leads, once all have a leader and none changes it any more. */
+export async function restingLeads(hosts: ProcessGroup, groups: number): Promise<number[]> {
+  let before = "";
+  for (let look = 0; look < lookCountMax; look++) {
+    const asked = hosts.running.map((id) => hosts.ask(id, { kind: "host-status" }, "host-status"));
+    const counts = (await Promise.all(asked)).map(({ leads }) => leads);
+    const isLed = counts.reduce((sum, count) => sum + count, 0) === groups;
+    if (isLed && String(counts) === before) return counts;
+    before = String(counts);
+    await delay(lookMs);
+  }
+  throw new Error(`the leaders of ${groups} groups did not come to rest: ${before}`);
+}
