@@ -31,7 +31,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
   }
-  const { id, dataDir, clusterId = "hosts", join, connections, limits = {} } = options;
+  const { id, dataDir, clusterId = "default", join, connections, limits = {} } = options;
   const addresses = validateCluster(options.cluster);
   const own = ownAddressIn(addresses, id);
   const { listen = own, advertise = own, onFlightRecord = () => {} } = options;

@@ -26,9 +26,9 @@ export interface HostOptions
 
   /**
    * The name of the cluster: 1 to 255 bytes of UTF-8, the same on every host. It keeps out the hosts of
-   * another cluster, and single replicas, that were given the wrong addresses.
+   * another cluster that were given the wrong addresses.
    *
-   * @default "hosts"
+   * @default "default"
    */
   readonly clusterId?: string | undefined;
 
