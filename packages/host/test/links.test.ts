@@ -148,3 +148,14 @@ test("a link that works in one direction is dead for both hosts, until it heals"
     expect(seen.splice(0).sort()).toEqual(["1 true", "2 true"]);
   }
 });
+
+test("closing the links ends what is pending, and leaves no timer", async () => {
+  const world = await Linked.of(2);
+  for (const id of world.ids) world.links(id).serve("route", () => new Promise(() => {}));
+  const asked = Promise.allSettled(
+    world.ids.map((to) => world.links(1).ask(to, "route", bytes, 9e6)),
+  );
+  for (const id of world.ids) await world.links(id).catalogNetwork.close();
+  expect(await asked).toMatchObject(world.ids.map(() => ({ reason: { outcome: "unknown" } })));
+  expect(world.clock.timerCount).toBe(0);
+});

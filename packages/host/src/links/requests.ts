@@ -23,9 +23,11 @@ const requestCountMax = 65_536;
 /** From this size on, in bytes, a request or an answer has a flow apart from the small ones. */
 const largeBytesMin = 8192;
 
+type Settle = (result: Uint8Array | RaftError) => void;
+
 /** What is pending with one other host. */
 interface Pending {
-  readonly asked: Map<number, (result: Uint8Array | RaftError) => void>;
+  readonly asked: Map<number, Settle>;
   readonly flows: Map<number, Flow>;
   handledCount: number;
 }
@@ -37,6 +39,8 @@ export class HostRequests {
   readonly #sessionOf: (host: NodeId) => Session | undefined;
   readonly #handlers = new Map<RequestKind, RequestHandler>();
   readonly #pending = new WeakMap<Session, Pending>();
+  /** What this host has asked of itself. */
+  readonly #askedHere = new Map<number, Settle>();
   #lastRequestId = 0;
 
   /** `sessionOf` gives the session with a host that is alive. */
@@ -56,10 +60,11 @@ export class HostRequests {
     return new Promise((resolve, reject) => {
       if (!(wantedMs > 0)) throw new RaftError("unavailable", `no time is left to ask host ${to}`);
       const timeoutMs = Math.min(wantedMs, forwardTimeoutMsMax);
-      const call = { requestId: ++this.#lastRequestId, method: kinds.indexOf(kind) + 1, payload };
-      const asked = to === this.#id ? undefined : this.#send(to, { ...call, timeoutMs }).asked;
-      const settle = (result: Uint8Array | RaftError): void => {
-        asked?.delete(call.requestId);
+      const requestId = ++this.#lastRequestId;
+      const call = { requestId, method: kinds.indexOf(kind) + 1, payload, timeoutMs };
+      const asked = to === this.#id ? this.#askedHere : this.#send(to, call).asked;
+      const settle: Settle = (result) => {
+        asked.delete(requestId);
         this.#deadlines.remove(key);
         if (result instanceof RaftError) reject(result);
         else resolve(result);
@@ -67,12 +72,12 @@ export class HostRequests {
       const onDeadline = (): void =>
         settle(new RaftError("deadline_exceeded", `host ${to} did not answer in time`));
       const key: DeadlineKey = this.#deadlines.add({ onDeadline }, timeoutMs);
-      if (asked === undefined) void this.#handle(to, { ...call, timeoutMs }).then(settle);
-      else asked.set(call.requestId, settle);
+      asked.set(requestId, settle);
+      if (to === this.#id) void this.#handle(to, call).then(settle);
     });
   }
 
-  /** Takes a request or an answer, with the `mark` of its route. Throws `malformed`. */
+  /** Takes a request, or an answer whose `mark` is 1 if it failed without effect. Throws `malformed`. */
   onFrame(session: Session, mark: number, { type, payload }: Frame): void {
     if (type === "call") void this.#answer(session, decodeCall(payload));
     if (type !== "call-result") return;
@@ -93,9 +98,13 @@ export class HostRequests {
     }
   }
 
-  /** Handles no more requests. */
+  /** Handles no more requests. Call this once all sessions have ended. */
   close(): void {
     this.#handlers.clear();
+    for (const settle of this.#askedHere.values()) {
+      settle(new RaftError("stopped", "the host was closed while the request was pending"));
+    }
+    this.#deadlines.clear();
   }
 
   /** Throws `unavailable`. */

@@ -130,11 +130,11 @@ export class Switchboard implements Tap, CopyHost {
   onClose(): void {
     this.#isClosed = true;
     this.#ticker?.stop();
-    this.requests.close();
     for (const [host, link] of this.#links) {
       link.session?.flush();
       this.onDisconnected(host, "this host is closing");
     }
+    this.requests.close();
   }
 
   // What the networks of the copies ask.

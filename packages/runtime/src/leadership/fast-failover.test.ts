@@ -76,6 +76,15 @@ test("a term that has begun gets a quarter of the election timeout before anothe
   expect(bench.campaigns).toEqual([260]);
 });
 
+test("a term that took long to begin gets twice that long", () => {
+  const bench = new Bench();
+  bench.failover.onPeerGone(2);
+  bench.clock.pause(200);
+  bench.node.term = 2;
+  bench.clock.advance(1000);
+  expect(bench.campaigns).toEqual([600]);
+});
+
 test("a node whose disk could not store a vote does not campaign until it can", () => {
   const bench = new Bench();
   bench.isFrozen = true;

@@ -36,6 +36,8 @@ const firstWaitMs = 10;
 interface LeaderlessPeriod {
   /** Whom the core still takes for the leader: nobody, or with leases the one that is gone. */
   readonly leader: NodeId;
+  /** From when on this node may campaign. */
+  readonly sinceMs: number;
   /** The term when this node last considered to campaign. */
   term: Term;
   /** The next wait is at least this long, and less than twice as long. */
@@ -78,7 +80,8 @@ export class FastFailover {
     if (this.#leaseMs === 0) node.forgetLeader();
     const { leader, term } = node;
     const waitMs = Math.min(firstWaitMs, this.#timeoutMs / 4);
-    this.#leaderless = { leader, term, waitMs, timer: this.#wait(this.#leaseMs, waitMs) };
+    const sinceMs = this.#host.clock.now() + this.#leaseMs;
+    this.#leaderless = { leader, sinceMs, term, waitMs, timer: this.#wait(this.#leaseMs, waitMs) };
     this.#host.wake();
   }
 
@@ -121,8 +124,10 @@ export class FastFailover {
     }
     if (node.term !== leaderless.term) {
       // Somebody had a majority for a campaign, which needs several disks. Another would only cut it short.
+      // Where the pre-vote took long, as on a host with hundreds of elections at once, so does the rest.
+      const tookMs = this.#host.clock.now() - leaderless.sinceMs;
       leaderless.term = node.term;
-      leaderless.waitMs = Math.max(leaderless.waitMs, this.#timeoutMs / 4);
+      leaderless.waitMs = Math.max(leaderless.waitMs, this.#timeoutMs / 4, 2 * tookMs);
     } else if (!this.#host.isFrozen()) {
       node.campaign();
       this.#host.wake();

@@ -25,9 +25,6 @@ export interface IdleGroupHost {
   wake(): void;
 }
 
-/** For how many ticks the log must not have moved. The heartbeats meanwhile tell all what is committed. */
-const quietTicksMin = 2;
-
 /**
  * Holds the ticks of a replica while its group is idle, so that it has no timer and sends nothing. To the
  * core that is a clock that stands still, which is always safe. It stays live because ticks are held only
@@ -49,10 +46,9 @@ export class IdleGroup implements TickSchedule {
   #isHolding = false;
   /** The peers whose announcements stand in for their heartbeats, or for their answers. */
   #vouching: readonly NodeId[] = [];
-  /** The term and the end of the log at the last tick, and the ticks since they last moved. */
+  /** The term and the end of the log at the last tick. */
   #term: Term = none;
   #lastIndex: LogIndex = none;
-  #quietTicks: Ticks = 0;
   /** The ticks since there last was a leader or a connection. */
   #loneTicks: Ticks = 0;
 
@@ -60,7 +56,9 @@ export class IdleGroup implements TickSchedule {
     this.#timeoutTicks = options.electionTimeoutTicks;
     this.#liveness = liveness;
     this.#host = host;
-    liveness.watch(() => this.stir());
+    liveness.watch(() => {
+      if (this.#isHolding) host.wake();
+    });
   }
 
   stride(): Ticks {
@@ -78,9 +76,9 @@ export class IdleGroup implements TickSchedule {
     const hasMoved = term !== this.#term || lastIndex !== this.#lastIndex;
     this.#term = term;
     this.#lastIndex = lastIndex;
-    this.#quietTicks = hasMoved ? 0 : this.#quietTicks + count;
     this.#loneTicks = leader !== none || this.#host.hasContact() ? 0 : this.#loneTicks + count;
-    const point = this.#quietTicks < quietTicksMin ? undefined : this.#point();
+    // The heartbeat of this tick tells all what is committed.
+    const point = hasMoved ? undefined : this.#point();
     this.#findVouching(point);
     this.#isHolding =
       point === undefined ? this.#isStranded() : this.#isSupported(point) && this.#mayBegin(point);
