@@ -79,6 +79,7 @@ export const floorPlan: FloorPlan = {
     "whole/forming/ports/",
     "whole/forming/checkers/",
     "whole/forming/",
+    "whole/groups/",
     "whole/",
   ],
   node: [

@@ -17,6 +17,8 @@ export { deployCoverageKinds } from "./whole/deploys/context.ts";
 export { simulateDeploys } from "./whole/deploys/simulate.ts";
 export { formingCoverageKinds } from "./whole/forming/context.ts";
 export { simulateForming } from "./whole/forming/simulate.ts";
+export { hostsCoverageKinds } from "./whole/groups/context.ts";
+export { simulateHosts } from "./whole/groups/simulate.ts";
 export { nameWholeFailure } from "./whole/failure.ts";
 export { storeCoverageKinds } from "./whole/plan/coverage.ts";
 export { wholeServiceOf } from "./whole/simulate-whole.ts";

@@ -2,6 +2,7 @@ import {
   coverageKinds,
   deployCoverageKinds,
   formingCoverageKinds,
+  hostsCoverageKinds,
   isWholeScenario,
   nameFailure,
   type Observer,
@@ -14,6 +15,7 @@ import {
   simulate,
   simulateDeploys,
   simulateForming,
+  simulateHosts,
   simulateWhole,
   storeCoverageKinds,
   wholeCoverageKinds,
@@ -69,6 +71,7 @@ export async function runSeed(
   const { level, service } = subjectOf(subject, seed);
   if (service === "deploys") return simulateDeploys(seed, { writer });
   if (service === "forming") return simulateForming(seed, { writer });
+  if (service === "hosts") return simulateHosts(seed, { writer });
   if (level === "whole") return simulateWhole(seed, { writer, service });
   const observe = files && (({ options }: Plan): readonly Observer[] => files.observers(options));
   try {
@@ -116,5 +119,6 @@ export function kindsOf({ level, service }: Subject): readonly string[] {
   if (service === undefined) return [...new Set([...wholeCoverageKinds, ...storeCoverageKinds])];
   if (service === "deploys") return deployCoverageKinds;
   if (service === "forming") return formingCoverageKinds;
+  if (service === "hosts") return hostsCoverageKinds;
   return service === "store" ? storeCoverageKinds : wholeCoverageKinds;
 }

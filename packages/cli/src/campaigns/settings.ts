@@ -6,13 +6,15 @@ export type Level = (typeof levels)[number];
 
 /**
  * What whole replicas can run. With `deploys`, they are the stores of an application that is deployed, and
- * with `forming`, they also form their group by themselves.
+ * with `forming`, they also form their group by themselves. With `hosts`, they are the copies of many groups.
  */
-export const services = ["registers", "store", "deploys", "forming"] as const;
+export const services = ["registers", "store", "deploys", "forming", "hosts"] as const;
 
 /** Whether the runs of `service` are a few episodes, which are neither shrunk nor shown in the dashboard. */
-export function hasEpisodes(service: Subject["service"]): service is "deploys" | "forming" {
-  return service === "deploys" || service === "forming";
+export function hasEpisodes(
+  service: Subject["service"],
+): service is "deploys" | "forming" | "hosts" {
+  return service === "deploys" || service === "forming" || service === "hosts";
 }
 
 /** What is simulated. */

@@ -39,7 +39,11 @@ export type GroupLimits = Partial<
  */
 export type NewGroupMachine<Query, Answer> = (
   shard: number,
-  copy: { readonly isNew: boolean },
+  copy: {
+    readonly isNew: boolean;
+    /** @internal */
+    readonly group: number;
+  },
 ) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>;
 
 /**

@@ -263,7 +263,10 @@ export class HostedGroup implements GroupPlace {
     isNew: boolean,
   ): Promise<CopySetup> {
     const { clusterId, random, machines, troubles } = this.#host;
-    this.#machine ??= await machines.take(stateMachine, this.id - named.first, isNew);
+    this.#machine ??= await machines.take(stateMachine, this.id - named.first, {
+      isNew,
+      group: this.id,
+    });
     const registry = registryOf(this.#machine);
     if (registry !== undefined) {
       registry.warn = (warning) => troubles.note(warning.message, undefined, () => warning);

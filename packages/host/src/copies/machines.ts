@@ -1,12 +1,14 @@
 import { RaftError } from "@quorate/core";
 import type { Clock, StateMachine } from "@quorate/runtime";
-import type { GroupMachine } from "../api/host.ts";
+import type { GroupMachine, NewGroupMachine } from "../api/host.ts";
 
 /** A state machine of any types. */
 export type Machine = StateMachine<unknown, unknown>;
 
 /** What a program may give as one. */
 export type GivenMachine = GroupMachine<unknown, unknown>;
+
+type CopyFacts = Parameters<NewGroupMachine<unknown, unknown>>[1];
 
 /** The state machines of the copies on a host. None of them gets an entry twice, or entries of two logs. */
 export class Machines {
@@ -26,14 +28,14 @@ export class Machines {
   }
 
   /** The state machine for a copy, until `release`. Rejects with `invalid_options`, or what the program throws. */
-  async take(given: GivenMachine, shard: number, isNew: boolean): Promise<Machine> {
-    const made = typeof given === "function" ? given(shard, { isNew }) : given;
+  async take(given: GivenMachine, shard: number, copy: CopyFacts): Promise<Machine> {
+    const made = typeof given === "function" ? given(shard, copy) : given;
     const machine = isMaker(made) ? made.newStateMachine(this.#clock) : made;
     checkMachine(machine);
     if (this.#held.has(machine)) throw unfit("is that of another group");
     this.#held.add(machine);
     try {
-      await this.#empty(machine, machine === given, isNew);
+      await this.#empty(machine, machine === given, copy.isNew);
     } catch (error) {
       this.#held.delete(machine);
       throw error;

@@ -1,4 +1,4 @@
-import { expected, membersOf, type NodeId, RaftError } from "@quorate/core";
+import { assert, expected, membersOf, type NodeId, RaftError } from "@quorate/core";
 import {
   type CallOptions,
   type Finding,
@@ -39,6 +39,12 @@ export class RunningHost implements Host {
   /** The handle of each group, so that a program may ask for it as often as it likes. */
   readonly #handles = new WeakMap<HostedGroup, Replica<unknown, unknown>>();
   #closing: Promise<void> | undefined;
+
+  /** The catalog and the copies of a host that `openHost` has made, for the simulator's checkers. */
+  static partsOf(this: void, host: Host): Pick<HostParts, "catalog" | "copies"> {
+    assert(#parts in host, "it is a host of this package");
+    return host.#parts;
+  }
 
   constructor(parts: HostParts) {
     this.id = parts.id;
@@ -192,3 +198,6 @@ export class RunningHost implements Host {
     void Promise.allSettled([this.close()]);
   }
 }
+
+/** See `RunningHost.partsOf`. */
+export const partsOf: typeof RunningHost.partsOf = RunningHost.partsOf;

@@ -34,6 +34,11 @@ export function comparable(
 /** Where a sentence lacks a value, or has an impossible one. */
 const hole = /undefined|NaN|Infinity|\[object|(?<![\w.])-\d/;
 
+/** Whether no value is missing from `text`. */
+export function isComplete(text: string): boolean {
+  return !hole.test(text);
+}
+
 /**
  * Checks how replicas with these statuses explain themselves. Whatever is wrong with them, they must say it
  * in whole sentences, and must not report what the other checkers know to be false. `mayDiffer` says whether
@@ -51,7 +56,7 @@ export function checkStatuses(
   for (const finding of explainGroup(reports)) {
     const { code, message, remedy } = finding;
     const isPossible = code === "different_groups" ? mayBeApart : mayBe(finding, mayDiffer);
-    if (!hole.test(message) && !hole.test(remedy) && isPossible) continue;
+    if (isComplete(message) && isComplete(remedy) && isPossible) continue;
     throw new Violation("contract", `replicas report ${code}: ${message} ${remedy}`);
   }
 }

@@ -53,6 +53,12 @@ export type WholeStall =
   | "not-joined"
   /** The instances do not end as one group with the wanted seats. */
   | "not-healed"
+  /** A copy of a group is not where it should be, or copies or leaders are not spread evenly. */
+  | "not-placed"
+  /** A directory outlasts its copy. */
+  | "not-removed"
+  /** A group that nobody calls goes on sending or writing. */
+  | "not-idle"
   /** A damaged disk was neither repaired nor refused. */
   | "rot-not-settled";
 

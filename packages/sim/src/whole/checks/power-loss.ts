@@ -1,15 +1,17 @@
 import { describeConfState, type NodeId, type Storage } from "@quorate/core";
 import { type OpenedWal, openWal, type StoredSnapshot } from "@quorate/wal";
+import type { MemoryDisk } from "@quorate/wal/testing";
 import { incarnationBytes } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
 import { isQuorum } from "../checkers/group-shadow.ts";
 import type { Host } from "../hosts/host.ts";
 import type { Committed } from "../checkers/one-log.ts";
 import { sameValue } from "../apps/same-value.ts";
+import type { WholePlan } from "../plan/plan.ts";
 import type { WholeWorld } from "../world/world.ts";
 
 /** What is certain to be on one disk. */
-interface Recovered {
+export interface Recovered {
   readonly storage: Storage;
   readonly snapshot: StoredSnapshot | undefined;
 }
@@ -56,7 +58,8 @@ function checkKept<Query, Answer>(
   );
 }
 
-function holds(recovered: Recovered | undefined, last: Committed): boolean {
+/** Whether a disk has the command `last`, in its log or in its snapshot. */
+export function holds(recovered: Recovered | undefined, last: Committed): boolean {
   if (recovered === undefined) return false;
   const { storage, snapshot } = recovered;
   if (snapshot !== undefined && snapshot.snapshot.index >= last.index) return true;
@@ -70,19 +73,28 @@ async function recover<Query, Answer>(
   host: Host<Query, Answer>,
 ): Promise<Recovered | undefined> {
   if (!host.hasRun) return undefined;
-  const left = host.memory.afterPowerLoss(() => false);
+  return recoverLog(host.memory, { clusterId: "simulated", nodeId: host.id }, world.plan);
+}
+
+/** What is certain to be in a log. Throws a `Violation` if it might not even open. */
+export async function recoverLog(
+  memory: MemoryDisk,
+  identity: { readonly clusterId: string; readonly nodeId: NodeId },
+  plan: WholePlan,
+): Promise<Recovered> {
+  const left = memory.afterPowerLoss(() => false);
   left.capacityBytes = Number.POSITIVE_INFINITY;
   let opened: OpenedWal;
   try {
     opened = await openWal(left, {
-      identity: { clusterId: "simulated", nodeId: host.id },
+      identity,
       incarnation: new Uint8Array(incarnationBytes),
-      segmentBytes: world.plan.segmentBytes || 2048,
+      segmentBytes: plan.segmentBytes || 2048,
     });
   } catch (error) {
     throw new Violation(
       "I10",
-      `the log of node ${host.id} would not survive a power failure: ${String(error)}`,
+      `the log of node ${identity.nodeId} would not survive a power failure: ${String(error)}`,
     );
   }
   const { newest } = opened.snapshots;

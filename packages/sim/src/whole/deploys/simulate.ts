@@ -33,7 +33,7 @@ export async function runDeploys(plan: DeployPlan, writer?: Writer): Promise<Dep
   }
   world.checkers.finish();
   await world.stop(world.instances);
-  const { trace, timeline, conditions, coverage } = world;
+  const { trace, timeline, conditions, counts: coverage } = world;
   const tickCount = Math.floor(conditions.now() / 100);
   return { hash: trace.hash, eventCount: timeline.eventCount, tickCount, coverage };
 }

@@ -195,7 +195,7 @@ export async function firstStart(platform: Platform, count: number): Promise<voi
     await platform.pass(draw.between(0, gapMs));
   }
   if (draw.chance(600)) return;
-  await platform.pass(60_000, () => platform.coverage.has("founded"));
+  await platform.pass(60_000, () => platform.counts.has("founded"));
   for (const process of draw.some(platform.running, draw.between(1, 3))) {
     await platform.pass(draw.between(0, 10 * platform.plan.diskUs) / 1000);
     process.end(draw.pick(["kill", "power"]));

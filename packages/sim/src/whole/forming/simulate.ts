@@ -10,7 +10,7 @@ async function runForming(
   writer: Writer,
 ): Promise<EpisodeRun<FormingCoverageKind>> {
   const platform = new Platform(plan, writer);
-  const { trace, timeline, coverage, origins } = platform;
+  const { trace, timeline, counts: coverage, origins } = platform;
   trace.line(() => JSON.stringify(plan));
   await firstStart(platform, plan.instanceCount);
   await platform.heal();

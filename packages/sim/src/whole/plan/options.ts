@@ -1,4 +1,5 @@
 import type { NodeId, RaftOptions } from "@quorate/core";
+import type { GroupLimits } from "@quorate/host";
 import type { ReplicaOptions, SnapshotOptions } from "@quorate/runtime";
 import type { WholePlan } from "./plan.ts";
 import { addressOf } from "./wish-text.ts";
@@ -18,7 +19,6 @@ export function replicaOptionsOf(
   id: NodeId,
   founders: readonly NodeId[],
 ): Planned {
-  const { segmentBytes, reserveBytes } = plan;
   const join = !founders.includes(id);
   return {
     id,
@@ -28,6 +28,15 @@ export function replicaOptionsOf(
     address: addressOf(id),
     clusterId: "simulated",
     tickMs: plan.tickMs,
+    flightRecorderBytes,
+    ...limitsOf(plan),
+  };
+}
+
+/** Those options that are the same for all replicas, and that a group on a host may set, too. */
+export function limitsOf(plan: WholePlan): GroupLimits {
+  const { segmentBytes, reserveBytes } = plan;
+  return {
     callTimeoutMs: plan.callTimeoutMs,
     memberTimeoutMs: plan.memberTimeoutMs,
     handOverTimeoutMs: plan.handOverTimeoutMs,
@@ -42,7 +51,6 @@ export function replicaOptionsOf(
     digestEveryCount: plan.digestEveryCount,
     clockDriftMax: plan.clockDriftPerMille / 1000,
     earlyElections: plan.earlyElections * plan.preVote * plan.checkQuorum === 1,
-    flightRecorderBytes,
     ...snapshotOptionsOf(plan),
     raft: raftOptionsOf(plan),
   };

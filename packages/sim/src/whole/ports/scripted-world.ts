@@ -1,6 +1,6 @@
 import { asError } from "@quorate/core";
 import { Trace } from "../../engine/trace.ts";
-import { Timeline, usPerMs } from "./timeline.ts";
+import { type Life, Timeline, usPerMs } from "./timeline.ts";
 
 /** A world that a script drives: it does something, and lets time pass. `Kind` is what the world counts. */
 export class ScriptedWorld<Kind> {
@@ -8,7 +8,7 @@ export class ScriptedWorld<Kind> {
   readonly now = (): number => this.timeline.now / usPerMs;
   readonly trace: Trace;
   readonly timeline: Timeline;
-  readonly coverage: Map<Kind, number> = new Map();
+  readonly counts: Map<Kind, number> = new Map();
   #broken: Error | undefined;
 
   constructor(writer: ((line: string) => void) | undefined) {
@@ -21,14 +21,18 @@ export class ScriptedWorld<Kind> {
     const time = { isOver: false };
     this.timeline.add(Math.ceil(ms * usPerMs), "world", () => (time.isOver = true));
     while (!time.isOver && !isDone()) {
-      await this.timeline.advance();
+      const life = await this.timeline.advance();
+      if (life !== undefined) this.worked?.(life);
       if (this.#broken !== undefined) throw this.#broken;
     }
     return isDone();
   }
 
+  /** A process has done deferred work, which is the time to look at it. */
+  protected worked?(life: Life): void;
+
   count(kind: Kind): void {
-    this.coverage.set(kind, (this.coverage.get(kind) ?? 0) + 1);
+    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
   }
 
   /** Ends the run: `pass` throws the first such error. */

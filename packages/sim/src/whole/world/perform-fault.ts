@@ -1,15 +1,29 @@
 import type { NodeId } from "@quorate/core";
 import type { WorldEvent } from "../decisions/decision.ts";
-import type { Operation } from "../decisions/operation.ts";
 import type { Computer } from "../hosts/computer.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import { type Timeline, usPerMs } from "../ports/timeline.ts";
 
+/** The events that depend on what the computers run. */
+const otherKinds = [
+  "call",
+  "errand",
+  "change",
+  "transfer",
+  "snapshot",
+  "stray",
+  "rot",
+  "wipe",
+  "begin-alone",
+] as const;
+
 /** What happens to links and computers, whatever these run. */
-export type Fault = Exclude<
-  WorldEvent,
-  Operation | { readonly kind: "call" | "errand" | "stray" | "rot" | "wipe" | "begin-alone" }
->;
+export type Fault = Exclude<WorldEvent, { readonly kind: (typeof otherKinds)[number] }>;
+
+/** Whether `what` is such a fault. */
+export function isFault(what: WorldEvent): what is Fault {
+  return otherKinds.every((kind) => kind !== what.kind);
+}
 
 /** What a fault can affect. */
 export interface FaultWorld {

@@ -1,0 +1,189 @@
+import { assert, type NodeId } from "@quorate/core";
+import { decodeBundle, type GroupId, type Host, partsOf } from "@quorate/host";
+import type { StateMachine } from "@quorate/runtime";
+import type { Frame } from "@quorate/wire";
+import type { KvQuery } from "../apps/kv-app.ts";
+import { FrameChecker } from "../checkers/frame-checker.ts";
+import type { Writer } from "../deploys/explained.ts";
+import { WholeCoverage } from "../plan/coverage.ts";
+import { electionMsOf, spareIdBase, type WholePlan } from "../plan/plan.ts";
+import { FrameNetwork } from "../ports/frame-network.ts";
+import type { FrameFate, Link } from "../ports/network-host.ts";
+import { scatter } from "../ports/scatter.ts";
+import { ScriptedWorld } from "../ports/scripted-world.ts";
+import { type DiskCall, diskCalls } from "../ports/timed-disk.ts";
+import { type Life, usPerMs } from "../ports/timeline.ts";
+import type { FaultWorld } from "../world/perform-fault.ts";
+import { HostComputer, type HostComputerWorld } from "./computer.ts";
+import type { HostsCoverageKind } from "./context.ts";
+import { Group } from "./group.ts";
+import type { ClusterPlan, Wish } from "./plan.ts";
+import { Troubles } from "./troubles.ts";
+
+/** Hosts with many groups in one thread, on the computers and the network of whole replicas. */
+export class Cluster
+  extends ScriptedWorld<HostsCoverageKind>
+  implements HostComputerWorld, FaultWorld
+{
+  readonly clusterPlan: ClusterPlan;
+  readonly plan: WholePlan;
+  readonly electionMs: number;
+  readonly founders: readonly NodeId[];
+  /** The founders, and then those that may join. */
+  readonly computers: readonly HostComputer[];
+  readonly network: FrameNetwork;
+  readonly coverage: WholeCoverage = new WholeCoverage();
+  readonly wishes: Map<string, Wish>;
+  /** All groups that there have been. */
+  readonly groups: Map<GroupId, Group> = new Map();
+  readonly troubles: Troubles = new Troubles(this);
+  /** Draws the fate of a frame. Undefined while there are no faults. */
+  drawFate: (() => FrameFate | undefined) | undefined;
+  /** When a copy last told another host something new about itself. */
+  cardMs = 0;
+  readonly #catalogFrames = new FrameChecker();
+  #healedCount = 0;
+
+  constructor(clusterPlan: ClusterPlan, writer: Writer) {
+    super(writer);
+    const { whole: plan, wishes } = clusterPlan;
+    this.clusterPlan = clusterPlan;
+    this.plan = plan;
+    this.electionMs = electionMsOf(plan);
+    this.wishes = new Map(wishes.map((wish) => [wish.name, wish]));
+    this.founders = Array.from({ length: plan.nodes }, (_, offset) => offset + 1);
+    const spares = Array.from({ length: plan.spares }, (_, offset) => spareIdBase + 1 + offset);
+    const ids = [...this.founders, ...spares];
+    this.computers = ids.map((id) => new HostComputer(id, this));
+    this.network = new FrameNetwork(this.timeline, {
+      ids,
+      delay: ({ from, to }, number) => 1 + scatter(plan.frameUsMax, plan.seed, from, to, number),
+      fate: () => this.drawFate?.(),
+      deadConnectionUs: plan.deadConnectionMs * usPerMs,
+      connectUs: plan.connectMs * usPerMs,
+      lookupUs: plan.lookupMs * usPerMs,
+      isNarrow: ({ from, to }) => scatter(1000, plan.seed, 80, from, to) < plan.narrowPerMille,
+      sent: (link, frame) => this.check(() => this.#sent(link, frame)),
+      happened: (what) => this.count(what),
+    });
+    for (const id of this.founders) this.host(id).start();
+  }
+
+  get isHealed(): boolean {
+    return this.drawFate === undefined;
+  }
+
+  get born(): readonly NodeId[] {
+    return this.computers.flatMap(({ id, hasRun, isGone }) => (hasRun && !isGone ? [id] : []));
+  }
+
+  /** The hosts that have started, and are not paused or closing. */
+  get running(): readonly Host[] {
+    return this.computers.flatMap(({ host, isPaused, isClosing, isGone }) => {
+      return host === undefined || isPaused || isClosing || isGone ? [] : [host];
+    });
+  }
+
+  host(node: NodeId): HostComputer {
+    const computer = this.computers.find(({ id }) => id === node);
+    assert(computer !== undefined, `there is a host ${node}`);
+    return computer;
+  }
+
+  group(id: GroupId): Group {
+    const group = this.groups.get(id) ?? new Group(id, this);
+    this.groups.set(id, group);
+    return group;
+  }
+
+  /** Lets the programs ask for `wish` from now on. */
+  want(wish: Wish): void {
+    this.wishes.set(wish.name, wish);
+    for (const { life, program } of this.computers) {
+      if (life !== undefined) this.timeline.reach(life, "call", () => program?.review());
+    }
+  }
+
+  later(forMs: number, undo: () => void): void {
+    const healedCount = this.#healedCount;
+    this.timeline.add(forMs * usPerMs, "world", () => healedCount === this.#healedCount && undo());
+  }
+
+  /** Ends all faults, and starts the hosts that are not held down. */
+  heal(): void {
+    this.tell(() => "heal");
+    this.#healedCount += 1;
+    this.drawFate = undefined;
+    this.network.heal();
+    for (const computer of this.computers) {
+      computer.calm();
+      computer.setFull(false);
+      computer.resume();
+      if (computer.hasRun) computer.start();
+    }
+  }
+
+  // Called by its parts.
+
+  newMachine(group: GroupId, life: Life): StateMachine<KvQuery, number> {
+    return this.troubles.afflicted(this.group(group).newMachine(life), group, life);
+  }
+
+  mayFail(host: NodeId, code: string): boolean {
+    return this.troubles.explain(host, code);
+  }
+
+  ended(host: NodeId): void {
+    for (const group of this.groups.values()) group.callers.lose(host);
+  }
+
+  applied(host: NodeId, count: number): void {
+    this.trace.mix(host + 256 * count);
+    this.host(host).work.appliedEntries += count;
+  }
+
+  diskCalled(host: NodeId, call: DiskCall): void {
+    this.trace.mix(diskCalls.indexOf(call) + 32 * host);
+    if (call === "sync" || call === "sync-directory") this.host(host).work.syncs += 1;
+  }
+
+  tell(text: () => string): void {
+    this.trace.line(() => `@${this.now()}ms ${text()}`);
+  }
+
+  check(check: () => void): void {
+    try {
+      check();
+    } catch (error) {
+      this.broken(error);
+    }
+  }
+
+  protected override worked(life: Life): void {
+    const { host } = this.host(life.node);
+    if (host === undefined) return;
+    const { catalog, copies } = partsOf(host);
+    for (const { id, named } of catalog.state.groups.values()) this.group(id).name = named.name;
+    for (const group of this.groups.values()) group.found(life, copies.find(group.id)?.copy);
+  }
+
+  #sent({ from, to }: Link, frame: Frame): void {
+    this.trace.mix(from * 16 + to);
+    this.trace.mix(frame.payload.length);
+    const { work } = this.host(from);
+    work.frames += 1;
+    work.bytes += frame.payload.length;
+    if (frame.type !== "groups") {
+      this.#catalogFrames.sent(frame);
+      return;
+    }
+    const { parcels, cards } = decodeBundle(frame.payload);
+    if (cards !== undefined) this.cardMs = this.now();
+    if (parcels.length === 0) return;
+    work.groupFrames += 1;
+    work.groupBytes += frame.payload.length;
+    for (const parcel of parcels) {
+      if (parcel.group !== 0 && parcel.piece === undefined) this.group(parcel.group).sent(parcel);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import type { NodeId } from "@quorate/core";
+import type { Computer } from "../hosts/computer.ts";
+import type { ComputerWorld } from "../hosts/world.ts";
+import type { WholeCoverageKind } from "../plan/coverage.ts";
+import { faultNames } from "../plan/plan.ts";
+import { type ClusterPlan, hostOperationNames, troubleNames } from "./plan.ts";
+
+const eventKinds = [
+  "call-without-copy",
+  "call-to-removed-group",
+  "idle-leader-replaced",
+  "idle-beside-trouble",
+  "copy-moved",
+  "copy-failed",
+  "host-failed",
+  "host-stopped-when-removed",
+] as const;
+
+/** What these runs have in common with those of one group. */
+const sharedKinds: readonly WholeCoverageKind[] = [
+  ...faultNames,
+  "frame-lost",
+  "frame-duplicated",
+  "frame-reordered",
+  "frame-cut-off",
+  "frame-clogged",
+  "crash-with-disk-call-under-way",
+  "disk-full-refused",
+  "write-applied",
+  "write-failed",
+  "write-unknown",
+  "read-answered",
+  "read-lease-at-leader",
+  "session-command-applied",
+  "session-once-replayed",
+  "snapshot-restored",
+];
+
+/** One of `hostsCoverageKinds`, or another that whole replicas count. */
+export type HostsCoverageKind =
+  | WholeCoverageKind
+  | (typeof troubleNames | typeof hostOperationNames | typeof eventKinds)[number];
+
+/** Everything that must have occurred in a range of runs of hosts, or the range proves little. */
+export const hostsCoverageKinds: readonly HostsCoverageKind[] = [
+  ...sharedKinds,
+  ...troubleNames,
+  ...hostOperationNames,
+  ...eventKinds,
+];
+
+/** What the parts of a cluster need of it. */
+export interface ClusterContext extends ComputerWorld {
+  readonly clusterPlan: ClusterPlan;
+  /** The hosts that have run at some time, and may run again. */
+  readonly born: readonly NodeId[];
+  /** In milliseconds. */
+  readonly now: () => number;
+  host(node: NodeId): Computer;
+  /** A state machine on `host` has applied `count` commands. */
+  applied(host: NodeId, count: number): void;
+  count(kind: HostsCoverageKind): void;
+  /** Adds a line to the trace. */
+  tell(text: () => string): void;
+  /** Runs a checker. The library would take what that throws for an error of the user's. */
+  check(check: () => void): void;
+  /** Something happened that must never happen: the run ends with the first of these. */
+  broken(error: unknown): void;
+}

@@ -1,0 +1,126 @@
+import type { Disks } from "@quorate/host";
+import type { Disk } from "@quorate/runtime";
+import { MemoryDisk } from "@quorate/wal/testing";
+import { Violation } from "../../checking/checker.ts";
+import type { Boot, Crash } from "../hosts/computer.ts";
+import { TimedDisk } from "../ports/timed-disk.ts";
+import type { Timeline } from "../ports/timeline.ts";
+
+/** The directories of one computer, which outlast its processes. */
+export class Directories {
+  /** Has an empty file for each directory, so that creating and removing one can fail like any other call. */
+  root: MemoryDisk = new MemoryDisk();
+  readonly #contents = new Map<string, MemoryDisk>();
+  readonly #copiesOnWrite: boolean;
+  #roomBytes = Number.POSITIVE_INFINITY;
+
+  constructor(copiesOnWrite: boolean) {
+    this.#copiesOnWrite = copiesOnWrite;
+  }
+
+  /** The files in a directory, which need not exist. */
+  contentsOf(name: string): MemoryDisk {
+    return this.#contents.get(name) ?? this.empty(name);
+  }
+
+  /** Loses the files in a directory. */
+  empty(name: string): MemoryDisk {
+    const memory = new MemoryDisk({
+      capacityBytes: this.#roomBytes,
+      copiesOnWrite: this.#copiesOnWrite,
+      delaysRemovals: true,
+    });
+    this.#contents.set(name, memory);
+    return memory;
+  }
+
+  /** Loses a directory for good. Only while no process runs. */
+  async lose(name: string): Promise<void> {
+    this.#contents.delete(name);
+    await Promise.allSettled([this.root.remove(name), this.root.syncDirectory()]);
+  }
+
+  /** Lets each directory grow by `roomBytes` from now on. */
+  setRoom(roomBytes: number): void {
+    this.#roomBytes = roomBytes;
+    for (const memory of this.#contents.values()) memory.capacityBytes = memory.bytes + roomBytes;
+  }
+
+  /** Gives each directory this much more room. */
+  grow(bytes: number): void {
+    this.#roomBytes += bytes;
+    for (const memory of this.#contents.values()) memory.capacityBytes += bytes;
+  }
+
+  /** Leaves what survives the end of a process. */
+  end(leftOf: Crash["leftOf"]): void {
+    this.root = leftOf(this.root);
+    for (const [name, memory] of this.#contents) this.#contents.set(name, leftOf(memory));
+  }
+}
+
+/** The directories as one process has them: every call takes time, and may fail or be its last. */
+export class TimedDisks implements Disks {
+  readonly #directories: Directories;
+  readonly #timed: (memory: MemoryDisk) => TimedDisk;
+  readonly #broken: (error: unknown) => void;
+  readonly #root: TimedDisk;
+  readonly #opened = new Map<string, TimedDisk>();
+
+  constructor(
+    directories: Directories,
+    timeline: Timeline,
+    { life, diskHost }: Boot,
+    broken: (error: unknown) => void,
+  ) {
+    this.#directories = directories;
+    this.#broken = broken;
+    let callCount = 0;
+    const latency: typeof diskHost.latency = (call) => diskHost.latency(call, ++callCount);
+    this.#timed = (memory) => new TimedDisk(memory, timeline, life, { ...diskHost, latency });
+    this.#root = this.#timed(directories.root);
+  }
+
+  /** How many calls are in progress, and how many files are open. */
+  get useCount(): number {
+    return this.#all.reduce((sum, disk) => sum + disk.callCount + disk.openCount, 0);
+  }
+
+  /** Completes each call in progress, with or without any effect. Used at the moment of a crash. */
+  finish(takesEffect: Crash["takesEffect"]): void {
+    for (const disk of this.#all) disk.finish(takesEffect);
+  }
+
+  list(): Promise<readonly string[]> {
+    return this.#root.list();
+  }
+
+  async open(name: string): Promise<Disk> {
+    this.#checkUnused(name, "opened");
+    if (!(await this.list()).includes(name)) {
+      this.#directories.empty(name);
+      await (await this.#root.create(name)).close();
+    }
+    await this.#root.syncDirectory();
+    const disk = this.#timed(this.#directories.contentsOf(name));
+    this.#opened.set(name, disk);
+    return disk;
+  }
+
+  async remove(name: string): Promise<void> {
+    this.#checkUnused(name, "removed");
+    if ((await this.list()).includes(name)) await this.#root.remove(name);
+    await this.#root.syncDirectory();
+  }
+
+  get #all(): readonly TimedDisk[] {
+    return [this.#root, ...this.#opened.values()];
+  }
+
+  #checkUnused(name: string, how: string): void {
+    const { callCount = 0, openCount = 0 } = this.#opened.get(name) ?? {};
+    if (callCount + openCount === 0) return;
+    const use = `${callCount} calls and ${openCount} open files`;
+    this.#broken(new Violation("contract", `the directory ${name} is ${how} despite ${use}`));
+  }
+}

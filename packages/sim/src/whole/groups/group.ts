@@ -1,0 +1,183 @@
+import type { NodeId } from "@quorate/core";
+import { type GroupId, hostOf } from "@quorate/host";
+import type { Replica, ReplicaEvent, StateMachine } from "@quorate/runtime";
+import type { Frame } from "@quorate/wire";
+import type { App } from "../apps/app.ts";
+import type { CallRecord } from "../apps/call.ts";
+import { checkKvHistory, kvApp, type KvQuery } from "../apps/kv-app.ts";
+import { OneLog } from "../checkers/one-log.ts";
+import { checkCalls } from "../checkers/verdict.ts";
+import type { CallTargets } from "../faults/call-nemesis.ts";
+import { DurableStore } from "../hosts/durable-store.ts";
+import { asPlanned } from "../hosts/planned-machine.ts";
+import type { WholeCoverage } from "../plan/coverage.ts";
+import type { WholePlan } from "../plan/plan.ts";
+import { scatter } from "../ports/scatter.ts";
+import type { Life } from "../ports/timeline.ts";
+import { type Callee, type CallRequest, Callers } from "../world/callers.ts";
+import { describeCall, describeEvent } from "../world/describe.ts";
+import { countEnding, countEvent } from "../world/events.ts";
+import type { ClusterContext } from "./context.ts";
+import { GroupChecker } from "./group-checker.ts";
+
+/** A copy of a group, as its host has it open. */
+export type Copy = Replica<unknown, unknown>;
+
+/** One call to a group, and how it ended. */
+export type GroupCall = CallRecord<KvQuery, number>;
+
+/** Something that a process has, for as long as it lives. */
+interface Held<T> {
+  readonly life: Life;
+  readonly value: T;
+}
+
+/** One group, from its creation to its removal: a few registers, their callers, and their checkers. */
+export class Group implements CallTargets<KvQuery, number> {
+  readonly id: GroupId;
+  readonly app: App<KvQuery, number> = kvApp;
+  /** With a seed of its own, so that no other group gets the same commands. */
+  readonly plan: WholePlan;
+  readonly coverage: WholeCoverage;
+  readonly checker: GroupChecker = new GroupChecker();
+  readonly log: OneLog<KvQuery, number>;
+  readonly callers: Callers<KvQuery, number>;
+  /** What it was created as; empty until a host has it in its catalog. */
+  name = "";
+  /** When a copy last sent a frame. */
+  sentMs = 0;
+  /** Whether a leader has made way for a reason that placement respects for a long time. */
+  hasChosenLeader = false;
+  /** Called for every call that has ended. */
+  onCallEnded: (record: GroupCall) => void = () => {};
+  readonly #world: ClusterContext;
+  readonly #handles = new Map<NodeId, Held<Replica<KvQuery, number>>>();
+  readonly #copies = new Map<NodeId, Held<Copy>>();
+
+  constructor(id: GroupId, world: ClusterContext) {
+    const { plan, timeline, coverage } = world;
+    const broken = (error: unknown): void => world.broken(error);
+    this.id = id;
+    this.#world = world;
+    this.plan = { ...plan, seed: scatter(2 ** 32, plan.seed, 61, id) };
+    this.coverage = coverage;
+    this.log = new OneLog(kvApp, broken);
+    this.callers = new Callers({
+      app: kvApp,
+      plan: this.plan,
+      timeline,
+      coverage,
+      host: (node) => this.host(node),
+      ended: (record) => this.#callEnded(record),
+      broken,
+    });
+  }
+
+  get born(): readonly NodeId[] {
+    return this.#world.born;
+  }
+
+  /** The copies that are open, though some may have failed. */
+  get copies(): readonly Copy[] {
+    return [...this.#copies.values()].flatMap(({ life, value }) => (life.isAlive ? [value] : []));
+  }
+
+  /** The hosts whose copies consider themselves leaders. */
+  get leaders(): readonly NodeId[] {
+    const statuses = this.copies.map((copy) => copy.status());
+    return statuses.flatMap(({ id, role }) => (role === "leader" ? [hostOf(id)] : []));
+  }
+
+  /** What the program on a host calls, once it has asked for the group. */
+  host(node: NodeId): Callee<KvQuery, number> {
+    const { life, clock, isPaused } = this.#world.host(node);
+    const handle = this.#handles.get(node);
+    return { life, clock, isPaused, replica: handle?.life === life ? handle?.value : undefined };
+  }
+
+  /** The program of a process has got its replica. */
+  claimed(life: Life, handle: Replica<KvQuery, number>): void {
+    this.#handles.set(life.node, { life, value: handle });
+  }
+
+  /** A state machine for a copy, which the checkers watch. */
+  newMachine(life: Life): StateMachine<KvQuery, number> {
+    const machine = this.log.machine(life.node, (entries) => {
+      this.#world.applied(life.node, entries.length);
+    });
+    return asPlanned(this.#world, machine, life, new DurableStore());
+  }
+
+  call(request: CallRequest): GroupCall {
+    const state = this.host(request.node).replica?.status().state;
+    const hasCopy = this.copies.some(({ id }) => hostOf(id) === request.node);
+    if (state === "removed") this.#world.count("call-to-removed-group");
+    else if (state !== undefined && !hasCopy) this.#world.count("call-without-copy");
+    return this.callers.make(request);
+  }
+
+  /** A process has `copy` open now, or none. */
+  found(life: Life, copy: Copy | undefined): void {
+    if (copy === this.#copies.get(life.node)?.value) return;
+    if (copy === undefined) {
+      this.#copies.delete(life.node);
+      return;
+    }
+    this.#copies.set(life.node, { life, value: copy });
+    this.#tell(() => `n${copy.id} opens`);
+    this.#check(() => this.checker.started(copy.status()));
+    copy.subscribe((event) => life.isAlive && this.#onEvent(copy, event));
+  }
+
+  /** A copy has sent a frame. */
+  sent(frame: Frame): void {
+    this.sentMs = this.#world.now();
+    const messages = this.checker.frames.sent(frame);
+    for (const { from, to, kind, term } of messages) {
+      this.#tell(() => `n${from} to n${to}: ${kind} of term ${term}`);
+    }
+  }
+
+  /** Shows the state of all copies to the checkers. */
+  look(): void {
+    for (const copy of this.copies) this.#check(() => this.checker.stepped(copy.status()));
+  }
+
+  /** Compares what all callers were told with the log, and searches for an order without it. */
+  async checkHistory(): Promise<void> {
+    await checkCalls(kvApp, this.log.commands, this.callers.records);
+    checkKvHistory(this.callers.records);
+  }
+
+  #onEvent(copy: Copy, event: ReplicaEvent): void {
+    const world = this.#world;
+    this.#tell(() => {
+      const detail = "role" in event ? ` ${event.role} ${event.term} ${event.reason ?? ""}` : "";
+      return describeEvent(copy.id, event) + detail;
+    });
+    countEvent(this.coverage, event);
+    this.#check(() => this.checker.stepped(copy.status()));
+    if (event.kind === "failed") world.count("copy-failed");
+    if (event.kind === "members-changed") world.count("copy-moved");
+    if (event.kind !== "role-changed") return;
+    if (event.reason?.startsWith("disk") === true || event.reason === "event-loop-lag") {
+      this.hasChosenLeader = true;
+    }
+    const isIdle = this.callers.records.length === 0;
+    if (isIdle && event.role === "leader" && event.term > 1) world.count("idle-leader-replaced");
+  }
+
+  #callEnded(record: GroupCall): void {
+    this.#tell(() => describeCall(record));
+    countEnding(this.coverage, record);
+    this.onCallEnded(record);
+  }
+
+  #check(check: () => void): void {
+    this.#world.check(check);
+  }
+
+  #tell(text: () => string): void {
+    this.#world.tell(() => `g${this.id} ${text()}`);
+  }
+}

@@ -1,0 +1,180 @@
+import { type NodeId, RaftError } from "@quorate/core";
+import { hostOf, partsOf } from "@quorate/host";
+import { Draw } from "../../engine/draw.ts";
+import type { KvQuery } from "../apps/kv-app.ts";
+import { refusalDefect } from "../checkers/settlement.ts";
+import { formatDecision, type WorldEvent } from "../decisions/decision.ts";
+import { CallNemesis } from "../faults/call-nemesis.ts";
+import type { Chooser } from "../faults/chooser.ts";
+import { drawFate } from "../faults/draw-fate.ts";
+import { FaultNemesis } from "../faults/fault-nemesis.ts";
+import { type Microseconds, usPerMs } from "../ports/timeline.ts";
+import { isFault, performFault } from "../world/perform-fault.ts";
+import { probeClient } from "../world/probe-call.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Group } from "./group.ts";
+import type { HostOperator } from "./operator.ts";
+import type { Episode, TroubleName } from "./plan.ts";
+
+/** What draws the calls to one group, and the faults that are aimed at its leader. */
+interface Aimed {
+  readonly calls: CallNemesis<KvQuery, number>;
+  readonly faults: FaultNemesis;
+}
+
+/** Makes the faults, calls and operations of each episode, with the means of the nemesis of one group. */
+export class HostsNemesis {
+  readonly #cluster: Cluster;
+  readonly #operator: HostOperator;
+  readonly #draw: Draw;
+  readonly #frameDraw: Draw;
+  readonly #aimed = new Map<Group, Aimed>();
+  /** The episode that is going on. */
+  #episode: Episode | undefined;
+
+  constructor(cluster: Cluster, operator: HostOperator) {
+    this.#cluster = cluster;
+    this.#operator = operator;
+    this.#draw = new Draw(cluster.plan.seed, 63);
+    this.#frameDraw = new Draw(cluster.plan.seed, 64);
+  }
+
+  /** Lets the time of an episode pass. Its faults go on until the cluster is healed. */
+  async run(episode: Episode): Promise<void> {
+    const cluster = this.#cluster;
+    const draw = this.#draw;
+    const { rates } = cluster.clusterPlan;
+    const { hasFaults, trouble, calledCount } = episode;
+    const lengthMs = episode.timeouts * cluster.electionMs;
+    const sometime = (choose: () => void): void => this.#after(draw.below(lengthMs * 700), choose);
+    this.#episode = episode;
+    cluster.drawFate = () => (hasFaults ? drawFate(rates, this.#frameDraw) : undefined);
+    for (const group of draw.some(this.#groups, calledCount)) this.#aimAt(group).calls.begin();
+    if (calledCount > 0) this.#callNewGroups(cluster.groups.size);
+    if (hasFaults && rates.faults.length > 0) this.#strikeLater();
+    if (trouble !== undefined) sometime(() => this.#beginTrouble(trouble));
+    for (const kind of episode.operations) {
+      sometime(() => {
+        if (kind === "leadership-transferred") this.#transferAny();
+        else this.#operator.begin(kind);
+      });
+    }
+    await cluster.pass(lengthMs);
+    this.#episode = undefined;
+  }
+
+  /** The groups that are wanted, and have a copy that is open. */
+  get #groups(): readonly Group[] {
+    const { groups, wishes } = this.#cluster;
+    return [...groups.values()].filter(({ name, copies }) => wishes.has(name) && copies.length > 0);
+  }
+
+  /** A group that is created gets its first calls while its copies are still being made. */
+  #callNewGroups(knownCount: number): void {
+    const { groups, plan } = this.#cluster;
+    this.#after(plan.tickMs * usPerMs, () => {
+      const [group] = [...groups.values()].slice(knownCount);
+      if (group !== undefined) this.#aimAt(group).calls.begin();
+      this.#callNewGroups(groups.size);
+    });
+  }
+
+  #strikeLater(): void {
+    const { faults, faultGapMs } = this.#cluster.clusterPlan.rates;
+    this.#after(1 + this.#draw.below(faultGapMs * usPerMs), () => {
+      const groups = this.#groups.length > 0 ? this.#groups : [this.#cluster.group(1)];
+      this.#aimAt(this.#draw.pick(groups)).faults.strike(this.#draw.pick(faults));
+      this.#strikeLater();
+    });
+  }
+
+  /** Chooses a copy, most often a leader, of a group that can do without it. */
+  #beginTrouble(name: TroubleName): void {
+    const cluster = this.#cluster;
+    const draw = this.#draw;
+    const whole = this.#groups.filter((group) => this.#isWhole(group));
+    if (whole.length === 0) return;
+    const group = draw.pick(whole);
+    const leaders = group.copies.filter((copy) => copy.status().role === "leader");
+    const { id: node } = draw.pick(leaders.length > 0 && draw.chance(600) ? leaders : group.copies);
+    const isLost = name === "host-lost" && this.#operator.mayLose(hostOf(node));
+    const possible = name === "host-lost" && !isLost ? "host-down" : name;
+    cluster.troubles.begin({ name: possible, group: group.id, node }, draw);
+    if (isLost) this.#operator.removeLost(hostOf(node));
+    // Only a command makes a state machine fail or hang.
+    if (!name.startsWith("machine")) return;
+    const { calls } = this.#aimAt(group);
+    for (const host of group.born) calls.callOnce(host, 0, ({ kind }) => kind === "write");
+  }
+
+  /** Whether `group` has three voters or more, and no host knows of a move. */
+  #isWhole({ id, checker, copies }: Group): boolean {
+    const { voters = [], votersOutgoing = [] } = checker.confState ?? {};
+    const isSettled = this.#cluster.running.every((host) => {
+      const record = partsOf(host).catalog.state.groups.get(id);
+      return (
+        record?.move === undefined && record?.copies.some(({ state }) => state !== "ready") !== true
+      );
+    });
+    const areVoters = copies.every((copy) => voters.includes(copy.id));
+    return isSettled && areVoters && voters.length >= 3 && votersOutgoing.length === 0;
+  }
+
+  #transferAny(): void {
+    if (this.#groups.length === 0) return;
+    const group = this.#draw.pick(this.#groups);
+    const to = hostOf(this.#draw.pick(group.copies).id);
+    this.#transfer(group, this.#draw.pick(group.born), to);
+  }
+
+  #transfer(group: Group, node: NodeId, to: NodeId): void {
+    const cluster = this.#cluster;
+    const { life, replica } = group.host(node);
+    if (life === undefined || replica === undefined) return;
+    group.hasChosenLeader = true;
+    cluster.timeline.reach(life, "call", () => {
+      replica.transferLeadership(to).then(
+        () => cluster.count("leadership-transferred"),
+        (error: unknown) => {
+          const defect = error instanceof RaftError ? refusalDefect("transfer", error) : error;
+          if (defect !== undefined) cluster.broken(defect);
+        },
+      );
+    });
+  }
+
+  #aimAt(group: Group): Aimed {
+    const known = this.#aimed.get(group);
+    if (known !== undefined) return known;
+    const { rates } = this.#cluster.clusterPlan;
+    const chooser: Chooser = {
+      after: (delay, choose) => this.#after(delay, choose),
+      perform: (what) => this.#after(0, () => this.#perform(group, what)),
+    };
+    const calls = new CallNemesis(group, rates, new Draw(group.plan.seed, 15), chooser);
+    const faults = new FaultNemesis(group, rates.faultMs, this.#draw, {
+      ...chooser,
+      callOnce: (node, timeoutMs, fits) => calls.callOnce(node, timeoutMs, fits),
+    });
+    group.onCallEnded = (record) => record.client !== probeClient && calls.callEnded(record);
+    this.#aimed.set(group, { calls, faults });
+    return { calls, faults };
+  }
+
+  #perform(group: Group, what: WorldEvent): void {
+    const cluster = this.#cluster;
+    cluster.trace.line(
+      () => `${formatDecision({ kind: "at", at: cluster.timeline.now, what })} (g${group.id})`,
+    );
+    if (what.kind === "call") group.call(what);
+    else if (what.kind === "transfer") this.#transfer(group, what.node, what.to);
+    else if (isFault(what)) performFault(cluster, what);
+  }
+
+  /** Does something later, unless the episode is over by then. */
+  #after(delay: Microseconds, act: () => void): void {
+    const episode = this.#episode;
+    if (episode === undefined) return;
+    this.#cluster.timeline.add(delay, "step", () => this.#episode === episode && act());
+  }
+}

@@ -1,0 +1,170 @@
+import { asError, type NodeId, RaftError } from "@quorate/core";
+import { type Host, partsOf } from "@quorate/host";
+import type { CallOptions } from "@quorate/runtime";
+import { Violation } from "../../checking/checker.ts";
+import { Draw } from "../../engine/draw.ts";
+import { refusalDefect } from "../checkers/settlement.ts";
+import { addressOf } from "../plan/wish-text.ts";
+import { usPerMs } from "../ports/timeline.ts";
+import type { Cluster } from "./cluster.ts";
+import type { HostOperationName } from "./plan.ts";
+
+/** How many hosts the operator leaves to take copies, at least. */
+const hostCountMin = 3;
+
+/**
+ * Creates and removes groups, and adds, drains and removes hosts. It makes each call at any host, and again
+ * until it succeeds. Work on names and work on hosts go on at the same time, each one step after the other.
+ */
+export class HostOperator {
+  /** What it is doing, for people. */
+  readonly pending: Set<string> = new Set();
+  /** The names that it has ever begun to remove. */
+  readonly removedNames: Set<string> = new Set();
+  readonly #cluster: Cluster;
+  readonly #draw: Draw;
+  /** The hosts that will take copies, once all that was begun is done. */
+  readonly #takers: Set<NodeId>;
+  readonly #drained = new Set<NodeId>();
+  readonly #last = { names: Promise.resolve(), hosts: Promise.resolve() };
+  #begunCount = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#draw = new Draw(cluster.plan.seed, 62);
+    this.#takers = new Set(cluster.founders);
+  }
+
+  /** Begins something of this kind, if that is possible. */
+  begin(kind: Exclude<HostOperationName, "leadership-transferred">): void {
+    const cluster = this.#cluster;
+    const draw = this.#draw;
+    if (kind === "group-created") {
+      const name = `new-${this.#begunCount}`;
+      const wish = { name, count: draw.pick([0, 0, 2]), copies: 3 };
+      this.#queue("names", kind, async () => cluster.want(wish));
+    } else if (kind === "group-removed" || kind === "group-created-again") {
+      this.#queue("names", kind, async () => {
+        if (cluster.wishes.size < 2) return;
+        const { name, count, copies } = draw.pick([...cluster.wishes.values()]);
+        await this.#removeName(name);
+        if (kind === "group-created-again") cluster.want({ name, count, copies });
+      });
+    } else if (kind === "host-added") this.#queue("hosts", kind, () => this.#addHost());
+    else this.#queue("hosts", kind, () => this.#emptyHost(kind));
+  }
+
+  /** Whether all groups can do without `host`, from now on. If so, it takes no more copies. */
+  mayLose(host: NodeId): boolean {
+    const hasFew = this.#cluster.clusterPlan.wishes.some(({ copies }) => copies < hostCountMin);
+    return !hasFew && this.#takers.size > hostCountMin && this.#takers.delete(host);
+  }
+
+  /** Removes a host that is lost. */
+  removeLost(host: NodeId): void {
+    this.#track("host-removed", this.#removeHost(host));
+  }
+
+  /** Removes a name that is not wanted: a program that was still asking for it has created it again. */
+  removeUnwanted(name: string): void {
+    this.#queue("names", "group-removed", () => this.#removeName(name));
+  }
+
+  async #removeName(name: string): Promise<void> {
+    this.#cluster.wishes.delete(name);
+    this.removedNames.add(name);
+    await this.#persist(`remove ${name}`, async (host, options) => {
+      const { names } = partsOf(host).catalog.state;
+      const before = names.get(name)?.first;
+      await host.remove(name, options);
+      if (before === undefined || partsOf(host).catalog.state.names.get(name)?.first !== before) {
+        return;
+      }
+      throw new Violation("contract", `the group ${name} is removed, and still there`);
+    });
+  }
+
+  async #addHost(): Promise<void> {
+    const spare = this.#cluster.computers.find(({ hasRun }) => !hasRun)?.id;
+    const [id = spare] = this.#drained;
+    if (id === undefined) return;
+    this.#drained.delete(id);
+    this.#cluster.host(id).start();
+    const joiner = { id, address: addressOf(id) };
+    await this.#persist(`add host ${id}`, (host, options) => host.members.add(joiner, options));
+    this.#takers.add(id);
+  }
+
+  async #emptyHost(kind: "host-drained" | "host-removed"): Promise<void> {
+    const copyCounts = this.#cluster.clusterPlan.wishes.map(({ copies }) => copies);
+    const neededCount = Math.max(hostCountMin, ...(kind === "host-drained" ? copyCounts : []));
+    if (this.#takers.size <= hostCountMin) await this.#addHost();
+    if (this.#takers.size <= neededCount) return;
+    const id = this.#draw.pick([...this.#takers]);
+    this.#takers.delete(id);
+    if (kind === "host-removed") {
+      await this.#removeHost(id);
+      return;
+    }
+    await this.#persist(`drain host ${id}`, (host, options) => host.members.drain(id, options));
+    this.#drained.add(id);
+  }
+
+  /** Whoever is told that a host is removed may switch it off. */
+  async #removeHost(id: NodeId): Promise<void> {
+    await this.#persist(`remove host ${id}`, (host, options) => host.members.remove(id, options));
+    const computer = this.#cluster.host(id);
+    await this.#sleep(this.#draw.pick([0, 2]) * this.#cluster.electionMs);
+    computer.isGone = true;
+    computer.crash("power", 0);
+  }
+
+  #queue(subject: "names" | "hosts", kind: HostOperationName, work: () => Promise<void>): void {
+    const done = this.#last[subject].then(work);
+    this.#last[subject] = done.catch(() => {});
+    this.#track(kind, done);
+  }
+
+  #track(kind: HostOperationName, done: Promise<void>): void {
+    const name = `${kind} (${++this.#begunCount})`;
+    this.pending.add(name);
+    done.then(
+      () => {
+        this.pending.delete(name);
+        this.#cluster.count(kind);
+      },
+      (error: unknown) => this.#cluster.broken(error),
+    );
+  }
+
+  async #persist(
+    what: string,
+    call: (host: Host, options: CallOptions) => Promise<void>,
+  ): Promise<void> {
+    const cluster = this.#cluster;
+    for (; ; await this.#sleep(cluster.plan.tickMs)) {
+      const hosts = cluster.running.filter(({ id }) => this.#takers.has(id));
+      if (hosts.length === 0) continue;
+      const host = this.#draw.pick(hosts);
+      const { life } = cluster.host(host.id);
+      const attempt: { end?: "done" | Error } = {};
+      cluster.tell(() => `operator at host ${host.id}: ${what}`);
+      call(host, { timeoutMs: 10 * cluster.electionMs }).then(
+        () => (attempt.end = "done"),
+        (error: unknown) => (attempt.end = asError(error)),
+      );
+      while (attempt.end === undefined && life?.isAlive === true) {
+        await this.#sleep(cluster.plan.tickMs);
+      }
+      const { end } = attempt;
+      cluster.tell(() => `operator: ${what}: ${String(end ?? "no answer")}`);
+      if (end === "done") return;
+      const defect = end instanceof RaftError ? refusalDefect("change", end) : end;
+      if (defect !== undefined) throw defect;
+    }
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#cluster.timeline.add(ms * usPerMs, "world", resolve));
+  }
+}

@@ -1,0 +1,130 @@
+import type { NodeId } from "@quorate/core";
+import { Draw } from "../../engine/draw.ts";
+import {
+  drawFaultRates,
+  drawWholePlan,
+  electionMsOf,
+  type FaultRates,
+  type WholePlan,
+} from "../plan/plan.ts";
+
+/** What the program asks for under one name. */
+export interface Wish {
+  readonly name: string;
+  /** How many shards; 0 for a single group. */
+  readonly count: number;
+  readonly copies: number;
+  /** The hosts that it chooses, if any. */
+  readonly hosts?: readonly NodeId[] | undefined;
+}
+
+/** What outlasts the other faults of an episode. The groups must cope with it before it is put right. */
+export const troubleNames = [
+  "host-down",
+  "host-paused",
+  "host-cut-off",
+  "host-lost",
+  "directory-lost",
+  "directory-rotten",
+  "machine-fails",
+  "machine-hangs",
+] as const;
+
+/** One of those. */
+export type TroubleName = (typeof troubleNames)[number];
+
+/** What an operator does. */
+export const hostOperationNames = [
+  "group-created",
+  "group-removed",
+  "group-created-again",
+  "host-added",
+  "host-drained",
+  "host-removed",
+  "leadership-transferred",
+] as const;
+
+/** One of those. */
+export type HostOperationName = (typeof hostOperationNames)[number];
+
+/** A time with faults, and the calm before it. Times are in election timeouts. */
+export interface Episode {
+  readonly idleTimeouts: number;
+  readonly timeouts: number;
+  /** Whether there are other faults than its trouble. */
+  readonly hasFaults: boolean;
+  /** How many of the groups have clients. The others stay idle. */
+  readonly calledCount: number;
+  readonly trouble: TroubleName | undefined;
+  readonly operations: readonly HostOperationName[];
+}
+
+/** What all runs of hosts have: computers and links as for whole replicas, and a program. */
+export interface ClusterPlan {
+  /** Its nodes are the hosts, and its limits those of every group. */
+  readonly whole: WholePlan;
+  readonly rates: FaultRates;
+  /** What the program asks for from the start. */
+  readonly wishes: readonly Wish[];
+  /** Whether it also has the option `groups`. */
+  readonly knowsAllNames: boolean;
+}
+
+/** A cluster of hosts, and what happens to it. */
+export interface HostsPlan extends ClusterPlan {
+  /** Whether the groups are in their places before the first episode. Otherwise its faults hit their creation. */
+  readonly beginsCalm: boolean;
+  readonly episodes: readonly Episode[];
+}
+
+/** The plan of a seed. */
+export function drawHostsPlan(seed: number): HostsPlan {
+  const draw = new Draw(seed, 60);
+  const drawn = drawWholePlan(seed);
+  const nodes = draw.pick([3, 3, 3, 4, 4, 4, 5, 6]);
+  const whole: WholePlan = {
+    ...drawn,
+    nodes,
+    spares: 2,
+    // Without either, a copy that was removed and does not know it deposes every leader.
+    preVote: drawn.checkQuorum === 0 ? 1 : drawn.preVote,
+    // Many copies move, each with a snapshot: the slowest transfers would be most of every run.
+    snapshotChunkBytes: Math.max(64, drawn.snapshotChunkBytes),
+    snapshotWindowBytes: Math.max(64, drawn.snapshotWindowBytes),
+    snapshotBytesPerSecond: drawn.snapshotBytesPerSecond === 0 ? 0 : 10_000,
+    durableMachine: 0,
+    diskBytes: 0,
+  };
+  const ids = Array.from({ length: nodes }, (_, offset) => offset + 1);
+  const beginsCalm = draw.chance(700);
+  // The operator might remove a host before it is chosen.
+  const hosts = beginsCalm && draw.chance(300) ? draw.some(ids, 3) : undefined;
+  const wishes: Wish[] = [
+    { name: "a", count: 0, copies: 3, hosts },
+    { name: "b", count: draw.pick([0, 2, 3]), copies: 3 },
+    ...(draw.chance(300) ? [{ name: "c", count: 0, copies: draw.pick([1, 2, 5]) }] : []),
+  ];
+  return {
+    whole,
+    rates: {
+      ...drawFaultRates(whole),
+      clients: draw.pick([2, 3]),
+      faultGapMs: draw.pick([1, 1, 3]) * electionMsOf(whole),
+    },
+    wishes,
+    knowsAllNames: draw.chance(300),
+    beginsCalm,
+    episodes: Array.from({ length: draw.between(1, 2) }, () => drawEpisode(draw)),
+  };
+}
+
+function drawEpisode(draw: Draw): Episode {
+  return {
+    idleTimeouts: draw.pick([0, 3, 3, 12, 40]),
+    timeouts: draw.pick([4, 8, 16]),
+    hasFaults: draw.chance(850),
+    calledCount: draw.pick([0, 1, 1, 2]),
+    trouble: draw.chance(750) ? draw.pick(troubleNames) : undefined,
+    operations: draw.some(hostOperationNames, draw.pick([0, 1, 2, 3])),
+  };
+}

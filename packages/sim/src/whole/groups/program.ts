@@ -1,0 +1,92 @@
+import { hasCode } from "@quorate/core";
+import { type GroupId, type Host, type NewGroupMachine, partsOf } from "@quorate/host";
+import type { Clock, Replica, StateMachine } from "@quorate/runtime";
+import { Violation } from "../../checking/checker.ts";
+import type { KvQuery } from "../apps/kv-app.ts";
+import { electionMsOf } from "../plan/plan.ts";
+import type { Life } from "../ports/timeline.ts";
+import type { ClusterContext } from "./context.ts";
+import type { Group } from "./group.ts";
+import type { Wish } from "./plan.ts";
+
+/** What a program needs of its cluster. */
+export interface ProgramWorld extends ClusterContext {
+  /** What the program asks for now, by name. */
+  readonly wishes: ReadonlyMap<string, Wish>;
+  group(id: GroupId): Group;
+  /** The state machine for a copy in a process. */
+  newMachine(group: GroupId, life: Life): StateMachine<KvQuery, number>;
+}
+
+/** The program in one process. It asks for every group that is wanted, until it has it. */
+export class Program {
+  readonly #world: ProgramWorld;
+  readonly #host: Host;
+  readonly #life: Life;
+  readonly #clock: Clock;
+  readonly #stateMachine: NewGroupMachine<KvQuery, number>;
+  /** The names that it has, or is asking for. */
+  readonly #names = new Set<string>();
+  #askingCount = 0;
+
+  constructor(world: ProgramWorld, host: Host, { life, clock }: { life: Life; clock: Clock }) {
+    this.#world = world;
+    this.#host = host;
+    this.#life = life;
+    this.#clock = clock;
+    this.#stateMachine = (_, { group }) => world.newMachine(group, life);
+    this.review();
+  }
+
+  /** Whether it waits for a group. */
+  get isAsking(): boolean {
+    return this.#askingCount > 0;
+  }
+
+  /** What is wanted may have changed. */
+  review(): void {
+    for (const wish of this.#world.wishes.values()) {
+      if (this.#names.has(wish.name)) continue;
+      this.#names.add(wish.name);
+      this.#askingCount += 1;
+      this.#claim(wish)
+        .catch((error: unknown) => this.#onRefused(wish, error))
+        .finally(() => (this.#askingCount -= 1));
+    }
+  }
+
+  async #claim({ name, count, copies, hosts }: Wish): Promise<void> {
+    const timeoutMs = 10 * electionMsOf(this.#world.plan);
+    const options = { stateMachine: this.#stateMachine, copies, timeoutMs };
+    const handles: readonly Replica<KvQuery, number>[] =
+      count === 0
+        ? [await this.#host.replica(name, { ...options, hosts })]
+        : (await this.#host.shards(name, { ...options, count })).all;
+    const first = partsOf(this.#host).catalog.state.names.get(name)?.first;
+    if (first === undefined || handles[0]?.status().state === "removed") {
+      this.#askAgain(name);
+      return;
+    }
+    for (const [shard, handle] of handles.entries()) {
+      this.#world.group(first + shard).claimed(this.#life, handle);
+    }
+    handles[0]?.subscribe(({ kind }) => kind === "removed" && this.#askAgain(name));
+  }
+
+  #onRefused(wish: Wish, error: unknown): void {
+    const { name } = wish;
+    if (!this.#life.isAlive || hasCode(error, "closed") || hasCode(error, "stopped")) return;
+    const isOutdated = this.#world.wishes.get(name) !== wish;
+    if (isOutdated || hasCode(error, "unavailable") || hasCode(error, "deadline_exceeded")) {
+      this.#askAgain(name);
+    } else {
+      const what = `host ${this.#host.id} does not get the group ${name}: ${String(error)}`;
+      this.#world.broken(new Violation("contract", what));
+    }
+  }
+
+  #askAgain(name: string): void {
+    this.#names.delete(name);
+    this.#clock.setTimer(this.#world.plan.tickMs, () => this.review());
+  }
+}

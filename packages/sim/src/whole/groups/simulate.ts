@@ -1,0 +1,68 @@
+import { Draw } from "../../engine/draw.ts";
+import { type EpisodeRun, runExplained, type Writer } from "../deploys/explained.ts";
+import { Cluster } from "./cluster.ts";
+import type { HostsCoverageKind } from "./context.ts";
+import { checkFindings, checkLogs, demand, demandRecovery, demandService } from "./demands.ts";
+import { HostsNemesis } from "./nemesis.ts";
+import { HostOperator } from "./operator.ts";
+import { drawHostsPlan, type HostsPlan } from "./plan.ts";
+
+type HostsRun = EpisodeRun<HostsCoverageKind>;
+
+/** Runs a cluster of hosts through the episodes of `plan`. Throws what the checkers find. */
+export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<HostsRun> {
+  const draw = new Draw(plan.whole.seed, 65);
+  writer?.(JSON.stringify(plan));
+  const cluster = new Cluster(plan, writer);
+  const { troubles, trace, timeline } = cluster;
+  const operator = new HostOperator(cluster);
+  const nemesis = new HostsNemesis(cluster, operator);
+  let groups = plan.beginsCalm ? await demandRecovery(cluster) : [];
+  for (const episode of plan.episodes) {
+    if (groups.length > 0) await cluster.pass(episode.idleTimeouts * cluster.electionMs);
+    cluster.tell(() => `episode ${JSON.stringify(episode)}`);
+    await nemesis.run(episode);
+    await checkLogs(cluster);
+    checkFindings(cluster);
+    cluster.heal();
+    if (troubles.current !== undefined) {
+      troubles.renew();
+      const able = await demandRecovery(cluster);
+      cluster.count("idle-beside-trouble");
+      const hosts = cluster.born.filter((id) => !troubles.isAway(id));
+      // What the operator is still doing may remove a group or a host.
+      for (const group of draw.some(able, operator.pending.size === 0 ? 1 : 0)) {
+        const fit = hosts.filter((id) => !troubles.isAfflicted(group.id, id));
+        await demandService(cluster, group, draw.some(fit, 2));
+      }
+      troubles.end();
+      cluster.heal();
+    }
+    groups = await demandRecovery(cluster, operator);
+  }
+  const { born } = cluster;
+  for (const group of groups) await demandService(cluster, group, draw.some(born, born.length));
+  await checkLogs(cluster);
+  await closeAll(cluster);
+  for (const group of cluster.groups.values()) await group.checkHistory();
+  const coverage = new Map([...cluster.coverage.counts, ...cluster.counts]);
+  const tickCount = Math.floor(cluster.now() / 100);
+  return { hash: trace.hash, eventCount: timeline.eventCount, tickCount, coverage };
+}
+
+async function closeAll(cluster: Cluster): Promise<void> {
+  for (const computer of cluster.computers) computer.close(() => {});
+  await demand(cluster, () => {
+    const left = cluster.computers.find(({ isUp }) => isUp);
+    return left && ["not-stopped", `host ${left.id}`];
+  });
+}
+
+/** Runs the hosts that `seed` draws, with their groups, clients and operator. Throws `SimFailure`. */
+export function simulateHosts(
+  seed: number,
+  { writer }: { readonly writer?: Writer } = {},
+): Promise<HostsRun> {
+  const plan = drawHostsPlan(seed);
+  return runExplained({ service: "hosts", seed, writer }, (own) => runHosts(plan, own));
+}
