@@ -1,4 +1,4 @@
-import { expected, type NodeId, none, type RoleKind } from "@quorate/core";
+import { expected, type NodeId, type RoleKind } from "@quorate/core";
 import type { Clock, Replica, ReplicaEvent, Timer } from "@quorate/runtime";
 import { hostOf } from "../api/ids.ts";
 import { copyOn, type GroupRecord } from "../catalog/state.ts";
@@ -24,15 +24,19 @@ const giftTimeouts = 600;
 /** The longest pause between two attempts. It doubles, so a host that cannot keep leading does little harm. */
 const pauseTimeoutsMax = 256;
 
+/** Who has transferred the leadership to a copy, and when. Probably a program has asked for that. */
+interface Gift {
+  readonly from: NodeId;
+  readonly atMs: number;
+}
+
 /** Hands the leadership of one group to the host that should have it. It has no timer while that one does. */
 export class LeaderReturn {
   readonly #replica: Replica<unknown, unknown>;
   readonly #host: LeaderReturnHost;
   #group: GroupRecord | undefined;
   #role: RoleKind = "follower";
-  #lastLeader: NodeId = none;
-  /** Who has transferred the leadership to this copy, and when. Probably a program has asked for that. */
-  #gift: { readonly from: NodeId; readonly atMs: number } | undefined;
+  #gift: Gift | undefined;
   /** When this host ceased to be the one that should lead. Another may not have known that yet. */
   #passedOverMs = Number.NEGATIVE_INFINITY;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
@@ -57,13 +61,9 @@ export class LeaderReturn {
   }
 
   onEvent(event: ReplicaEvent): void {
-    if (event.kind === "leader-changed") {
-      if (event.leader !== none) this.#lastLeader = event.leader;
-    } else if (event.kind === "role-changed") {
-      // Only a transfer skips the pre-vote.
-      if (event.role === "candidate" && this.#role === "follower") {
-        this.#gift = { from: this.#lastLeader, atMs: this.#host.clock.now() };
-      } else if (event.role !== "leader") this.#gift = undefined;
+    if (event.kind === "role-changed") {
+      if (event.role === "candidate" && this.#role === "follower") this.#gift = this.#giftNow();
+      else if (event.role !== "leader") this.#gift = undefined;
       this.#role = event.role;
       this.#schedule();
     } else if (event.kind === "peer-connected") this.onBack(hostOf(event.peer));
@@ -82,11 +82,20 @@ export class LeaderReturn {
     this.#schedule();
   }
 
+  /** A follower that campaigns at once was told to, unless pre-votes are off and its leader is silent. */
+  #giftNow(): Gift | undefined {
+    const { clock, electionMs } = this.#host;
+    const heard = this.#replica.status().leaderHeard;
+    if (heard === undefined || heard.agoMs > electionMs / 4) return undefined;
+    return { from: heard.leader, atMs: clock.now() };
+  }
+
   /** The copy that should lead instead of this one, if this one does. */
   get #target(): NodeId | undefined {
     const group = this.#group;
-    if (this.#role !== "leader" || group === undefined || group.move !== undefined)
+    if (this.#role !== "leader" || group === undefined || group.move !== undefined) {
       return undefined;
+    }
     const node = copyOn(group, group.leader)?.node;
     return node === this.#replica.id ? undefined : node;
   }
