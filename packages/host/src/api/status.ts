@@ -19,6 +19,8 @@ export interface HostStatus {
   }[];
   /** In the order of their creation. Each shard is one, named like `carts/7`. */
   readonly groups: readonly {
+    /** Never used again. The directories of its copies are named `group-ID-COPY`. */
+    readonly id: number;
     readonly name: string;
     /** The hosts that hold a copy, or are getting one. */
     readonly hosts: readonly NodeId[];

@@ -61,8 +61,8 @@ export function hostStatusOf({ id, hosts, groups }: HostFacts): HostStatus {
   return {
     id,
     hosts: [...sums.values()],
-    groups: groups.map(({ name, hosts: holders, leader, move, state }) => {
-      return { name, hosts: holders, leader, isMoving: move !== undefined, state };
+    groups: groups.map(({ id: group, name, hosts: holders, leader, move, state }) => {
+      return { id: group, name, hosts: holders, leader, isMoving: move !== undefined, state };
     }),
   };
 }

@@ -1,10 +1,10 @@
-import { readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { assert, RaftError } from "@quorate/core";
 import type { Disks } from "@quorate/host";
 import type { Disk } from "@quorate/runtime";
 import { despiteReaders } from "../disk/busy-files.ts";
-import { type NodeDisk, openNodeDisk } from "../disk/disk.ts";
+import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
 import { GuestClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
@@ -31,11 +31,13 @@ const busyCountMax = 128;
  */
 export async function openHostDisks(dataDir: string, descriptorCount: number): Promise<HostDisks> {
   const path = resolve(dataDir, hostFolderName);
-  const disks = new HostDisks(path, await openNodeDisk(path), descriptorCount);
+  const folder = await openNodeDisk(path);
+  // An earlier run may have crashed before it had synced a name that it made or changed.
+  await folder.syncDirectory();
   for (const name of await directoriesIn(path)) {
     if (name.startsWith(removedPrefix)) await removeAll(join(path, name));
   }
-  return disks;
+  return new HostDisks(path, folder, descriptorCount);
 }
 
 /** A directory for each log. */
@@ -46,6 +48,8 @@ export class HostDisks implements Disks {
   readonly #logCountMax: number;
   readonly #busyDisks: BusyDisks;
   readonly #opened = new Set<string>();
+  /** The directories whose names may not be durable yet. */
+  readonly #unsynced = new Set<string>();
 
   constructor(path: string, folder: NodeDisk, descriptorCount: number) {
     this.#path = path;
@@ -73,9 +77,10 @@ export class HostDisks implements Disks {
     }
     this.#opened.add(name);
     const path = this.pathOf(name);
-    const disk = await openNodeDisk(path);
+    await this.#make(path);
     // Elsewhere, a file has no further descriptors, or cannot do without them.
-    return process.platform === "linux" && !isDeno() ? new GroupDisk(path, this.#busyDisks) : disk;
+    const isPlain = process.platform !== "linux" || isDeno();
+    return isPlain ? new NodeDisk(path) : new GroupDisk(path, this.#busyDisks);
   }
 
   async remove(name: string): Promise<void> {
@@ -94,6 +99,18 @@ export class HostDisks implements Disks {
   pathOf(name: string): string {
     assert(logName.test(name), "a log of a host has a plain name");
     return join(this.#path, name);
+  }
+
+  /** Creates the directory durably, unless it exists. */
+  async #make(path: string): Promise<void> {
+    try {
+      await mkdir(path);
+      this.#unsynced.add(path);
+    } catch (error) {
+      if (systemCode(error) !== "EEXIST") throw storageError(`create the directory ${path}`, error);
+    }
+    if (this.#unsynced.has(path)) await this.#folder.syncDirectory();
+    this.#unsynced.delete(path);
   }
 }
 

@@ -49,6 +49,9 @@ export class GroupDisk extends NodeDisk {
   readonly #files = new Set<GroupFile>();
   /** Opens the files a second time while the disk is busy, and has their memory. */
   #quick: NodeDisk | undefined;
+  /** The names of the files, until one changes. A start asks for them five times. */
+  #names: readonly string[] | undefined;
+  #changeCount = 0;
   #writeCount = 0;
   #countedSinceMs = -Infinity;
 
@@ -58,8 +61,15 @@ export class GroupDisk extends NodeDisk {
     this.#busyDisks = busyDisks;
   }
 
+  override async list(): Promise<readonly string[]> {
+    const changeCount = this.#changeCount;
+    const names = this.#names ?? (await super.list());
+    if (changeCount === this.#changeCount) this.#names = names;
+    return [...names];
+  }
+
   override create(name: string): Promise<DiskFile> {
-    return this.#open(name, "wx+", "create");
+    return this.#open(name, "wx+", "create").finally(this.#onChanged);
   }
 
   override open(name: string): Promise<DiskFile> {
@@ -68,13 +78,13 @@ export class GroupDisk extends NodeDisk {
 
   override async rename(from: string, to: string): Promise<void> {
     const files = this.#unname(from);
-    await super.rename(from, to);
+    await super.rename(from, to).finally(this.#onChanged);
     for (const file of files) file.name = to;
   }
 
   override remove(name: string): Promise<void> {
     this.#unname(name);
-    return super.remove(name);
+    return super.remove(name).finally(this.#onChanged);
   }
 
   /** Gives up what a busy disk has, unless there was a write since the last call. Returns whether it did. */
@@ -86,6 +96,11 @@ export class GroupDisk extends NodeDisk {
     for (const file of this.#files) void file.rest();
     return true;
   }
+
+  readonly #onChanged = (): void => {
+    this.#names = undefined;
+    this.#changeCount += 1;
+  };
 
   /** Counts a synced write, and returns the disk for it if this one is busy. */
   #onWrite(): NodeDisk | undefined {
