@@ -8,6 +8,7 @@ import { linkTargets } from "./link-targets.ts";
 import { newDraw } from "./mutation.ts";
 import { nodeTargets } from "./node-targets.ts";
 import { replicaTargets } from "./replica-targets.ts";
+import { routeTargets } from "./route-targets.ts";
 import { serverTargets } from "./server-targets.ts";
 import { simTargets } from "./sim-targets.ts";
 import { newOrderedStoreTargets } from "./ordered-store-targets.ts";
@@ -32,6 +33,7 @@ export async function tryDecoders(
     ...(await newDiskTargets()),
     ...replicaTargets,
     ...linkTargets,
+    ...routeTargets,
     ...catalogTargets,
     ...flightTargets,
     ...(await newStoreTargets()),

@@ -34,3 +34,5 @@ export { openLinks } from "./links/links.ts";
 export { decodeCopyQuestion } from "./observe/question.ts";
 export { partsOf } from "./open/host.ts";
 export { openHost } from "./open/open-host.ts";
+export { decodeReply, decodeRouted, encodeReply, encodeRouted } from "./routing/codec.ts";
+export { decodeThrown, encodeThrown } from "./routing/values.ts";
