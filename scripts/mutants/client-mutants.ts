@@ -180,7 +180,6 @@ export const writeMutants: readonly Mutant[] = [
         file: proposals,
         find: "    this.#host.monitor?.proposed(proposal, index);\n    this.#host.wake();\n",
         replace:
-          "    this.#proposed.set(index, proposal);\n" +
           "    this.#settle(proposal, { index, result: new Uint8Array(0) });\n" +
           "    this.#host.wake();\n",
       },

@@ -15,14 +15,14 @@ export function unreachable(value: never): never {
 
 /** The element at `offset`, which must exist. */
 export function at<T>(array: readonly T[], offset: number): T {
-  assert(offset >= 0 && offset < array.length, "the offset is inside the array");
-  return array[offset] as T;
+  if (offset >= 0 && offset < array.length) return array[offset] as T;
+  throw new AssertionError("the offset is inside the array");
 }
 
 /** Removes the first `count` elements. The array keeps its room, which `slice` and `length` would give up. */
 export function dropFirst(array: unknown[], count: number): void {
-  assert(count >= 0 && count <= array.length, "what is dropped is inside the array");
   if (count === 0) return;
+  assert(count >= 0 && count <= array.length, "what is dropped is inside the array");
   for (let offset = count; offset < array.length; offset++) array[offset - count] = array[offset];
   for (let left = count; left > 0; left--) array.pop();
 }

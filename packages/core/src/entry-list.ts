@@ -18,6 +18,9 @@ const packedBytesMax = 512 * chunkLength;
 /** The most entries that one call packs: a node may start with millions that are applied. */
 export const packedCountMax: number = 1024 * chunkLength;
 
+/** Sums of bytes start again beyond this, so that they stay small integers. */
+const sumMax = 2 ** 28;
+
 /** A full chunk of commands of one term, without an object for each. Never changes. */
 class Pack {
   readonly term: Term;
@@ -79,39 +82,44 @@ const gone = newEntry(origin, "no-op");
  *        │  gone  │ chunk │ chunk │ chunk │ chunk │   recent   │
  */
 export class EntryList {
+  /** The index of the last entry. Only the list changes it; it is read too often to be computed. */
+  lastIndex: LogIndex;
   #firstIndex: LogIndex;
   #old: (readonly Entry[] | Pack)[] = [];
   /** The index of the first place of the chunks, and the one after their last. */
   #oldStart: LogIndex;
   #oldEnd: LogIndex;
   #recent: Entry[];
+  /** The `entryBytes` of all entries before each place of `#recent`, and before its end, from any origin. */
+  #sums: number[] = [0];
   /** The index of the first place of `#recent`. Those before `#oldEnd` are `gone`. */
   #recentStart: LogIndex;
   #changeIndexMax: LogIndex;
 
   /** A list of `entries`, the first of which has, or will have, this index. */
   constructor(firstIndex: LogIndex, entries: readonly Entry[] = []) {
+    this.lastIndex = firstIndex - 1;
     this.#firstIndex = firstIndex;
     this.#oldStart = firstIndex;
     this.#oldEnd = firstIndex;
     this.#recentStart = firstIndex;
-    this.#recent = [...entries];
-    this.#changeIndexMax = entries.findLast(({ kind }) => kind === "conf-change")?.index ?? none;
+    this.#recent = [];
+    this.#changeIndexMax = none;
+    for (const entry of entries) this.push(entry);
   }
 
   /** An independent copy. Shares the entries, which never change. */
   copy(): EntryList {
-    const copy = new EntryList(this.#recentStart, this.#recent);
+    const copy = new EntryList(this.#recentStart);
+    copy.lastIndex = this.lastIndex;
+    copy.#recent = this.#recent.slice();
+    copy.#sums = this.#sums.slice();
     copy.#firstIndex = this.#firstIndex;
     copy.#old = this.#old.slice();
     copy.#oldStart = this.#oldStart;
     copy.#oldEnd = this.#oldEnd;
     copy.#changeIndexMax = this.#changeIndexMax;
     return copy;
-  }
-
-  get lastIndex(): LogIndex {
-    return this.#recentStart + this.#recent.length - 1;
   }
 
   /** No entry after this index is a `conf-change`. */
@@ -146,6 +154,27 @@ export class EntryList {
     return entryBytes(at(chunk, place));
   }
 
+  /** The `entryBytes` of the entries from `from` up to and including `to`, which must exist. */
+  bytesOf(from: LogIndex, to: LogIndex): number {
+    let bytes = 0;
+    let next = from;
+    for (; next <= to && next < this.#oldEnd; next++) bytes += this.bytesAt(next);
+    if (next > to) return bytes;
+    const start = this.#recentStart;
+    return bytes + at(this.#sums, to + 1 - start) - at(this.#sums, next - start);
+  }
+
+  /** The last entry up to `to` such that those from `from` on fit into `bytesMax`, but at least `from`. */
+  lastFitting(from: LogIndex, to: LogIndex, bytesMax: number): LogIndex {
+    if (from >= this.#oldEnd && this.bytesOf(from, to) <= bytesMax) return to;
+    let end = from;
+    for (let bytes = this.bytesAt(from); end < to; end++) {
+      bytes += this.bytesAt(end + 1);
+      if (bytes > bytesMax) break;
+    }
+    return end;
+  }
+
   /** The entries from `from` up to and including `to`, which must exist. */
   slice(from: LogIndex, to: LogIndex): Entry[] {
     if (from > to) return [];
@@ -158,7 +187,9 @@ export class EntryList {
 
   /** Adds the entry after the last. */
   push(entry: Entry): void {
+    this.#sums.push((this.#sums[this.#recent.length] ?? 0) + entryBytes(entry));
     this.#recent.push(entry);
+    this.lastIndex++;
     if (entry.kind === "conf-change") this.#changeIndexMax = entry.index;
   }
 
@@ -166,6 +197,8 @@ export class EntryList {
   truncate(from: LogIndex): void {
     assert(from >= this.#oldEnd, "what is packed is never removed");
     this.#recent.length = from - this.#recentStart;
+    this.lastIndex = from - 1;
+    this.#sums.length = this.#recent.length + 1;
   }
 
   /** Removes the entry at `index`, which must exist, and all before it. */
@@ -201,6 +234,9 @@ export class EntryList {
 
   #cutRecent(): void {
     this.#recent = this.#recent.slice(this.#oldEnd - this.#recentStart);
+    this.#sums = this.#sums.slice(this.#oldEnd - this.#recentStart);
+    const first = at(this.#sums, 0);
+    if (first > sumMax) this.#sums = this.#sums.map((sum) => sum - first);
     this.#recentStart = this.#oldEnd;
   }
 

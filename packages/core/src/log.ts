@@ -143,24 +143,13 @@ export class Log {
    */
   slice(from: LogIndex, to: LogIndex, bytesMax: number = Number.POSITIVE_INFINITY): Entry[] {
     assert(from >= this.firstIndex && to <= this.lastIndex, "the slice is inside the log");
-    if (bytesMax === Number.POSITIVE_INFINITY) return this.#entries.slice(from, to);
-    let end = from;
-    let bytes = 0;
-    while (end <= to) {
-      bytes += this.#entries.bytesAt(end);
-      if (bytes > bytesMax && end > from) break;
-      end += 1;
-    }
-    return this.#entries.slice(from, end - 1);
+    if (from > to) return [];
+    return this.#entries.slice(from, this.#entries.lastFitting(from, to, bytesMax));
   }
 
   /** The bytes of the entries after `after` up to and including `to`, as far as the log has them. */
   bytesBetween(after: LogIndex, to: LogIndex): number {
-    let bytes = 0;
-    for (let index = Math.max(after, this.base.index) + 1; index <= to; index++) {
-      bytes += this.#entries.bytesAt(index);
-    }
-    return bytes;
+    return this.#entries.bytesOf(Math.max(after, this.base.index) + 1, to);
   }
 
   /** Whether a change of members is among the entries after `after` up to and including `to`. */

@@ -23,7 +23,10 @@ export function newBench(
   const queue = new ApplyQueue<string, string>(
     whole,
     {
-      onEntryApplied: (entry, given) => told.push(`entry ${entry.index}${given ? " result" : ""}`),
+      onEntriesApplied: (entries, given) =>
+        told.push(
+          ...entries.map(({ index }, place) => `entry ${index}${given[place] ? " result" : ""}`),
+        ),
       onApplied: (index) => told.push(`applied ${index}`),
       onRestored: ({ snapshot }) => told.push(`restored ${snapshot.index}`),
       onFailed: (error) => told.push(`failed ${String(error)}`),

@@ -285,7 +285,7 @@ export class BareNode {
 
   #newApplyQueue(): ApplyQueue<null, readonly string[]> {
     const host = {
-      onEntryApplied: (entry: Entry) => this.snapshotter.onEntryApplied(entry),
+      onEntriesApplied: (entries: readonly Entry[]) => this.snapshotter.onEntriesApplied(entries),
       onApplied: (index: LogIndex) => {
         this.node.applied(index);
         this.receiver.onApplied(index);

@@ -185,8 +185,8 @@ export class MemberNode {
   #apply(entries: readonly Entry[]): void {
     for (const entry of entries) {
       if (entry.kind === "conf-change") this.changes.push(entry);
-      this.members.onEntryApplied(entry);
     }
+    this.members.onEntriesApplied(entries);
     const last = entries.at(-1);
     if (last === undefined) return;
     this.raft.applied(last.index);

@@ -79,7 +79,7 @@ export class TimedNode {
     this.#host = host;
     this.raft = new RaftNode(id, peers, { electionTimeoutTicks, leaseReads: true, ...raft });
     this.#applyQueue = new ApplyQueue(this.journal, {
-      onEntryApplied: () => {},
+      onEntriesApplied: () => {},
       onRestored: () => {},
       onApplied: (index) => {
         this.raft.applied(index);

@@ -1,9 +1,10 @@
 import { type AppendEntries, at, type Message, type NodeId } from "@quorate/core";
 import { writeBatch } from "./batch.ts";
+import { FrameMemory } from "./chunk-writer.ts";
 import { frameHeaderBytes, resealFrame, sealFrame } from "./frame.ts";
-import { FrameMemory } from "./frame-memory.ts";
 import { receiverOffset } from "./message.ts";
 import { varintBytes, viewOf, writeVarint } from "./protobuf.ts";
+import type { Runs } from "./runs.ts";
 
 /** From this size on, in bytes, a piece costs less as a chunk of its own than as a copy. */
 const pieceBytesMin = 16_384;
@@ -22,16 +23,25 @@ interface Made {
  */
 export class BatchFramer {
   readonly #memory = new FrameMemory();
+  readonly #runs: Runs | undefined;
   #latest: Made | undefined;
+
+  /**
+   * Entries that `runs` has are not encoded again.
+   * @internal
+   */
+  constructor(runs?: Runs) {
+    this.#runs = runs;
+  }
 
   /** The frame that carries `messages` in order. Never modify a chunk. Throws like `encodeFrame`. */
   frame(messages: readonly Message[]): readonly Uint8Array[] {
     const append = messages.length === 1 ? messages[0] : undefined;
-    if (append?.kind !== "append-entries") return newFrame(messages, this.#memory);
+    if (append?.kind !== "append-entries") return this.#newFrame(messages);
     for (let made = this.#latest; made !== undefined; made = made.earlier) {
       if (isAlike(made.append, append)) return readdressed(made.frame, append.to, this.#memory);
     }
-    const frame = newFrame(messages, this.#memory);
+    const frame = this.#newFrame(messages);
     this.#latest = { append, frame, earlier: this.#latest };
     return frame;
   }
@@ -40,10 +50,11 @@ export class BatchFramer {
   forget(): void {
     this.#latest = undefined;
   }
-}
 
-function newFrame(messages: readonly Message[], memory: FrameMemory): Uint8Array[] {
-  return sealFrame("raft", writeBatch(messages, frameHeaderBytes, pieceBytesMin, memory));
+  #newFrame(messages: readonly Message[]): Uint8Array[] {
+    const chunks = writeBatch(messages, frameHeaderBytes, pieceBytesMin, this.#memory, this.#runs);
+    return sealFrame("raft", chunks);
+  }
 }
 
 /** Whether two appends differ only in their receivers, whose ids take equally many bytes. */

@@ -1,8 +1,8 @@
 import { at, type Message } from "@quorate/core";
-import { ChunkWriter, referenceBytesMin } from "./chunk-writer.ts";
-import type { FrameMemory } from "./frame-memory.ts";
+import { ChunkWriter, type FrameMemory, referenceBytesMin } from "./chunk-writer.ts";
 import { type MessagePlan, planMessage, readMessage, writeMessage } from "./message.ts";
 import { prefixedBytes, ProtoReader, withItem } from "./protobuf.ts";
+import type { Runs } from "./runs.ts";
 
 /** The only tag of `MessageBatch`. */
 const tagMessages = 0x0a;
@@ -20,18 +20,19 @@ export function encodeBatch(messages: readonly Message[]): Uint8Array[] {
 
 /**
  * Like `encodeBatch`, but the first chunk begins with `freeBytes` zeros, and pieces are copied unless they
- * have `pieceBytesMin` bytes. They are copied to `memory`, if there is any.
+ * have `pieceBytesMin` bytes. They are copied to `memory`, if there is any. What `runs` has is not encoded.
  */
 export function writeBatch(
   messages: readonly Message[],
   freeBytes: number,
   pieceBytesMin: number,
   memory?: FrameMemory,
+  runs?: Runs,
 ): Uint8Array[] {
   let plans: MessagePlan[] | undefined;
   let copiedBytes = freeBytes;
   for (let i = 0; i < messages.length; i++) {
-    const plan = planMessage(at(messages, i), pieceBytesMin);
+    const plan = planMessage(at(messages, i), pieceBytesMin, runs);
     copiedBytes += 1 + prefixedBytes(plan.bytes) - plan.referencedBytes;
     plans = withItem(plans, plan);
   }
@@ -40,7 +41,7 @@ export function writeBatch(
   for (let i = 0; plans !== undefined && i < plans.length; i++) {
     const plan = at(plans, i);
     writer.field(tagMessages, plan.bytes);
-    writeMessage(writer, plan.raw);
+    writeMessage(writer, plan);
   }
   return writer.finish();
 }
@@ -50,13 +51,18 @@ export function writeBatch(
  * any of them cannot be decoded, none is returned: throws `malformed` or `unknown_message`.
  */
 export function decodeBatch(payload: Uint8Array): Message[] {
+  return readBatch(payload, undefined);
+}
+
+/** Like `decodeBatch`, and notes the records of the entries in `runs`. */
+export function readBatch(payload: Uint8Array, runs: Runs | undefined): Message[] {
   const reader = new ProtoReader(payload);
   let messages: Message[] | undefined;
   while (reader.more) {
     const tag = reader.tag();
     if (tag === tagMessages) {
       const outer = reader.enter();
-      messages = withItem(messages, readMessage(reader));
+      messages = withItem(messages, readMessage(reader, runs));
       reader.leave(outer);
     } else {
       reader.skipUnknown(tag, batchFieldMax);

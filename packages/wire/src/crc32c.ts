@@ -110,7 +110,7 @@ function multiply(left: number, right: number): number {
 }
 
 /** From this length on, in bytes, reading whole words saves more than a `DataView` costs. */
-const wordsBytesMin = 256;
+const wordsBytesMin = 128;
 
 function checksum(bytes: Uint8Array, start: number, end: number, seed: number): number {
   if (end - start < wordsBytesMin) return checksumOfBytes(bytes, start, end, seed);
@@ -135,29 +135,11 @@ function checksum(bytes: Uint8Array, start: number, end: number, seed: number): 
   return checksumOfBytes(bytes, start + length, end, ~crc);
 }
 
+/** With one table, of which few bytes need less of the processor's cache than of eight. */
 function checksumOfBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
-  const sliced = end - ((end - start) % sliceBytes);
   const table = tables;
   let crc = ~seed;
-  let offset = start;
-  for (; offset < sliced; offset += sliceBytes) {
-    const low =
-      crc ^
-      ((bytes[offset] ?? 0) |
-        ((bytes[offset + 1] ?? 0) << 8) |
-        ((bytes[offset + 2] ?? 0) << 16) |
-        ((bytes[offset + 3] ?? 0) << 24));
-    crc =
-      (table[0x700 + (low & 0xff)] ?? 0) ^
-      (table[0x600 + ((low >>> 8) & 0xff)] ?? 0) ^
-      (table[0x500 + ((low >>> 16) & 0xff)] ?? 0) ^
-      (table[0x400 + (low >>> 24)] ?? 0) ^
-      (table[0x300 + (bytes[offset + 4] ?? 0)] ?? 0) ^
-      (table[0x200 + (bytes[offset + 5] ?? 0)] ?? 0) ^
-      (table[0x100 + (bytes[offset + 6] ?? 0)] ?? 0) ^
-      (table[bytes[offset + 7] ?? 0] ?? 0);
-  }
-  for (; offset < end; offset++) {
+  for (let offset = start; offset < end; offset++) {
     crc = (crc >>> 8) ^ (table[(crc ^ (bytes[offset] ?? 0)) & 0xff] ?? 0);
   }
   return ~crc >>> 0;

@@ -1,4 +1,11 @@
-import { assert, type Entry, type EntryKind, newEntry } from "@quorate/core";
+import {
+  assert,
+  type Entry,
+  type EntryKind,
+  type LogIndex,
+  newEntry,
+  type Term,
+} from "@quorate/core";
 import type { ChunkWriter } from "./chunk-writer.ts";
 import { upgradeConfChange } from "./conf-change-v1.ts";
 import {
@@ -23,6 +30,9 @@ const tagIndex = 0x18;
 const tagData = 0x22;
 const entryFieldMax = 4;
 
+/** The tag of `entries` in `raftpb.Message`, with which a record begins. */
+export const tagRecord = 0x3a;
+
 /** How an entry that carries nothing but data begins: type, term and index 0, and the tag of the data. */
 const commandHead = Uint8Array.of(tagType, entryNormal, tagTerm, 0, tagIndex, 0, tagData);
 
@@ -35,6 +45,30 @@ export function commandEntryBytes(data: Uint8Array): number {
 export function writeCommandEntry(writer: ChunkWriter, data: Uint8Array): void {
   writer.raw(commandHead);
   writer.prefixed(data);
+}
+
+/** How many bytes the record of a command of `length` bytes takes. */
+export function commandRecordBytes(term: Term, index: LogIndex, length: number): number {
+  return 1 + prefixedBytes(commandBytes(term, index, length));
+}
+
+/** Writes that record at `start`, up to where its data begin, and returns that offset. */
+export function writeCommandHead(
+  bytes: Uint8Array,
+  start: number,
+  term: Term,
+  index: LogIndex,
+  length: number,
+): number {
+  let offset = writeField(bytes, start, tagRecord, commandBytes(term, index, length));
+  offset = writeField(bytes, offset, tagType, entryNormal);
+  offset = writeField(bytes, offset, tagTerm, term);
+  offset = writeField(bytes, offset, tagIndex, index);
+  return writeField(bytes, offset, tagData, length);
+}
+
+function commandBytes(term: Term, index: LogIndex, length: number): number {
+  return 5 + varintBytes(term) + varintBytes(index) + prefixedBytes(length);
 }
 
 /** The bytes of `entry` as `raftpb.Entry`. They must not be changed: they may be the entry's own. */
@@ -91,6 +125,28 @@ export function addEntry(writer: ChunkWriter, entry: Entry): void {
  */
 export function decodeEntry(bytes: Uint8Array): Entry {
   return readFields(new ProtoReader(bytes));
+}
+
+/**
+ * Reads the next field of the open message if it is a record as `writeCommandHead` begins one. Otherwise reads
+ * nothing.
+ */
+export function readCommandRecord(reader: ProtoReader): Entry | undefined {
+  const start = reader.offset;
+  const bytes = reader.expected(tagRecord);
+  if (bytes < 0) return undefined;
+  const end = reader.offset + bytes;
+  const type = reader.expected(tagType);
+  const term = reader.expected(tagTerm);
+  const index = reader.expected(tagIndex);
+  const length = reader.expected(tagData);
+  const isCommand = type === entryNormal && term >= 0 && index >= 0 && length >= 0;
+  if (!isCommand || reader.offset + length !== end || !reader.moveTo(end)) {
+    reader.moveTo(start);
+    return undefined;
+  }
+  const data = new Uint8Array(reader.buffer, reader.byteOffset + end - length, length);
+  return { term, index, kind: "command", data, encoded: undefined };
 }
 
 /** Reads an entry that is a field of the open message, and whose tag was just read. */

@@ -4,12 +4,15 @@ import {
   commandEntryBytes,
   encodedEntryBytes,
   largestPiece,
+  readCommandRecord,
   readEntry,
+  tagRecord as tagEntries,
   writeCommandEntry,
 } from "./entry.ts";
 import { prefixedBytes, ProtoReader, varintBytes, withItem } from "./protobuf.ts";
 import { ChunkWriter } from "./chunk-writer.ts";
 import { fromRaftpb, noEntries, type OutgoingMessage, toRaftpb } from "./raftpb.ts";
+import type { Runs } from "./runs.ts";
 
 /** Tags of `raftpb.Message`: field number times eight plus wire type. */
 const tagType = 0x08;
@@ -18,7 +21,6 @@ const tagFrom = 0x18;
 const tagTerm = 0x20;
 const tagLogTerm = 0x28;
 const tagIndex = 0x30;
-const tagEntries = 0x3a;
 const tagCommit = 0x40;
 const tagSnapshot = 0x4a;
 const tagReject = 0x50;
@@ -37,6 +39,8 @@ export const receiverOffset = 3;
 /** A message to be written: its fields, and the bytes that they take. */
 export interface MessagePlan {
   readonly raw: OutgoingMessage;
+  /** The records of its entries, if they are at hand. */
+  readonly records: readonly Uint8Array[] | undefined;
   /** How many bytes the message takes. */
   readonly bytes: number;
   /** How many of these come in pieces large enough to be referenced. */
@@ -44,12 +48,18 @@ export interface MessagePlan {
 }
 
 /** Counts the bytes of `message`, and those of its pieces of `referenceBytesMin` bytes and more. */
-export function planMessage(message: Message, referenceBytesMin: number): MessagePlan {
+export function planMessage(message: Message, referenceBytesMin: number, runs?: Runs): MessagePlan {
   const raw = toRaftpb(message);
   let bytes = scalarBytes(raw);
   let referencedBytes = 0;
   const { entries, commands } = raw;
-  for (let i = 0; i < entries.length; i++) {
+  const records = entries.length > 0 ? runs?.recordsOf(entries) : undefined;
+  for (let i = 0; records !== undefined && i < records.length; i++) {
+    const { length } = at(records, i);
+    bytes += length;
+    if (length >= referenceBytesMin) referencedBytes += length;
+  }
+  for (let i = 0; records === undefined && i < entries.length; i++) {
     const entry = at(entries, i);
     bytes += 1 + prefixedBytes(encodedEntryBytes(entry));
     const { length } = largestPiece(entry);
@@ -66,7 +76,7 @@ export function planMessage(message: Message, referenceBytesMin: number): Messag
     if (length >= referenceBytesMin) referencedBytes += length;
   }
   if (raw.context !== undefined) bytes += 1 + prefixedBytes(raw.context.length);
-  return { raw, bytes, referencedBytes };
+  return { raw, records, bytes, referencedBytes };
 }
 
 function scalarBytes(raw: OutgoingMessage): number {
@@ -84,7 +94,7 @@ function scalarBytes(raw: OutgoingMessage): number {
 }
 
 /** Writes the message that was planned. */
-export function writeMessage(writer: ChunkWriter, raw: OutgoingMessage): void {
+export function writeMessage(writer: ChunkWriter, { raw, records }: MessagePlan): void {
   writer.field(tagType, raw.type);
   writer.field(tagTo, raw.to);
   writer.field(tagFrom, raw.from);
@@ -92,7 +102,8 @@ export function writeMessage(writer: ChunkWriter, raw: OutgoingMessage): void {
   writer.field(tagLogTerm, raw.logTerm);
   writer.field(tagIndex, raw.index);
   const { entries, commands } = raw;
-  for (let i = 0; i < entries.length; i++) {
+  for (let i = 0; records !== undefined && i < records.length; i++) writer.raw(at(records, i));
+  for (let i = 0; records === undefined && i < entries.length; i++) {
     const entry = at(entries, i);
     writer.field(tagEntries, encodedEntryBytes(entry));
     addEntry(writer, entry);
@@ -123,7 +134,7 @@ export function writeMessage(writer: ChunkWriter, raw: OutgoingMessage): void {
 export function encodeMessage(message: Message): Uint8Array {
   const plan = planMessage(message, Number.POSITIVE_INFINITY);
   const writer = new ChunkWriter(plan.bytes, Number.POSITIVE_INFINITY);
-  writeMessage(writer, plan.raw);
+  writeMessage(writer, plan);
   return at(writer.finish(), 0);
 }
 
@@ -139,20 +150,22 @@ export function decodeMessage(bytes: Uint8Array): Message {
   return readMessage(new ProtoReader(bytes));
 }
 
-/** Reads the fields of the open message, up to its end. */
-export function readMessage(reader: ProtoReader): Message {
-  let type = 0;
-  let to = 0;
-  let from = 0;
-  let term = 0;
-  let logTerm = 0;
-  let index = 0;
-  let commit = 0;
+/** Reads the fields of the open message, up to its end. Notes the records of its entries in `runs`. */
+export function readMessage(reader: ProtoReader, runs?: Runs): Message {
+  // The fields mostly come in this order. The loop takes the rest, in any order.
+  let type = Math.max(0, reader.expected(tagType));
+  let to = Math.max(0, reader.expected(tagTo));
+  let from = Math.max(0, reader.expected(tagFrom));
+  let term = Math.max(0, reader.expected(tagTerm));
+  let logTerm = Math.max(0, reader.expected(tagLogTerm));
+  let index = Math.max(0, reader.expected(tagIndex));
+  let entries = readCommands(reader, runs);
+  let commit = Math.max(0, reader.expected(tagCommit));
+  let reject = reader.expected(tagReject) > 0;
+  let rejectHint = Math.max(0, reader.expected(tagRejectHint));
+  reader.expected(tagVote);
   let snapshot: Uint8Array | undefined;
-  let reject = false;
-  let rejectHint = 0;
   let context: Uint8Array | undefined;
-  let entries: Entry[] | undefined;
   while (reader.more) {
     const tag = reader.tag();
     switch (tag) {
@@ -208,6 +221,18 @@ export function readMessage(reader: ProtoReader): Message {
     rejectHint,
     context,
   });
+}
+
+/** Reads the records of commands that come next, if any, and notes them in `runs`. */
+function readCommands(reader: ProtoReader, runs: Runs | undefined): Entry[] | undefined {
+  let entries: Entry[] | undefined;
+  for (let start = reader.offset; ; start = reader.offset) {
+    const entry = readCommandRecord(reader);
+    if (entry === undefined) return entries;
+    const { buffer, byteOffset, offset } = reader;
+    runs?.add(entry.index, entry.data, buffer, byteOffset + start, byteOffset + offset);
+    entries = withItem(entries, entry);
+  }
 }
 
 /** Skips a field that no kind of message uses. */

@@ -20,6 +20,9 @@ const wireFixed32 = 5;
 /** The longest varint, in bytes: 64 bits in groups of seven. */
 const varintBytesMax = 10;
 
+/** The longest field that `expected` reads, in bytes: its tag and 49 bits. */
+const expectedBytesMax = 8;
+
 /** The largest tag: field numbers end at 2^29 - 1. */
 const tagMax = 0xffff_ffff;
 
@@ -41,11 +44,11 @@ export function malformed(detail: string): RaftError {
 
 /** How many bytes the varint of `value` takes. Asserts that it is a safe integer of at least 0. */
 export function varintBytes(value: number): number {
+  if ((value & 0x7f) === value) return 1;
+  if ((value & 0x3fff) === value) return 2;
+  if ((value & 0x1f_ffff) === value) return 3;
+  if ((value & 0xfff_ffff) === value) return 4;
   assert(isSafe(value), "only safe integers of at least 0 are encoded");
-  if (value < 0x80) return 1;
-  if (value < 0x4000) return 2;
-  if (value < 0x20_0000) return 3;
-  if (value < 0x1000_0000) return 4;
   if (value < 2 ** 35) return 5;
   if (value < 2 ** 42) return 6;
   return value < 2 ** 49 ? 7 : 8;
@@ -141,6 +144,22 @@ export class ProtoReader {
     return this.#offset;
   }
 
+  /**
+   * The buffer of the bytes.
+   * @internal
+   */
+  get buffer(): ArrayBufferLike {
+    return (this.#buffer ??= this.#bytes.buffer);
+  }
+
+  /**
+   * Where the bytes begin in it.
+   * @internal
+   */
+  get byteOffset(): number {
+    return this.#bytes.byteOffset;
+  }
+
   /** The tag of the next field: its number times eight, plus its wire type. */
   tag(): number {
     const tag = this.number();
@@ -183,13 +202,43 @@ export class ProtoReader {
     throw malformed("a number is cut short or longer than ten bytes");
   }
 
+  /**
+   * Reads the next field if it is as `writeField` writes one with `tag`, and returns its number. Otherwise
+   * reads nothing, and returns -1. Most fields come in a known order, and this finds them in one call.
+   * @internal
+   */
+  expected(tag: number): number {
+    const bytes = this.#bytes;
+    const limit = Math.min(this.#end, this.#offset + expectedBytesMax);
+    if (bytes[this.#offset] !== tag) return -1;
+    let value = 0;
+    for (let next = this.#offset + 1, scale = 1; next < limit; scale *= 0x80) {
+      const byte = bytes[next++] ?? 0;
+      value += (byte & 0x7f) * scale;
+      if (byte >= 0x80) continue;
+      if (byte === 0 && scale > 1) return -1;
+      this.#offset = next;
+      return value;
+    }
+    return -1;
+  }
+
+  /**
+   * Goes on at `offset`. Returns false, and stays, if that is beyond the end of the open message.
+   * @internal
+   */
+  moveTo(offset: number): boolean {
+    if (offset > this.#end) return false;
+    this.#offset = offset;
+    return true;
+  }
+
   /** The bytes of a length-delimited field: a view, not a copy. */
   bytes(): Uint8Array {
     const end = this.#fieldEnd();
     const start = this.#offset;
     this.#offset = end;
-    this.#buffer ??= this.#bytes.buffer;
-    return new Uint8Array(this.#buffer, this.#bytes.byteOffset + start, end - start);
+    return new Uint8Array(this.buffer, this.#bytes.byteOffset + start, end - start);
   }
 
   /** Opens the nested message of a length-delimited field. Returns what `leave` needs to close it. */

@@ -1,4 +1,5 @@
 import {
+  type EntryId,
   isDiskFull,
   type LogIndex,
   type NodeId,
@@ -8,7 +9,7 @@ import {
   type Term,
 } from "@quorate/core";
 import { abortedUntouched } from "../options/abort-signal.ts";
-import type { DeadlineKey, Expiring } from "../time/deadlines.ts";
+import type { SharedDeadline } from "../time/shared-deadline.ts";
 import type { RequestId } from "./forwarding.ts";
 import type { Applied } from "../api/replica.ts";
 
@@ -37,7 +38,7 @@ export const waiting: Place = { kind: "waiting" };
 export const settled: Place = { kind: "settled" };
 
 /** An accepted command whose outcome is not known yet. */
-export class Proposal implements Expiring {
+export class Proposal {
   readonly command: Uint8Array;
   /** One of these two is called, once. */
   readonly resolve: (applied: Applied) => void;
@@ -46,11 +47,9 @@ export class Proposal implements Expiring {
    * Whether another node forwarded it here. Such a command never waits for a leader.
    */
   readonly remote: boolean;
-  /** When the caller stops waiting, on the replica's clock. */
-  readonly deadlineAt: number;
   /** See `ProposalOptions`. */
   overtakes = false;
-  deadlineKey: DeadlineKey | undefined = undefined;
+  deadline: SharedDeadline<Proposal> | undefined = undefined;
   place: Place = waiting;
   /** The index of its entry, once it is proposed. */
   index: LogIndex = none;
@@ -58,27 +57,22 @@ export class Proposal implements Expiring {
   lastRefusal: RaftError | undefined = undefined;
   /** Stops listening to the caller's signal. */
   unlisten: (() => void) | undefined = undefined;
-  readonly #onExpired: (proposal: Proposal) => void;
 
   constructor(
-    onExpired: (proposal: Proposal) => void,
     command: Uint8Array,
     resolve: Proposal["resolve"],
     reject: Proposal["reject"],
     remote: boolean,
-    deadlineAt: number,
   ) {
-    this.#onExpired = onExpired;
     this.command = command;
     this.resolve = resolve;
     this.reject = reject;
     this.remote = remote;
-    this.deadlineAt = deadlineAt;
   }
 
-  /** Its time has run out. */
-  onDeadline(): void {
-    this.#onExpired(this);
+  /** When the caller stops waiting, on the replica's clock. Infinite as long as the time does not run. */
+  get deadlineAt(): number {
+    return this.deadline?.at ?? Number.POSITIVE_INFINITY;
   }
 }
 
@@ -110,6 +104,12 @@ export function expiryOf(proposal: Proposal, node: RaftNode, ownRefusal?: RaftEr
   return new RaftError("deadline_exceeded", `the command was not applied in time${why}`, {
     leader,
   });
+}
+
+/** The error for a command that was proposed in `term`, at the index at which `entry` was committed. */
+export function supersededBy(entry: EntryId, term: Term): RaftError {
+  const message = `index ${entry.index} was proposed in term ${term} and committed in term ${entry.term}`;
+  return new RaftError("superseded", message);
 }
 
 /** The error for a caller that has aborted `proposal`. */

@@ -1,4 +1,5 @@
 import { none, RaftNode } from "@quorate/core";
+import { Runs } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { Deadlines } from "../time/deadlines.ts";
 import { Proposals } from "./proposals.ts";
@@ -31,6 +32,7 @@ function newProposals(): { proposals: Proposals; bench: Bench } {
     node,
     clock,
     deadlines: new Deadlines(clock, (work) => work()),
+    runs: new Runs(),
     refusal: () => undefined,
     refusalOf: () => undefined,
     isBootstrapping: () => false,

@@ -1,4 +1,5 @@
 import {
+  at,
   type Entry,
   type LogIndex,
   type NodeId,
@@ -6,14 +7,13 @@ import {
   RaftError,
   type RaftNode,
 } from "@quorate/core";
-import type { ForwardResult } from "@quorate/wire";
+import { type ForwardResult, type Runs, RunWriter } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
 import { bytesOf } from "../options/call.ts";
-import { CommandCopier } from "./command-copier.ts";
+import { AppendedProposals } from "./appended.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";
 import { HeldProposals } from "./held-proposals.ts";
-import { IndexTable } from "./index-table.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import {
@@ -22,11 +22,13 @@ import {
   type Place,
   Proposal,
   type Reply,
+  supersededBy,
   settled,
   waiting,
 } from "./proposal.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
+import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
 
 /** How much may be pending at once, and how long refused commands wait. */
@@ -42,6 +44,8 @@ export interface ProposalsHost {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
+  /** Gets the records of the commands that are appended. */
+  readonly runs: Runs;
   /** Why this replica accepts no command now; undefined if it does. */
   refusal(): RaftError | undefined;
   /** Why this replica never accepts `command`; undefined if it may. */
@@ -84,13 +88,16 @@ export class Proposals {
   #bytes = 0;
   readonly #waiting = new Set<Proposal>();
   readonly #held: HeldProposals;
-  readonly #proposed = new IndexTable<Proposal>();
+  readonly #proposed = new AppendedProposals();
   /** The place that the commands of the latest term share. */
   #inLog: Place & { readonly kind: "proposed" } = { kind: "proposed", term: none };
   readonly #forwarded = new Map<RequestId, Proposal>();
-  readonly #copier = new CommandCopier();
+  readonly #writer: RunWriter;
+  /** The deadline of the latest command. */
+  #deadline: SharedDeadline<Proposal> | undefined;
   #retry: Timer | undefined;
   readonly #onExpired = (proposal: Proposal): void => {
+    if (proposal.place === settled) return;
     const { memory, node } = this.#host;
     if (this.#held.delete(proposal)) this.#settle(proposal, memory.delay());
     else this.#settle(proposal, expiryOf(proposal, node, this.#host.refusal()));
@@ -99,6 +106,7 @@ export class Proposals {
   constructor(limits: ProposalLimits, host: ProposalsHost) {
     this.#host = host;
     this.#limits = limits;
+    this.#writer = new RunWriter(host.runs);
     this.#held = new HeldProposals({
       frees: (command) => host.memory.frees(command),
       dispatch: (proposal) => this.#dispatch(proposal),
@@ -129,13 +137,19 @@ export class Proposals {
     const proposal = this.#accept(bytesOf("a command", command), timeoutMs, resolve, reject, false);
     if (proposal === undefined) return;
     proposal.overtakes = overtakes;
-    if (signal === undefined || this.#listen(proposal, signal)) this.#dispatch(proposal);
+    if (signal === undefined || this.#listen(proposal, signal)) this.#handOver(proposal);
   }
 
   /** Accepts a command that another node forwarded here because this one leads; refuses it if it does not. */
   submitRemote(command: Uint8Array, timeoutMs: number, reply: Reply): void {
     const proposal = this.#accept(command, timeoutMs, reply, reply, true);
-    if (proposal !== undefined) this.#dispatch(proposal);
+    if (proposal !== undefined) this.#handOver(proposal);
+  }
+
+  /** Lets the time of the latest commands run. Call this at the end of each turn in which the core was woken. */
+  startDeadline(): void {
+    this.#deadline?.start(this.#host.clock);
+    this.#deadline = undefined;
   }
 
   /** Retries commands that wait for memory, or for a leader: one may now be known. */
@@ -151,18 +165,20 @@ export class Proposals {
     }
   }
 
-  /** `entry` was applied, with `result`: settles the command that was proposed at its index, if any. */
-  onEntryApplied(entry: Entry, result: Uint8Array | undefined): void {
-    const proposal = this.#proposed.get(entry.index);
-    if (proposal === undefined || proposal.place.kind !== "proposed") return;
-    // The index alone proves nothing: another leader may have put its own entry there (§5.3).
-    if (proposal.place.term === entry.term && result !== undefined) {
-      this.#settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
-      return;
+  /** Successive `entries` were applied: settles the commands that were proposed at their indexes. */
+  onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
+    const firstIndex = at(entries, 0).index;
+    const due = this.#proposed.takeUpTo(firstIndex + entries.length - 1);
+    for (let place = 0; place < due.length; place++) {
+      const proposal = due[place];
+      if (proposal?.place.kind !== "proposed") continue;
+      const entry = at(entries, proposal.index - firstIndex);
+      const result = results[proposal.index - firstIndex];
+      // The index alone proves nothing: another leader may have put its own entry there (§5.3).
+      if (proposal.place.term === entry.term && result !== undefined) {
+        this.#settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
+      } else this.#settle(proposal, supersededBy(entry, proposal.place.term));
     }
-    const { term } = proposal.place;
-    const message = `index ${entry.index} was proposed in term ${term} and committed in term ${entry.term}`;
-    this.#settle(proposal, new RaftError("superseded", message));
   }
 
   /**
@@ -170,8 +186,7 @@ export class Proposals {
    * unknown.
    */
   onRestored(index: LogIndex): void {
-    for (const proposal of this.#proposed.all()) {
-      if (proposal.index > index) continue;
+    for (const proposal of this.#proposed.takeUpTo(index)) {
       const message = `a snapshot replaced index ${proposal.index}, so what was there is not known`;
       this.#settle(proposal, new RaftError("leadership_lost", message));
     }
@@ -215,7 +230,7 @@ export class Proposals {
     this.#retry?.cancel();
     for (const proposal of this.#held.all()) this.#settle(proposal, untouched);
     for (const proposal of [...this.#waiting]) this.#settle(proposal, untouched);
-    for (const proposal of this.#proposed.all()) this.#settle(proposal, pending);
+    for (const proposal of this.#proposed.takeFrom(none)) this.#settle(proposal, pending);
     for (const proposal of [...this.#forwarded.values()]) this.#settle(proposal, pending);
   }
 
@@ -227,21 +242,37 @@ export class Proposals {
     remote: boolean,
   ): Proposal | undefined {
     const own =
-      command instanceof RaftError
-        ? command
-        : (this.#refusal(command) ?? (remote ? command : this.#copier.copy(command)));
+      command instanceof RaftError ? command : (this.#refusal(command) ?? this.#copy(command));
     if (own instanceof RaftError) {
       if (!remote) this.#tally(own);
       reject(own);
       return undefined;
     }
-    const now = this.#host.clock.now();
-    const proposal = new Proposal(this.#onExpired, own, resolve, reject, remote, now + timeoutMs);
-    proposal.deadlineKey = this.#host.deadlines.add(proposal, timeoutMs, now);
+    const proposal = new Proposal(own, resolve, reject, remote);
+    if (this.#deadline?.join(proposal, timeoutMs) !== true) {
+      this.startDeadline();
+      this.#deadline = new SharedDeadline(
+        this.#host.deadlines,
+        timeoutMs,
+        this.#onExpired,
+        proposal,
+      );
+    }
+    proposal.deadline = this.#deadline;
     this.#count++;
     this.#bytes += own.length;
     this.#host.monitor?.accepted(proposal);
     return proposal;
+  }
+
+  /** A copy of `command` for the next entry, or the reason why it cannot be copied. */
+  #copy(command: Uint8Array): Uint8Array | RaftError {
+    const { term, lastIndex } = this.#host.node;
+    try {
+      return this.#writer.copy(command, term, lastIndex + 1);
+    } catch (cause) {
+      return new RaftError("invalid_argument", "the command cannot be copied", { cause });
+    }
   }
 
   /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
@@ -277,9 +308,16 @@ export class Proposals {
 
   /** Hands over a waiting command, if it can. Returns false if there is no node to accept any. */
   #dispatch(proposal: Proposal): boolean {
-    const goesOn = !proposal.remote || this.#host.node.role === "leader";
-    const refusal =
-      this.#host.refusal() ?? (goesOn ? this.#host.check?.(proposal.command) : undefined);
+    const refusal = this.#host.refusal();
+    if (refusal === undefined) return this.#handOver(proposal);
+    this.#settle(proposal, refusal);
+    return true;
+  }
+
+  /** The same, if this replica is known to accept commands now. */
+  #handOver(proposal: Proposal): boolean {
+    const isLeader = this.#host.node.role === "leader";
+    const refusal = isLeader || !proposal.remote ? this.#host.check?.(proposal.command) : undefined;
     if (refusal === "wait") {
       this.#wait(proposal);
       return true;
@@ -288,7 +326,7 @@ export class Proposals {
       this.#settle(proposal, refusal);
       return true;
     }
-    if (this.#host.node.role === "leader") {
+    if (isLeader) {
       if (!this.#host.isBootstrapping()) return this.#propose(proposal);
       this.#wait(proposal);
       return false;
@@ -323,22 +361,32 @@ export class Proposals {
       this.#settle(proposal, error);
       return true;
     }
-    const replaced = this.#proposed.get(index);
-    if (replaced !== undefined) {
-      // Its entry is gone from this log, but may survive in another.
-      this.#settle(replaced, new RaftError("leadership_lost", `index ${index} was overwritten`));
-    }
-    this.#leave(proposal);
-    if (this.#inLog.term !== node.term) this.#inLog = { kind: "proposed", term: node.term };
-    proposal.place = this.#inLog;
-    proposal.index = index;
-    this.#proposed.add(proposal);
-    this.#host.monitor?.proposed(proposal, index);
-    this.#host.wake();
+    this.#onAppended(proposal, index);
     return true;
   }
 
+  #onAppended(proposal: Proposal, index: LogIndex): void {
+    const { term } = this.#host.node;
+    // Before the first command of a term, the log may have lost some of earlier terms.
+    const lost = this.#inLog.term === term ? undefined : this.#proposed.takeFrom(index);
+    if (lost !== undefined) this.#inLog = { kind: "proposed", term };
+    this.#writer.onAppended(proposal.command, term, index);
+    this.#leave(proposal);
+    proposal.place = this.#inLog;
+    proposal.index = index;
+    this.#proposed.push(proposal);
+    this.#host.monitor?.proposed(proposal, index);
+    this.#host.wake();
+    if (lost === undefined) return;
+    for (const replaced of lost) {
+      // Its entry may survive in another log.
+      const message = `index ${replaced.index} was overwritten`;
+      this.#settle(replaced, new RaftError("leadership_lost", message));
+    }
+  }
+
   #forward(proposal: Proposal): boolean {
+    this.startDeadline();
     const { leader } = this.#host.node;
     const timeoutMs = Math.ceil(proposal.deadlineAt - this.#host.clock.now());
     const requestId =
@@ -357,6 +405,7 @@ export class Proposals {
 
   /** Makes a proposal wait: for a leader, in which case `retry` is called, or for a moment. */
   #wait(proposal: Proposal): void {
+    this.startDeadline();
     proposal.place = waiting;
     this.#held.delete(proposal);
     this.#waiting.add(proposal);
@@ -365,6 +414,7 @@ export class Proposals {
 
   /** Makes a waiting proposal wait for memory. */
   #hold(proposal: Proposal): void {
+    this.startDeadline();
     this.#waiting.delete(proposal);
     this.#held.add(proposal, this.#host.clock.now());
     this.#retrySoon();
@@ -384,7 +434,7 @@ export class Proposals {
     proposal.place = settled;
     this.#count--;
     this.#bytes -= proposal.command.length;
-    this.#host.deadlines.remove(proposal.deadlineKey);
+    proposal.deadline?.leave();
     this.#host.monitor?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
     if (!proposal.remote) this.#tally(result);
@@ -405,12 +455,10 @@ export class Proposals {
         if (this.#waiting.size > 0) this.#waiting.delete(proposal);
         this.#held.delete(proposal);
         break;
-      case "proposed":
-        this.#proposed.delete(proposal.index);
-        break;
       case "forwarded":
         this.#forwarded.delete(proposal.place.requestId);
         break;
+      case "proposed":
       case "settled":
         break;
     }
@@ -422,5 +470,7 @@ export class Proposals {
  * caller would change the log, and other nodes could be sent something else than what was applied here.
  */
 function apartFrom({ data }: Entry, result: Uint8Array): Uint8Array {
-  return result.length > 0 && result.buffer === data.buffer ? new Uint8Array(result) : result;
+  // To ask a short array for its buffer is slow. A part of a record's data never begins where its buffer does.
+  const mayShare = result.length > 0 && (result.byteOffset > 0 || data.byteOffset === 0);
+  return mayShare && result.buffer === data.buffer ? new Uint8Array(result) : result;
 }

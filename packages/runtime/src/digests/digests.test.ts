@@ -44,7 +44,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
     },
   );
   const apply = async (index: number, term = 1): Promise<void> => {
-    digests.onEntryApplied(newEntry({ index, term }, "no-op"));
+    digests.onEntriesApplied([newEntry({ index, term }, "no-op")]);
     for (const task of exclusiveTasks.splice(0)) await task.run();
   };
   const tell = (from: NodeId, digest: number, index: number, term = 1): void => {

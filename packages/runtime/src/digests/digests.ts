@@ -1,4 +1,5 @@
 import {
+  at,
   type Entry,
   hexOf,
   type LogIndex,
@@ -128,12 +129,14 @@ export class Digests {
    * An entry was applied. If its index is one to compare, the state stays as it is until the next apply
    * starts.
    */
-  onEntryApplied({ index, term }: Entry): void {
-    if (this.#everyCount === 0 || nextDigestIndex(index, this.#everyCount) !== index) return;
-    this.#takeSoon(index, term);
+  onEntriesApplied(entries: readonly Entry[]): void {
+    if (this.#everyCount === 0) return;
+    const { index } = at(entries, 0);
+    const due = entries.at(nextDigestIndex(index, this.#everyCount) - index);
+    if (due !== undefined) this.#takeSoon(due.index, due.term);
   }
 
-  /** Apart from its caller, which would otherwise allocate the scope of these closures for every entry. */
+  /** Apart from its caller, which would otherwise allocate the scope of these closures for every batch. */
   #takeSoon(index: LogIndex, term: Term): void {
     this.#host.interrupt({ run: () => this.#take(index, term), onStopped: () => {} });
   }

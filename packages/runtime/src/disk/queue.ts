@@ -17,6 +17,8 @@ export interface Append {
   readonly hardState: HardState | undefined;
   /** The log starts again after this entry, which a stored snapshot covers. */
   readonly reset?: EntryId | undefined;
+  /** The records of `entries`, if they are at hand. */
+  readonly records?: readonly Uint8Array[] | undefined;
 }
 
 /** What the disk queue works with. */
@@ -94,6 +96,11 @@ export class DiskQueue {
   /** Bytes of entries that are not durable yet. */
   get unpersistedBytes(): number {
     return (this.#queued?.bytes ?? 0) + (this.#writing?.bytes ?? 0);
+  }
+
+  /** Whether something waits whose write has not begun. */
+  get hasQueued(): boolean {
+    return this.#queued !== undefined;
   }
 
   /** Accepts a Ready, in order. Nothing is written before `flush`. */

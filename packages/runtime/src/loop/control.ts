@@ -7,6 +7,10 @@ export interface LoopControl {
   wake(): void;
   /** Runs `work`, which something outside delayed, as a separate event. */
   resume(work: () => void): void;
+  /** The same, and if that needs a pump, it follows at once: nothing more is expected to come with it. */
+  resumeAtOnce(work: () => void): void;
+  /** Messages wait in the outbox. */
+  send(): void;
   /** The replica cannot continue. */
   fail(error: Error): void;
   onPersisted(number: number, messages: readonly Message[]): void;

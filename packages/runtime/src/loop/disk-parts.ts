@@ -1,5 +1,6 @@
 // Makes the parts of `disk/`, and connects them to the others.
 import { none } from "@quorate/core";
+import type { Runs } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
 import { DiskBudget } from "../disk/budget.ts";
 import { DiskGuard } from "../disk/guard.ts";
@@ -13,6 +14,7 @@ import type { Snapshotter } from "../snapshots/snapshotter.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
+  readonly runs: Runs;
   readonly diskGuard: DiskGuard;
   readonly events: Events;
   readonly leadership: Leadership;
@@ -28,13 +30,14 @@ export function newDiskQueue<Query, Answer>(
 ): DiskQueue {
   const { clock, diskFullRetryMs } = options;
   return new DiskQueue(clock, diskFullRetryMs, {
-    append: (append) => {
+    append: ({ entries, hardState, reset }) => {
+      const append = { entries, hardState, reset, records: parts.runs.recordsOf(entries) };
       const write = parts.diskGuard.append(append);
       return instrumentation?.persist(append, write) ?? write;
     },
     onPersisted: (number, messages) => loop.onPersisted(number, messages),
     onFailed: (error) => loop.fail(failureOf("storage_failed", error)),
-    resume: (work) => loop.resume(work),
+    resume: (work) => loop.resumeAtOnce(work),
   });
 }
 

@@ -10,7 +10,6 @@ import {
 } from "@quorate/core";
 import {
   type Call,
-  decodeBatch,
   decodeCall,
   decodeCallResult,
   decodeForward,
@@ -20,6 +19,8 @@ import {
   decodeSnapshotReceipt,
   type Forward,
   type Frame,
+  readBatch,
+  type Runs,
 } from "@quorate/wire";
 import { type Calls, methods } from "../calls/calls.ts";
 import type { CompanionLink } from "../calls/companion-link.ts";
@@ -44,6 +45,8 @@ const withFrames: ReadonlySet<MessageKind> = new Set<MessageKind>([
 /** What the inbox works with. */
 export interface InboxHost {
   readonly node: RaftNode;
+  /** Gets the records of the entries that arrive. */
+  readonly runs: Runs;
   readonly events: Events;
   readonly forwarding: Forwarding;
   readonly proposals: Proposals;
@@ -103,7 +106,7 @@ export class Inbox {
     const { proposals, calls, gate, sender, receiver } = this.#host;
     switch (frame.type) {
       case "raft":
-        this.#onMessages(from, decodeBatch(frame.payload));
+        this.#onMessages(from, readBatch(frame.payload, this.#host.runs));
         break;
       case "forward":
         this.#checkMember(from);

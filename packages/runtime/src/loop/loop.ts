@@ -36,6 +36,8 @@ import { RoleMonitor } from "../observe/role-monitor.ts";
 import { Ticker } from "../time/ticker.ts";
 import { withinCall } from "../time/within-call.ts";
 
+const noOptions: ProposalOptions = {};
+
 /**
  * The loop around the core. Data flows in one direction:
  *
@@ -47,8 +49,9 @@ import { withinCall } from "../time/within-call.ts";
  *          └─────────────────────┴── persisted, applied, results
  *
  * Every event changes the core at once and requests one pump, which runs after the events that are already
- * waiting. So what arrives together is written, sent and applied together. There is never an `await` between
- * checking a condition and acting on it.
+ * waiting. So what arrives together is written, sent and applied together. Messages and finished writes are
+ * batches already, and their pump follows at once. There is never an `await` between checking a condition and
+ * acting on it.
  *
  * While the disk is full (see `DiskGuard`), proposals are refused. The core receives no ticks for a while, so
  * that a replica with room can take over (see `isSilent`), and as long as nothing can be written: a leader
@@ -80,6 +83,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #removedBy: NodeId = none;
   /** True until `start`, as if a pump were already scheduled: nothing is sent before the network is open. */
   #pumpIsDue = true;
+  /** What the pump is doing. While it `hands out` Readys, it will yet see to all that the core has to say. */
+  #pumping: "hands out" | "flushes" | undefined;
   #closing: Promise<void> | undefined;
   readonly #roleMonitor: RoleMonitor;
   readonly #sources: FigureSources;
@@ -127,7 +132,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#wake();
   }
 
-  propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
+  propose(command: Uint8Array | string, options: ProposalOptions = noOptions): Promise<Applied> {
     return new Promise((resolve, reject) => {
       const refusal = this.#refusalOf(options);
       if (refusal !== undefined) {
@@ -212,6 +217,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     return {
       wake: () => this.#wake(),
       resume: (work) => this.#event(work),
+      resumeAtOnce: (work) => this.#eventAtOnce(work),
+      send: () => this.#wakeUnlessHandingOut(),
       fail: (error) => this.#end({ kind: "failed", error }),
       onPersisted: (number, messages) => this.#onPersisted(number, messages),
       onFull: () => this.#onDiskState("full"),
@@ -233,6 +240,12 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       this.#onBroken(error);
     }
     this.#parts.shutdown.observe();
+  }
+
+  #eventAtOnce(work: () => void): void {
+    const isHeld = this.#holdPump();
+    this.#event(work);
+    if (isHeld) this.#pumpEvent();
   }
 
   /** An error that an event throws is a broken invariant: the replica stops. */
@@ -266,6 +279,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #onFrame(from: NodeId, frame: Frame): void {
     if (isOver(this.#state)) return;
     const { inbox, observer, leaderMonitor, shutdown } = this.#parts;
+    // Its sender has already joined what belongs together.
+    const isHeld = frame.type === "raft" && this.#holdPump();
     try {
       inbox.take(from, frame);
       observer.onFrame(from);
@@ -273,7 +288,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     } catch (error) {
       this.#onBroken(error);
     }
-    shutdown.observe();
+    if (isHeld) this.#pumpEvent();
+    else shutdown.observe();
   }
 
   #onRemoved(by: NodeId): void {
@@ -285,8 +301,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   #onPersisted(number: number, messages: readonly Message[]): void {
     this.#node.persisted(number);
-    this.#parts.bootstrap.promise(messages);
-    this.#wake();
+    if (messages.length > 0) this.#parts.bootstrap.promise(messages);
+    this.#wakeUnlessHandingOut();
   }
 
   #onDiskState(kind: "full" | "running"): void {
@@ -303,9 +319,22 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#options.clock.defer(this.#pumpEvent);
   }
 
+  #wakeUnlessHandingOut(): void {
+    if (this.#pumping !== "hands out") this.#wake();
+  }
+
+  /** Keeps a pump from being scheduled, unless one is, or is running. If so, the caller must run it. */
+  #holdPump(): boolean {
+    if (this.#pumpIsDue || this.#pumping !== undefined) return false;
+    this.#pumpIsDue = true;
+    return true;
+  }
+
   #pump(): void {
     this.#pumpIsDue = false;
     if (isOver(this.#state)) return;
+    this.#pumping = "hands out";
+    this.#parts.proposals.startDeadline();
     const { members, outbox, diskQueue, applyQueue, applyBacklog, reads } = this.#parts;
     if (this.#state.kind === "running") this.#parts.leadership.leadEarly();
     members.observe();
@@ -319,13 +348,16 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     }
     // A listener may have closed the replica.
     if (isOver(this.#state)) return;
+    this.#pumping = "flushes";
     outbox.flush();
     diskQueue.flush();
     this.#parts.commitNotifier?.observe();
+    if (!diskQueue.hasQueued) this.#parts.runs.forget();
     applyQueue.run();
     applyBacklog.count();
     this.#ticker?.keepAlive(!this.#parts.leadership.isAlone);
     this.#ticker?.setStride(this.#parts.stride);
+    this.#pumping = undefined;
     if (this.#node.hasReady) this.#wake();
   }
 

@@ -1,5 +1,12 @@
-import { isDiskFull, isMember, type LogIndex, type NodeId, type RaftError } from "@quorate/core";
-import { encodeMembers } from "@quorate/wire";
+import {
+  at,
+  isDiskFull,
+  isMember,
+  type LogIndex,
+  type NodeId,
+  type RaftError,
+} from "@quorate/core";
+import { encodeMembers, Runs } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import type { DiskGuard } from "../disk/guard.ts";
@@ -59,6 +66,8 @@ import { newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
  */
 export class ReplicaParts<Query, Answer> {
   readonly deadlines: Deadlines;
+  /** The records of the entries that have yet to be sent or written. */
+  readonly runs: Runs = new Runs();
   readonly events: Events;
   readonly observer: Observer;
   readonly outbox: Outbox;
@@ -100,6 +109,8 @@ export class ReplicaParts<Query, Answer> {
   readonly #sessionSupport: SessionSupport;
   /** The snapshot that the state machine was restored from, until the core is told. */
   #restored: Restorable | undefined;
+  /** Whether the entries that were applied last were all commands. */
+  #wereCommands = false;
 
   constructor(
     options: LoopOptions<Query, Answer>,
@@ -128,6 +139,7 @@ export class ReplicaParts<Query, Answer> {
         this.failover.onSent(messages);
       },
       (message) => this.members.isFutile(message),
+      this.runs,
     );
     const wiring = { options, opened, loop, parts: this };
     this.idleGroup = newIdleGroup(wiring);
@@ -262,12 +274,13 @@ export class ReplicaParts<Query, Answer> {
     return new ApplyQueue(
       this.#sessionSupport.surviving(machine),
       {
-        onEntryApplied: (entry, result) => {
-          this.members.onEntryApplied(entry);
-          this.snapshotter.onEntryApplied(entry);
-          this.proposals.onEntryApplied(entry, result);
-          this.digests.onEntryApplied(entry);
-          this.gate?.onApplied(entry.term);
+        onEntriesApplied: (entries, results) => {
+          this.#wereCommands = !results.includes(undefined);
+          if (!this.#wereCommands) this.members.onEntriesApplied(entries);
+          this.snapshotter.onEntriesApplied(entries);
+          this.proposals.onEntriesApplied(entries, results);
+          this.digests.onEntriesApplied(entries);
+          this.gate?.onApplied(at(entries, entries.length - 1).term);
         },
         onRestored: (from) => {
           this.#restored = from;
@@ -286,7 +299,8 @@ export class ReplicaParts<Query, Answer> {
    * that.
    */
   #onApplied(index: LogIndex): void {
-    this.#opened.node.applied(index);
+    const { node } = this.#opened;
+    node.applied(index);
     const restored = this.#restored;
     this.#restored = undefined;
     if (restored === undefined) this.members.onApplied();
@@ -296,7 +310,8 @@ export class ReplicaParts<Query, Answer> {
     this.memory.measure();
     this.commitNotifier?.onApplied();
     this.gate?.observe();
-    this.#loop.wake();
+    // Commands concern no part that waits for a pump.
+    if (restored !== undefined || !this.#wereCommands || node.hasReady) this.#loop.wake();
   }
 
   #onRestored({ snapshot, members }: Restorable): void {
@@ -387,6 +402,7 @@ export class ReplicaParts<Query, Answer> {
       node: this.#opened.node,
       clock: this.#options.clock,
       deadlines: this.deadlines,
+      runs: this.runs,
       refusal: () => {
         this.idleGroup?.stir();
         return this.#loop.proposalRefusal();
@@ -434,7 +450,7 @@ export class ReplicaParts<Query, Answer> {
       },
       send: (messages) => {
         this.outbox.add(messages);
-        this.#loop.wake();
+        this.#loop.send();
       },
       onFailed: (error) => {
         if (!isDiskFull(error)) this.#loop.fail(failureOf("storage_failed", error));
@@ -446,6 +462,7 @@ export class ReplicaParts<Query, Answer> {
   #newInbox(): Inbox {
     return new Inbox({
       node: this.#opened.node,
+      runs: this.runs,
       events: this.events,
       forwarding: this.#forwarding,
       proposals: this.proposals,

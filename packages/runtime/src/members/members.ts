@@ -270,9 +270,9 @@ export class Members {
     this.#recorder.onConnected(peer, incarnation);
   }
 
-  /** `entry` was applied to the state machine; the core has not been told yet. */
-  onEntryApplied(entry: Entry): void {
-    if (entry.kind === "conf-change") this.#passed.push(entry);
+  /** `entries` were applied to the state machine; the core has not been told yet. */
+  onEntriesApplied(entries: readonly Entry[]): void {
+    for (const entry of entries) if (entry.kind === "conf-change") this.#passed.push(entry);
   }
 
   /** The core was told that everything up to here is applied. */

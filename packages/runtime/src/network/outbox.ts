@@ -1,5 +1,5 @@
 import { at, entryBytes, type Message, type NodeId } from "@quorate/core";
-import { BatchFramer } from "@quorate/wire";
+import { BatchFramer, type Runs } from "@quorate/wire";
 import type { Network } from "../api/ports.ts";
 
 /**
@@ -21,7 +21,7 @@ export class Outbox {
   readonly #onUnreachable: (peer: NodeId) => void;
   readonly #onSent: (messages: readonly Message[]) => void;
   readonly #isFutile: (message: Message) => boolean;
-  readonly #framer = new BatchFramer();
+  readonly #framer: BatchFramer;
   /** For each peer, the latest heartbeat since the last tick that could not be sent to it. */
   readonly #missed = new Map<NodeId, Message>();
   #first: Waiting | undefined;
@@ -29,14 +29,16 @@ export class Outbox {
 
   /**
    * `onUnreachable` is called for every peer that a frame could not be sent to, and `onSent` with everything
-   * that is being sent. What `isFutile` is never sent.
+   * that is being sent. What `isFutile` is never sent. What `runs` has is not encoded again.
    */
   constructor(
     network: Network,
     onUnreachable: (peer: NodeId) => void,
     onSent: (messages: readonly Message[]) => void = () => {},
     isFutile: (message: Message) => boolean = () => false,
+    runs?: Runs,
   ) {
+    this.#framer = new BatchFramer(runs);
     this.#network = network;
     this.#onUnreachable = onUnreachable;
     this.#onSent = onSent;

@@ -1,4 +1,4 @@
-import { type LogIndex, none, type RaftNode } from "@quorate/core";
+import { at, type Entry, entryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
 import type { SnapshotStore, Wal } from "@quorate/wal";
 import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
@@ -46,9 +46,12 @@ export class LogCompactor {
     this.#meter = new LogMeter(Math.ceil(least / portionCount), index);
   }
 
-  /** Counts the next applied entry. */
-  add(index: LogIndex, bytes: number): void {
-    this.#meter.add(index, bytes);
+  /** Counts the next applied entries. */
+  add(entries: readonly Entry[]): void {
+    for (let place = 0; place < entries.length; place++) {
+      const entry = at(entries, place);
+      this.#meter.add(entry.index, entryBytes(entry));
+    }
   }
 
   /** The size of the applied entries after `index`, in bytes, or slightly more. */

@@ -1,7 +1,6 @@
 import {
   assert,
   type Entry,
-  entryBytes,
   type LogIndex,
   none,
   origin,
@@ -96,17 +95,17 @@ export class Snapshotter {
     const { appliedIndex } = host.node;
     const applied = log.filter(({ index }) => index <= appliedIndex);
     this.#compactor = new LogCompactor(options, host, (applied[0]?.index ?? appliedIndex + 1) - 1);
-    for (const entry of applied) this.onEntryApplied(entry);
+    this.onEntriesApplied(applied);
     // The log may hold nothing up to the end of its snapshot, or no command there.
     const { term, index } = host.store.newest?.snapshot ?? origin;
     if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
   }
 
-  /** Counts an applied entry. */
-  onEntryApplied(entry: Entry): void {
-    const { term, index, kind } = entry;
-    this.#compactor.add(index, entryBytes(entry));
-    if (kind === "command") this.#setLastCommand(term, index);
+  /** Counts applied entries. */
+  onEntriesApplied(entries: readonly Entry[]): void {
+    this.#compactor.add(entries);
+    const last = entries.findLast(({ kind }) => kind === "command");
+    if (last !== undefined) this.#setLastCommand(last.term, last.index);
   }
 
   /** Starts a snapshot if one is due. Call this after entries were applied, or a snapshot restored. */

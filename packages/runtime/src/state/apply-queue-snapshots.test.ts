@@ -244,7 +244,7 @@ test("ApplyQueue starts where the state machine is", () => {
   const told: string[] = [];
   const machine = { apply: () => [], query: () => "A" };
   const host = {
-    onEntryApplied: () => {},
+    onEntriesApplied: () => {},
     onApplied: () => {},
     onRestored: () => {},
     onFailed: () => {},
@@ -277,7 +277,7 @@ test("ApplyQueue takes an exclusive task from within onApplied, and overlaps not
     },
   };
   const queue: ApplyQueue<string, string> = new ApplyQueue(machine, {
-    onEntryApplied: () => {},
+    onEntriesApplied: () => {},
     onApplied: () => {
       queue.interrupt(newExclusiveTask(told));
       queue.run();

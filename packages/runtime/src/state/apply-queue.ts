@@ -45,8 +45,8 @@ export interface ExclusiveTask {
 
 /** What the apply queue works with. */
 export interface ApplyQueueHost {
-  /** `entry` was applied, with `result` if it is a command. */
-  onEntryApplied(entry: Entry, result: Uint8Array | undefined): void;
+  /** Successive `entries` were applied, at least one. Each command has its result at the same place. */
+  onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void;
   /** Everything up to `index` has been applied. */
   onApplied(index: LogIndex): void;
   /**
@@ -311,11 +311,7 @@ export class ApplyQueue<Query, Answer> {
     }
     this.#appliedIndex = at(entries, entries.length - 1).index;
     this.#isTelling = true;
-    let next = 0;
-    for (let offset = 0; offset < entries.length; offset++) {
-      const entry = at(entries, offset);
-      this.#host.onEntryApplied(entry, entry.kind === "command" ? at(results, next++) : undefined);
-    }
+    this.#host.onEntriesApplied(entries, alignedWith(entries, results));
     this.#host.onApplied(this.#appliedIndex);
     this.#isTelling = false;
   }
@@ -379,6 +375,16 @@ export class ApplyQueue<Query, Answer> {
   #settleIdle(): void {
     if (!this.#busy && this.#askingCount === 0) this.#onIdle?.();
   }
+}
+
+/** The `results` of the commands among `entries`, each at the place of its entry. */
+function alignedWith(
+  entries: readonly Entry[],
+  results: readonly Uint8Array[],
+): readonly (Uint8Array | undefined)[] {
+  if (results.length === entries.length) return results;
+  let next = 0;
+  return entries.map((entry) => (isCommand(entry) ? results[next++] : undefined));
 }
 
 function isCommand({ kind }: Entry): boolean {

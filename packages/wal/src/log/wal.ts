@@ -41,6 +41,11 @@ export interface Append {
    * index was at most at this entry, and reaches it from now on.
    */
   readonly reset?: EntryId | undefined;
+  /**
+   * The records of `entries`, in chunks, if the caller has them: exactly what would be written for them.
+   * @internal
+   */
+  readonly records?: readonly Uint8Array[] | undefined;
 }
 
 /** How to append. */
@@ -212,24 +217,24 @@ export class Wal {
       this.#noteCommit(batch);
       return;
     }
-    const { entries, hardState, reset } = append;
+    const { entries, hardState, reset, records } = append;
     if (entries.length === 0 && hardState === undefined && reset === undefined) return;
     this.#isAppending = true;
     // The usual append waits once, here: every further asynchronous function allocates half a kilobyte.
     try {
       let next: OpenSegment | undefined;
       let segment = this.#segments.at(-1);
-      let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries);
+      let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
       if (segment === undefined || !hasRoom(segment, length)) {
         next = await this.#next.take(entries, options.makesDo ?? false);
         segment = next.segment;
-        length = batchBytesIn(segment.header, entries);
+        length = batchBytesIn(segment.header, entries, records);
       }
       const file = next?.file ?? this.#file;
       assert(file !== undefined, "the segment with room is open");
       const span = writtenBytes(segment.header, segment.end, length);
       const bytes = file.memoryFor?.(segment.end, span) ?? this.#bufferOf(span);
-      stamp(segment.header, segment.end, bytes, encodeBatch(batch, segment, bytes));
+      stamp(segment.header, segment.end, bytes, encodeBatch(batch, segment, bytes, records));
       try {
         await file.writeSynced(segment.end, [bytes], segment.header.fill);
       } catch (error) {

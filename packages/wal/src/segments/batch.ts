@@ -16,6 +16,7 @@ import {
   readEntry,
   writeEntry,
   writeField,
+  writeRaw,
 } from "@quorate/wire";
 import { alignmentBytes, type SegmentHeader } from "./segment.ts";
 import { oldRecordBytesOf, readOldRecords, writeOldRecords } from "./version-3.ts";
@@ -80,10 +81,16 @@ export function batchBytes(payloadBytes: number): number {
 export function batchBytesIn(
   header: Pick<SegmentHeader, "version">,
   entries: readonly Entry[],
+  records?: readonly Uint8Array[],
 ): number {
-  const length = recordBytesIn(header, entries);
+  const isAtHand = records !== undefined && header.version !== 3;
+  const length = isAtHand ? records.reduce(addLength, 0) : recordBytesIn(header, entries);
   assert(length <= payloadBytesMax, "a batch holds at most 1 GiB of entries");
   return batchBytes(length);
+}
+
+function addLength(sum: number, chunk: Uint8Array): number {
+  return sum + chunk.length;
 }
 
 /** The length of `entries` as records of `header`'s version, even if they are too long for a payload. */
@@ -134,15 +141,19 @@ const trailer = newDraft(trailerBytes);
 
 /**
  * Writes `batch`, as `segment` needs it, at the start of `into`, which must have room for it. Returns its
- * length. It has no stamps yet.
+ * length. It has no stamps yet. `records` are those of its entries, if the caller has them.
  */
 export function encodeBatch(
   batch: Batch,
   { header, seed }: { readonly header: SegmentHeader; readonly seed: number },
   into: Uint8Array,
+  records?: readonly Uint8Array[],
 ): number {
   const isOld = header.version === 3;
-  const offset = (isOld ? writeOldRecords : writeRecords)(into, batchHeaderBytes, batch.entries);
+  const offset = isOld
+    ? writeOldRecords(into, batchHeaderBytes, batch.entries)
+    : (records?.reduce((end, chunk) => writeRaw(into, end, chunk), batchHeaderBytes) ??
+      writeRecords(into, batchHeaderBytes, batch.entries));
   const length = batchBytes(offset - batchHeaderBytes);
   assert(length <= into.length, "the buffer has room for the batch");
   into.fill(0, offset, length - trailerBytes);

@@ -1,0 +1,39 @@
+import type { LogIndex } from "@quorate/core";
+import type { Proposal } from "./proposal.ts";
+
+/**
+ * The commands that this replica has put into its log, in the order of the log. One that is given up stays
+ * until its entry is applied or replaced, so there are no more than the log has entries.
+ */
+export class AppendedProposals {
+  #proposals: Proposal[] = [];
+  /** How many of them have been taken, counted from the first. */
+  #takenCount = 0;
+
+  /** Adds `proposal`, whose index must be beyond all others. */
+  push(proposal: Proposal): void {
+    this.#proposals.push(proposal);
+  }
+
+  /** Removes and returns those up to `index`. */
+  takeUpTo(index: LogIndex): readonly Proposal[] {
+    const all = this.#proposals;
+    const from = this.#takenCount;
+    let end = from;
+    while (end < all.length && (all[end]?.index ?? index) <= index) end++;
+    if (end === from) return none;
+    // Cutting only once half of the array is gone keeps the cost per command constant.
+    const isCut = 2 * end >= all.length;
+    if (isCut) this.#proposals = all.slice(end);
+    this.#takenCount = isCut ? 0 : end;
+    return from === 0 && end === all.length ? all : all.slice(from, end);
+  }
+
+  /** Removes and returns those from `index` on. */
+  takeFrom(index: LogIndex): readonly Proposal[] {
+    const before = this.#proposals.findLastIndex((proposal) => proposal.index < index);
+    return this.#proposals.splice(Math.max(before + 1, this.#takenCount));
+  }
+}
+
+const none: readonly Proposal[] = [];

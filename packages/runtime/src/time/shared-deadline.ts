@@ -1,0 +1,57 @@
+import type { Clock } from "../api/ports.ts";
+import type { DeadlineKey, Deadlines, Expiring } from "./deadlines.ts";
+
+/**
+ * One deadline for the calls of one turn that have the same timeout. Their time runs from `start`, which
+ * comes after all of them: so the clock is read once, and none expires early.
+ */
+export class SharedDeadline<Call> implements Expiring {
+  readonly timeoutMs: number;
+  /** When the time is over, on the replica's clock; infinite before `start`. */
+  at: number = Number.POSITIVE_INFINITY;
+  readonly #deadlines: Deadlines;
+  readonly #onExpired: (call: Call) => void;
+  readonly #calls: Call[];
+  #pendingCount = 1;
+  #key: DeadlineKey | undefined;
+
+  /** `onExpired` is called for `first` and all that join it, even those that have ended, unless all have. */
+  constructor(
+    deadlines: Deadlines,
+    timeoutMs: number,
+    onExpired: (call: Call) => void,
+    first: Call,
+  ) {
+    this.#deadlines = deadlines;
+    this.timeoutMs = timeoutMs;
+    this.#onExpired = onExpired;
+    this.#calls = [first];
+  }
+
+  /** Adds `call` if it may share this deadline. Returns whether it did. */
+  join(call: Call, timeoutMs: number): boolean {
+    if (timeoutMs !== this.timeoutMs || this.#key !== undefined || this.#pendingCount === 0) {
+      return false;
+    }
+    this.#calls.push(call);
+    this.#pendingCount++;
+    return true;
+  }
+
+  /** Lets the time run, unless it does already, or all calls have ended. */
+  start(clock: Clock): void {
+    if (this.#key !== undefined || this.#pendingCount === 0) return;
+    const now = clock.now();
+    this.at = now + this.timeoutMs;
+    this.#key = this.#deadlines.add(this, this.timeoutMs, now);
+  }
+
+  /** One of its calls has ended. */
+  leave(): void {
+    if (--this.#pendingCount === 0) this.#deadlines.remove(this.#key);
+  }
+
+  onDeadline(): void {
+    for (const call of this.#calls) this.#onExpired(call);
+  }
+}

@@ -1,0 +1,165 @@
+import { at, type Entry, type LogIndex, none, type Term } from "@quorate/core";
+import { commandRecordBytes, writeCommandHead } from "./entry.ts";
+import { writeRaw } from "./protobuf.ts";
+
+/**
+ * Successive entries with their records, which lie one after the other in a buffer. A *record* is an entry as
+ * a field of a message: its tag, its length and its bytes. The log holds the same.
+ */
+class Run {
+  readonly buffer: ArrayBufferLike;
+  readonly firstIndex: LogIndex;
+  /** The data of each entry: the very view that it has, and no other entry. */
+  readonly data: Uint8Array[] = [];
+  /** Where each record begins in the buffer, and where the last one ends. */
+  readonly starts: number[];
+
+  constructor(buffer: ArrayBufferLike, start: number, firstIndex: LogIndex) {
+    this.buffer = buffer;
+    this.firstIndex = firstIndex;
+    this.starts = [start];
+  }
+
+  /** Whether the entry at `index`, whose record begins at `start` of the buffer, may be added. */
+  isNext(index: LogIndex, start: number): boolean {
+    const count = this.data.length;
+    return index === this.firstIndex + count && start === this.starts[count];
+  }
+}
+
+/** Up to how many runs are kept, and up to how many bytes of memory they may hold on to. */
+const runCountMax = 1024;
+const heldBytesMax = 32 * 1024 * 1024;
+
+/**
+ * The records of recent entries, as they were proposed or received. So an entry is encoded once, and the same
+ * bytes go to every follower and to every log. This is only a cache: what it lacks is encoded again.
+ */
+export class Runs {
+  #runs: Run[] = [];
+  #heldBytes = 0;
+
+  /**
+   * Notes that the record of the entry at `index`, which has `data`, is from `start` to `end` of `buffer`.
+   * Neither may change any more.
+   */
+  add(
+    index: LogIndex,
+    data: Uint8Array,
+    buffer: ArrayBufferLike,
+    start: number,
+    end: number,
+  ): void {
+    let run = this.#runs.length > 0 ? this.#runs[this.#runs.length - 1] : undefined;
+    if (run?.buffer !== buffer || !run.isNext(index, start)) {
+      if (this.#runs.length >= runCountMax || this.#heldBytes >= heldBytesMax) return;
+      if (run?.buffer !== buffer) this.#heldBytes += buffer.byteLength;
+      run = new Run(buffer, start, index);
+      this.#runs.push(run);
+    }
+    run.data.push(data);
+    run.starts.push(end);
+  }
+
+  /** The records of `entries`, in chunks; undefined unless there are any, and all are known. */
+  recordsOf(entries: readonly Entry[]): Uint8Array[] | undefined {
+    const chunks: Uint8Array[] = [];
+    let done = 0;
+    for (let place = 0; place < this.#runs.length && done < entries.length; place++) {
+      const { buffer, firstIndex, data, starts } = at(this.#runs, place);
+      const first = at(entries, done).index - firstIndex;
+      const count = first < 0 ? 0 : countAlike(entries, done, data, first);
+      if (count === 0) continue;
+      const start = at(starts, first);
+      chunks.push(new Uint8Array(buffer, start, at(starts, first + count) - start));
+      done += count;
+    }
+    return done > 0 && done === entries.length ? chunks : undefined;
+  }
+
+  /** Lets go of all records. */
+  forget(): void {
+    if (this.#runs.length > 0) this.#runs = [];
+    this.#heldBytes = 0;
+  }
+}
+
+/** How many of `entries`, from `from` on, have the `data` from `first` on. */
+function countAlike(
+  entries: readonly Entry[],
+  from: number,
+  data: readonly Uint8Array[],
+  first: number,
+): number {
+  const most = Math.min(entries.length - from, data.length - first);
+  let count = 0;
+  while (count < most && entries[from + count]?.data === data[first + count]) count++;
+  return count;
+}
+
+/** The least and the most bytes that records share a buffer of. Each is twice as long as the one before. */
+const sharedBytesMin = 1024;
+const sharedBytesMax = 64 * 1024;
+/** Records of up to this many bytes share a buffer. */
+const recordBytesMax = sharedBytesMax / 8 + 64;
+
+const nothing = new Uint8Array(0);
+
+/**
+ * Copies commands, since the originals belong to their callers, straight into the records of the entries that
+ * they are about to become. Short ones share a buffer: one for each would take more memory than the command,
+ * and they are all needed for about the same time.
+ */
+export class RunWriter {
+  readonly #runs: Runs;
+  #shared: Uint8Array = nothing;
+  #sharedBuffer: ArrayBufferLike = nothing.buffer;
+  #usedBytes = 0;
+  /** The latest copy, the entry that it was made for, and where its record is. */
+  #data: Uint8Array = nothing;
+  #term: Term = none;
+  #index: LogIndex = none;
+  #buffer: ArrayBufferLike = nothing.buffer;
+  #start = 0;
+  #end = 0;
+
+  constructor(runs: Runs) {
+    this.#runs = runs;
+  }
+
+  /** A copy of `command`, which is expected to become the entry at `index`. Throws if it cannot be read. */
+  copy(command: Uint8Array, term: Term, index: LogIndex): Uint8Array {
+    const { length } = command;
+    const recordBytes = commandRecordBytes(term, index, length);
+    const isShared = recordBytes <= recordBytesMax;
+    if (isShared && this.#usedBytes + recordBytes > this.#shared.length) this.#renew(recordBytes);
+    const bytes = isShared ? this.#shared : new Uint8Array(recordBytes);
+    const start = isShared ? this.#usedBytes : 0;
+    const dataStart = writeCommandHead(bytes, start, term, index, length);
+    // An array whose memory was given away is empty, and only `set` tells it from one that always was.
+    if (length === 0) bytes.set(command, dataStart);
+    this.#end = writeRaw(bytes, dataStart, command);
+    if (isShared) this.#usedBytes = this.#end;
+    this.#buffer = isShared ? this.#sharedBuffer : bytes.buffer;
+    this.#start = start;
+    this.#term = term;
+    this.#index = index;
+    this.#data = new Uint8Array(this.#buffer, dataStart, length);
+    return this.#data;
+  }
+
+  /** `data` has become the entry at `index`. If that is the latest copy, and as expected, it joins the runs. */
+  onAppended(data: Uint8Array, term: Term, index: LogIndex): void {
+    if (data !== this.#data || term !== this.#term || index !== this.#index) return;
+    this.#runs.add(index, data, this.#buffer, this.#start, this.#end);
+    this.#data = nothing;
+    this.#buffer = this.#sharedBuffer;
+  }
+
+  #renew(recordBytes: number): void {
+    const wanted = Math.max(sharedBytesMin, 2 * this.#shared.length, recordBytes);
+    this.#sharedBuffer = new ArrayBuffer(Math.min(wanted, sharedBytesMax));
+    this.#shared = new Uint8Array(this.#sharedBuffer);
+    this.#usedBytes = 0;
+  }
+}
