@@ -1,22 +1,29 @@
 // Whole hosts in one process, on a clock that moves only while a test waits.
-import { type Entry, joinChunks, type NodeId, RaftError } from "@quorate/core";
+import { assert, type Entry, joinChunks, type NodeId, RaftError } from "@quorate/core";
 import type { Clock, Disk, StateMachine } from "@quorate/runtime";
 import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
+import { decodeData, encodeData } from "@quorate/typed";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { type Disks, type Host, type HostSettings, openHost } from "../src/index.ts";
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+
+/** `value`, which a test is sure to have. */
+export function found<T>(value: T | undefined): T {
+  assert(value !== undefined, "a test has what it counts on");
+  return value;
+}
 
 /** Keeps the commands as words. */
 export class Words implements StateMachine<undefined, string[]> {
   words: string[] = [];
   readonly snapshots = {
     kind: "memory" as const,
-    save: () => [encoder.encode(JSON.stringify(this.words))],
+    save: () => [encoder.encode(this.words.join(" "))],
     restore: async (chunks: AsyncIterable<Uint8Array>) => {
       const read: Uint8Array[] = [];
       for await (const chunk of chunks) read.push(chunk);
-      this.words = JSON.parse(decoder.decode(joinChunks(read)));
+      this.words = decoder.decode(joinChunks(read)).match(/\S+/g) ?? [];
     },
   };
 
@@ -36,8 +43,7 @@ export const words = { stateMachine: (): Words => new Words() };
 /** The directories of one run of a host. */
 export class MemoryDisks implements Disks {
   readonly directories = new Map<string, MemoryDisk>();
-  /** Called before each creation and removal of a directory. */
-  onChange: (name: string) => void = () => {};
+
   #isDead = false;
 
   async list(): Promise<readonly string[]> {
@@ -46,7 +52,7 @@ export class MemoryDisks implements Disks {
 
   async open(name: string): Promise<Disk> {
     if (!this.directories.has(name)) this.#change(name, new MemoryDisk());
-    return this.directories.get(name)!;
+    return found(this.directories.get(name));
   }
 
   async remove(name: string): Promise<void> {
@@ -62,7 +68,6 @@ export class MemoryDisks implements Disks {
   }
 
   #change(name: string, disk: MemoryDisk | undefined): void {
-    this.onChange(name);
     if (this.#isDead) throw new RaftError("storage_failed", "the process is dead");
     if (disk === undefined) this.directories.delete(name);
     else this.directories.set(name, disk);
@@ -95,7 +100,11 @@ export class Cluster {
   }
 
   host(id: NodeId): Host {
-    return this.hosts.get(id)!;
+    return found(this.hosts.get(id));
+  }
+
+  disksOf(id: NodeId): MemoryDisks {
+    return found(this.disks.get(id));
   }
 
   /** Starts a host, which joins unless it is one of the first. */
@@ -121,10 +130,7 @@ export class Cluster {
       disks,
       clock,
       random: new SeededRandom(++this.#seed),
-      values: {
-        encode: (value) => encoder.encode(JSON.stringify([value])),
-        decode: (bytes) => JSON.parse(decoder.decode(bytes))[0],
-      },
+      values: { encode: encodeData, decode: decodeData },
       onError: (error) => void (run.isDead || this.errors.push(`${id} ${error.message}`)),
       ...this.#settings,
       ...settings,
@@ -138,20 +144,22 @@ export class Cluster {
   async add(id: NodeId, settings: Partial<HostSettings> = {}): Promise<Host> {
     const [member] = this.hosts.values();
     const host = await this.start(id, settings);
-    await this.run(member!.members.add({ id, address: "" }));
+    await this.run(found(member).members.add({ id, address: "" }));
     return host;
   }
 
   kill(id: NodeId): void {
-    this.#runs.get(id)!.isDead = true;
+    found(this.#runs.get(id)).isDead = true;
     this.hub.kill(id);
-    this.disks.set(id, this.disks.get(id)!.afterKill());
+    this.disks.set(id, this.disksOf(id).afterKill());
     this.hosts.delete(id);
   }
 
-  /** Calls all hosts at once. */
-  onAll<T>(call: (host: Host) => Promise<T>): Promise<T[]> {
-    return this.run(Promise.all([...this.hosts.values()].map(call)));
+  /** Calls all hosts at once, and returns the result of the one that was started first. */
+  async onAll<T>(call: (host: Host) => Promise<T>): Promise<T> {
+    const calls = [...this.hosts.values()].map(call);
+    await this.run(Promise.all(calls));
+    return found(calls[0]);
   }
 
   /** Lets time pass until `work` has settled. */
@@ -182,7 +190,7 @@ export class Cluster {
 
   /** The directories of copies on a host. */
   directoriesOf(id: NodeId): string[] {
-    return [...this.disks.get(id)!.directories.keys()].filter((name) => name !== "catalog").sort();
+    return [...this.disksOf(id).directories.keys()].filter((name) => name !== "catalog").sort();
   }
 
   /** How many directories of copies each running host has, by id. */

@@ -1,22 +1,22 @@
 import type { Replica } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { Cluster, Words, words } from "./cluster.ts";
+import { Cluster, found, Words, words } from "./cluster.ts";
 
 async function wordsOf(cluster: Cluster, replica: Replica<undefined, string[]>): Promise<string[]> {
   return (await cluster.run(replica.read(undefined))).answer;
 }
 
-test("calls on all hosts create shards once, whose leaders are even without an election timeout", async () => {
+test("calls on all hosts create shards once, with even leaders and no election timeout", async () => {
   const cluster = await Cluster.start(3);
-  const [shards] = await cluster.onAll((host) => host.shards("../ä b", { count: 6, ...words }));
-  await cluster.run(Promise.all(shards!.all.map((shard) => shard.propose("a"))));
+  const shards = await cluster.onAll((host) => host.shards("../ä b", { count: 6, ...words }));
+  await cluster.run(Promise.all(shards.all.map((shard) => shard.propose("a"))));
   expect(cluster.clock.now()).toBeLessThan(1000);
   expect(cluster.leaderCounts).toEqual([2, 2, 2]);
   expect(cluster.directoriesOf(2)).toEqual([1, 2, 3, 4, 5, 6].map((id) => `group-${id}-2`));
   const host = cluster.host(1);
   const again = await cluster.run(host.shards("../ä b", { count: 6, ...words }));
-  expect(again.all[0]).toBe(shards!.all[0]);
+  expect(again.all[0]).toBe(shards.all[0]);
   await expect(cluster.run(host.shards("../ä b", { count: 5, ...words }))).rejects.toThrow(
     "exists as 6 shards, and cannot become 5 shards",
   );
@@ -70,15 +70,17 @@ test("a name that is used again is another group, also for a host that was down"
   expect(cluster.directoriesOf(3)).toEqual(["group-2-3"]);
 });
 
-test("a host that has lost a directory neither founds nor votes again, even with an old catalog", async () => {
+test("a host that has lost a directory founds nothing again, even with an old catalog", async () => {
   const cluster = await Cluster.start(3);
-  const [first] = await cluster.run(Promise.all([1, 2].map((id) => cluster.host(id).replica("a", words))));
+  const [first] = await cluster.run(
+    Promise.all([1, 2].map((id) => cluster.host(id).replica("a", words))),
+  );
   // Without a snapshot, host 3 will remember that it is to found the group, and not that it has.
-  cluster.disks.get(3)!.directories.get("catalog")!.rename = () => new Promise(() => {});
+  found(cluster.disksOf(3).directories.get("catalog")).rename = () => new Promise(() => {});
   await cluster.run(cluster.host(3).replica("a", words));
-  await cluster.run(first!.propose("kept"));
+  await cluster.run(found(first).propose("kept"));
   cluster.kill(3);
-  cluster.disks.get(3)!.directories.delete("group-1-3");
+  cluster.disksOf(3).directories.delete("group-1-3");
   cluster.hub.cut(1, 3);
   cluster.hub.cut(2, 3);
   const host = await cluster.start(3);
@@ -98,27 +100,27 @@ longTest("a group whose only copy is lost is not founded anew, and says so", asy
   const cluster = await Cluster.start(1);
   await cluster.run((await cluster.run(cluster.host(1).replica("a", words))).propose("a"));
   cluster.kill(1);
-  const disk = cluster.disks.get(1)!.directories.get("group-1-1")!;
+  const disk = found(cluster.disksOf(1).directories.get("group-1-1"));
   for (const name of await disk.list()) await disk.remove(name);
   const replica = await cluster.run((await cluster.start(1)).replica("a", words));
   await expect(wordsOf(cluster, replica)).rejects.toMatchObject({ code: "unavailable" });
   await cluster.until(() => cluster.errors.length === 2);
   expect(cluster.errors[1]).toContain("only host.remove frees the name");
   cluster.kill(1);
-  cluster.disks.get(1)!.directories.delete("catalog");
+  cluster.disksOf(1).directories.delete("catalog");
   await expect(cluster.start(1)).rejects.toMatchObject({ code: "log_lost" });
 });
 
 longTest("groups work after a crash of all hosts, while the catalog has no majority", async () => {
   const cluster = await Cluster.start(5);
   const options = { ...words, hosts: [1, 2, 3] };
-  const [first] = await cluster.onAll((host) => host.replica("a", options));
-  await cluster.run(first!.propose("before"));
+  const first = await cluster.onAll((host) => host.replica("a", options));
+  await cluster.run(first.propose("before"));
   for (const id of [1, 2, 3, 4, 5]) cluster.kill(id);
   for (const id of [2, 3]) await cluster.start(id);
-  const [second] = await cluster.onAll((host) => host.replica("a", options));
-  await cluster.run(second!.propose("after"));
-  expect(await wordsOf(cluster, second!)).toEqual(["before", "after"]);
+  const second = await cluster.onAll((host) => host.replica("a", options));
+  await cluster.run(second.propose("after"));
+  expect(await wordsOf(cluster, second)).toEqual(["before", "after"]);
   await expect(
     cluster.run(cluster.host(2).replica("b", { ...words, timeoutMs: 500 })),
   ).rejects.toMatchObject({ code: "unavailable", outcome: "not-applied" });
@@ -151,20 +153,20 @@ longTest("the option groups runs what the program has never asked for", async ()
 
 test("shards that fail on one host stop alone, with one error", async () => {
   const cluster = await Cluster.start(3);
-  const broken = Object.assign(new Words(), {
-    apply: () => {
+  class Broken extends Words {
+    override apply(): never {
       throw new Error("no such word");
-    },
-  });
-  const [shards] = await cluster.onAll((host) =>
+    }
+  }
+  const shards = await cluster.onAll((host) =>
     host.shards("a", {
       count: 3,
-      stateMachine: (shard) => (host.id === 1 && shard > 0 ? Object.create(broken) : new Words()),
+      stateMachine: (shard) => (host.id === 1 && shard > 0 ? new Broken() : new Words()),
     }),
   );
-  await cluster.run(Promise.allSettled(shards!.all.map((shard) => shard.propose("a"))));
+  await cluster.run(Promise.allSettled(shards.all.map((shard) => shard.propose("a"))));
   await cluster.until(() => cluster.errors.length > 0);
-  for (const shard of shards!.all) expect(await wordsOf(cluster, shard)).toEqual(["a"]);
+  for (const shard of shards.all) expect(await wordsOf(cluster, shard)).toEqual(["a"]);
   const { groups } = cluster.host(1).status();
   expect(groups.map(({ state }) => state)).toEqual(["running", "failed", "failed"]);
   expect(cluster.errors).toEqual([
@@ -181,5 +183,5 @@ longTest("all copies on a host share its memory", async () => {
   const { all } = await cluster.run(cluster.host(1).shards("a", { count: 4, stateMachine: sized }));
   for (const shard of all.slice(0, 3)) await cluster.run(shard.propose("a"));
   await cluster.pass(1000);
-  await expect(cluster.run(all[3]!.propose("a"))).rejects.toMatchObject({ code: "busy" });
+  await expect(cluster.run(found(all[3]).propose("a"))).rejects.toMatchObject({ code: "busy" });
 });

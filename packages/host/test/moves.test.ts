@@ -3,7 +3,7 @@ import type { Replica } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Host } from "../src/index.ts";
-import { Cluster, Words, words } from "./cluster.ts";
+import { Cluster, found, Words, words } from "./cluster.ts";
 
 /** Hosts with `count` shards, each of which has the word "a". */
 async function withShards(hostCount: number, count: number, copies = 3) {
@@ -21,7 +21,7 @@ async function withShards(hostCount: number, count: number, copies = 3) {
   return { cluster, shards, expectWordsOn };
 }
 
-test("a fourth host takes its share of copies and leaders, and one that removes itself gives them up", async () => {
+test("a fourth host takes its share of copies and leaders, and the first removes itself", async () => {
   const { cluster, expectWordsOn } = await withShards(3, 4);
   await cluster.add(4);
   await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3");
@@ -74,7 +74,7 @@ longTest("a host that returns leads again, and a transfer by the program stays",
   await cluster.until(() => cluster.leaderCounts.reduce((a, b) => a + b) === 6);
   await cluster.start(3);
   await cluster.until(() => cluster.leaderCounts.join() === "2,2,2");
-  const led = shards.find((shard) => shard.status().leader === 1)!;
+  const led = found(shards.find((shard) => shard.status().leader === 1));
   await cluster.run(led.transferLeadership(2));
   await cluster.pass(30_000);
   expect(cluster.leaderCounts).toEqual([1, 3, 2]);
@@ -82,12 +82,13 @@ longTest("a host that returns leads again, and a transfer by the program stays",
 
 longTest("a plain state machine gets no entry twice when its copy returns", async () => {
   const cluster = await Cluster.start(4);
-  const [restorable, plain] = [new Words(), Object.assign(new Words(), { snapshots: undefined })];
+  const [restorable, plain] = [new Words(), new Words()];
+  Object.assign(plain, { snapshots: undefined });
   const ask = (name: string, own: Words) =>
     cluster.onAll((host) => host.replica(name, host.id === 1 ? { stateMachine: own } : words));
   await cluster.pass(200);
-  for (const [replica] of [await ask("a", restorable), await ask("b", plain)]) {
-    await cluster.run(replica!.propose("a"));
+  for (const replica of [await ask("a", restorable), await ask("b", plain)]) {
+    await cluster.run(replica.propose("a"));
   }
   await cluster.until(() => restorable.words.length + plain.words.length === 2);
   const { members } = cluster.host(2);
@@ -117,3 +118,17 @@ longTest("moves converge wherever a host dies among them", async () => {
     expect(cluster.errors).toEqual([]);
   }
 });
+
+longTest(
+  "the first groups wait a little for hosts that start late, and then need no move",
+  async () => {
+    const cluster = await Cluster.start(4, { groups: () => words });
+    cluster.kill(4);
+    const asking = cluster.host(1).shards("s", { count: 4, ...words });
+    await cluster.pass(1000);
+    await cluster.start(4);
+    await cluster.run(asking);
+    await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3");
+    expect(cluster.directoriesOf(4)).toEqual(["group-2-4", "group-3-4", "group-4-4"]);
+  },
+);

@@ -33,9 +33,9 @@ export type GroupLimits = Partial<
 >;
 
 /**
- * Makes the state machine for a copy on this host. `shard` is 0 in a group without shards. If the copy `isNew`,
- * it begins with an empty log: a state that is durable by itself must be emptied, since it is that of an
- * earlier copy.
+ * Makes the state machine for a copy on this host. `shard` is 0 in a group without shards. If the copy
+ * `isNew`, it begins with an empty log: a state that is durable by itself must be emptied, since it is that
+ * of an earlier copy.
  */
 export type NewGroupMachine<Query, Answer> = (
   shard: number,
@@ -47,9 +47,9 @@ export type NewGroupMachine<Query, Answer> = (
 ) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>;
 
 /**
- * What a group replicates. A copy may leave this host and return, and then needs an empty state again. A plain
- * state machine is restored to its beginning for that; without snapshots of the kind `memory`, it serves one
- * copy only.
+ * What a group replicates. A copy may leave this host and return, and then needs an empty state again. A
+ * plain state machine is restored to its beginning for that; without snapshots of the kind `memory`, it
+ * serves one copy only.
  */
 export type GroupMachine<Query, Answer> =
   | StateMachine<Query, Answer>
@@ -126,7 +126,9 @@ export interface Host {
   ): Promise<Shards<Query, Answer>>;
   /** Removes a group, or shards, with their data, from all hosts. The name is free again. */
   remove(name: string, options?: CallOptions): Promise<void>;
-  /** What this host knows of the hosts and the groups. The details of one are in the status of its replica. */
+  /**
+   * What this host knows of the hosts and the groups. The details of one are in the status of its replica.
+   */
   status(): HostStatus;
   /**
    * What is wrong with the hosts and the copies here, and what to do; empty if all is well. One cause is told

@@ -82,8 +82,8 @@ export class Catalog {
   }
 
   /**
-   * Proposes `change` until it is applied here, and resolves then; never, if it is no longer wanted before, or
-   * the host closes. Changes that wait together share an entry.
+   * Proposes `change` until it is applied here, and resolves then; never, if it is no longer wanted before,
+   * or the host closes. Changes that wait together share an entry.
    */
   submit(change: Change, isWanted: () => boolean = always): Promise<void> {
     const key = encodeChanges([change]).join();

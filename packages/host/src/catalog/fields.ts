@@ -84,7 +84,7 @@ export class FieldReader {
     return decodeUtf8(bytes);
   }
 
-  check(holds: boolean, flaw: string): asserts holds {
-    if (!holds) throw new RaftError("malformed", `in the catalog, ${flaw}`);
+  check(holds: boolean, problem: string): asserts holds {
+    if (!holds) throw new RaftError("malformed", `in the catalog, ${problem}`);
   }
 }

@@ -6,7 +6,7 @@ import { newCatalogState } from "./state.ts";
 
 function example(name: string): Uint8Array {
   const page = readFileSync(new URL("../../FORMAT.md", import.meta.url), "utf8");
-  const [block = ""] = page.split(`\`\`\`hex ${name}\n`)[1]!.split("```");
+  const [block = ""] = page.split(`hex ${name}\n`)[1]?.split("```") ?? [];
   return Uint8Array.from(Buffer.from(block.replaceAll(/#.*|\s/g, ""), "hex"));
 }
 

@@ -40,7 +40,9 @@ export interface Move {
 export interface GroupRecord {
   readonly id: GroupId;
   readonly named: NameRecord;
-  /** The generation of the next copy. It counts the placements and the moves so far, and so names the last. */
+  /**
+   * The generation of the next copy. It counts the placements and the moves so far, and so names the last.
+   */
   readonly generation: number;
   /** The first voters; empty until the group is placed. */
   readonly founders: readonly NodeId[];

@@ -18,9 +18,9 @@ const diskWorkCountMax = 16;
 
 // In election timeouts:
 /** How long a copy waits for the program, or for anything else, before its host acts and says so. */
-export const patienceTimeouts = 10;
+export const waitTimeouts = 10;
 /** How long a copy that has no log yet waits for the program before it makes room for one elsewhere. */
-const newPatienceTimeouts = 2;
+const newWaitTimeouts = 2;
 
 /** The groups that a host has to do with: it has a copy, or its program has asked for them. */
 export class Copies {
@@ -95,7 +95,7 @@ export class Copies {
       const timeouts = this.waitedMs(group) / electionMs;
       if (waitsFor === "machine") void group.review();
       else if (waitsFor === "program") this.#onUnclaimed(group, timeouts);
-      else if (timeouts < patienceTimeouts) continue;
+      else if (timeouts < waitTimeouts) continue;
       else if (waitsFor === "room") group.retry();
       else troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
     }
@@ -112,12 +112,12 @@ export class Copies {
     const { record, name } = group;
     if (record === undefined) return;
     const own = copyOn(record, host);
-    if (timeouts >= patienceTimeouts) {
+    if (timeouts >= waitTimeouts) {
       troubles.note("unclaimed", name, (groups) => unclaimed(host, groups));
       if (own === undefined) group.giveUp();
     }
-    const patience = own?.state === "new" ? newPatienceTimeouts : patienceTimeouts;
-    if (timeouts < patience || record.declined.includes(host)) return;
+    const limit = own?.state === "new" ? newWaitTimeouts : waitTimeouts;
+    if (timeouts < limit || record.declined.includes(host)) return;
     const isWanted = (): boolean => group.definition === undefined;
     void catalog.submit({ kind: "decline", group: group.id, host }, isWanted);
     if (this.#declined.has(record.named)) return;

@@ -29,7 +29,9 @@ export class Directories {
     return this.#copies.get(group) ?? [];
   }
 
-  /** Rejects with `log_lost` if copies have outlived it: a new catalog would give their ids to other groups. */
+  /**
+   * Rejects with `log_lost` if copies have outlived it: a new catalog would give their ids to other groups.
+   */
   async openCatalog(): Promise<Disk> {
     const disk = await this.#disks.open(catalogName);
     if (this.#copies.size === 0 || (await holdsLog(disk))) return disk;

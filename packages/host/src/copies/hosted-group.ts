@@ -58,8 +58,8 @@ export interface GroupHost extends OpenCopyHost {
 
 /**
  * One group as a host sees it. Whenever the catalog or the program says something new, it makes the copy and
- * the directories here follow, one step at a time. Each step follows from the catalog and the disk alone, so a
- * crash between two of them needs no recovery.
+ * the directories here follow, one step at a time. Each step follows from the catalog and the disk alone, so
+ * a crash between two of them needs no recovery.
  */
 export class HostedGroup implements GroupPlace {
   readonly id: GroupId;

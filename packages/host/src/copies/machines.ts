@@ -27,7 +27,7 @@ export class Machines {
     return this.#held.has(given);
   }
 
-  /** The state machine for a copy, until `release`. Rejects with `invalid_options`, or what the program throws. */
+  /** A state machine for a copy, until `release`. Rejects with `invalid_options`, or the program's error. */
   async take(given: GivenMachine, shard: number, copy: CopyFacts): Promise<Machine> {
     const made = typeof given === "function" ? given(shard, copy) : given;
     const machine = isMaker(made) ? made.newStateMachine(this.#clock) : made;

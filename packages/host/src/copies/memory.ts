@@ -19,7 +19,7 @@ const growthBytesMin = 64 * kibi;
 
 /** What one copy tells of its memory. */
 export interface MemoryShare {
-  onUse(stateBytes: number, logBytes: number): void;
+  readonly onUse: (stateBytes: number, logBytes: number) => void;
   end(): void;
 }
 

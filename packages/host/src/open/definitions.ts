@@ -41,8 +41,7 @@ export class Definitions {
     options: GroupLimits & { readonly stateMachine: GroupMachine<Query, Answer> },
     isShards: boolean,
   ): Definition {
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a host only passes queries on
-    const stateMachine = options.stateMachine as GivenMachine;
+    const stateMachine: GivenMachine = options.stateMachine;
     checkGiven(stateMachine);
     if (isShards && isSingle(stateMachine)) {
       refuse(

@@ -175,7 +175,7 @@ export class RunningHost implements Host {
       handle = this.#parts.router.replicaOf(group, { ...group.definition?.limits, host: this.id });
       this.#handles.set(group, handle);
     }
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the types are those of its state machine
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its state machine has these types
     return handle as Replica<Query, Answer>;
   }
 

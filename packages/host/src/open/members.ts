@@ -30,6 +30,8 @@ export class Members implements HostMembers {
       const as = voters.includes(id) || voters.length < voterCountMax ? "voter" : "learner";
       return { kind: "add", id, address: host.address, as };
     });
+    // So that the status here has it.
+    await call.catchUp();
     if (this.#host.catalog.state.drains.has(id)) {
       await call.submit({ kind: "drain", host: id, drain: undefined });
     }
@@ -99,7 +101,7 @@ export class Members implements HostMembers {
       const wish = wishFor(members.list());
       try {
         await members.change(wish, call.left);
-        break;
+        return;
       } catch (error) {
         const { code, reason } = expected(error);
         if (!passing.has(code)) throw error;
@@ -110,8 +112,6 @@ export class Members implements HostMembers {
         await call.pause(electionMs / 10, `its turn: ${reason}`);
       }
     }
-    // So that the next call here knows of it.
-    if (wishFor(members.list()).kind === "add") await call.catchUp();
   }
 }
 

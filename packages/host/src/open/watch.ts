@@ -1,10 +1,10 @@
-import { membersOf, type NodeId, none, RaftError } from "@quorate/core";
+import { isMember, membersOf, type NodeId, none, RaftError } from "@quorate/core";
 import { type Clock, explain, routinely, type Timer } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { nameOf } from "../catalog/state.ts";
-import { type Copies, patienceTimeouts } from "../copies/copies.ts";
+import { type Copies, waitTimeouts } from "../copies/copies.ts";
 import type { Troubles } from "../copies/troubles.ts";
 import { Planner } from "../placement/planner.ts";
 
@@ -97,11 +97,12 @@ export class Watch {
     const silent = membersOf(status.confState).filter((host) => !links.isAlive(host));
     if (status.leader === none && silent.length === 0) silent.push(none);
     this.#silences = new Map(silent.map((host) => [host, (this.#silences.get(host) ?? 0) + 1]));
-    const long = silent.filter((host) => (this.#silences.get(host) ?? 0) >= patienceTimeouts);
+    const long = silent.filter((host) => (this.#silences.get(host) ?? 0) >= waitTimeouts);
     for (const host of long) {
       troubles.note(`silent ${host}`, undefined, () => {
         const peer = status.peers.find((each) => each.id === host);
         if (host !== none) return unheard(id, host, peer?.lostReason);
+        if (!isMember(status.confState, id)) return unadded(id);
         const [finding] = explain(status);
         const detail = finding === undefined ? "" : ` ${finding.message} ${finding.remedy}`;
         return new RaftError("unavailable", `the hosts have no leader for their catalog.${detail}`);
@@ -132,6 +133,11 @@ function unheard(self: NodeId, host: NodeId, reason: string | undefined): RaftEr
     `host ${self} does not hear host ${host}${reason === undefined ? "" : ` (${reason})`}: start it, or ` +
       `call members.remove(${host}) if it is lost, so that its copies are made anew`,
   );
+}
+
+function unadded(self: NodeId): RaftError {
+  const message = `host ${self} was started to join, and waits: call members.add on one of the others`;
+  return new RaftError("unavailable", message);
 }
 
 function overdue(groups: string): RaftError {

@@ -21,7 +21,9 @@ export const transferCountMax = 4;
 const settleTimeouts = 2;
 /** How long a leadership that was transferred here stays. */
 const giftTimeouts = 600;
-/** The longest pause between two attempts. It doubles, so a host that cannot keep leading does little harm. */
+/**
+ * The longest pause between two attempts. It doubles, so a host that cannot keep leading does little harm.
+ */
 const pauseTimeoutsMax = 256;
 
 /** Who has transferred the leadership to a copy, and when. Probably a program has asked for that. */

@@ -30,14 +30,13 @@ export class Mover {
   /** Works on the move of `group` from now on; on none without a group. */
   follow(group: GroupRecord | undefined): void {
     const move = group?.move;
-    const isDue =
-      move !== undefined &&
-      !group?.copies.some(({ node, state }) => node === move.to && state === "new");
-    const key = isDue ? `${group?.generation} ${move.isCancelled}` : undefined;
+    const joiner = group?.copies.find(({ node }) => node === move?.to);
+    const isDue = group !== undefined && move !== undefined && joiner?.state !== "new";
+    const key = isDue ? `${group.generation} ${move.isCancelled}` : undefined;
     if (key === this.#work?.key) return;
     this.#work?.stop.abort();
     this.#work = key === undefined ? undefined : { key, stop: new StopSignal() };
-    if (group && move && this.#work) void this.#persist(group, move, this.#work.stop);
+    if (isDue && this.#work !== undefined) void this.#persist(group, move, this.#work.stop);
   }
 
   async #persist({ id, generation }: GroupRecord, move: Move, signal: StopSignal): Promise<void> {
@@ -60,9 +59,9 @@ export class Mover {
 }
 
 /**
- * Changes the members of a group as `move` says. Resolves with what became of it, once a majority of the group
- * knows that. It may be repeated, and by a host whose catalog is behind: the copy that goes is removed for good,
- * so a move that was done cannot be undone, and one that was undone cannot be done.
+ * Changes the members of a group as `move` says. Resolves with what became of it, once a majority of the
+ * group knows that. It may be repeated, and by a host whose catalog is behind: the copy that goes is removed
+ * for good, so a move that was done cannot be undone, and one that was undone cannot be done.
  */
 async function carryOut(
   members: ReplicaMembers,

@@ -1,4 +1,4 @@
-import { expected, type NodeId } from "@quorate/core";
+import { expected, membersOf, type NodeId } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Catalog } from "../catalog/catalog.ts";
@@ -13,6 +13,9 @@ export interface PlannerHost {
   isOverdue(group: GroupId): boolean;
 }
 
+/** For how many election timeouts the first groups wait for hosts that have yet to start, at most. */
+const startLooks = 3;
+
 /** Applies the rules of placement, on the host that leads the catalog's group. It works only when told to. */
 export class Planner {
   readonly #host: PlannerHost;
@@ -24,6 +27,8 @@ export class Planner {
   #currentTurn = -1;
   #isBusy = false;
   #isChangingVoters = false;
+  /** For how many election timeouts it has led. */
+  #lookCount = 0;
 
   constructor(host: PlannerHost) {
     this.#host = host;
@@ -48,7 +53,8 @@ export class Planner {
   /** Tries again what may have failed. */
   onLook(): void {
     if (!this.#isLeader) return;
-    if (this.#currentTurn === this.#turn) void this.#changeVoters();
+    this.#lookCount += 1;
+    if (this.#currentTurn === this.#turn && this.#lookCount > startLooks) void this.#changeVoters();
     else this.wake();
   }
 
@@ -71,7 +77,7 @@ export class Planner {
     if (this.#currentTurn !== turn && (await catalog.catchUp())) this.#currentTurn = turn;
     if (!isWanted()) return;
     this.#isDue = false;
-    if (this.#currentTurn === turn) {
+    if (this.#currentTurn === turn && !this.#awaitsHosts()) {
       void this.#changeVoters();
       const isAlive = (host: NodeId): boolean => this.#host.isAlive(host);
       const changes = plan(catalog.state, {
@@ -85,6 +91,15 @@ export class Planner {
     if (!isWanted()) return;
     this.#isBusy = false;
     if (this.#isDue) this.wake();
+  }
+
+  /** Hosts do not start at the same moment. If the first of them got all copies, many would have to move. */
+  #awaitsHosts(): boolean {
+    const { state, replica } = this.#host.catalog;
+    const first = state.groups.get(1);
+    if (this.#lookCount >= startLooks || first?.generation !== 0) return false;
+    const hosts = membersOf(replica.members.list().confState);
+    return hosts.length > first.named.copies && !hosts.every((host) => this.#host.isAlive(host));
   }
 
   async #changeVoters(): Promise<void> {

@@ -1,4 +1,4 @@
-import { confStateOf, type NodeId } from "@quorate/core";
+import { at, confStateOf, type NodeId, none } from "@quorate/core";
 import { expect, test } from "vitest";
 import { hostOf, nodeIdOf } from "../api/ids.ts";
 import { applyChange, type Change } from "../catalog/changes.ts";
@@ -148,15 +148,16 @@ test("a move to a host that goes down is called off, and one that is overdue hol
   const world = new World(3).create("a", 12).settle();
   world.hosts.push(4);
   world.apply(...world.plan());
-  const [first, ...others] = world.groups.filter(({ move }) => move !== undefined);
-  expect([others.length, world.plan()]).toEqual([moveCountMax - 1, []]);
-  world.overdue.add(first!.id);
+  const moving = world.groups.filter(({ move }) => move !== undefined);
+  const first = at(moving, 0);
+  expect([moving.length, world.plan()]).toEqual([moveCountMax, []]);
+  world.overdue.add(first.id);
   expect(world.plan()).toMatchObject([{ kind: "move" }]);
-  world.apply({ kind: "ready", group: first!.id, node: first!.move!.to }).down.add(4);
+  world.apply({ kind: "ready", group: first.id, node: first.move?.to ?? none }).down.add(4);
   world.apply(...world.plan());
   // Only its group can say that a copy which is ready will never vote.
   expect(world.groups.flatMap(({ move }) => move ?? [])).toEqual([
-    { ...first!.move, isCancelled: true },
+    { ...first.move, isCancelled: true },
   ]);
   expect(world.settle().copies).toEqual([12, 12, 12, 0]);
 });

@@ -25,8 +25,8 @@ export const moveCountMax = 4;
 const overdueCountMax = 16;
 
 /**
- * What should change in the catalog now. Nothing, once the copies and the leaders of any two hosts differ by at
- * most one, or no group can make that better. Each move for evenness lessens the sum of the squares of the
+ * What should change in the catalog now. Nothing, once the copies and the leaders of any two hosts differ by
+ * at most one, or no group can make that better. Each move for evenness lessens the sum of the squares of the
  * counts, so there is no oscillation.
  */
 export function plan(state: CatalogState, circumstances: Circumstances): GroupChange[] {
@@ -132,7 +132,9 @@ class Plan {
     if (to !== undefined) this.#move(group, undefined, to);
   }
 
-  /** Moves one copy of `groups` off the fullest host that can give one away. Returns whether there was any. */
+  /**
+   * Moves one copy of `groups` off the fullest host that can give one away. Returns whether there was any.
+   */
   #evenOutCopies(groups: readonly GroupRecord[]): boolean {
     const load = this.#copies;
     const hosts = this.#hosts.filter((host) => this.#given.isAlive(host));

@@ -4,7 +4,9 @@ import type { MemberWish } from "@quorate/runtime";
 /** How many hosts vote in the catalog's group at most. More would only make its commits wait. */
 export const voterCountMax = 5;
 
-/** The next change that gives the catalog's group its voters, as its leader sees it; undefined if it has them. */
+/**
+ * The next change that gives the catalog's group its voters, as its leader sees it; undefined if it has them.
+ */
 export function voterChange(
   { voters, learners }: ConfState,
   leader: NodeId,
@@ -23,6 +25,6 @@ export function voterChange(
 /** The hosts that may get copies: all but those that were added in vain, and so are still without a vote. */
 export function hostsToUse(confState: ConfState, isAlive: (host: NodeId) => boolean): NodeId[] {
   const { voters, learners } = confState;
-  const hasSeats = voters.length < voterCountMax;
-  return membersOf(confState).filter((id) => !hasSeats || !learners.includes(id) || isAlive(id));
+  const lacksVoters = voters.length < voterCountMax;
+  return membersOf(confState).filter((id) => !lacksVoters || !learners.includes(id) || isAlive(id));
 }

@@ -118,7 +118,9 @@ export class Leadership {
     return this.#transferTerm === this.#host.node.term;
   }
 
-  /** Whether it waits for a transfer or for the disk, or for the time to make way for a voter that is there. */
+  /**
+   * Whether it waits for a transfer or for the disk, or for the time to make way for a voter that is there.
+   */
   isBusy(isAway: (id: NodeId) => boolean): boolean {
     if (this.#transfer !== undefined || this.#diskMonitor.writingTicks > 0) return true;
     const host = this.#host;
