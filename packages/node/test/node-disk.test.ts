@@ -7,6 +7,7 @@ import { getSystemErrorName } from "node:util";
 import { AssertionError, RaftError } from "@quorate/core";
 import { diskConformance } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { takesDirectWrites } from "../src/disk/direct.ts";
 import { dropBytes, openFile, openNodeDisk } from "../src/disk/disk.ts";
 import { storageError, syncError } from "../src/system/storage-error.ts";
 import { temporaryDirectory } from "./processes.ts";
@@ -111,8 +112,9 @@ test("what is written synced is durable when the write ends", async () => {
     if (!isSynced) expect(syncs).toHaveBeenLastCalledWith(fd, expect.anything());
     await file.close();
   }
-  // Only a log is worth a descriptor of its own.
-  expect(syncs).toHaveBeenCalledTimes(process.platform === "linux" ? 1 : 2);
+  // Only a log is worth a descriptor of its own, and only one.
+  const hasSynced = process.platform === "linux" && !(await takesDirectWrites(path));
+  expect(syncs).toHaveBeenCalledTimes(hasSynced ? 1 : 2);
 });
 
 /** How descriptor `fd` of this process was opened, as Linux tells. */

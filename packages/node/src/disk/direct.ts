@@ -1,16 +1,9 @@
 import fs from "node:fs";
 import { storageError, systemCode } from "../system/storage-error.ts";
+import { AlignedMemory, blockBytes, longBytes, shortBytes } from "./aligned-memory.ts";
 
-/** The unit of direct writes: a page of the cache, which a write through the cache rewrites whole as well. */
-const blockBytes = 4096;
-/** The most that one direct write takes. Only what is used of it costs memory. */
-const memoryBytes = 5 * 1024 * 1024;
-/** Short writes follow one another through this much memory before they begin at its start again. */
-const slideBytes = 128 * 1024;
 /** How much memory is filled in order to fill any length of a file. */
 export const fillPieceBytes: number = 256 * 1024;
-/** Allocations are aligned to this. */
-const allocationBytes = 16;
 
 /** The numbers by which Linux tells ext4 and XFS. Others emulate direct writes, or are slower with them. */
 const fileSystems: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
@@ -27,87 +20,98 @@ export function takesDirectWrites(directory: string): Promise<boolean> {
 /** What a direct writer needs of its file. */
 export interface DirectHost {
   readonly path: string;
-  /** Aligned memory that a closed file of the same disk has left. */
-  readonly spare: Buffer[];
   size(): Promise<number>;
   readCached(offset: number, length: number): Promise<Uint8Array>;
   /** Writes durably through the cache. */
   writeCached(offset: number, chunks: readonly Uint8Array[]): Promise<void>;
 }
 
+/** Shared by all files of the process: a host has a thousand logs, of which few write much at a time. */
+const aligned = new AlignedMemory();
+
 /**
  * Fills a file, and writes over its fill from start to end, past the page cache: that takes half the
  * processor time, and a log is read only at a start. Each write is durable when it completes.
  *
  * The disk takes whole blocks, from aligned memory. So a write begins with what its first block holds
- * already, and ends with fill: the same bytes that the cache would send. What the system refuses, or takes
- * only in part, is written through the cache; a write that fails is not. Calls are made one at a time.
+ * already, and ends with fill. A file keeps one short piece of memory, and borrows a longer one for a write
+ * that needs it. What the system refuses, or takes only in part, is written through the cache; a write that
+ * fails is not. Calls are made one at a time.
  */
 export class DirectWriter {
   /** The file, opened with `O_DIRECT` and `O_DSYNC`. */
   readonly fd: number;
   readonly #host: DirectHost;
-  /** Aligned as the disk needs it; undefined until first needed. */
-  #memory: Buffer | undefined;
+  /** Undefined until first needed. */
+  #own: Buffer | undefined;
   #isRefused = false;
-  /** The offset in the file at which the next write is expected; -1 if none is. */
+  /** `#own` has the bytes of the file from `#start`, where a block begins, to `#end`; that is -1 if none. */
+  #start = 0;
   #end = -1;
-  /** Where that is in memory. What comes before it in its block is there too. */
-  #place = 0;
   /** Where the last whole block of the file ends. */
   #limit = 0;
-  /** What `memoryFor` returned for that write. */
+  /** What `memoryFor` returned for a write at `#end`. */
   #lent: Uint8Array | undefined;
+  /** The piece that this is in, from the start of its block on, unless that is `#own`. */
+  #long: Buffer | undefined;
 
   constructor(fd: number, host: DirectHost) {
     this.fd = fd;
     this.#host = host;
+    aligned.join();
   }
 
-  /** The file is changed in another way. */
+  /** The file is changed in another way. That may be from lent memory, so nobody else gets it. */
   forget(): void {
     this.#end = -1;
     this.#lent = undefined;
+    this.#long = undefined;
   }
 
-  /** Leaves the memory to the next file. */
+  /** Leaves the memory to other files. */
   release(): void {
-    const { spare } = this.#host;
-    if (this.#memory !== undefined && spare.length === 0) spare.push(this.#memory);
+    // While it is lent, the system may still be reading it.
+    if (this.#own !== undefined && this.#lent === undefined) aligned.giveBack(this.#own);
+    this.#own = undefined;
     this.#refuse();
+    aligned.leave();
   }
 
   /** Memory from which `write` takes `length` bytes for `offset` without a copy, if there is any. */
   memoryFor(offset: number, length: number): Uint8Array | undefined {
-    const memory = this.#memory;
+    const own = this.#own;
+    if (own === undefined || !this.#follows(offset) || offset + length > this.#limit)
+      return undefined;
     const headBytes = offset % blockBytes;
-    if (memory === undefined || !this.#goBackTo(offset)) return undefined;
-    if (offset + length > this.#limit || headBytes + length > memoryBytes) return undefined;
-    if (this.#place > slideBytes || this.#place + length > memoryBytes) {
-      memory.copyWithin(0, this.#place - headBytes, this.#place);
-      this.#place = headBytes;
+    if (headBytes + length > shortBytes)
+      return this.#lend(offset, length, aligned.take(headBytes + length));
+    if (offset + length - this.#start > shortBytes) {
+      own.copyWithin(0, offset - headBytes - this.#start, offset - this.#start);
+      this.#start = offset - headBytes;
     }
-    this.#lent = new Uint8Array(memory.buffer, memory.byteOffset + this.#place, length);
+    this.#end = offset;
+    this.#long = undefined;
+    this.#lent = new Uint8Array(own.buffer, own.byteOffset + offset - this.#start, length);
     return this.#lent;
   }
 
-  /** Writes `bytes` at `offset`, from where on the file holds nothing but `fill`. */
+  /** Writes `bytes` at `offset`. What follows them in the file may be replaced with `fill`. */
   write(offset: number, bytes: Uint8Array, fill: Uint8Array): Promise<void> {
-    const memory = this.#memory;
+    const memory = this.#long ?? this.#own;
     if (memory === undefined || bytes !== this.#lent || offset !== this.#end) {
       return this.#writeCopy(offset, bytes, fill);
     }
     return new Promise((done, fail) => {
       const headBytes = offset % blockBytes;
-      const start = this.#place - headBytes;
+      const start = this.#long === undefined ? offset - headBytes - this.#start : 0;
       const length = Math.ceil((headBytes + bytes.length) / blockBytes) * blockBytes;
-      memory.fill(fill, this.#place + bytes.length, start + length);
+      memory.fill(fill, start + headBytes + bytes.length, start + length);
       fs.write(this.fd, memory, start, length, offset - headBytes, (error, count) => {
         if (this.#hasFailed(error)) return fail(storageError(`write ${this.#host.path}`, error));
         if (error || count !== length) return done(this.#host.writeCached(offset, [bytes]));
-        this.#end += bytes.length;
-        this.#place += bytes.length;
+        this.#end = offset + bytes.length;
         this.#lent = undefined;
+        if (this.#long !== undefined) this.#giveBack(this.#long, offset - headBytes, length);
         done();
       });
     });
@@ -120,25 +124,50 @@ export class DirectWriter {
   async fill(offset: number, length: number, fill: Uint8Array): Promise<boolean> {
     this.forget();
     if (offset === 0 || offset % blockBytes !== 0 || length % blockBytes !== 0) return false;
-    const memory = await this.#alignedMemory();
+    const memory = await this.#get(fillPieceBytes);
     if (memory === undefined) return false;
-    const pieces = repeated(memory.subarray(0, fillPieceBytes).fill(fill), length);
+    const pieces = repeated(memory.fill(fill), length);
     return await new Promise((done, fail) => {
       fs.writev(this.fd, pieces, offset, (error, count) => {
+        aligned.giveBack(memory);
         if (this.#hasFailed(error)) fail(storageError(`write ${this.#host.path}`, error));
         else done(!error && count === length);
       });
     });
   }
 
-  /** Like `write`, for bytes that are not in their place, or too many for the memory. */
+  /** Whether what comes before `offset` in its block is in memory. */
+  #follows(offset: number): boolean {
+    return this.#start <= offset && offset <= this.#end;
+  }
+
+  /** Like `memoryFor`, in a `long` piece. */
+  #lend(offset: number, length: number, long: Buffer | undefined): Uint8Array | undefined {
+    if (long === undefined) return undefined;
+    const headBytes = offset % blockBytes;
+    this.#own?.copy(long, 0, offset - headBytes - this.#start, offset - this.#start);
+    this.#end = offset;
+    this.#long = long;
+    this.#lent = new Uint8Array(long.buffer, long.byteOffset + headBytes, length);
+    return this.#lent;
+  }
+
+  /** Keeps only the last block of the `length` bytes of `long` that were written at `offset`. */
+  #giveBack(long: Buffer, offset: number, length: number): void {
+    if (this.#own !== undefined) long.copy(this.#own, 0, length - blockBytes, length);
+    this.#start = offset + length - blockBytes;
+    this.#long = undefined;
+    aligned.giveBack(long);
+  }
+
+  /** Like `write`, for bytes that are not in their place, or too many for one piece. */
   async #writeCopy(offset: number, given: Uint8Array, fill: Uint8Array): Promise<void> {
-    const bytes = given.buffer === this.#memory?.buffer ? new Uint8Array(given) : given;
-    if (!this.#goBackTo(offset)) await this.#beginAt(offset, bytes.length);
+    const bytes = given.buffer === this.#own?.buffer ? new Uint8Array(given) : given;
+    if (!this.#follows(offset)) await this.#beginAt(offset, bytes.length);
     for (let done = 0; done < bytes.length;) {
       const at = offset + done;
-      const part = bytes.subarray(done, done + memoryBytes - (at % blockBytes));
-      const place = this.memoryFor(at, part.length);
+      const part = bytes.subarray(done, done + longBytes - (at % blockBytes));
+      const place = this.memoryFor(at, part.length) ?? (await this.#allocateFor(at, part.length));
       if (place === undefined) return await this.#host.writeCached(at, [bytes.subarray(done)]);
       place.set(part);
       await this.write(at, place, fill);
@@ -146,13 +175,10 @@ export class DirectWriter {
     }
   }
 
-  /** Expects the next write at `offset`, if the start of its block is still in memory. */
-  #goBackTo(offset: number): boolean {
-    const back = this.#end - offset;
-    if (back < 0 || back > this.#place) return false;
-    this.#end = offset;
-    this.#place -= back;
-    return true;
+  /** Like `memoryFor`, if no long piece is free. */
+  async #allocateFor(offset: number, length: number): Promise<Uint8Array | undefined> {
+    if (!this.#follows(offset) || offset + length > this.#limit) return undefined;
+    return this.#lend(offset, length, await this.#get((offset % blockBytes) + length));
   }
 
   /** Expects the next write at `offset`, if `length` bytes there lie in whole blocks of the file. */
@@ -162,50 +188,23 @@ export class DirectWriter {
     const size = await this.#host.size();
     this.#limit = size - (size % blockBytes);
     if (offset + length > this.#limit) return;
-    const memory = await this.#alignedMemory();
+    this.#own ??= await this.#get(shortBytes);
+    if (this.#own === undefined) return;
     const headBytes = offset % blockBytes;
-    if (memory === undefined) return;
     // Not a direct read: if the process forks meanwhile, that may land in the memory of the child (open(2)).
     const head = await this.#host.readCached(offset - headBytes, headBytes);
     if (head.length < headBytes) return;
-    memory.set(head);
+    this.#own.set(head);
+    this.#start = offset - headBytes;
     this.#end = offset;
-    this.#place = headBytes;
   }
 
-  /** The memory of this file; undefined if it takes no direct writes. */
-  async #alignedMemory(): Promise<Buffer | undefined> {
+  /** A piece of at least `bytes`; undefined if this file takes no direct writes. */
+  async #get(bytes: number): Promise<Buffer | undefined> {
     if (this.#isRefused) return undefined;
-    this.#memory ??= this.#host.spare.pop();
-    if (this.#memory !== undefined) return this.#memory;
-    // Without memory, or if the reads fail, there is still the cache.
-    this.#memory = await this.#findMemory().catch(() => undefined);
-    if (this.#memory === undefined) this.#refuse();
-    return this.#memory;
-  }
-
-  /**
-   * JavaScript does not tell addresses. So the first block of the file is read to one place after another,
-   * until the system takes one.
-   */
-  async #findMemory(): Promise<Buffer | undefined> {
-    const memory = Buffer.allocUnsafeSlow(memoryBytes + blockBytes);
-    // Downwards: large allocations tend to begin just after the start of a page, so the first try is a page.
-    for (let start = blockBytes - allocationBytes; start >= 0; start -= allocationBytes) {
-      if (!(await this.#readsTo(memory, start))) continue;
-      return memory.subarray(start, start + memoryBytes);
-    }
-    return undefined;
-  }
-
-  /** Whether the first block of the file can be read to `start` of `memory`. */
-  #readsTo(memory: Buffer, start: number): Promise<boolean> {
-    return new Promise((done, fail) => {
-      fs.read(this.fd, memory, start, blockBytes, 0, (error, count) => {
-        if (!error || systemCode(error) === "EINVAL") done(!error && count === blockBytes);
-        else fail(storageError(`read ${this.#host.path}`, error));
-      });
-    });
+    const piece = await aligned.get(bytes, { fd: this.fd, path: this.#host.path });
+    if (piece === undefined) this.#refuse();
+    return piece;
   }
 
   /** Whether a write has failed. Not if the system takes none of its kind: then none is tried again. */
@@ -219,7 +218,6 @@ export class DirectWriter {
   #refuse(): void {
     this.forget();
     this.#isRefused = true;
-    this.#memory = undefined;
   }
 }
 

@@ -39,7 +39,6 @@ export async function openNodeDisk(directory: string): Promise<NodeDisk> {
 export class NodeDisk implements Disk {
   readonly #directory: string;
   #takesDirectWrites: Promise<boolean> | undefined;
-  readonly #spareMemory: Buffer[] = [];
 
   /** Use `openNodeDisk`, which also creates the directory. */
   constructor(directory: string) {
@@ -104,11 +103,13 @@ export class NodeDisk implements Disk {
       // On other platforms, the flag is unknown, or reaches only the disk's own cache.
       if (process.platform !== "linux") return new NodeFile(path, fd);
       const { O_WRONLY, O_RDWR, O_DSYNC, O_DIRECT } = fs.constants;
-      const syncedFd = await openDescriptor(path, O_WRONLY | O_DSYNC, verb);
       const directFd = isDirect
         ? await openDescriptor(path, O_RDWR | O_DSYNC | O_DIRECT, verb).catch(() => undefined)
         : undefined;
-      return new NodeFile(path, fd, { synced: { syncedFd, directFd, spare: this.#spareMemory } });
+      if (directFd !== undefined) return new NodeFile(path, fd, { directFd });
+      return new NodeFile(path, fd, {
+        syncedFd: await openDescriptor(path, O_WRONLY | O_DSYNC, verb),
+      });
     } catch (error) {
       fs.closeSync(fd);
       throw error;
@@ -156,13 +157,13 @@ async function changeName(
 /** Up to this many bytes, joining many chunks is cheaper than handing each one to the kernel. */
 const joinBytesMax = 65_536;
 
-/** Further handles of a file, for writes that are durable when they complete. */
-interface SyncedHandles {
-  readonly syncedFd: number;
-  /** Past the page cache; undefined where that is no help. */
-  readonly directFd: number | undefined;
-  /** See `DirectHost`. */
-  readonly spare: Buffer[];
+/** A second handle of a file, for writes. There is at most one. */
+interface WritingHandle {
+  /** Each write is durable when it completes. */
+  readonly syncedFd?: number;
+  /** The same, past the page cache. */
+  readonly directFd?: number;
+  readonly writer?: DenoWriter;
 }
 
 /** An open file. Its reads and writes have explicit positions, so their order does not matter. */
@@ -178,20 +179,14 @@ class NodeFile implements DiskFile {
   readonly #writer: DenoWriter | undefined;
   #open = true;
 
-  constructor(
-    path: string,
-    fd: number,
-    more: { synced?: SyncedHandles; writer?: DenoWriter } = {},
-  ) {
-    const { synced, writer } = more;
+  constructor(path: string, fd: number, { syncedFd, directFd, writer }: WritingHandle = {}) {
     this.#writer = writer;
     this.#path = path;
     this.#fd = fd;
-    this.#syncedFd = synced?.syncedFd;
-    if (synced?.directFd === undefined) return;
-    this.#direct = new DirectWriter(synced.directFd, {
+    this.#syncedFd = syncedFd;
+    if (directFd === undefined) return;
+    this.#direct = new DirectWriter(directFd, {
       path,
-      spare: synced.spare,
       size: () => this.size(),
       readCached: (offset, length) => this.read(offset, length),
       writeCached: (offset, chunks) => this.writeSynced(offset, chunks),
