@@ -19,10 +19,27 @@ export async function measureSkeleton(dir: string, isQuick: boolean): Promise<Fi
     for (const id of [2, 3]) start("bare", id);
     await replica.ask("lead");
     await setTimeout(1500);
-    return await measureLoads(skeleton, replica, isQuick ? 3 : 7);
+    const figures = await measureLoads(skeleton, replica, isQuick ? 3 : 7);
+    return [...figures, await measureWaves(skeleton, replica, isQuick ? 5 : 60)];
   } finally {
     await Promise.all(all.map((member) => member.kill()));
   }
+}
+
+/** How even the rate is where the disk is the limit. The skeleton shows the disk's own waves. */
+async function measureWaves(skeleton: Member, replica: Member, seconds: number): Promise<Figure> {
+  const shareOf = async (member: Member): Promise<number> => {
+    const { min, median } = new Samples(await member.ask("waves", 256, 4096, 1000 * seconds));
+    return min / median;
+  };
+  return {
+    group: "throughput",
+    name: `256 clients, 4096 B, the slowest half second of ${seconds} s`,
+    value: await shareOf(replica),
+    unit: "of the median",
+    floor: { name: "the skeleton", value: await shareOf(skeleton) },
+    better: "more",
+  };
 }
 
 async function measureLoads(skeleton: Member, replica: Member, rounds: number): Promise<Figure[]> {

@@ -25,6 +25,21 @@ export function loadTask(propose: Propose): Task {
   };
 }
 
+/** Like `loadTask`, but answers with how many commands were done in each half second. */
+export function wavesTask(propose: Propose): Task {
+  return async (clients = 1, bytes = 0, ms = 0) => {
+    const counts = Array.from({ length: Math.floor(ms / 500) }, () => 0);
+    const startMs = performance.now();
+    const counted: Propose = async (command) => {
+      await propose(command);
+      const place = Math.floor((performance.now() - startMs) / 500);
+      if (place < counts.length) counts[place] = at(counts, place) + 1;
+    };
+    await loadTask(counted)(clients, bytes, ms);
+    return counts;
+  };
+}
+
 /** The tasks of process `id` of a skeleton. The first leads, and is started after the others listen. */
 export async function skeletonTasks(
   id: number,
@@ -32,7 +47,10 @@ export async function skeletonTasks(
   addresses: readonly string[],
 ): Promise<Record<string, Task>> {
   const ports = addresses.map((address) => Number(address.split(":")[1]));
-  if (id === 1) return { load: loadTask(leadSkeleton(dir, ports.slice(1))) };
+  if (id === 1) {
+    const propose = leadSkeleton(dir, ports.slice(1));
+    return { load: loadTask(propose), waves: wavesTask(propose) };
+  }
   await followSkeleton(dir, at(ports, id - 1));
   return { listens: () => Promise.resolve([]) };
 }

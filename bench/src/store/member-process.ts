@@ -1,6 +1,6 @@
 import { assert } from "@quorate/core";
 import { openStore, startReplica, type StateMachine } from "@quorate/app";
-import { loadTask, skeletonTasks } from "../skeleton/tasks.ts";
+import { loadTask, skeletonTasks, wavesTask } from "../skeleton/tasks.ts";
 import { lockTasks } from "./lock-tasks.ts";
 import { bareTasks, storeTasks, type Task } from "./tasks.ts";
 
@@ -21,7 +21,8 @@ const stateMachine: StateMachine<never, undefined> = {
 async function tasksWithoutStore(): Promise<Record<string, Task>> {
   if (kind === "skeleton") return skeletonTasks(options.id, dataDir, addresses);
   const replica = await startReplica({ ...options, stateMachine });
-  return { ...bareTasks(replica), load: loadTask((command) => replica.propose(command)) };
+  const propose = (command: Uint8Array): Promise<unknown> => replica.propose(command);
+  return { ...bareTasks(replica), load: loadTask(propose), waves: wavesTask(propose) };
 }
 
 const store = kind === "store" ? await openStore(options) : undefined;
