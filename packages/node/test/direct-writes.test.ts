@@ -1,5 +1,6 @@
 import fs from "node:fs";
 import { join } from "node:path";
+import { confStateOf } from "@quorate/core";
 import { openWal, type Disk, type DiskFile, type Wal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -208,6 +209,59 @@ test("the memory of a closed file goes to only one other", async () => {
   await expectLetters(second, "x");
 });
 
+test("many logs write at once from shared memory, and hold two descriptors for a file", async () => {
+  const paths = await Promise.all(Array.from({ length: 20 }, () => temporaryDirectory()));
+  const runs = paths.map((_, place) => [10 + place, 20_000 + place, 30, 9000, 9000]);
+  const wals = await Promise.all(
+    paths.map(async (path) => open(await openNodeDisk(path), 128 * 1024)),
+  );
+  const allocate = vi.spyOn(Buffer, "allocUnsafeSlow");
+  onTestFinished(() => allocate.mockRestore());
+  await Promise.all(wals.map((wal, place) => append(wal, 10 + place)));
+  expect(allocate.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0)).toBeLessThan(mebi);
+  await Promise.all(
+    wals.map(async (wal, place) => {
+      for (const length of runs[place]?.slice(1) ?? []) await append(wal, length);
+    }),
+  );
+  if (process.platform === "linux") expect(descriptorCount(paths[0] ?? "")).toBe(2);
+  await Promise.all(wals.map((wal) => wal.close()));
+  for (const [place, path] of paths.entries())
+    await expectFiles(path, 128 * 1024, runs.slice(place, place + 1));
+});
+
+/** How many descriptors this process has of files in `directory`. */
+function descriptorCount(directory: string): number {
+  const inside = `${fs.realpathSync(directory)}/`;
+  return fs.readdirSync("/proc/self/fd").filter((fd) => {
+    const link = `/proc/self/fd/${fd}`;
+    return fs.existsSync(link) && fs.readlinkSync(link).startsWith(inside);
+  }).length;
+}
+
+test("a log whose files are used again holds all its entries", async () => {
+  const disk = await openNodeDisk(await temporaryDirectory());
+  const options = { identity, incarnation, segmentBytes: 64 * 1024 };
+  const { wal, snapshots } = await openWal(disk, options);
+  for (let round = 0; round < 4; round++) {
+    for (const length of [20_000, 100, 9000, 20_000 + round]) await append(wal, length);
+    const index = wal.lastIndex;
+    const snapshot = { term: 1, index, confState: confStateOf([1]) };
+    const metadata = { snapshot, members: new Uint8Array(0), id: incarnation, external: false };
+    await (await snapshots.create(metadata)).commit();
+    await wal.recycle(index);
+  }
+  const create = vi.spyOn(disk, "create");
+  for (const length of [30_000, 30_000, 7]) await append(wal, length);
+  await Promise.all([wal.close(), snapshots.close()]);
+  expect(create).not.toHaveBeenCalled();
+  const opened = await openWal(disk, options);
+  expect(opened.storage.entries.slice(-3).map(({ data }) => data.length)).toEqual([
+    30_000, 30_000, 7,
+  ]);
+  await opened.wal.close();
+});
+
 test("a block keeps its bytes even if a direct read misses its memory, as during a fork", async () => {
   const path = await temporaryDirectory();
   await write(await openNodeDisk(path), mebi, [[10]]);
@@ -222,7 +276,7 @@ test("a block keeps its bytes even if a direct read misses its memory, as during
       0,
       (...all: unknown[]) => void,
     ];
-    if (memory.length < mebi) return Reflect.apply(read, fs, given);
+    if (memory.length < 256 * 1024) return Reflect.apply(read, fs, given);
     Reflect.apply(
       read,
       fs,

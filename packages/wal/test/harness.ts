@@ -19,6 +19,7 @@ import {
   type SnapshotStore,
   type StoredSnapshot,
   type Wal,
+  type WalOptions,
 } from "../src/index.ts";
 import type { MemoryDisk, UnsyncedPart } from "../src/testing.ts";
 
@@ -155,7 +156,10 @@ function expectSame(
 /** What the log and its snapshots hold once a step took effect, and what to ask of them. */
 interface Plan {
   readonly next: Model;
-  readonly run: (opened: Pick<OpenedWal, "wal" | "snapshots">) => Promise<unknown>;
+  readonly run: (
+    opened: Pick<OpenedWal, "wal" | "snapshots">,
+    recycles: boolean,
+  ) => Promise<unknown>;
 }
 
 /** The id of the entry at `index`, of which the model knows at least that. */
@@ -170,9 +174,9 @@ function planCompact(model: Model, index: LogIndex): Plan {
   const snapshot = isNewer ? idAt(model, index) : model.snapshot;
   return {
     next: { ...model, compacted, snapshot },
-    run: async ({ wal, snapshots }) => {
+    run: async ({ wal, snapshots }, recycles) => {
       if (isNewer) await storeSnapshot(snapshots, snapshot);
-      await wal.compact(index);
+      await (recycles ? wal.recycle(index) : wal.compact(index));
       await snapshots.prune();
     },
   };
@@ -189,10 +193,10 @@ function planInstall(model: Model, id: EntryId): Plan {
   const entries = isHeld ? model.entries : gone;
   return {
     next: { entries, hardState, compacted: Math.max(model.compacted, index), snapshot: id },
-    run: async ({ wal, snapshots }) => {
+    run: async ({ wal, snapshots }, recycles) => {
       await storeSnapshot(snapshots, id);
       await wal.append({ entries: [], hardState, reset: isHeld ? undefined : id });
-      await wal.compact(index);
+      await (recycles ? wal.recycle(index) : wal.compact(index));
       await snapshots.prune();
     },
   };
@@ -233,6 +237,8 @@ export class Harness {
   beside: readonly EntryId[] = [];
   /** See `WalOptions`. */
   keepsVersion3 = false;
+  /** Whether compactions keep files for later segments. */
+  recycles = false;
   readonly #segmentBytes: number | "growing";
   #opened: OpenedWal | undefined;
 
@@ -260,11 +266,12 @@ export class Harness {
   }
 
   /** Opens the log, whatever it holds. */
-  async look(): Promise<OpenedWal> {
+  async look(more: Partial<WalOptions> = {}): Promise<OpenedWal> {
     const segmentBytes = this.#segmentBytes;
     const options = segmentBytes === "growing" ? growingOptions : { ...walOptions, segmentBytes };
     this.#opened = await openWal(this.disk, {
       ...options,
+      ...more,
       keepsVersion3: () => this.keepsVersion3,
     });
     return this.#opened;
@@ -281,7 +288,7 @@ export class Harness {
     for (const step of steps) {
       const { next, run } = plan(this.durable, step);
       this.pending = next;
-      await run(this.opened);
+      await run(this.opened, this.recycles);
       this.durable = next;
     }
   }
@@ -292,6 +299,7 @@ export class Harness {
     copy.durable = this.durable;
     copy.pending = this.pending;
     copy.beside = this.beside;
+    copy.recycles = this.recycles;
     copy.keepsVersion3 = this.keepsVersion3;
     return copy;
   }

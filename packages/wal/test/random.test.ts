@@ -80,38 +80,43 @@ function stepOf({ kind, lengths, choice }: Draw, log: Harness): Step | undefined
 
 test("Wal holds what the naive model holds, through any workload and any crashes", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(draw, { minLength: 1, maxLength: 40 }), async (draws) => {
-      let log = new Harness(new MemoryDisk());
-      await log.open();
-      for (const next of draws) {
-        const step = stepOf(next, log);
-        const { crash } = next;
-        const start = log.disk.operationCount;
-        log.disk.intercept = ({ number }) => {
-          return crash !== null && number === start + crash.operation ? "kill-after" : undefined;
-        };
-        try {
-          if (step === undefined) {
-            await log.close();
-            await log.open();
-          } else if (!("compact" in step) || step.compact > log.wal.base.index) {
-            await log.run([step]);
+    fc.asyncProperty(
+      fc.array(draw, { minLength: 1, maxLength: 40 }),
+      fc.boolean(),
+      async (draws, recycles) => {
+        let log = new Harness(new MemoryDisk());
+        log.recycles = recycles;
+        await log.open();
+        for (const next of draws) {
+          const step = stepOf(next, log);
+          const { crash } = next;
+          const start = log.disk.operationCount;
+          log.disk.intercept = ({ number }) => {
+            return crash !== null && number === start + crash.operation ? "kill-after" : undefined;
+          };
+          try {
+            if (step === undefined) {
+              await log.close();
+              await log.open();
+            } else if (!("compact" in step) || step.compact > log.wal.base.index) {
+              await log.run([step]);
+            }
+          } catch (error) {
+            if (!log.disk.isDead) throw error;
           }
-        } catch (error) {
-          if (!log.disk.isDead) throw error;
+          log.disk.intercept = undefined;
+          if (log.disk.isDead) {
+            const { seed = 0, isKill = true } = crash ?? {};
+            log = log.fork(isKill ? log.disk.afterKill() : log.disk.afterPowerLoss(coin(seed)));
+            await log.open();
+          }
         }
-        log.disk.intercept = undefined;
-        if (log.disk.isDead) {
-          const { seed = 0, isKill = true } = crash ?? {};
-          log = log.fork(isKill ? log.disk.afterKill() : log.disk.afterPowerLoss(coin(seed)));
-          await log.open();
-        }
-      }
-      const before = log.durable;
-      const last = log.fork(log.disk.afterPowerLoss(losesAll));
-      await last.open();
-      expect(last.durable.entries).toEqual(before.entries);
-    }),
+        const before = log.durable;
+        const last = log.fork(log.disk.afterPowerLoss(losesAll));
+        await last.open();
+        expect(last.durable.entries).toEqual(before.entries);
+      },
+    ),
     { numRuns: sized(25, 300) },
   );
 });

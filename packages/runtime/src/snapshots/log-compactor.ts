@@ -1,5 +1,6 @@
 import { at, type Entry, entryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
 import type { SnapshotStore, Wal } from "@quorate/wal";
+import type { Clock, Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 
@@ -7,7 +8,8 @@ import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 export interface LogCompactorHost {
   readonly node: RaftNode;
   readonly store: SnapshotStore;
-  readonly log: Pick<Wal, "compact" | "committedIndex">;
+  readonly log: Pick<Wal, "compact" | "recycle" | "keptBytes" | "dropKept" | "committedIndex">;
+  readonly clock: Clock;
   /** Followers that are being sent a snapshot need the log after this index; `Infinity` if there are none. */
   neededIndex(): LogIndex;
   /** Whether the first entry goes with the first snapshot, so that a node without a log is sent that. */
@@ -20,6 +22,8 @@ export interface LogCompactorHost {
 
 /** Every limit other than 0 is at least this many portions. */
 const portionCount = 64;
+/** After how long the files that the log has kept are removed, if it has used none of them. */
+const keptMs = 10_000;
 
 /**
  * Removes what the latest snapshot covers: from memory, from the disk, and older snapshots. The part of the
@@ -34,6 +38,10 @@ export class LogCompactor {
   #working: Promise<void> | undefined;
   /** The index up to which to compact the log on disk next. */
   #nextIndex: LogIndex | undefined;
+  /** Whether that is for the sake of room, so that the log keeps no file. */
+  #needsRoom = false;
+  /** Runs while the log has kept files. */
+  #keptTimer: Timer | undefined;
   #isStopped = false;
 
   /** Measures the entries after `index`. */
@@ -86,6 +94,7 @@ export class LogCompactor {
     const index = this.#host.store.newest?.snapshot.index ?? none;
     if (this.#isStopped || index === none) return;
     this.#nextIndex = Math.max(index, this.#nextIndex ?? none);
+    this.#needsRoom = true;
     this.#working ??= this.#compactDisk();
     await this.#working;
   }
@@ -105,6 +114,7 @@ export class LogCompactor {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#nextIndex = undefined;
+    this.#keptTimer?.cancel();
     await this.#working;
   }
 
@@ -142,18 +152,41 @@ export class LogCompactor {
     const { log, store } = this.#host;
     try {
       while (this.#nextIndex !== undefined) {
-        const index = this.#nextIndex;
-        this.#nextIndex = undefined;
         // The log on disk may not know yet how much of it is committed.
-        await log.compact(Math.min(index, log.committedIndex));
+        const index = Math.min(this.#nextIndex, log.committedIndex);
+        const { keptBytes } = log;
+        const needsRoom = this.#needsRoom;
+        this.#nextIndex = undefined;
+        this.#needsRoom = false;
+        await (needsRoom ? log.compact(index) : log.recycle(index));
+        if (this.#keptTimer === undefined || log.keptBytes !== keptBytes) this.#watchKept();
         await store.prune();
       }
     } catch (error) {
-      this.#host.resume(() => {
-        if (!this.#isStopped) this.#host.onStorageFailed(error);
-      });
+      this.#fail(error);
     } finally {
       this.#working = undefined;
     }
+  }
+
+  /** Lets an idle log give back the room of its kept files. */
+  #watchKept(): void {
+    const { log, clock } = this.#host;
+    const { keptBytes } = log;
+    this.#keptTimer?.cancel();
+    this.#keptTimer = undefined;
+    if (keptBytes === 0 || this.#isStopped) return;
+    this.#keptTimer = clock.setTimer(keptMs, () => {
+      this.#keptTimer = undefined;
+      if (log.keptBytes !== keptBytes) this.#watchKept();
+      else log.dropKept().catch((error: unknown) => this.#fail(error));
+    });
+    this.#keptTimer.keepAlive?.(false);
+  }
+
+  #fail(error: unknown): void {
+    this.#host.resume(() => {
+      if (!this.#isStopped) this.#host.onStorageFailed(error);
+    });
   }
 }

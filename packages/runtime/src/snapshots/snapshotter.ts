@@ -12,7 +12,7 @@ import type { StoredSnapshot, Wal } from "@quorate/wal";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { failureOf } from "../api/failure.ts";
 import { LogCompactor, type LogCompactorHost } from "./log-compactor.ts";
-import type { Clock, Timer } from "../api/ports.ts";
+import type { Timer } from "../api/ports.ts";
 import { type Capture, type CaptureHost, captureState } from "./capture.ts";
 import { orFailed } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
@@ -21,7 +21,6 @@ import { writeSnapshot } from "./writing.ts";
 /** What taking snapshots works with. */
 export interface SnapshotterHost extends LogCompactorHost, CaptureHost {
   readonly log: LogCompactorHost["log"] & Pick<Wal, "frees">;
-  readonly clock: Clock;
   /** Queues work to be done between applies, and makes sure that it runs. */
   interrupt(task: ExclusiveTask): void;
   /** A snapshot was taken in `ms` milliseconds: it is durable, and the core relies on it. */
@@ -154,9 +153,12 @@ export class Snapshotter {
    */
   async freeSpace(extent: "some" | "all"): Promise<boolean> {
     const { log, store } = this.#host;
+    // A failure has killed the log, and is reported by its next write.
+    const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(() => false));
+    if (hasDropped && extent === "some") return true;
     const newestIndex = store.newest?.snapshot.index ?? none;
     const index = Math.max(newestIndex, this.#point()?.index ?? none);
-    if (!log.frees(index)) return false;
+    if (!log.frees(index)) return hasDropped;
     if (log.frees(newestIndex)) {
       // This comes first: the new snapshot may need the room.
       await this.#compactor.compactAll();

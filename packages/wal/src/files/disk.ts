@@ -50,9 +50,9 @@ export interface DiskFile {
    * about earlier writes. If it fails, the file is lost, unless it fails with `disk_full`: the same bytes
    * may then be written again.
    *
-   * With `fill`, the caller vouches that the file holds these 16 bytes over and over from `offset` to its
-   * end, and that the write begins and ends at multiples of 16. A file that writes whole blocks may pad with
-   * them; any other ignores them.
+   * With `fill`, the caller vouches that whatever follows the write in the file may be replaced with these 16
+   * bytes over and over, and that the write begins and ends at multiples of 16. A file that writes whole
+   * blocks may pad with them; any other ignores them. The write may begin inside the one before it.
    */
   writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void>;
   /**

@@ -5,6 +5,7 @@ import { temporaryName } from "./name.ts";
 /**
  * Creates the file `name`: `fill` writes and syncs it under a temporary name, and only then does it get its
  * own. When this resolves, the file is open, and durable with its name. Replaces any file of that name.
+ * With `existing`, the temporary name of a file that is there already, that is used instead of a new one.
  *
  * Rejects with `disk_full` if there is no room: nothing has happened then, and it may be tried
  * again. Any other error means that the state of the disk is unknown.
@@ -13,11 +14,12 @@ export async function makeFile(
   disk: Disk,
   name: string,
   fill: (file: DiskFile) => Promise<void>,
+  existing?: string,
 ): Promise<DiskFile> {
-  const temporary = temporaryName(name);
+  const temporary = existing ?? temporaryName(name);
   let file: DiskFile | undefined;
   try {
-    file = await disk.create(temporary);
+    file = await (existing === undefined ? disk.create(temporary) : disk.open(temporary));
     await fill(file);
     await disk.rename(temporary, name);
   } catch (error) {

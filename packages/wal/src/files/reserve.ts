@@ -44,6 +44,11 @@ export class Reserve {
   limitBytes: number = Infinity;
   /** Called after it was given up, whoever needed the room. Must not throw. */
   onGivenUp: () => void = () => {};
+  /**
+   * Frees room that can be had more cheaply than its own, and resolves with whether there was any.
+   * @internal
+   */
+  freeOther: () => Promise<boolean> = () => Promise.resolve(false);
   readonly #disk: Disk;
   readonly #serial = new SerialQueue();
   readonly #bytesMax: number;
@@ -100,7 +105,8 @@ export class Reserve {
     this.#wanted++;
     try {
       return await this.#serial.take(async () => {
-        if (!this.#isWhole || this.bytes === 0 || this.#isClosed) return false;
+        const hasFreed = await this.freeOther();
+        if (!this.#isWhole || this.bytes === 0 || this.#isClosed) return hasFreed;
         this.#isWhole = false;
         await this.#disk.remove(reserveName).catch((error: unknown) => this.#unlessGone(error));
         // Some file systems free the room of a file only when its removal is durable.
@@ -113,12 +119,14 @@ export class Reserve {
     }
   }
 
-  /** Does `work`. If that finds the disk full, gives up the reserve and tries once more. */
+  /** Does `work`. If that finds the disk full, frees other room or else the reserve, and tries again. */
   async lend<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      if (!isDiskFull(error) || !(await this.giveUp())) throw error;
+      if (!isDiskFull(error)) throw error;
+      if (await this.freeOther()) return await this.lend(work);
+      if (!(await this.giveUp())) throw error;
       return await work();
     }
   }
@@ -131,6 +139,7 @@ export class Reserve {
   async restore(): Promise<boolean> {
     return await this.#serial.take(async () => {
       if (this.#isWhole || this.#isClosed) return this.#isWhole;
+      await this.freeOther();
       this.#bytes = this.#lengthFor("now");
       this.#refusedBytes = 0;
       try {
@@ -154,7 +163,9 @@ export class Reserve {
   async grow(): Promise<boolean> {
     // Piece by piece, so that a new limit counts at once.
     while (this.isOutgrown && !this.#isClosed) {
-      if (!(await this.#serial.take(() => this.#growByPiece()))) return false;
+      if (await this.#serial.take(() => this.#growByPiece())) continue;
+      if (!(await this.freeOther())) return false;
+      this.#refusedBytes = 0;
     }
     return true;
   }

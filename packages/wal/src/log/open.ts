@@ -144,6 +144,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
   const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, found.files, reserve);
   const setup = { disk, identity, incarnation, lengths, keepsVersion3, snapshots, reserve };
   const wal = await createWal(setup, log, repaired);
+  reserve.freeOther = () => wal.dropKept();
   if (options.reserveGrows === true) {
     // A snapshot is taken to be no longer than the one before it and the entries since.
     const stateBytes = (): number => snapshots.newest?.contentBytes ?? 0;

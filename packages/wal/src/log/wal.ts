@@ -24,6 +24,7 @@ import {
   type Segment,
   usedBytesOf,
 } from "../segments/file.ts";
+import { KeptFiles } from "../segments/kept.ts";
 import { nextLength, type SegmentLengths } from "../segments/lengths.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
 import { offsetAfter, stamp, writtenBytes } from "../segments/sectors.ts";
@@ -87,7 +88,7 @@ export interface WalParts {
   readonly file: DiskFile | undefined;
   readonly spare: OpenSegment | undefined;
   /** Is told if overwriting takes room, too. */
-  readonly reserve: Pick<Reserve, "spareBytes">;
+  readonly reserve: Pick<Reserve, "isWhole" | "spareBytes">;
   /** What was compacted away, or is about to be, must be covered by one of these. */
   readonly snapshots: Pick<SnapshotStore, "newest">;
   readonly shape: LogShape;
@@ -98,6 +99,10 @@ export interface WalParts {
 
 /** Batches up to this length share one buffer; longer ones get one of their own. */
 const sharedBufferBytesMax = 1024 * 1024;
+/** How many kept files may stay unused from one compaction to the next. */
+const unusedCountMax = 2;
+/** A file is kept only if it is at least this part of the current segment: the log has outgrown others. */
+const keptShareMin = 1 / 4;
 
 /**
  * The durable log of one node: entries and hard state, appended in batches. Created by `openWal`.
@@ -116,8 +121,9 @@ export class Wal {
   readonly #shape: LogShape;
   #file: DiskFile | undefined;
   readonly #next: NextSegment;
+  readonly #kept: KeptFiles;
   readonly #lengths: SegmentLengths;
-  readonly #reserve: Pick<Reserve, "spareBytes">;
+  readonly #reserve: Pick<Reserve, "isWhole" | "spareBytes">;
   #hardState: HardState;
   #nextNumber: number;
   #buffer = new Uint8Array(0);
@@ -134,8 +140,10 @@ export class Wal {
     this.#file = parts.file;
     const { disk, identity, incarnation, lengths, keepsVersion3, segments } = parts;
     const lifecycle = this.#lifecycle;
+    const kept = new KeptFiles(disk, lifecycle);
+    this.#kept = kept;
     this.#next = new NextSegment(
-      { disk, identity, incarnation, lengths, keepsVersion3, lifecycle, segments },
+      { disk, identity, incarnation, lengths, keepsVersion3, kept, lifecycle, segments },
       parts.spare,
     );
     this.#lengths = lengths;
@@ -152,9 +160,14 @@ export class Wal {
 
   /** The total length of the log's files, in bytes. */
   get bytes(): number {
-    let bytes = this.#next.bytes;
+    let bytes = this.#next.bytes + this.#kept.bytes;
     for (const segment of this.#segments) bytes += segment.size;
     return bytes;
+  }
+
+  /** How much of that `dropKept` would free. @internal */
+  get keptBytes(): number {
+    return this.#kept.bytes;
   }
 
   /** Whether there was no room for the next segment. `prepare` tries again, and an append does if it must. */
@@ -255,26 +268,26 @@ export class Wal {
    * is durable; a crash before that leaves a log that reaches further back. Rejects like `append`,
    * but never with `disk_full`.
    */
-  async compact(index: LogIndex): Promise<EntryId> {
-    this.#lifecycle.check();
-    assert(!this.#isCompacting, "compactions do not overlap");
-    assert(index <= this.committedIndex, "only committed entries are removed");
-    assert(index <= this.#snapshotIndex(), "what is removed is in a stored snapshot");
-    this.#isCompacting = true;
-    try {
-      for (;;) {
-        const [first] = this.#segments;
-        if (first === undefined || !this.frees(index)) break;
-        // One by one, oldest first: otherwise a crash might leave a hole between two segments.
-        await this.#orFail(this.#disk.remove(first.name));
-        await this.#orFail(this.#disk.syncDirectory());
-        this.#segments.shift();
-        this.#shape.compact(lowestOf(this.#segments));
-      }
-      return this.#shape.base;
-    } finally {
-      this.#isCompacting = false;
-    }
+  compact(index: LogIndex): Promise<EntryId> {
+    return this.#compact(index, false);
+  }
+
+  /**
+   * Like `compact`, but keeps the files for later segments if the disk has plenty of room. The log then takes
+   * no more room than before, and no less until `dropKept`, which the caller must call once it is idle.
+   * @internal
+   */
+  recycle(index: LogIndex): Promise<EntryId> {
+    return this.#compact(index, true);
+  }
+
+  /**
+   * Removes the files that `recycle` has kept. Resolves with whether there were any. May run alongside any
+   * other call. Rejects with `storage_failed`.
+   * @internal
+   */
+  dropKept(): Promise<boolean> {
+    return this.#kept.drop();
   }
 
   /**
@@ -297,6 +310,46 @@ export class Wal {
     const file = this.#file;
     this.#file = undefined;
     await Promise.all([file?.close(), this.#next.close()]);
+    // What cannot be removed now is removed at the next start.
+    await this.#kept.drop().catch(() => false);
+  }
+
+  async #compact(index: LogIndex, mayKeep: boolean): Promise<EntryId> {
+    this.#lifecycle.check();
+    assert(!this.#isCompacting, "compactions do not overlap");
+    assert(index <= this.committedIndex, "only committed entries are removed");
+    assert(index <= this.#snapshotIndex(), "what is removed is in a stored snapshot");
+    this.#isCompacting = true;
+    try {
+      const keeps = mayKeep && this.frees(index) && (await this.#hasPlentyOfRoom());
+      if (this.#kept.bytes > 0 && this.frees(index))
+        await this.#kept.drop(keeps ? unusedCountMax : 0);
+      for (;;) {
+        const [first] = this.#segments;
+        if (first === undefined || !this.frees(index)) break;
+        // One by one, oldest first: otherwise a crash might leave a hole between two segments.
+        if (!(keeps && this.#isWorthKeeping(first) && (await this.#kept.keep(first)))) {
+          await this.#orFail(this.#disk.remove(first.name));
+          await this.#orFail(this.#disk.syncDirectory());
+        }
+        this.#segments.shift();
+        this.#shape.compact(lowestOf(this.#segments));
+      }
+      return this.#shape.base;
+    } finally {
+      this.#isCompacting = false;
+    }
+  }
+
+  /** Whether the log and its snapshot would fit into the free space twice, as far as the disk tells. */
+  async #hasPlentyOfRoom(): Promise<boolean> {
+    const freeBytes = (await this.#disk.freeBytes?.().catch(() => Infinity)) ?? Infinity;
+    return freeBytes >= 2 * (this.bytes + (this.#snapshots.newest?.contentBytes ?? 0));
+  }
+
+  #isWorthKeeping({ isReusable, size }: Segment): boolean {
+    const isOutgrown = size < keptShareMin * (this.#segments.at(-1)?.size ?? 0);
+    return isReusable && !isOutgrown && this.#reserve.isWhole && !this.isShortOfRoom;
   }
 
   #newBatch(append: Append): Batch {

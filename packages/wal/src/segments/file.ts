@@ -27,10 +27,21 @@ export interface Segment {
   lowest: EntryId | undefined;
   /** The highest index among its entries since the last reset, even if replaced later; else `none`. */
   highestIndex: LogIndex;
+  /**
+   * Whether a later segment may use its file: only if every sector certainly has a stamp. Of a file that was
+   * found at the start, that is not known.
+   */
+  readonly isReusable: boolean;
+}
+
+/** The file of a compacted segment, under its temporary name. */
+export interface KeptFile {
+  readonly name: string;
+  readonly size: number;
 }
 
 /** A segment without batches, of a file of `size` bytes. */
-export function newSegment(header: SegmentHeader, size: number): Segment {
+export function newSegment(header: SegmentHeader, size: number, isReusable = false): Segment {
   return {
     header,
     name: segmentName(header.sequence),
@@ -39,6 +50,7 @@ export function newSegment(header: SegmentHeader, size: number): Segment {
     end: segmentHeaderBytes,
     lowest: undefined,
     highestIndex: none,
+    isReusable,
   };
 }
 
@@ -86,11 +98,26 @@ export async function createSegment(
   header: SegmentHeader,
   size: number,
 ): Promise<{ readonly segment: Segment; readonly file: DiskFile }> {
-  const segment = newSegment(header, roundUp(size, sectorBytes));
+  const segment = newSegment(header, roundUp(size, sectorBytes), header.version !== 3);
   const file = await makeFile(disk, segment.name, (made) =>
     preallocate(made, header, segment.size),
   );
   return { segment, file };
+}
+
+/** Like `createSegment`, in a `kept` file. Only the header is written: with that, all sectors are stale. */
+export async function reuseSegment(
+  disk: Disk,
+  header: SegmentHeader,
+  kept: KeptFile,
+): Promise<{ readonly segment: Segment; readonly file: DiskFile }> {
+  const segment = newSegment(header, kept.size, true);
+  const writeHeader = async (file: DiskFile): Promise<void> => {
+    // Where directories cannot be synced, only this makes sure that the old name is gone for good.
+    await file.sync();
+    await file.writeSynced(0, [encodeSegmentHeader(header)]);
+  };
+  return { segment, file: await makeFile(disk, segment.name, writeHeader, kept.name) };
 }
 
 async function preallocate(file: DiskFile, header: SegmentHeader, size: number): Promise<void> {

@@ -3,7 +3,8 @@ import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
 import { batchBytesIn } from "./batch.ts";
-import { createSegment, hasRoom, type Segment, usedBytesOf } from "./file.ts";
+import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
+import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
 import { writtenBytes } from "./sectors.ts";
 import {
@@ -28,6 +29,7 @@ export interface NextSegmentHost {
   readonly lengths: SegmentLengths;
   /** See `WalOptions`. */
   readonly keepsVersion3: () => boolean;
+  readonly kept: KeptFiles;
   /** The life of the log. */
   readonly lifecycle: Lifecycle;
   /** The segments that hold batches, as the log changes them. The last is the current one. */
@@ -40,6 +42,16 @@ type Spare =
   /** One is being written. `done` never rejects. */
   | { readonly kind: "preparing"; readonly done: Promise<void> }
   | { readonly kind: "ready"; readonly next: OpenSegment };
+
+/** How long a segment is to be, in bytes. */
+interface Sizes {
+  /** What it needs in any case. */
+  readonly least: number;
+  /** What to try for a new file. */
+  readonly sizes: readonly number[];
+  /** With less, the log is short of room. */
+  readonly usual: number;
+}
 
 /** Creates the segment after a log's current one, ahead of time or on demand. */
 export class NextSegment {
@@ -95,7 +107,7 @@ export class NextSegment {
       // The new one takes over the name of a spare that is too short. On Windows, that must not be open.
       this.#spare = { kind: "none" };
       if (spare !== undefined) await this.#orFail(spare.file.close(), "closing");
-      const next = await this.#createOneOf(header, sizes, usual);
+      const next = await this.#createOneOf(header, { least, sizes, usual });
       this.#spare = { kind: "ready", next };
       return next;
     } catch (error) {
@@ -171,7 +183,7 @@ export class NextSegment {
 
   #makeSpare(): void {
     const usual = this.#usualBytes(0);
-    const done = this.#createOneOf(this.#header(), [usual], usual).then(
+    const done = this.#createOneOf(this.#header(), { least: 0, sizes: [usual], usual }).then(
       (next) => {
         this.#spare = { kind: "ready", next };
       },
@@ -183,16 +195,19 @@ export class NextSegment {
     this.#spare = { kind: "preparing", done };
   }
 
-  /** Creates the next segment in the first of `sizes` that there is room for. */
-  async #createOneOf(
-    header: SegmentHeader,
-    sizes: readonly number[],
-    usual: number,
-  ): Promise<OpenSegment> {
+  /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
+  async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
+    const { disk, kept } = this.#host;
+    const file =
+      kept.bytes === 0 ? undefined : await kept.take(least, Math.max(usual, this.limitBytes));
     for (const [place, size] of sizes.entries()) {
       try {
-        const next = await this.#create(header, size);
-        this.#isShortOfRoom = size < usual;
+        const isReused = file !== undefined && place === 0;
+        const next = await this.#unlessFull(
+          header,
+          isReused ? reuseSegment(disk, header, file) : createSegment(disk, header, size),
+        );
+        this.#isShortOfRoom = !isReused && size < usual;
         return next;
       } catch (error) {
         if (!isDiskFull(error)) throw error;
@@ -203,13 +218,13 @@ export class NextSegment {
     throw new AssertionError("there is a size to try");
   }
 
-  async #create(header: SegmentHeader, size: number): Promise<OpenSegment> {
-    const { disk, lifecycle } = this.#host;
+  /** The segment that is being `made`. Any failure but a full disk kills the log. */
+  async #unlessFull(header: SegmentHeader, made: Promise<OpenSegment>): Promise<OpenSegment> {
     try {
-      return await createSegment(disk, header, size);
+      return await made;
     } catch (error) {
       if (isDiskFull(error)) throw error;
-      throw lifecycle.fail(error, `creating ${segmentName(header.sequence)} failed`);
+      throw this.#host.lifecycle.fail(error, `creating ${segmentName(header.sequence)} failed`);
     }
   }
 }

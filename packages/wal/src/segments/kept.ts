@@ -1,0 +1,96 @@
+import { isDiskFull } from "@quorate/core";
+import type { Disk } from "../files/disk.ts";
+import type { Lifecycle } from "../files/lifecycle.ts";
+import { temporaryName } from "../files/name.ts";
+import { SerialQueue } from "../files/serial-queue.ts";
+import type { KeptFile, Segment } from "./file.ts";
+
+/**
+ * The files of compacted segments that later ones will use: filling a new file would write every byte of the
+ * log twice. They have temporary names, so they are no part of the log, and the next start removes them.
+ *
+ * Calls may overlap, and take turns. If the disk fails, they end the life of the log.
+ */
+export class KeptFiles {
+  readonly #disk: Disk;
+  readonly #lifecycle: Lifecycle;
+  readonly #serial = new SerialQueue();
+  /** The oldest first. */
+  readonly #files: KeptFile[] = [];
+  #bytes = 0;
+
+  constructor(disk: Disk, lifecycle: Lifecycle) {
+    this.#disk = disk;
+    this.#lifecycle = lifecycle;
+  }
+
+  /** Their total length. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /**
+   * Takes `segment` out of the log, durably, and keeps its file. Resolves with false, having done nothing,
+   * if there is no room for the new name.
+   */
+  keep({ name, size }: Segment): Promise<boolean> {
+    return this.#inTurn(async () => {
+      const file = { name: temporaryName(name), size };
+      try {
+        await this.#disk.rename(name, file.name);
+      } catch (error) {
+        if (isDiskFull(error)) return false;
+        throw error;
+      }
+      // Before the file changes: a crash must not bring it back under its old name.
+      await this.#disk.syncDirectory();
+      this.#files.push(file);
+      this.#bytes += size;
+      return true;
+    });
+  }
+
+  /** Hands over the first file of `least` to `most` bytes, if there is one. Those before it are removed. */
+  take(least: number, most: number): Promise<KeptFile | undefined> {
+    return this.#inTurn(async () => {
+      const names = this.#files.length === 0 ? [] : await this.#disk.list();
+      const place = this.#files.findIndex(({ name, size }) => {
+        return least <= size && size <= most && names.includes(name);
+      });
+      await this.#removeFirst(place < 0 ? this.#files.length : place);
+      return this.#shift();
+    });
+  }
+
+  /** Removes all but the last `count`. Resolves with whether there were others. */
+  drop(count = 0): Promise<boolean> {
+    return this.#inTurn(() => this.#removeFirst(this.#files.length - count));
+  }
+
+  async #removeFirst(count: number): Promise<boolean> {
+    if (count <= 0) return false;
+    // Somebody who needed room may have deleted one.
+    const names = await this.#disk.list();
+    for (const { name } of this.#files.slice(0, count)) {
+      if (names.includes(name)) await this.#disk.remove(name);
+      this.#shift();
+    }
+    // Some file systems free the room of a file only when its removal is durable.
+    await this.#disk.syncDirectory();
+    return true;
+  }
+
+  #shift(): KeptFile | undefined {
+    const file = this.#files.shift();
+    this.#bytes -= file?.size ?? 0;
+    return file;
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    return this.#serial.take(work).catch((error: unknown) => {
+      this.#files.length = 0;
+      this.#bytes = 0;
+      throw this.#lifecycle.fail(error, "keeping the files of the log failed");
+    });
+  }
+}
