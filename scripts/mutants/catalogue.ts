@@ -22,7 +22,7 @@ import { commitMutants } from "./replication-mutants.ts";
 import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
-import { logMutants, restartMutants } from "./storage-mutants.ts";
+import { logMutants, recyclingMutants, restartMutants } from "./storage-mutants.ts";
 import { accessMutants } from "./store/access.ts";
 import { counterMutants } from "./store/counters.ts";
 import { deployMutants } from "./store/deploys.ts";
@@ -48,6 +48,7 @@ export const catalogue: readonly Mutant[] = [
   ...connectionMutants,
   ...restartMutants,
   ...logMutants,
+  ...recyclingMutants,
   ...repairMutants,
   ...snapshotMutants,
   ...compactionMutants,

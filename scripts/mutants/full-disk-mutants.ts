@@ -22,8 +22,8 @@ export const fullDiskMutants: readonly Mutant[] = [
       },
       {
         file: reserve,
-        find: "      if (!isDiskFull(error) || !(await this.giveUp())) throw error;\n",
-        replace: "      if (!isDiskFull(error) || this.#isWhole) throw error;\n",
+        find: "      if (!(await this.giveUp())) throw error;\n",
+        replace: "      if (this.#isWhole) throw error;\n",
       },
     ],
     why: "What is set aside stays so: a disk that is full of log has no room for the snapshot that frees it.",

@@ -50,6 +50,28 @@ test("a snapshot is taken when enough entries were applied, and the log forgets 
   await again.post.close();
 });
 
+test("the log keeps compacted files, until it is idle or room is needed", async () => {
+  const { land, post } = await newLone(new Ledger());
+  let number = 0;
+  const untilKept = async (): Promise<void> => {
+    while (post.wal.keptBytes === 0 && number++ < 200) {
+      post.propose(number, number);
+      await land.settle();
+    }
+    expect(post.wal.keptBytes).toBeGreaterThan(0);
+  };
+  await untilKept();
+  const making = post.snapshotter.freeSpace("some");
+  await land.settle();
+  expect([await making, post.wal.keptBytes]).toEqual([true, 0]);
+
+  await untilKept();
+  land.clock.advance(10_000);
+  await land.settle();
+  expect((await post.memory.list()).filter((name) => name.endsWith(".tmp"))).toEqual([]);
+  await post.close();
+});
+
 test("room is made behind a snapshot from a leader that was deposed too early", async () => {
   const { land, post } = await newLone(new Ledger(), { snapshots: { snapshotEveryCount: 1000 } });
   for (let number = 1; number <= 60; number++) {

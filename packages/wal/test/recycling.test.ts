@@ -207,6 +207,11 @@ test("a command that holds the stamps of earlier segments is not torn when it ro
   await expect(openWal(disk, walOptions)).rejects.toMatchObject({ code: "corrupt" });
 });
 
+test("a file that is kept has left the log for good", async () => {
+  const { disk } = await withKept();
+  expect(await segmentNames(disk.afterPowerLoss(losesAll))).toEqual(await segmentNames(disk));
+});
+
 test("no file is kept that was found at the start, or has version 3", async () => {
   for (const keepsVersion3 of [false, true]) {
     const log = newLog();
