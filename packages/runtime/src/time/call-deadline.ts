@@ -28,16 +28,17 @@ export class CallDeadline {
   }
 
   /** Waits for `what`, a step before the command is proposed. Gives up with `unavailable` or `aborted`. */
-  wait<T>(what: string, step: Promise<T>): Promise<T> {
+  wait<T>(what: string | (() => string), step: Promise<T>): Promise<T> {
+    const named = (): string => (typeof what === "string" ? what : what());
     const signal = this.#signal;
     let end: (() => void) | undefined;
     return new Promise<T>((resolve, reject) => {
       const timer = this.#clock.setTimer(this.left.timeoutMs, () => {
-        reject(new RaftError("unavailable", `waited ${this.#timeoutMs} ms for ${what}`));
+        reject(new RaftError("unavailable", `waited ${this.#timeoutMs} ms for ${named()}`));
       });
       const abort = (): void => {
         const options = { outcome: "not-applied", cause: signal?.reason } as const;
-        reject(new RaftError("aborted", `aborted while waiting for ${what}`, options));
+        reject(new RaftError("aborted", `aborted while waiting for ${named()}`, options));
       };
       const unlisten = signal && whenAborted(signal, abort);
       if (signal?.aborted === true) abort();

@@ -83,7 +83,7 @@ class Update {
     this.#queue.add(this.#queued, shownKey);
     try {
       for (;;) {
-        await this.#steps.wait(`earlier updates of ${shownKey()}`, this.#queued.untilTurn());
+        await this.#steps.wait(() => `earlier updates of ${shownKey()}`, this.#queued.untilTurn());
         const turn = this.#queued.take();
         assert(turn !== undefined, "it has its turn");
         const written = await (turn === "first" ? this.#compareAndSet() : this.#follow(turn));
