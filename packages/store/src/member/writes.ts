@@ -63,7 +63,7 @@ export class Writes {
       checkStep(step);
       const format = formatOf(step);
       const isAlone =
-        options.idempotency !== undefined || returnsKeys(step) || !this.#views.uses(format);
+        options.idempotency !== undefined || returnedKeysOf(step) > 1 || !this.#views.uses(format);
       const batch = (isAlone ? undefined : this.#join(step, options)) ?? this.#begin(step, options);
       batch.format = Math.max(batch.format, format);
       batch.isAwaitedHere ||= step.caller !== undefined || step.kind === "administer";
@@ -156,12 +156,25 @@ export class Writes {
   }
 }
 
-/** Whether the result may be large. */
-function returnsKeys(step: Step | Operation): boolean {
-  if (step.kind === "write") return returnsKeys(step.operation);
-  if (step.kind === "transaction") {
-    return step.success.some(returnsKeys) || step.failure.some(returnsKeys);
+/** The most keys that the result may have; infinitely many if it may have a value, which can be large. */
+function returnedKeysOf(step: Step | Operation): number {
+  switch (step.kind) {
+    case "write":
+      return returnedKeysOf(step.operation);
+    case "transaction":
+      return Math.max(returnedKeysOfAll(step.success), returnedKeysOfAll(step.failure));
+    case "put":
+    case "delete":
+      return step.previous === true ? Infinity : 0;
+    case "range":
+      if (step.count === "only") return 0;
+      if (step.keysOnly !== true) return Infinity;
+      return step.end === undefined ? 1 : (step.limit ?? 0) || Infinity;
+    default:
+      return 0;
   }
-  if (step.kind === "put" || step.kind === "delete") return step.previous === true;
-  return step.kind === "range";
+}
+
+function returnedKeysOfAll(operations: readonly Operation[]): number {
+  return operations.reduce((sum, operation) => sum + returnedKeysOf(operation), 0);
 }
