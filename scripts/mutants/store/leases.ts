@@ -302,7 +302,7 @@ export const expiryMutants: readonly Mutant[] = [
         file: applier,
         find: "      state.change(state.keys.get(key),",
         replace:
-          "if (state.history.end > start) state.revision += 1;\n" +
+          "if (state.history.end > this.#committedEnd) state.revision += 1;\n" +
           "state.change(state.keys.get(key),",
       },
     ],

@@ -171,7 +171,17 @@ export const transactionMutants: readonly Mutant[] = [
     rows: ["K5"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: applier, find: "if (history.end > start) this", replace: "this" }],
+    patches: [
+      {
+        file: applier,
+        find: "return yield* this.#execution(index).run(operation);",
+        replace:
+          "const result = yield* this.#execution(index).run(operation);\n" +
+          "if (this.#committedEnd === this.state.history.end)\n" +
+          "this.#observer.onRevision(++this.state.revision);\n" +
+          "return result;",
+      },
+    ],
     why: "A transaction that changes nothing uses a revision.",
   },
   {
@@ -385,8 +395,9 @@ export const transactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: range,
-        find: "compareBytes(one.value, other.value)",
-        replace: 'String(one.value).localeCompare(String(other.value), "en", { numeric: true })',
+        find: "compareBytes(one.peek(), other.peek())",
+        replace:
+          'String(one.toEntry().value).localeCompare(String(other.toEntry().value), "en", { numeric: true })',
       },
     ],
     why: "Values are compared in the order of a language.",

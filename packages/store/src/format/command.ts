@@ -18,7 +18,7 @@ import { adminChangeFrom, writeAdminChange } from "./admin.ts";
 import { checkpointFrom } from "./lease.ts";
 import { operationFrom, writeOperation } from "./operation.ts";
 import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.ts";
-import { malformed, Reader } from "./reader.ts";
+import { malformed, Reader, type ValueMode } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
 /** A part of a command from format 2 on. Each succeeds or fails by itself, and has its own revision. */
@@ -77,6 +77,7 @@ const kinds = [
   "increment",
 ] as const;
 const places = new Map(kinds.map((kind, place) => [kind, place]));
+const writePlace = kinds.indexOf("write");
 /** The first of them that format 2 lacks. */
 const firstOfFormat3 = kinds.indexOf("checkpoint");
 /** The number of the first of them. Those before it are the kinds of format 1. */
@@ -97,8 +98,10 @@ export function formatOf(step: Step): number {
 
 function placeOf(step: Step): number {
   if (step.kind !== "write") return places.get(step.kind) ?? -1;
-  if (isSeries(step.operation)) return kinds.indexOf("series-write");
-  return kinds.indexOf(mayOverlap(step.operation) ? "overlapping-write" : "write");
+  const { operation } = step;
+  if (operation.kind !== "transaction") return writePlace;
+  if (isSeries(operation)) return kinds.indexOf("series-write");
+  return mayOverlap(operation) ? kinds.indexOf("overlapping-write") : writePlace;
 }
 
 /** Returns `step`, or throws `invalid_argument` or `too_large`. */
@@ -201,9 +204,9 @@ function kindOf(number: number, format: number): (typeof kinds)[number] | undefi
 }
 
 /** Decodes a command of any format. Never throws. */
-export function decodeStoreCommand(bytes: Uint8Array): StoreCommand {
+export function decodeStoreCommand(bytes: Uint8Array, mode?: ValueMode): StoreCommand {
   if ((bytes[0] ?? 0) < 2 || isUnsupported(bytes)) return decodePlainCommand(bytes);
-  const reader = new Reader(bytes);
+  const reader = new Reader(bytes, mode);
   try {
     const format = reader.number();
     return { kind: "steps", steps: reader.rest(() => checkStep(stepFrom(reader, format))) };

@@ -5,7 +5,7 @@ import { checkAdminChange } from "../admin/checks.ts";
 import { type AccessRules, blankAdmin } from "../model/admin.ts";
 import { endOfKeys, type KeyValue, type LeaseId, type Revision } from "../model/keys.ts";
 import { adminBytesMax, type HistoryLimits } from "../model/limits.ts";
-import { effortOf } from "../state/version.ts";
+import { effortOf, type Version } from "../state/version.ts";
 import { versionAt, type View } from "../state/view.ts";
 import { TimeSlicer, sorted, type Work } from "../tree/work.ts";
 import { tags } from "./snapshot.ts";
@@ -42,8 +42,8 @@ const sliceEffort = 2000;
 const chunkBytes = 64 * 1024;
 
 /**
- * The contents of `view`, which are the same on all members. Keys and values are not copied. Making them and
- * walking them lets other events have their turn. Of older keys that share a revision, the lowest is first.
+ * The contents of `view`, which are the same on all members. Making them and walking them lets other events
+ * have their turn. Of older keys that share a revision, the lowest is first.
  */
 export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promise<ViewContents> {
   const { revision, compactedRevision, history } = view;
@@ -63,8 +63,8 @@ export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promi
       let some: KeyValue[] = [];
       for (let place = 0; place < old.length + history.end - history.start; place++) {
         const version = old[place] ?? history.at(history.start + place - old.length).after;
-        some.push(version);
-        if (!slicer.spend(effortOf(version))) continue;
+        some.push(version.toEntry());
+        if (!slicer.spend(2 * effortOf(version))) continue;
         yield some;
         some = [];
         await slicer.rest();
@@ -76,9 +76,9 @@ export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promi
   };
 }
 
-function* oldKeys(view: View, slicer: TimeSlicer): Work<KeyValue[]> {
+function* oldKeys(view: View, slicer: TimeSlicer): Work<Version[]> {
   const { compactedRevision } = view;
-  const old: KeyValue[] = [];
+  const old: Version[] = [];
   for (const some of view.keys.walk(all)) {
     for (const newest of some) {
       const version = versionAt(view, newest, compactedRevision, slicer);
@@ -123,7 +123,7 @@ export async function* encodeContents(
     for (const { key, value, createRevision, modRevision, version, lease } of some) {
       writer.number(modRevision < compactedRevision ? tags.key : tags.change);
       const index = indexFor(modRevision);
-      writer.entry({ key, value, createRevision, modRevision, version, lease, index });
+      writer.entry({ key, createRevision, modRevision, version, lease, index }, value);
       if (version > 0) keys.add(key);
       else keys.delete(key);
     }

@@ -65,13 +65,15 @@ export function writeOperationResult(writer: Writer, result: OperationResult): v
   switch (result.kind) {
     case "put":
       writer.flag(result.previous !== undefined);
-      if (result.previous !== undefined) writer.entry(result.previous);
+      if (result.previous !== undefined) writer.entry(result.previous, result.previous.value);
       break;
     case "delete":
-      writer.number(result.count).list(result.previous, (entry) => writer.entry(entry));
+      writer
+        .number(result.count)
+        .list(result.previous, (entry) => writer.entry(entry, entry.value));
       break;
     case "range":
-      writer.list(result.entries, (entry) => writer.entry(entry));
+      writer.list(result.entries, (entry) => writer.entry(entry, entry.value));
       writer.flag(result.more).flag(result.count !== undefined);
       if (result.count !== undefined) writer.number(result.count);
       break;

@@ -1,24 +1,29 @@
 import { at, RaftError } from "@quorate/core";
-import { type Bytes, type ByteString, byteStringAt } from "../model/bytes.ts";
+import { type Bytes, type ByteString, byteStringAt, valueAt } from "../model/bytes.ts";
 import { type KeyValue, type LeaseId, noLease } from "../model/keys.ts";
 import { isLeaseId } from "../model/lease-id.ts";
 import { keyBytesMax, storedValueBytesMax } from "../model/limits.ts";
-
-/** The longest value that is kept as a string: up to here, an array would take as much of the heap. */
-const stringBytesMax = 208;
+import { small } from "../model/numbers.ts";
 
 /** The error for bytes that break the format. */
 export function malformed(reason: string): RaftError {
   return new RaftError("malformed", reason);
 }
 
-/** Reads what a `Writer` wrote. Nothing that it returns shares memory with the input. Throws `malformed`. */
+/** Whether values are copied, or are views of the bytes that they were read from. */
+export type ValueMode = "copies" | "views";
+
+/** Reads what a `Writer` wrote. Only views share memory with the input. Throws `malformed`. */
 export class Reader {
   readonly #bytes: Uint8Array;
+  readonly #mode: ValueMode;
   #offset = 0;
 
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
+  constructor(bytes: Uint8Array, mode: ValueMode = "copies") {
+    // The views of a Buffer are slow to make.
+    this.#bytes =
+      mode === "views" ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : bytes;
+    this.#mode = mode;
   }
 
   /** How many bytes have not been read. */
@@ -27,6 +32,13 @@ export class Reader {
   }
 
   number(most: number = Number.MAX_SAFE_INTEGER): number {
+    const first = this.#bytes[this.#offset];
+    if (first === undefined || first > 0x7f || first > most) return this.#longNumber(most);
+    this.#offset += 1;
+    return first;
+  }
+
+  #longNumber(most: number): number {
     let value = 0;
     for (let count = 0, factor = 1; count < 8; count++, factor *= 0x80) {
       const byte = this.#bytes[this.#pass(1)] ?? 0;
@@ -62,9 +74,9 @@ export class Reader {
   }
 
   value(length: number = this.number(storedValueBytesMax)): Bytes {
-    if (length <= stringBytesMax) return this.string(length);
-    // Not `slice`: that of a Buffer shares its memory.
-    return new Uint8Array(this.#bytes.subarray(this.#pass(length), this.#offset));
+    const start = this.#pass(length);
+    if (this.#mode === "views") return this.#bytes.subarray(start, this.#offset);
+    return valueAt(this.#bytes, start, this.#offset);
   }
 
   lease(): LeaseId {
@@ -108,6 +120,5 @@ export class Reader {
 
 function within(value: number, most: number): number {
   if (value > most) throw malformed(`a number is ${value}, must be at most ${most}`);
-  // As a small integer where possible: a field that has held a float takes more memory in every object.
-  return value <= 0x7fffffff ? value | 0 : value;
+  return small(value);
 }

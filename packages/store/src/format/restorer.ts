@@ -56,7 +56,7 @@ class Restorer {
 
   /** Reads records from `bytes`, and returns what is left. */
   *take(bytes: Uint8Array, isLast: boolean): Work<Uint8Array> {
-    const reader = new Reader(bytes);
+    const reader = new Reader(bytes, "views");
     try {
       while (this.#tag !== tags.end && (isLast || reader.left >= recordBytesMax)) {
         const { left } = reader;

@@ -7,15 +7,22 @@ import { Writer } from "./writer.ts";
 /** What begins each record of a snapshot from format 2 on. They come in this order, and `end` is last. */
 export const tags = { admin: 0, lease: 1, key: 2, change: 3, end: 4 } as const;
 
-/** The size at which a chunk is handed out, in bytes. */
-const chunkBytes = 64 * 1024;
+/**
+ * A chunk is handed out at this size in bytes, or with this many records. That is about a slice of work, so
+ * a snapshot keeps up with the entries that are applied between its chunks.
+ */
+const chunkBytes = 256 * 1024;
+const chunkRecordCount = 1024;
 const all = { from: "", to: endOfKeys };
 
 /** Encodes `view` in its own format. The chunks are made as they are taken. */
 export function* encodeStoreSnapshot(view: View): Generator<Uint8Array, undefined> {
   const writer = new Writer().number(view.format);
+  let count = 0;
   for (const _ of view.format === 1 ? writePlain(writer, view) : writeVersioned(writer, view)) {
-    if (writer.length >= chunkBytes) yield writer.take();
+    if (++count < chunkRecordCount && writer.length < chunkBytes) continue;
+    count = 0;
+    yield writer.take();
   }
   yield writer.take();
 }
@@ -23,7 +30,9 @@ export function* encodeStoreSnapshot(view: View): Generator<Uint8Array, undefine
 /** Yields after each record. */
 function* writePlain(writer: Writer, view: View): Generator<unknown, undefined> {
   for (const some of view.keys.walk(all)) {
-    for (const { key, value, index } of some) {
+    for (const version of some) {
+      const { key, index } = version;
+      const value = version.peek();
       yield writer.fixed(key.length, 2).fixed(value.length, 4).fixed(index, 8).raw(key).raw(value);
     }
   }
@@ -39,14 +48,17 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
   for (const some of view.leases.walk(all)) {
     for (const lease of some) yield writeLease(writer.number(tags.lease), lease, view.format);
   }
-  for (const some of view.keys.walk(all)) {
+  for (const some of compactedRevision === 0 ? [] : view.keys.walk(all)) {
     for (const newest of some) {
       const version = versionAt(view, newest, compactedRevision - 1);
-      if (version !== undefined) yield writer.number(tags.key).entry(version);
+      if (version !== undefined) writer.number(tags.key).entry(version, version.peek());
+      // Also without a record: a long history may have all keys.
+      yield;
     }
   }
   for (let position = history.start; position < history.end; position++) {
-    yield writer.number(tags.change).entry(history.at(position).after);
+    const { after } = history.at(position);
+    yield writer.number(tags.change).entry(after, after.peek());
   }
   writer.number(tags.end).number(view.keys.weight);
 }

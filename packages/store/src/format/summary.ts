@@ -28,7 +28,7 @@ export async function summarizeSnapshot(
   let isOver = false;
   const takeDownTo = (leftMin: number): void => {
     const bytes = unread.take();
-    const reader = new Reader(bytes);
+    const reader = new Reader(bytes, "views");
     if (summary.format === 0) takeHead(reader, summary);
     const take = summary.format === 1 ? takePlainRecord : takeRecord;
     while (!isOver && reader.left >= leftMin) isOver = take(reader, summary);

@@ -65,8 +65,8 @@ export class Writer {
     return this;
   }
 
-  entry(entry: KeyValue): this {
-    this.bytes(entry.key).bytes(entry.value).number(entry.createRevision).number(entry.modRevision);
+  entry(entry: Omit<KeyValue, "value">, value: Bytes): this {
+    this.bytes(entry.key).bytes(value).number(entry.createRevision).number(entry.modRevision);
     return this.number(entry.version).lease(entry.lease).number(entry.index);
   }
 

@@ -4,7 +4,6 @@ import { isFounding, settledIndexOf, withRestore } from "../admin/restore.ts";
 import { checkCaller, checkRoot } from "../admin/rights.ts";
 import { decodeStoreCommand, formatOf, mayGrow, type Step } from "../format/command.ts";
 import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
-import { Reader } from "../format/reader.ts";
 import {
   failureOf,
   type StepFailure,
@@ -19,12 +18,7 @@ import { counterIn, type Increment, type Incremented } from "../model/counter.ts
 import { endOfKeys, type LeaseId, noLease } from "../model/keys.ts";
 import { numberedLeaseId } from "../model/lease-id.ts";
 import type { HistoryLimits } from "../model/limits.ts";
-import {
-  isSeries,
-  type Operation,
-  type OperationResult,
-  type TransactionOperation,
-} from "../model/operations.ts";
+import { isSeries, type Operation, type OperationResult } from "../model/operations.ts";
 import { allHold, Execution } from "../state/execution.ts";
 import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
@@ -39,6 +33,8 @@ export class Applier {
   readonly #slicer: TimeSlicer;
   readonly #observer: MachineObserver;
   readonly #results = new Writer();
+  /** The changes from this position of the history on have no revision yet. */
+  #committedEnd = 0;
 
   constructor(state: State, slicer: TimeSlicer, observer: MachineObserver) {
     this.state = state;
@@ -48,15 +44,12 @@ export class Applier {
 
   /** Returns the result. Throws `unsupported_version` for a command that other members may be applying. */
   *apply(entry: Entry): Work<Uint8Array> {
-    const command = decodeStoreCommand(entry.data);
+    const command = decodeStoreCommand(entry.data, "views");
+    this.#committedEnd = this.state.history.end;
     if (this.#slicer.spend(4 + (entry.data.length >> 8))) yield;
     switch (command.kind) {
       case "steps":
-        for (const step of command.steps) {
-          writeStepOutcome(this.#results, yield* this.#attempt(step, entry));
-          if (this.#slicer.spend(step.kind === "write" || step.kind === "increment" ? 1 : 8)) yield;
-        }
-        return this.#results.take();
+        return yield* this.#steps(command.steps, entry);
       case "put":
       case "delete":
         return (
@@ -115,7 +108,7 @@ export class Applier {
     const { state } = this;
     const { kind } = command;
     const key = byteStringOf(command.key);
-    const value = kind === "put" ? new Reader(command.value).value(command.value.length) : "";
+    const value = kind === "put" ? command.value : "";
     if (state.format === 1) {
       const before = state.overwrite(key, kind === "put" ? plainKey(key, value, index) : undefined);
       return { kind: "applied", previousIndex: before?.index ?? none };
@@ -125,40 +118,56 @@ export class Applier {
     return { kind: "applied", previousIndex, revision: state.revision };
   }
 
-  *#attempt(step: Step, entry: Entry): Work<StepOutcome> {
+  /** Most steps are puts, which take less time than a generator of their own would. */
+  *#steps(steps: readonly Step[], entry: Entry): Work<Uint8Array> {
     const { state } = this;
-    try {
-      // What a bump leaves is a state of format 2, so a group that is held there can have one.
-      const isExempt = step.kind === "upgrade" || (step.kind === "bump" && state.format === 2);
-      if (!isExempt && state.format < formatOf(step)) {
-        throw new RaftError("unsupported_version", "");
+    for (const step of steps) {
+      let outcome: StepOutcome;
+      try {
+        this.#checkFormat(step);
+        const { caller } = step;
+        if (caller !== undefined && state.admin.access.isEnabled) yield* this.#guard(step, caller);
+        else this.#heedAlarms(step);
+        if (step.kind === "write") {
+          const { operation } = step;
+          const result =
+            operation.kind === "put"
+              ? this.#execution(entry.index).put(operation)
+              : yield* this.#run(operation, entry.index);
+          while (!this.#commit()) yield;
+          outcome = { kind: "written", revision: state.revision, result };
+        } else if (step.kind === "increment") {
+          const result = yield* this.#increment(step, entry.index);
+          outcome = { kind: "counted", revision: state.revision, result };
+        } else {
+          yield* this.#perform(step, entry);
+          this.#slicer.add(4);
+          outcome = { kind: "done", revision: state.revision };
+        }
+      } catch (error) {
+        outcome = this.#failure(step, error);
       }
-      const { caller } = step;
-      if (caller !== undefined && state.admin.access.isEnabled) yield* this.#guard(step, caller);
-      else this.#heedAlarms(step);
-      if (step.kind === "write") {
-        const result = yield* isSeries(step.operation)
-          ? this.#series(step.operation, entry.index)
-          : this.#write(step.operation, entry.index);
-        return { kind: "written", revision: state.revision, result };
-      }
-      if (step.kind === "increment") {
-        const result = yield* this.#increment(step, entry.index);
-        return { kind: "counted", revision: state.revision, result };
-      }
-      yield* this.#perform(step, entry);
-      return { kind: "done", revision: state.revision };
-    } catch (error) {
-      const code = failureOf(error);
-      if (code === undefined) throw error;
-      if (code !== "compacted") return { kind: "failed", revision: state.revision, code };
-      const isRepeated = step.kind === "compact" && state.compactedRevision === step.revision;
-      return {
-        kind: "failed",
-        revision: isRepeated ? step.revision : oldestRevisionOf(state),
-        code,
-      };
+      writeStepOutcome(this.#results, outcome);
+      if (this.#slicer.spend(0.25)) yield;
     }
+    return this.#results.take();
+  }
+
+  #checkFormat(step: Step): void {
+    const { state } = this;
+    // What a bump leaves is a state of format 2, so a group that is held there can have one.
+    const isExempt = step.kind === "upgrade" || (step.kind === "bump" && state.format === 2);
+    if (!isExempt && state.format < formatOf(step)) throw new RaftError("unsupported_version", "");
+  }
+
+  /** Throws `error` again unless a step may fail with it. */
+  #failure(step: Step, error: unknown): StepFailure {
+    const { state } = this;
+    const code = failureOf(error);
+    if (code === undefined) throw error;
+    if (code !== "compacted") return { kind: "failed", revision: state.revision, code };
+    const isRepeated = step.kind === "compact" && state.compactedRevision === step.revision;
+    return { kind: "failed", revision: isRepeated ? step.revision : oldestRevisionOf(state), code };
   }
 
   *#perform(step: Exclude<Step, { kind: "write" | "increment" }>, { index, term }: Entry): Work {
@@ -178,7 +187,7 @@ export class Applier {
         break;
       case "limit-history":
         state.limits = step.limits;
-        yield* this.#commit(state.history.end);
+        while (!this.#commit()) yield;
         break;
       case "administer":
         state.setAdmin(changedAdmin(state.admin, step.change));
@@ -267,29 +276,33 @@ export class Applier {
     this.#observer.onRevision(revision);
   }
 
-  *#write(operation: Operation, index: LogIndex): Work<OperationResult> {
-    const start = this.state.history.end;
-    const execution = new Execution(this.state, index, this.#slicer);
-    const result =
-      operation.kind === "put" ? execution.put(operation) : yield* execution.run(operation);
-    yield* this.#commit(start);
-    return result;
+  #execution(index: LogIndex): Execution {
+    return new Execution(this.state, index, this.#slicer);
   }
 
-  *#series(transaction: TransactionOperation, index: LogIndex): Work<OperationResult> {
-    if (!(yield* allHold(this.state, transaction, this.#slicer))) {
-      return yield* this.#write(transaction, index);
+  /** Leaves its changes to be committed, except those of a series. */
+  *#run(operation: Operation, index: LogIndex): Work<OperationResult> {
+    if (!isSeries(operation) || !(yield* allHold(this.state, operation, this.#slicer))) {
+      return yield* this.#execution(index).run(operation);
     }
     const results: OperationResult[] = [];
-    for (const put of transaction.success) results.push(yield* this.#write(put, index));
+    for (const put of operation.success) results.push(yield* this.#write(put, index));
     return { kind: "transaction", succeeded: true, results };
+  }
+
+  *#write(operation: Operation, index: LogIndex): Work<OperationResult> {
+    const execution = this.#execution(index);
+    const result =
+      operation.kind === "put" ? execution.put(operation) : yield* execution.run(operation);
+    while (!this.#commit()) yield;
+    return result;
   }
 
   *#increment(increment: Increment, index: LogIndex): Work<Incremented> {
     const { state } = this;
     const { key, by, max = Number.MAX_SAFE_INTEGER, ttlMs } = increment;
     const old = live(state.keys.get(key));
-    const before = old === undefined ? 0 : counterIn(old.value);
+    const before = old === undefined ? 0 : counterIn(old.peek());
     const value = (before ?? NaN) + by;
     let lease = old?.lease ?? noLease;
     if (!Number.isSafeInteger(value) || value > max) {
@@ -310,26 +323,28 @@ export class Applier {
 
   *#end(lease: Lease, index: LogIndex): Work {
     const { state } = this;
-    const start = state.history.end;
     state.removeLease(lease);
     this.#observer.onEnded(lease);
     for (const key of yield* keysOfLease(state, lease.key, this.#slicer)) {
       state.change(state.keys.get(key), tombstone(key, state.revision + 1, index));
       if (this.#slicer.spend(8)) yield;
     }
-    yield* this.#commit(start);
+    while (!this.#commit()) yield;
   }
 
-  /** Makes a revision of any changes from position `start` on, and keeps the history within its limits. */
-  *#commit(start: number): Work {
+  /**
+   * Makes a revision of any new changes, and keeps the history within its limits. Returns false if it has to
+   * go on in the next slice.
+   */
+  #commit(): boolean {
     const { state } = this;
     const { history } = state;
-    for (let position = start; position < history.end; position++) {
-      if (this.#slicer.spend(0.25 + this.#observer.onChange(history.at(position)))) yield;
+    while (this.#committedEnd < history.end) {
+      const effort = 0.25 + this.#observer.onChange(history.at(this.#committedEnd++));
+      if (this.#committedEnd === history.end) this.#observer.onRevision(++state.revision);
+      if (this.#slicer.spend(effort)) return false;
     }
-    if (history.end > start) this.#observer.onRevision(++state.revision);
-    while (state.hasSurplus) {
-      yield* state.compact(history.at(history.start).after.modRevision + 1, this.#slicer);
-    }
+    while (state.hasSurplus) if (this.#slicer.spend(state.forgetOldest())) return false;
+    return true;
   }
 }

@@ -10,9 +10,8 @@ const remove = (key: string, end?: string): Operation => ({ kind: "delete", key,
 const both = (...operations: Operation[]): Operation => when([], operations);
 const puts = (count: number): Operation[] => Array.from({ length: count }, (_, n) => put(`k${n}`));
 const changes = ({ view: { history } }: DrivenMachine): unknown[] =>
-  Array.from(
-    { length: history.end - history.start },
-    (_, n) => history.at(history.start + n).after,
+  Array.from({ length: history.end - history.start }, (_, n) =>
+    history.at(history.start + n).after.toEntry(),
   );
 
 describe("the revisions of a StoreMachine", () => {

@@ -139,7 +139,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     const found = live(this.#applier.state.keys.get(byteStringOf(key)));
     if (found === undefined) return undefined;
     return {
-      value: byteArrayOf(found.value),
+      value: byteArrayOf(found.toEntry().value),
       modifiedIndex: found.index,
       revision: found.modRevision,
     };
@@ -156,7 +156,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   }
 
   frees(bytes: Uint8Array): boolean {
-    const command = decodeStoreCommand(bytes);
+    const command = decodeStoreCommand(bytes, "views");
     return command.kind === "delete" || (command.kind === "steps" && !command.steps.some(mayGrow));
   }
 

@@ -4,12 +4,11 @@
  */
 export type ByteString = string;
 
-/**
- * The bytes of a value, in either form. The store keeps long ones as arrays, which do not count towards the
- * limit of the heap. An array that comes from the store is shared: never change it.
- */
+/** The bytes of a value, in either form. An array that comes from the store may be shared: never change it. */
 export type Bytes = ByteString | Uint8Array;
 
+/** The longest value that is handed out as a string: up to here, an array would take as much of the heap. */
+const stringBytesMax = 208;
 /** How many arguments a call may have everywhere. */
 const argumentCountMax = 8192;
 /** Lists of character codes by their length, which are used again: a typed array is slow as arguments. */
@@ -18,6 +17,7 @@ const scratch = Array.from<number[] | undefined>({ length: 257 });
 /** The part of `bytes` from `start` to before `end` as a byte string. */
 export function byteStringAt(bytes: Uint8Array, start: number, end: number): ByteString {
   const length = end - start;
+  if (length === 0) return "";
   if (length < scratch.length) {
     const codes = (scratch[length] ??= Array.from({ length }, () => 0));
     for (let at = 0; at < length; at++) codes[at] = bytes[start + at] ?? 0;
@@ -29,6 +29,13 @@ export function byteStringAt(bytes: Uint8Array, start: number, end: number): Byt
     parts.push(Reflect.apply(String.fromCharCode, undefined, codes));
   }
   return parts.join("");
+}
+
+/** A copy of that part, in the form that takes less memory. */
+export function valueAt(bytes: Uint8Array, start: number, end: number): Bytes {
+  if (end - start <= stringBytesMax) return byteStringAt(bytes, start, end);
+  // Not `slice`: that of a Buffer shares its memory.
+  return new Uint8Array(bytes.subarray(start, end));
 }
 
 /** `bytes` as a byte string. */

@@ -13,10 +13,10 @@ import type {
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { eachKey, findRange } from "./range.ts";
 import type { State } from "./state.ts";
-import { effortOf, live, tombstone } from "./version.ts";
+import { effortOf, live, tombstone, Version } from "./version.ts";
 import type { View } from "./view.ts";
 
-const absent = tombstone("", 0, 0);
+const absent = new Version(tombstone("", 0, 0), -1);
 
 /** One operation with all that is nested in it. Its changes get the revision after that of the state. */
 export class Execution {
@@ -94,18 +94,17 @@ export class Execution {
     const entry: KeyValue = {
       // All versions share one string.
       key: before?.key ?? put.key,
-      value: old !== undefined && keepValue ? old.value : put.value,
+      value: old !== undefined && keepValue ? old.peek() : put.value,
       createRevision: old?.createRevision ?? modRevision,
       modRevision,
       version: (old?.version ?? 0) + 1,
       lease: old !== undefined && keepLease ? old.lease : lease,
       index: this.#index,
     };
-    state.change(before, entry);
-    this.#slicer.add(effortOf(entry));
+    this.#slicer.add(effortOf(state.change(before, entry)));
     return {
       kind: "put",
-      previous: put.previous === true ? old && this.#returned(old) : undefined,
+      previous: put.previous === true ? old && this.#returned(old.toEntry()) : undefined,
     };
   }
 
@@ -117,7 +116,7 @@ export class Execution {
       state.change(old, tombstone(old.key, state.revision + 1, this.#index));
       this.#slicer.add(4);
       count += 1;
-      if (operation.previous === true) previous.push(this.#returned(old));
+      if (operation.previous === true) previous.push(this.#returned(old.toEntry()));
       return true;
     });
     return { kind: "delete", count, previous };
@@ -171,7 +170,7 @@ function* held(view: View, comparison: Comparison, slicer: TimeSlicer): Work<boo
   return holds;
 }
 
-function isMet(comparison: Comparison, entry: KeyValue): boolean {
+function isMet(comparison: Comparison, entry: Version): boolean {
   const difference = differenceOf(entry, comparison);
   switch (comparison.is) {
     case "=":
@@ -185,8 +184,8 @@ function isMet(comparison: Comparison, entry: KeyValue): boolean {
   }
 }
 
-function differenceOf(entry: KeyValue, { target, operand }: Comparison): number {
-  if (target === "value") return compareBytes(entry.value, operand);
+function differenceOf(entry: Version, { target, operand }: Comparison): number {
+  if (target === "value") return compareBytes(entry.peek(), operand);
   if (target !== "lease") return entry[target] - operand;
   return (
     Number(isNegative(operand)) - Number(isNegative(entry.lease)) ||

@@ -26,10 +26,8 @@ export class Hash implements Hashed {
   }
 
   word(word: number): this {
-    const mixed = Math.imul(this.#first ^ word, 0x9e3779b1);
-    this.#first = mixed ^ (mixed >>> 15);
-    const turned = (this.#second << 13) | (this.#second >>> 19);
-    this.#second = Math.imul(turned + word, 0x85ebca6b);
+    this.#first = nextFirst(this.#first, word);
+    this.#second = nextSecond(this.#second, word);
     return this;
   }
 
@@ -40,15 +38,15 @@ export class Hash implements Hashed {
   /** The last word is padded with zeros: add the length separately. */
   bytes(bytes: Bytes): this {
     const whole = bytes.length & ~3;
-    if (typeof bytes === "string") {
-      for (let at = 0; at < whole; at += 4) {
-        const high = (bytes.charCodeAt(at) << 24) | (bytes.charCodeAt(at + 1) << 16);
-        this.word(high | (bytes.charCodeAt(at + 2) << 8) | bytes.charCodeAt(at + 3));
-      }
-    } else {
-      const words = new DataView(bytes.buffer, bytes.byteOffset, whole);
-      for (let at = 0; at < whole; at += 4) this.word(words.getInt32(at));
+    let first = this.#first;
+    let second = this.#second;
+    for (let at = 0; at < whole; at += 4) {
+      const word = typeof bytes === "string" ? wordOfString(bytes, at) : wordOfArray(bytes, at);
+      first = nextFirst(first, word);
+      second = nextSecond(second, word);
     }
+    this.#first = first;
+    this.#second = second;
     let word = 0;
     for (let at = whole; at < bytes.length; at++) word = (word << 8) | byteAt(bytes, at);
     return whole < bytes.length ? this.word(word) : this;
@@ -65,6 +63,25 @@ export class HashSum implements Hashed {
     this.firstHash = (this.firstHash + Math.imul(sign, element.firstHash)) | 0;
     this.secondHash = (this.secondHash + Math.imul(sign, element.secondHash)) | 0;
   }
+}
+
+function nextFirst(hash: number, word: number): number {
+  const mixed = Math.imul(hash ^ word, 0x9e3779b1);
+  return mixed ^ (mixed >>> 15);
+}
+
+function nextSecond(hash: number, word: number): number {
+  return Math.imul(((hash << 13) | (hash >>> 19)) + word, 0x85ebca6b);
+}
+
+function wordOfString(bytes: string, at: number): number {
+  const high = (bytes.charCodeAt(at) << 24) | (bytes.charCodeAt(at + 1) << 16);
+  return high | (bytes.charCodeAt(at + 2) << 8) | bytes.charCodeAt(at + 3);
+}
+
+function wordOfArray(bytes: Uint8Array, at: number): number {
+  const high = ((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16);
+  return high | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0);
 }
 
 /** Makes every bit of `hash` depend on every other. */

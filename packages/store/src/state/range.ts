@@ -21,7 +21,7 @@ export function* findRange(
   if (request.count === "only") return { entries: [], more: false, count };
 
   const { sortBy = "key", descending = false } = request;
-  const page = new Page(request);
+  const page = new Page(request, slicer);
   if (sortBy === "key") {
     const add = (version: Version): boolean => page.add(version);
     yield* eachKey(view, request, slicer, add, revision, descending);
@@ -33,8 +33,8 @@ export function* findRange(
     const sign = descending ? -1 : 1;
     const compare = (one: Version, other: Version): number => {
       if (sortBy !== "value") return sign * (one[sortBy] - other[sortBy]);
-      slicer.add(Math.min(one.value.length, other.value.length) / 256);
-      return sign * compareBytes(one.value, other.value);
+      slicer.add(Math.min(one.valueBytes, other.valueBytes) / 256);
+      return sign * compareBytes(one.peek(), other.peek());
     };
     for (const version of yield* sorted(all, compare, slicer, sortBy === "value" ? 2 : undefined)) {
       if (!page.add(version)) break;
@@ -106,7 +106,7 @@ function revisionOf(view: View, { revision = 0 }: RangeRequest): Revision {
   return revision;
 }
 
-function isInBounds({ modRevision, createRevision }: KeyValue, request: RangeRequest): boolean {
+function isInBounds({ modRevision, createRevision }: Version, request: RangeRequest): boolean {
   return (
     isBetween(modRevision, request.modRevisionMin, request.modRevisionMax) &&
     isBetween(createRevision, request.createRevisionMin, request.createRevisionMax)
@@ -117,8 +117,8 @@ function isBetween(revision: Revision, least = 0, most = 0): boolean {
   return revision >= least && (most === 0 || revision <= most);
 }
 
-function shownOf(entry: KeyValue, { keysOnly }: RangeRequest): KeyValue {
-  return keysOnly === true ? { ...entry, value: "" } : entry;
+function shownOf(version: Version, { keysOnly }: RangeRequest): KeyValue {
+  return version.toEntry(keysOnly === true ? "" : undefined);
 }
 
 /** Collects what a request returns. */
@@ -126,10 +126,12 @@ class Page {
   readonly entries: KeyValue[] = [];
   more = false;
   readonly #request: RangeRequest;
+  readonly #slicer: TimeSlicer;
   #bytes = 0;
 
-  constructor(request: RangeRequest) {
+  constructor(request: RangeRequest, slicer: TimeSlicer) {
     this.#request = request;
+    this.#slicer = slicer;
   }
 
   /** Returns whether to go on. */
@@ -141,6 +143,7 @@ class Page {
     if (this.more) return false;
     const entry = shownOf(version, this.#request);
     this.entries.push(entry);
+    this.#slicer.add(0.5);
     this.#bytes += entry.key.length + entry.value.length;
     return true;
   }

@@ -3,10 +3,12 @@ import { type Admin, blankAdmin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
 import { type KeyValue, noLease, type Revision } from "../model/keys.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
+import type { Keyed } from "../tree/leaf.ts";
 import { PersistentQueue } from "../tree/persistent-queue.ts";
-import { type Keyed, type Measure, Tree } from "../tree/tree.ts";
+import { type Measure, Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { Hash, HashSum } from "./hash.ts";
+import { arrayBytesOf, heapBytesOf, Values } from "./values.ts";
 import { type Change, live, type RepeatedChange, Version } from "./version.ts";
 import { type Lease, pourCheckpoint, type View } from "./view.ts";
 
@@ -18,7 +20,7 @@ const measure: Measure<Version> = {
 /** What a change counts towards the limit of the history, besides its bytes. Part of the format. */
 const changeBytes = 256;
 /** The memory that things take besides their contents, in bytes: measured with V8, and rounded up. */
-const overhead = { key: 192, array: 208, arrayOutside: 304, attachment: 96, lease: 256 };
+const overhead = { key: 192, attachment: 96, lease: 256 };
 /** With what a member keeps to date it. */
 const checkpointBytes = 304;
 
@@ -38,6 +40,7 @@ export class State implements View {
   arrayBytes = 0;
   /** What the history counts towards its limit. */
   historyBytes = 0;
+  readonly #values = new Values();
   readonly #keySum = new HashSum();
   /** Of the history, the leases and the administration. */
   readonly #otherSum = new HashSum();
@@ -66,20 +69,19 @@ export class State implements View {
   /** Sets or removes `key` without a trace in the history. Returns what it was. */
   overwrite(key: ByteString, fields: KeyValue | undefined): Version | undefined {
     const before = this.keys.get(key);
-    this.#replace(key, before, fields && new Version(fields, -1));
+    this.#replace(key, before, fields && this.#newVersion(fields, -1));
+    if (before !== undefined) this.#values.release(before);
     return before;
   }
 
-  /** Changes a key whose newest version is `before`. */
-  change(before: Version | undefined, fields: KeyValue): void {
-    const after = new Version(fields, this.history.end);
-    const change: Change | RepeatedChange =
-      before?.modRevision === after.modRevision
-        ? { before, after, earlier: this.history.at(before.position) }
-        : { before, after };
+  /** Changes a key whose newest version is `before`. Returns the next. */
+  change(before: Version | undefined, fields: KeyValue): Version {
+    const after = this.#newVersion(fields, this.history.end);
+    const change = before === undefined ? after : this.#changeOf(before, after);
     this.#replace(fields.key, before, after);
     this.history.push(change);
     this.#countChange(change, 1);
+    return after;
   }
 
   /** Takes back the newest change. */
@@ -87,27 +89,38 @@ export class State implements View {
     const change = this.history.pop();
     this.#replace(change.after.key, change.after, change.before);
     this.#countChange(change, -1);
+    this.#values.release(change.after);
   }
 
-  /** Whether the oldest revision has to go. */
+  /** Whether the oldest change has to go: the history is too long, or part of its revision has gone. */
   get hasSurplus(): boolean {
     const { history, limits } = this;
     const count = history.end - history.start;
-    if (count <= limits.countMax && this.historyBytes <= limits.bytesMax) return false;
-    return history.at(history.start).after.modRevision < this.revision;
+    if (count === 0) return false;
+    const isOver = count > limits.countMax || this.historyBytes > limits.bytesMax;
+    const keptRevision = isOver ? this.revision : this.compactedRevision;
+    return history.at(history.start).after.modRevision < keptRevision;
   }
 
   /** Forgets the changes before `revision`. */
   *compact(revision: Revision, slicer: TimeSlicer): Work {
-    const { history, keys } = this;
+    const { history } = this;
     this.compactedRevision = revision;
     while (history.start < history.end && history.at(history.start).after.modRevision < revision) {
-      const change = history.shift();
-      const { after } = change;
-      this.#countChange(change, -1);
-      if (after.version === 0 && keys.get(after.key) === after) keys.delete(after.key);
-      if (slicer.spend(after.version === 0 ? 3 : 0.5)) yield;
+      if (slicer.spend(this.forgetOldest())) yield;
     }
+  }
+
+  /** Forgets one change, so that its revision can no longer be read. Returns the effort. */
+  forgetOldest(): number {
+    const { history, keys } = this;
+    const change = history.shift();
+    const { before, after } = change;
+    if (this.compactedRevision <= after.modRevision) this.compactedRevision = after.modRevision + 1;
+    this.#countChange(change, -1);
+    if (before !== undefined) this.#values.release(before);
+    if (after.version === 0 && keys.get(after.key) === after) keys.delete(after.key);
+    return after.version === 0 ? 3 : 0.5;
   }
 
   setAdmin(admin: Admin): void {
@@ -148,6 +161,17 @@ export class State implements View {
     return new Uint8Array(bytes.buffer);
   }
 
+  #changeOf(before: Version, after: Version): Change | RepeatedChange {
+    if (before.modRevision !== after.modRevision) return { before, after };
+    return { before, after, earlier: this.history.at(before.position) };
+  }
+
+  #newVersion(fields: KeyValue, position: number): Version {
+    const version = new Version(fields, position);
+    this.#values.keep(version);
+    return version;
+  }
+
   #replace(key: ByteString, from: Version | undefined, to: Version | undefined): void {
     if (to === undefined) this.keys.delete(key);
     else this.keys.set(to);
@@ -162,19 +186,17 @@ export class State implements View {
 
   #countKey(version: Version | undefined, sign: number): void {
     if (version === undefined) return;
-    const { key, value, lease } = version;
+    const { key, valueBytes, lease } = version;
     this.#keySum.count(version, sign);
-    const isArray = typeof value !== "string";
-    this.heapBytes +=
-      sign * (overhead.key + key.length + (isArray ? overhead.array : value.length));
-    if (isArray) this.arrayBytes += sign * (overhead.arrayOutside + value.length);
+    this.heapBytes += sign * (overhead.key + key.length + heapBytesOf(valueBytes));
+    this.arrayBytes += sign * arrayBytesOf(valueBytes);
     if (lease !== noLease) this.heapBytes += sign * (overhead.attachment + key.length);
   }
 
   #countChange({ before, after }: Change, sign: number): void {
     // Whether there still was a tombstone is no part of the state: snapshots leave out compacted ones.
     const previous = live(before);
-    this.historyBytes += sign * (changeBytes + after.key.length + (previous?.value.length ?? 0));
+    this.historyBytes += sign * (changeBytes + after.key.length + (previous?.valueBytes ?? 0));
     this.#otherSum.count(after, sign);
     if (previous !== undefined) this.#otherSum.count(previous, sign);
   }

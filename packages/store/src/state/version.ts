@@ -1,52 +1,69 @@
 import type { LogIndex } from "@quorate/core";
 import type { Bytes, ByteString } from "../model/bytes.ts";
 import { type KeyValue, type LeaseId, noLease, type Revision } from "../model/keys.ts";
+import { small } from "../model/numbers.ts";
 import { Hash, type Hashed } from "./hash.ts";
+import { type Holder, lengthOf, type Page, peekAt, valueOf } from "./values.ts";
 
 /** What one change made of a key. It never changes. A delete leaves a *tombstone*, whose `version` is 0. */
-export class Version implements KeyValue, Hashed {
+export class Version implements Omit<KeyValue, "value">, Holder, Hashed, Change {
   readonly key: ByteString;
-  readonly value: Bytes;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
   readonly version: number;
   readonly lease: LeaseId;
   readonly index: LogIndex;
-  readonly #position: number;
-  readonly #firstHash: number;
-  readonly #secondHash: number;
+  /** Where its change is in this node's history, if that still has its revision. */
+  readonly position: number;
+  readonly firstHash: number;
+  readonly secondHash: number;
+  home: Bytes | Page;
+  slot = 0;
 
+  /** Has the very value of `fields`, until `Values` keeps it. */
   constructor(fields: KeyValue, position: number) {
     const { key, value, createRevision, modRevision, version, lease, index } = fields;
     this.key = key;
-    this.value = value;
-    this.createRevision = createRevision;
-    this.modRevision = modRevision;
+    this.home = value;
+    this.createRevision = small(createRevision);
+    this.modRevision = small(modRevision);
     this.version = version;
     this.lease = lease;
-    this.index = index;
-    this.#position = position;
+    this.index = small(index);
+    this.position = position;
     const hash = new Hash().bytes(key).bytes(value);
     hash.word(key.length).word(value.length).number(index);
     // A key of format 1 keeps its hash, so that the upgrade need not visit it.
     if (createRevision !== index || modRevision !== index || version !== 1 || lease !== noLease) {
       hash.number(createRevision).number(modRevision).number(version).bytes(lease);
     }
-    this.#firstHash = hash.firstHash;
-    this.#secondHash = hash.secondHash;
+    this.firstHash = hash.firstHash;
+    this.secondHash = hash.secondHash;
   }
 
-  /** Where its change is in this node's history, if that still has its revision. */
-  get position(): number {
-    return this.#position;
+  /** With `after`, this lets the first version of a key stand for its own change, which saves an object. */
+  get before(): undefined {
+    return undefined;
   }
 
-  get firstHash(): number {
-    return this.#firstHash;
+  get after(): Version {
+    return this;
   }
 
-  get secondHash(): number {
-    return this.#secondHash;
+  /** The length of its value. */
+  get valueBytes(): number {
+    return lengthOf(this);
+  }
+
+  /** Its value, to look at but not to keep. */
+  peek(): Bytes {
+    return peekAt(this);
+  }
+
+  /** As plain data, for callers. */
+  toEntry(value: Bytes = valueOf(this)): KeyValue {
+    const { key, createRevision, modRevision, version, lease, index } = this;
+    return { key, value, createRevision, modRevision, version, lease, index };
   }
 }
 
@@ -91,7 +108,7 @@ export function plainKey(key: ByteString, value: Bytes, index: LogIndex): KeyVal
   };
 }
 
-/** The effort of handling `entry` with all its bytes: see `TimeSlicer`. */
-export function effortOf(entry: KeyValue): number {
-  return 4 + ((entry.key.length + entry.value.length) >> 8);
+/** The effort of handling `version` with all its bytes: see `TimeSlicer`. */
+export function effortOf(version: Version): number {
+  return 2 + ((version.key.length + version.valueBytes) >> 8);
 }

@@ -5,8 +5,9 @@ import type { ByteString } from "../model/bytes.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import { type LeaseId, prefixRange, type Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
+import type { Keyed } from "../tree/leaf.ts";
 import type { QueueView } from "../tree/persistent-queue.ts";
-import type { Keyed, Tree } from "../tree/tree.ts";
+import type { Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { type Change, live, type Version } from "./version.ts";
 

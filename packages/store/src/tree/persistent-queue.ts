@@ -1,6 +1,7 @@
 import { assert, at } from "@quorate/core";
 
-const blockLength = 512;
+const blockBits = 9;
+const blockLength = 1 << blockBits;
 
 /** The items of a queue, which are at the positions from `start` to before `end`. */
 export interface QueueView<Item> {
@@ -21,7 +22,7 @@ export class PersistentQueue<Item extends object> implements QueueView<Item> {
 
   at(position: number): Item {
     const place = position - this.#offset;
-    const item = this.#blocks[Math.floor(place / blockLength)]?.[place % blockLength];
+    const item = this.#blocks[place >> blockBits]?.[place & (blockLength - 1)];
     assert(item !== undefined, "the position is in the queue");
     return item;
   }
@@ -38,14 +39,14 @@ export class PersistentQueue<Item extends object> implements QueueView<Item> {
   }
 
   push(item: Item): void {
-    const number = Math.floor((this.end++ - this.#offset) / blockLength);
+    const number = (this.end++ - this.#offset) >> blockBits;
     (this.#blocks[number] ??= []).push(item);
   }
 
   /** Takes back the newest item. */
   pop(): Item {
     const item = this.at(--this.end);
-    at(this.#blocks, Math.floor((this.end - this.#offset) / blockLength)).pop();
+    at(this.#blocks, (this.end - this.#offset) >> blockBits).pop();
     return item;
   }
 

@@ -1,9 +1,5 @@
 import { at } from "@quorate/core";
-
-/** What a tree holds. */
-export interface Keyed {
-  readonly key: string;
-}
+import { insertItem, type Keyed, type Leaf, placeFor, removeItem, setItems } from "./leaf.ts";
 
 /** What a tree knows about each of its parts, so that a walk can pass over them. */
 export interface Summary {
@@ -28,12 +24,11 @@ export interface Walk {
   readonly skips?: (part: Summary, isWithin: boolean) => boolean;
 }
 
-/** A leaf has an item for each key. Another node has a child, with no lesser key unless it is the first. */
-interface Node<Item> {
+/** A node has items, or else a child for each of its keys, with no lesser key unless it is the first. */
+interface Node<Item extends Keyed> extends Leaf<Item> {
   /** The only tree that may change it in place. */
   readonly owner: object;
   keys: string[];
-  items: Item[];
   children: Node<Item>[] | undefined;
   weight: number;
   stamp: number;
@@ -84,7 +79,7 @@ export class Tree<Item extends Keyed> {
     const place = placeFor(node, key);
     this.#path[depth] = place;
     this.#sought = key;
-    return node.keys[place] === key ? node.items[place] : undefined;
+    return itemAt(node, place, key);
   }
 
   /** Adds `item`, in place of any that has its key. */
@@ -94,9 +89,9 @@ export class Tree<Item extends Keyed> {
     const root = this.#own(this.#root);
     this.#root = root;
     this.#set(root, item, 0);
-    if (root.keys.length <= widthMax) return;
+    if (widthOf(root) <= widthMax) return;
     const right = this.#split(root);
-    this.#root = this.#newNode(["", at(right.keys, 0)], [], [root, right]);
+    this.#root = this.#newNode(["", firstKeyOf(right)], [], [root, right]);
   }
 
   delete(key: string): void {
@@ -113,17 +108,15 @@ export class Tree<Item extends Keyed> {
 
   /** Returns by how much the weight grew. */
   #set(node: Node<Item>, item: Item, depth: number): number {
-    const { key } = item;
     const place = this.#path[depth] ?? 0;
     let growth: number;
     if (node.children === undefined) {
       growth = this.#measure.weightOf(item);
-      if (node.keys[place] === key) {
-        growth -= this.#measure.weightOf(at(node.items, place));
+      const old = itemAt(node, place, item.key);
+      if (old === undefined) insertItem(node, place, item);
+      else {
+        growth -= this.#measure.weightOf(old);
         node.items[place] = item;
-      } else {
-        node.keys.splice(place, 0, key);
-        node.items.splice(place, 0, item);
       }
     } else {
       const child = this.#own(at(node.children, place));
@@ -141,16 +134,16 @@ export class Tree<Item extends Keyed> {
     let loss: number;
     if (node.children === undefined) {
       const place = placeFor(node, key);
-      if (node.keys[place] !== key) return 0;
-      loss = this.#measure.weightOf(at(node.items, place));
-      node.keys.splice(place, 1);
-      node.items.splice(place, 1);
+      const old = itemAt(node, place, key);
+      if (old === undefined) return 0;
+      loss = this.#measure.weightOf(old);
+      removeItem(node, place);
     } else {
       const place = childFor(node, key);
       const child = this.#own(at(node.children, place));
       node.children[place] = child;
       loss = this.#delete(child, key);
-      if (child.keys.length < widthMax / 4) {
+      if (widthOf(child) < widthMax / 4) {
         this.#join(node.keys, node.children, Math.max(1, place));
       }
     }
@@ -175,19 +168,19 @@ export class Tree<Item extends Keyed> {
   /** Splits the child at `place`, which this tree owns, if it is too wide. */
   #narrow(keys: string[], children: Node<Item>[], place: number): void {
     const child = at(children, place);
-    if (child.keys.length <= widthMax) return;
+    if (widthOf(child) <= widthMax) return;
     const right = this.#split(child);
-    keys.splice(place + 1, 0, at(right.keys, 0));
+    keys.splice(place + 1, 0, firstKeyOf(right));
     children.splice(place + 1, 0, right);
   }
 
   /** Takes the second half out of `node`. The first gets new arrays too, which have no room to spare. */
   #split(node: Node<Item>): Node<Item> {
     const { keys, items, children } = node;
-    const half = keys.length >> 1;
+    const half = widthOf(node) >> 1;
     const right = this.#newNode(keys.slice(half), items.slice(half), children?.slice(half));
     node.keys = keys.slice(0, half);
-    node.items = items.slice(0, half);
+    setItems(node, items.slice(0, half));
     node.children = children?.slice(0, half);
     node.weight -= right.weight;
     return right;
@@ -200,6 +193,8 @@ export class Tree<Item extends Keyed> {
       owner,
       keys: node.keys.slice(),
       items: node.items.slice(),
+      heads: node.heads.slice(),
+      prefixLength: node.prefixLength,
       children: node.children?.slice(),
       weight: node.weight,
       stamp: node.stamp,
@@ -217,12 +212,23 @@ export class Tree<Item extends Keyed> {
       weight += child.weight;
       stamp = Math.max(stamp, child.stamp);
     }
-    return { owner: this.#owner, keys, items, children, weight, stamp };
+    const node = {
+      owner: this.#owner,
+      keys,
+      items,
+      heads: [],
+      prefixLength: 0,
+      children,
+      weight,
+      stamp,
+    };
+    setItems(node, items);
+    return node;
   }
 }
 
 /** `hasFrom` and `hasTo` say whether these ends of the range may be within `node`. */
-function* walkBelow<Item>(
+function* walkBelow<Item extends Keyed>(
   node: Node<Item>,
   walk: Walk,
   hasFrom: boolean,
@@ -244,19 +250,26 @@ function* walkBelow<Item>(
   }
 }
 
-/** The place of the first key of a leaf that is not less than `key`. */
-function placeFor({ keys }: Node<unknown>, key: string): number {
-  let low = 0;
-  for (let high = keys.length; low < high;) {
-    const middle = (low + high) >> 1;
-    if ((keys[middle] ?? "") < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+function widthOf({ items, children }: Node<Keyed>): number {
+  return (children ?? items).length;
+}
+
+function firstKeyOf({ keys, items, children }: Node<Keyed>): string {
+  return children === undefined ? at(items, 0).key : at(keys, 0);
+}
+
+/** The item at `place`, if it has `key`. */
+function itemAt<Item extends Keyed>(
+  leaf: Leaf<Item>,
+  place: number,
+  key: string,
+): Item | undefined {
+  const item = place < leaf.items.length ? leaf.items[place] : undefined;
+  return item !== undefined && item.key === key ? item : undefined;
 }
 
 /** The place of the child that `key` belongs into. */
-function childFor({ keys }: Node<unknown>, key: string): number {
+function childFor({ keys }: Node<Keyed>, key: string): number {
   let low = 1;
   for (let high = keys.length; low < high;) {
     const middle = (low + high) >> 1;

@@ -5,6 +5,7 @@ import type { Change } from "../state/version.ts";
 import type { View } from "../state/view.ts";
 import type { TimeSlicer } from "../tree/work.ts";
 import { RangeIndex } from "./range-index.ts";
+import { SharedChange } from "./shared-change.ts";
 import { Watcher, type WatcherHost } from "./watcher.ts";
 
 /** How many watches a member serves. */
@@ -84,8 +85,9 @@ export class WatchHub implements WatcherHost {
   onChange(change: Change): number {
     if (this.count === 0) return 0;
     const watchers = this.#listening.find(change.after.key);
+    const shared = new SharedChange(change);
     for (const watcher of watchers) {
-      watcher.offer(change);
+      watcher.offer(shared);
       this.#concerned.add(watcher);
     }
     return watchers.length;

@@ -1,11 +1,11 @@
 import { RaftError } from "@quorate/core";
 import { endOf, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
-import { type Change, previousOf } from "../state/version.ts";
 import { compactedError, hasChangesAfter, positionOf, type View } from "../state/view.ts";
 import type { Summary } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { Ranged } from "./range-index.ts";
+import { SharedChange } from "./shared-change.ts";
 
 /** What a watcher needs of its member. */
 export interface WatcherHost {
@@ -26,7 +26,7 @@ export interface WatcherHost {
 /** With so many bytes, a batch takes no further revision. */
 const queueBytesMax = 4 * 1024 * 1024;
 
-/** Changes that wait for their reader. Their bytes are shared with the state and with other watchers. */
+/** Changes that wait for their reader. Their bytes may be shared with other watchers. */
 class Queue {
   readonly changes: RawChange[] = [];
   #bytes = 0;
@@ -150,7 +150,7 @@ export class Watcher implements RawWatch, Ranged {
   }
 
   /** A key in its range has changed. */
-  offer(change: Change): void {
+  offer(change: SharedChange): void {
     if (change.after.modRevision <= this.#told || !this.#wants(change)) return;
     if (this.#queue.changes.length === 0) this.#told = this.revision;
     if (!this.#queue.add(this.#shown(change), this.#host.queueCountMax)) this.stopListening();
@@ -210,7 +210,7 @@ export class Watcher implements RawWatch, Ranged {
     const { changes } = found;
     const start = (yield* this.#hasMissed(view)) ? positionOf(view, this.#told + 1) : history.end;
     for (let position = start; position < history.end; position++) {
-      const change = history.at(position);
+      const change = new SharedChange(history.at(position));
       const { key, modRevision } = change.after;
       const isWanted = key >= this.from && key < this.to && this.#wants(change);
       if (isWanted && !found.add(this.#shown(change), queueCountMax)) {
@@ -232,17 +232,17 @@ export class Watcher implements RawWatch, Ranged {
     return false;
   }
 
-  #wants(change: Change): boolean {
+  #wants(change: SharedChange): boolean {
     const { only } = this.#request;
     return only === undefined || only === kindOf(change);
   }
 
-  #shown(change: Change): RawChange {
-    const previous = this.#request.previous === true ? previousOf(change) : undefined;
-    return { kind: kindOf(change), entry: change.after, previous };
+  #shown(change: SharedChange): RawChange {
+    const previous = this.#request.previous === true ? change.previous : undefined;
+    return { kind: kindOf(change), entry: change.entry, previous };
   }
 }
 
-function kindOf({ after }: Change): RawChange["kind"] {
+function kindOf({ after }: SharedChange): RawChange["kind"] {
   return after.version === 0 ? "delete" : "put";
 }

@@ -1,0 +1,86 @@
+/** What a tree holds. */
+export interface Keyed {
+  readonly key: string;
+}
+
+/**
+ * Items in the order of their keys. The *head* of a key is a number made of the three bytes that follow the
+ * prefix which they all share. Heads lie side by side, so a search visits few items all over the memory.
+ */
+export interface Leaf<Item extends Keyed> {
+  items: Item[];
+  heads: number[];
+  prefixLength: number;
+}
+
+/** The place of the first item whose key is not less than `key`. */
+export function placeFor({ items, heads, prefixLength }: Leaf<Keyed>, key: string): number {
+  const head = headOf(key, prefixLength);
+  let guess = 0;
+  for (let count = heads.length; count > 0; count >>= 1) {
+    const half = count >> 1;
+    // The sign of the difference spares a branch that cannot be predicted.
+    guess += (count - half) & (((heads[guess + half] ?? 0) - head) >> 31);
+  }
+  // The guess is wrong if others have the same head, or `key` lacks the prefix.
+  if (guess < items.length) {
+    const found = keyAt(items, guess);
+    if (found === key) return guess;
+    if (found < key) return search(items, key, guess + 1, items.length);
+  }
+  return guess === 0 || keyAt(items, guess - 1) < key ? guess : search(items, key, 0, guess - 1);
+}
+
+/** Adds `item` at its place. */
+export function insertItem<Item extends Keyed>(leaf: Leaf<Item>, place: number, item: Item): void {
+  const { items, heads, prefixLength } = leaf;
+  items.splice(place, 0, item);
+  const isInside = place > 0 && place < items.length - 1;
+  if (isInside || prefixLengthOf(items) === prefixLength) {
+    heads.splice(place, 0, headOf(item.key, prefixLength));
+  } else setItems(leaf, items);
+}
+
+/** Removes the item at `place`. */
+export function removeItem({ items, heads }: Leaf<Keyed>, place: number): void {
+  items.splice(place, 1);
+  heads.splice(place, 1);
+}
+
+/** Replaces all items. */
+export function setItems<Item extends Keyed>(leaf: Leaf<Item>, items: Item[]): void {
+  const prefixLength = prefixLengthOf(items);
+  leaf.items = items;
+  leaf.heads = items.map(({ key }) => headOf(key, prefixLength));
+  leaf.prefixLength = prefixLength;
+}
+
+function keyAt(items: readonly Keyed[], place: number): string {
+  return items[place]?.key ?? "";
+}
+
+function prefixLengthOf(items: readonly Keyed[]): number {
+  if (items.length === 0) return 0;
+  const first = keyAt(items, 0);
+  const last = keyAt(items, items.length - 1);
+  let length = 0;
+  while (length < first.length && first.charCodeAt(length) === last.charCodeAt(length)) length += 1;
+  return length;
+}
+
+function headOf(key: string, offset: number): number {
+  let head = 0;
+  for (let at = offset; at < offset + 3; at++) {
+    head = (head << 8) | (at < key.length ? key.charCodeAt(at) : 0);
+  }
+  return head;
+}
+
+function search(items: readonly Keyed[], key: string, low: number, high: number): number {
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (keyAt(items, middle) < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
