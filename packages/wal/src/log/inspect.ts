@@ -2,7 +2,7 @@ import type { Entry, EntryId, HardState, RaftError } from "@quorate/core";
 import { logRemedy, remedied } from "../files/damage.ts";
 import type { ReadableDisk } from "../files/disk.ts";
 import { divergedError, divergenceMarkName } from "../files/divergence-mark.ts";
-import { findSnapshot, newestOf } from "../snapshots/disk-store.ts";
+import { findSnapshot, type FoundSnapshot, newestOf } from "../snapshots/disk-store.ts";
 import type { WalIdentity } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
 import { committedBy, hardStateAfterReset, reconcile } from "./reconcile.ts";
@@ -128,7 +128,7 @@ export async function inspectLog(
 
 /** All intact snapshots, without their content, and what is wrong with the others. */
 async function findAll(disk: ReadableDisk, log: FoundLog) {
-  const files: SnapshotFile[] = [];
+  const files: FoundSnapshot[] = [];
   const temporaries: string[] = [];
   const damages: RaftError[] = [];
   const owner = { identity: log.segments[0]?.header.identity, incarnation: log.incarnation };
@@ -154,7 +154,7 @@ async function findAll(disk: ReadableDisk, log: FoundLog) {
 /** What a start would make of the log and the snapshots. Adds any contradictions to `damages`. */
 function check(
   log: FoundLog,
-  files: readonly SnapshotFile[],
+  files: readonly FoundSnapshot[],
   damages: RaftError[],
 ): Pick<InspectedLog, "base" | "last" | "termEnds" | "hardState" | "entries" | "isReset"> {
   const { replay, segments } = log;

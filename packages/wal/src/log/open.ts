@@ -4,6 +4,7 @@ import {
   isSafe,
   none,
   RaftError,
+  sameBytes,
   shownForNumber,
   type Snapshot,
   type Storage,
@@ -21,7 +22,6 @@ import { clusterIdUnitsMax, incarnationBytes, type WalIdentity } from "../files/
 import { committedBy, hardStateAfterReset, reconcile } from "./reconcile.ts";
 import { type FoundLog, type RepairedLog, readLog } from "./recovery.ts";
 import type { OpenSegment } from "../segments/next.ts";
-import type { Covered } from "./replay.ts";
 import { openReserve, type Reserve } from "../files/reserve.ts";
 import { bytesAfter, createSegment, type Segment } from "../segments/file.ts";
 import { growingLengths, type SegmentLengths } from "../segments/lengths.ts";
@@ -187,10 +187,22 @@ interface Found {
 }
 
 async function find(disk: Disk, options: WalOptions): Promise<Found> {
-  const { identity } = options;
+  const { identity, coveredBytesMax: bytesMax = Infinity } = options;
   try {
-    const log = await readLog(disk, { identity, covered: await findCovered(disk, options) });
-    const found = await findSnapshots(disk, identity, log.incarnation);
+    // Only what the newest one covers matters now. What is wrong with snapshots is found out later.
+    const early =
+      bytesMax === Infinity
+        ? undefined
+        : await findSnapshots(disk, identity, undefined).catch(() => undefined);
+    const covered = early && {
+      index: newestOf(early.files)?.stored.snapshot.index ?? none,
+      bytesMax,
+    };
+    const log = await readLog(disk, { identity, covered });
+    const found =
+      early !== undefined && areOf(early, log)
+        ? early
+        : await findSnapshots(disk, identity, log.incarnation);
     if (found.isMarked) {
       // Whoever set the mark may have been killed before it was durable.
       await disk.syncDirectory();
@@ -202,18 +214,11 @@ async function find(disk: Disk, options: WalOptions): Promise<Found> {
   }
 }
 
-/** What the newest snapshot covers, if that matters. What is wrong with snapshots is found out later. */
-async function findCovered(
-  disk: Disk,
-  { identity, coveredBytesMax: bytesMax = Infinity }: WalOptions,
-): Promise<Covered | undefined> {
-  if (bytesMax === Infinity) return undefined;
-  try {
-    const { files } = await findSnapshots(disk, identity, undefined);
-    return { index: newestOf(files)?.stored.snapshot.index ?? none, bytesMax };
-  } catch {
-    return undefined;
-  }
+/** Whether the snapshots are those of `log`, so that they need not be read again. */
+function areOf({ files }: FoundSnapshots, { incarnation }: FoundLog): boolean {
+  return files.every(
+    (file) => incarnation === undefined || sameBytes(file.incarnation, incarnation),
+  );
 }
 
 /** The log that was found and repaired, or a new one if there was none. */

@@ -19,9 +19,14 @@ import { FileSnapshotWriter, type WriterHost } from "./writer.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
 import { withFile } from "../files/with-file.ts";
 
+/** A snapshot, and the log that it says it belongs to. */
+export interface FoundSnapshot extends SnapshotFile {
+  readonly incarnation: Uint8Array;
+}
+
 /** The snapshots as they were found. Nothing has been changed yet. */
 export interface FoundSnapshots {
-  readonly files: readonly SnapshotFile[];
+  readonly files: readonly FoundSnapshot[];
   /** The names of unfinished ones. */
   readonly temporaries: readonly string[];
   /** Whether the disk is marked: see `markDiverged`. */
@@ -45,7 +50,7 @@ export async function findSnapshots(
   identity: WalIdentity,
   incarnation: Uint8Array | undefined,
 ): Promise<FoundSnapshots> {
-  const files: SnapshotFile[] = [];
+  const files: FoundSnapshot[] = [];
   const temporaries: string[] = [];
   let isMarked = false;
   for (const name of await disk.list()) {
@@ -73,7 +78,7 @@ export async function findSnapshot(
     identity,
     incarnation,
   }: { readonly [Field in keyof StoreOwner]: StoreOwner[Field] | undefined },
-): Promise<SnapshotFile> {
+): Promise<FoundSnapshot> {
   return await withFile(disk, name, async (file) => {
     const { header, found } = await readSnapshotFile(file, name);
     checkFileHeader(snapshotKind, header, name, {
@@ -81,7 +86,7 @@ export async function findSnapshot(
       incarnation: incarnation ?? header.incarnation,
       sequence,
     });
-    return found;
+    return { ...found, incarnation: header.incarnation };
   });
 }
 
