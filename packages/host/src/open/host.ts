@@ -7,7 +7,6 @@ import {
   StopSignal,
 } from "@quorate/runtime";
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
-import { hostOf } from "../api/ids.ts";
 import type { HostStatus } from "../api/status.ts";
 import { groupIdsOf, type GroupWish, type NameRecord } from "../catalog/state.ts";
 import type { Definition, HostedGroup } from "../copies/hosted-group.ts";
