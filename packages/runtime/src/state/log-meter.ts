@@ -72,8 +72,14 @@ export class LogMeter {
 
   /** Which mark is the last at or before `index`; -1 if none is. */
   #offsetOf(index: LogIndex): number {
-    let offset = this.#marks.length - 1;
-    while (offset >= 0 && at(this.#marks, offset).index > index) offset--;
-    return offset;
+    // It is asked after every batch, mostly about the oldest of what may be thousands of marks.
+    let low = 0;
+    let high = this.#marks.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (at(this.#marks, middle).index > index) high = middle;
+      else low = middle + 1;
+    }
+    return low - 1;
   }
 }
