@@ -59,8 +59,8 @@ export type Command =
   | { readonly kind: "snapshot" }
   | { readonly kind: "usage" }
   | { readonly kind: "collect-garbage" }
-  /** Of a host: waits until each of its groups has answered a write, or else a linearizable read. */
-  | { readonly kind: "serve"; readonly isWrite: boolean }
+  /** Of a host: waits until each of `groups` has answered a write, or else a linearizable read. */
+  | { readonly kind: "serve"; readonly groups: readonly number[]; readonly isWrite: boolean }
   | { readonly kind: "host-status" }
   | { readonly kind: "close" };
 
@@ -105,7 +105,7 @@ export type Reply =
   | { readonly kind: "usage"; readonly usage: Usage }
   | { readonly kind: "collected" }
   | { readonly kind: "served"; readonly atMs: number }
-  /** How many groups a host leads. The product also tells how many frames it has sent. */
-  | { readonly kind: "host-status"; readonly leads: number; readonly frames?: number }
+  /** The groups that a host leads, numbered from 1. The product also tells how many frames it has sent. */
+  | { readonly kind: "host-status"; readonly led: readonly number[]; readonly frames?: number }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly reason: string };

@@ -13,7 +13,7 @@ export interface HostConfig {
   readonly groups: number;
 }
 
-const timeoutMs = 60_000;
+const timeoutMs = 300_000;
 
 let frames = 0;
 // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
@@ -46,11 +46,13 @@ async function handle(groups: readonly Counted[], command: Command): Promise<Rep
     return { kind: "load", result: await load(groups.filter(isLed), command) };
   }
   if (command.kind === "serve") {
-    await Promise.all(groups.map((replica) => serve(replica, command.isWrite)));
+    const chosen = command.groups.flatMap((number) => groups[number - 1] ?? []);
+    await Promise.all(chosen.map((replica) => serve(replica, command.isWrite)));
     return { kind: "served", atMs: Date.now() };
   }
   if (command.kind !== "host-status") throw new Error(`a host does not answer ${command.kind}`);
-  return { kind: "host-status", leads: groups.filter(isLed).length, frames };
+  const led = groups.flatMap((replica, offset) => (isLed(replica) ? [offset + 1] : []));
+  return { kind: "host-status", led, frames };
 }
 
 async function main({ groups: count, ...options }: HostConfig): Promise<void> {

@@ -10,8 +10,8 @@ import type { HostConfig } from "./host-process.ts";
 const program = new URL("../../dist/hosts/host-process.js", import.meta.url);
 
 /** How often to look whether leaders have come to rest, and how often at most. */
-const lookMs = 500;
-const lookCountMax = 60;
+const lookMs = 1000;
+const lookCountMax = 240;
 
 /** A system whose nodes have many groups. */
 export interface HostSystem {
@@ -46,7 +46,7 @@ export async function withHosts<T>(
   const hosts = new ProcessGroup(system.launcher(groups), cluster, dir);
   try {
     await Promise.all(hosts.ids.map((id) => hosts.startReplica(id)));
-    await hosts.ask(1, { kind: "serve", isWrite: true }, "served");
+    await hosts.ask(1, { kind: "serve", groups: numbersTo(groups), isWrite: true }, "served");
     await restingLeads(hosts, groups);
     return await work(hosts);
   } finally {
@@ -55,14 +55,22 @@ export async function withHosts<T>(
   }
 }
 
-/** How many groups each running host leads, once all have a leader and none changes it any more. */
-export async function restingLeads(hosts: ProcessGroup, groups: number): Promise<number[]> {
+/** The numbers of all of `count` groups. */
+export function numbersTo(count: number): number[] {
+  return Array.from({ length: count }, (_, offset) => offset + 1);
+}
+
+/** The groups that each running host leads, once all have a leader and none changes it any more. */
+export async function restingLeads(
+  hosts: ProcessGroup,
+  groups: number,
+): Promise<(readonly number[])[]> {
   let before = "";
   for (let look = 0; look < lookCountMax; look++) {
     const asked = hosts.running.map((id) => hosts.ask(id, { kind: "host-status" }, "host-status"));
-    const counts = (await Promise.all(asked)).map(({ leads }) => leads);
-    const isLed = counts.reduce((sum, count) => sum + count, 0) === groups;
-    if (isLed && String(counts) === before) return counts;
+    const leads = (await Promise.all(asked)).map(({ led }) => led);
+    const counts = leads.map(({ length }) => length);
+    if (leads.flat().length === groups && String(counts) === before) return leads;
     before = String(counts);
     await delay(lookMs);
   }

@@ -96,14 +96,14 @@ async function measureBusy(
   peers: readonly HostSystem[],
   groups: number,
 ): Promise<Figure[]> {
-  const [rounds, seconds] = run.isQuick ? [1, 1.5] : [3, 3];
+  const [rounds, seconds, warmUpSeconds] = run.isQuick ? [1, 2, 10] : [3, 4, 30];
   const clients = clientCount / groups;
   const settings = commandBytes.map((bytes) => ({ bytes, rates: new Results<number>() }));
   for (let round = 1; round <= rounds; round++) {
     await inTurns(run, peers, `${groups} busy groups, round ${round} of ${rounds}`, (system) =>
       withHosts(system, groups, run.dir, async (hosts) => {
-        // Code is compiled, and files reach their size.
-        await writeRate(hosts, { clients, bytes: 256, seconds: 2 * seconds });
+        // Three processes compile their code, and the files reach their size.
+        await writeRate(hosts, { clients, bytes: 256, seconds: warmUpSeconds });
         for (const { bytes, rates } of settings) {
           rates.add(system, await writeRate(hosts, { clients, bytes, seconds }));
         }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ProcessGroup } from "../process-group.ts";
 import { residentBytesOf } from "../process-memory.ts";
-import { restingLeads } from "./hosts.ts";
+import { numbersTo, restingLeads } from "./hosts.ts";
 
 /** What one host takes while nothing is asked of it. */
 export interface Idle {
@@ -37,7 +37,7 @@ export async function watchIdle(hosts: ProcessGroup, seconds: number): Promise<I
 
 /** How long the groups cannot be used, in seconds. */
 export interface Outage {
-  /** From the kill of a host until another has written to every group. */
+  /** From the kill of a host until another has written to every group that it led. */
   readonly killSeconds: number;
   /** From the start of its next process until that has read from every group. */
   readonly startSeconds: number;
@@ -45,14 +45,22 @@ export interface Outage {
 
 /** Kills the host that leads the most groups, and starts it again. */
 export async function killAndStart(hosts: ProcessGroup, groups: number): Promise<Outage> {
+  // A host that has just returned gets its leaderships back after two election timeouts.
+  await delay(3000);
   const leads = await restingLeads(hosts, groups);
-  const victim = hosts.running[leads.indexOf(Math.max(...leads))] ?? 1;
+  const led = leads.reduce((most, next) => (next.length > most.length ? next : most));
+  const victim = hosts.running[leads.indexOf(led)] ?? 1;
   const killedMs = Date.now();
   await hosts.kill(victim);
-  const written = await hosts.ask((victim % 3) + 1, { kind: "serve", isWrite: true }, "served");
+  const written = await hosts.ask(
+    (victim % 3) + 1,
+    { kind: "serve", groups: led, isWrite: true },
+    "served",
+  );
   const startedMs = Date.now();
   await hosts.startReplica(victim);
-  const read = await hosts.ask(victim, { kind: "serve", isWrite: false }, "served");
+  const all = numbersTo(groups);
+  const read = await hosts.ask(victim, { kind: "serve", groups: all, isWrite: false }, "served");
   return {
     killSeconds: (written.atMs - killedMs) / 1000,
     startSeconds: (read.atMs - startedMs) / 1000,

@@ -72,7 +72,11 @@ func start(options peer.Config, isPebble bool) (peer.Node, error) {
 		SnapshotEntries: 0,
 	}
 	self := &node{id: options.ID, host: host, groups: uint64(options.Groups), applied: applied}
-	return self, self.eachShard(func(shard uint64) error {
+	shards := make([]uint64, options.Groups)
+	for offset := range shards {
+		shards[offset] = uint64(offset + 1)
+	}
+	return self, eachShard(shards, func(shard uint64) error {
 		own := shardConfig
 		own.ShardID = shard
 		return host.StartConcurrentReplica(options.Cluster, false, create, own)
@@ -82,7 +86,7 @@ func start(options peer.Config, isPebble bool) (peer.Node, error) {
 func (node *node) Clients(count int) ([]func([]byte) error, error) {
 	shards := []uint64{shardID}
 	if node.groups > 1 {
-		shards = node.led()
+		shards = node.Led()
 	}
 	var clients []func([]byte) error
 	for _, shard := range shards {

@@ -14,19 +14,18 @@ const (
 )
 
 // eachShard does work for all shards at once.
-func (node *node) eachShard(work func(shard uint64) error) error {
-	failures := make([]error, node.groups)
+func eachShard(shards []uint64, work func(shard uint64) error) error {
+	failures := make([]error, len(shards))
 	var group sync.WaitGroup
-	for offset := range node.groups {
-		group.Go(func() { failures[offset] = work(offset + 1) })
+	for offset, shard := range shards {
+		group.Go(func() { failures[offset] = work(shard) })
 	}
 	group.Wait()
 	return errors.Join(failures...)
 }
 
-// led lists the shards that this node leads.
-func (node *node) led() []uint64 {
-	var shards []uint64
+func (node *node) Led() []uint64 {
+	shards := []uint64{}
 	for shard := uint64(1); shard <= node.groups; shard++ {
 		if leader, _, isKnown, _ := node.host.GetLeaderID(shard); isKnown && leader == node.id {
 			shards = append(shards, shard)
@@ -35,11 +34,9 @@ func (node *node) led() []uint64 {
 	return shards
 }
 
-func (node *node) Leads() int { return len(node.led()) }
-
-func (node *node) Serve(isWrite bool) error {
+func (node *node) Serve(shards []uint64, isWrite bool) error {
 	end := time.Now().Add(timeout)
-	return node.eachShard(func(shard uint64) error {
+	return eachShard(shards, func(shard uint64) error {
 		for {
 			err := node.attempt(shard, isWrite)
 			if err == nil || time.Now().After(end) {

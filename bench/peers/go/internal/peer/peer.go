@@ -59,20 +59,21 @@ type Node interface {
 
 // Host is a node with many groups. Its Clients are count for each group that it leads.
 type Host interface {
-	// Serve returns once every group has answered a write, or else a linearizable read.
-	Serve(isWrite bool) error
-	// Leads is the number of groups that the node leads.
-	Leads() int
+	// Serve returns once each of groups has answered a write, or else a linearizable read.
+	Serve(groups []uint64, isWrite bool) error
+	// Led lists the groups that the node leads. They are numbered from 1.
+	Led() []uint64
 }
 
 type request struct {
-	ID      int     `json:"id"`
-	Kind    string  `json:"kind"`
-	Clients int     `json:"clients"`
-	Bytes   int     `json:"bytes"`
-	Writes  int64   `json:"writes"`
-	Seconds float64 `json:"seconds"`
-	IsWrite bool    `json:"isWrite"`
+	ID      int      `json:"id"`
+	Kind    string   `json:"kind"`
+	Clients int      `json:"clients"`
+	Bytes   int      `json:"bytes"`
+	Writes  int64    `json:"writes"`
+	Seconds float64  `json:"seconds"`
+	IsWrite bool     `json:"isWrite"`
+	Groups  []uint64 `json:"groups"`
 }
 
 type reply struct {
@@ -81,7 +82,7 @@ type reply struct {
 	Reason string      `json:"reason,omitempty"`
 	Result *LoadResult `json:"result,omitempty"`
 	AtMs   int64       `json:"atMs,omitempty"`
-	Leads  int         `json:"leads"`
+	Led    []uint64    `json:"led"`
 	*Status
 }
 
@@ -151,10 +152,10 @@ func handle(node Node, command request) (reply, error) {
 	if host, isHost := node.(Host); isHost {
 		switch command.Kind {
 		case "serve":
-			err := host.Serve(command.IsWrite)
+			err := host.Serve(command.Groups, command.IsWrite)
 			return reply{Kind: "served", AtMs: time.Now().UnixMilli()}, err
 		case "host-status":
-			return reply{Kind: "host-status", Leads: host.Leads()}, nil
+			return reply{Kind: "host-status", Led: host.Led()}, nil
 		}
 	}
 	return reply{}, fmt.Errorf("this peer does not answer %q", command.Kind)
