@@ -152,21 +152,23 @@ export class Inspector implements HostInspector {
   #factsOf(record: GroupRecord): GroupFacts {
     const { id, copies, move, declined, named } = record;
     const local = this.#host.copies.find(id);
-    const { state = "elsewhere", failure } = local ?? {};
+    const [hosts, journal] = [hostsOf(record), this.#host.journals.of(id)];
+    const isOpen = local?.copy !== undefined && hosts.includes(this.#host.id);
+    const state = isOpen && journal?.isRunning === true ? "running" : (local?.state ?? "elsewhere");
     const waitedMs = local && state === "unclaimed" ? this.#host.copies.waitedMs(local) : 0;
     const isOverdue = move !== undefined && this.#host.isOverdue(id);
     return {
       id,
       name: nameOf(record),
-      hosts: hostsOf(record),
+      hosts,
       voters: votersOf(record),
-      leader: hostOf(this.#host.journals.of(id)?.leader ?? none),
+      leader: hostOf(journal?.leader ?? none),
       lost: copies.filter((copy) => copy.state === "lost").map(({ node }) => hostOf(node)),
       declined,
       isPinned: named.hosts.length > 0,
       move: move && { from: hostOf(move.from), to: hostOf(move.to), isOverdue },
       state,
-      failure,
+      failure: local?.failure,
       waitedMs,
     };
   }

@@ -18,10 +18,12 @@ const eventCountMax = 16;
 /** For how long after a question the load of a copy is measured, in milliseconds. */
 const watchMs = 60_000;
 
-/** What is kept about a copy: its leader, a few events and, only while somebody asks, its load. */
+/** What is kept about a copy: its state and leader, a few events and, only while somebody asks, its load. */
 export class CopyJournal {
   /** By its id in the group. */
   leader: NodeId = none;
+  /** Whether that is its state, without the cost of a status. */
+  isRunning = true;
   readonly #clock: Clock;
   /** The time of day, by a clock that never goes back. */
   readonly #now: () => number;
@@ -43,7 +45,12 @@ export class CopyJournal {
 
   note(event: ReplicaEvent): void {
     if (event.kind === "leader-changed") this.leader = event.leader;
-    if (event.kind === "failed" || event.kind === "removed") this.leader = none;
+    else if (event.kind === "disk-full") this.isRunning = false;
+    else if (event.kind === "disk-recovered") this.isRunning = true;
+    else if (event.kind === "failed" || event.kind === "removed") {
+      this.isRunning = false;
+      this.leader = none;
+    }
     // A misconfigured peer would soon push out all other events.
     if (event.kind !== "message-refused") this.#events.add([this.#now(), event]);
   }

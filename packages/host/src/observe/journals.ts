@@ -37,7 +37,9 @@ export class Journals {
   ): Promise<Copy> {
     const journal = new CopyJournal(this.#clock, this.#now);
     const replica = await open(journal.observer(other));
-    journal.leader = replica.status().leader;
+    const { leader, state } = replica.status();
+    journal.leader = leader;
+    journal.isRunning = state === "running";
     replica.subscribe((event) => journal.note(event));
     const kept: Kept = { set: named.name, replica, journal, ends: [] };
     this.#open.set(id, kept);

@@ -22,7 +22,9 @@ const nothingKnown = {
  * same text. The status may come from a node of another version.
  */
 export function explain(given: ReplicaStatus): readonly Finding[] {
-  const status: ReplicaStatus = { ...nothingKnown, ...given };
+  // A host explains a thousand at a time, and copying one would take most of that.
+  const isWhole = Object.keys(nothingKnown).every((name) => name in given);
+  const status: ReplicaStatus = isWhole ? given : { ...nothingKnown, ...given };
   const end = explainEnd(status);
   if (end !== undefined) return [end];
   const { forming } = status;
