@@ -170,7 +170,7 @@ test("shards that fail on one host stop alone, with one error", async () => {
   const { groups } = cluster.host(1).status();
   expect(groups.map(({ state }) => state)).toEqual(["running", "failed", "failed"]);
   expect(cluster.errors).toEqual([
-    expect.stringMatching(/^1 .*groups "a\/.", "a\/.".*no such word/),
+    expect.stringMatching(/^1 .*groups \("a\/.", "a\/.".*no such word/),
   ]);
 });
 

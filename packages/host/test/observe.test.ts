@@ -88,13 +88,13 @@ test("copies that have failed alike are one finding", async () => {
     }
   }
   const cluster = await Cluster.start(3);
-  const [shards] = await cluster.onAll((host) =>
+  const shards = await cluster.onAll((host) =>
     host.shards("carts", {
       count: 4,
       stateMachine: () => (host.id === 2 ? new Broken() : new Words()),
     }),
   );
-  await cluster.run(Promise.allSettled(shards!.all.map((shard) => shard.propose("a"))));
+  await cluster.run(Promise.allSettled(shards.all.map((shard) => shard.propose("a"))));
   await cluster.pass(6000);
   expect(said(cluster.host(2))).toEqual([
     expect.stringMatching(/^error replica_failed: On host 2, the copies of 4 groups.*no such cart/),

@@ -1,12 +1,11 @@
 import type { Clock } from "@quorate/runtime";
+import { groupsNamed } from "../observe/words.ts";
 
 /** Makes the error for a cause. `groups` names those that it concerns, such as `the group "orders"`. */
 export type Explanation = (groups: string) => Error;
 
 /** For how many election timeouts a cause must not have been noted before it is told again. */
 const overTimeouts = 60;
-/** How many groups an error names. */
-const namedCountMax = 3;
 
 /** Tells the program what is wrong: once for each cause, however many groups it concerns. */
 export class Troubles {
@@ -34,18 +33,11 @@ export class Troubles {
   tell(): void {
     for (const [cause, { names, explain }] of this.#untold) {
       this.#untold.delete(cause);
-      this.#onError(explain(groupsCalled([...names])));
+      this.#onError(explain(groupsNamed([...names])));
     }
     const now = this.#clock.now();
     for (const [cause, atMs] of this.#notedAt) {
       if (now - atMs > this.#overMs) this.#notedAt.delete(cause);
     }
   }
-}
-
-/** Names a few of the groups `names`, and counts the others. */
-export function groupsCalled(names: readonly string[]): string {
-  const named = names.slice(0, namedCountMax).map((name) => JSON.stringify(name));
-  const more = names.length > namedCountMax ? ` and ${names.length - namedCountMax} more` : "";
-  return `the group${names.length === 1 ? "" : "s"} ${named.join(", ")}${more}`;
 }

@@ -88,10 +88,10 @@ export function summedUp(all: readonly GroupFindings[]): Finding[] {
     const [worst] = ranked(same);
     if (worst === undefined) return [];
     const { code, severity, subject, name } = worst;
-    const groups = same.flatMap((one) => (one.name === undefined ? [] : { name: one.name }));
-    const place = name === undefined ? "the catalog" : groupsNamed([{ name }]);
+    const groups = same.flatMap((one) => one.name ?? []);
+    const place = name === undefined ? "the catalog" : groupsNamed([name]);
     const others =
-      groups.length > 1 || groups[0]?.name !== name ? ` This concerns ${groupsNamed(groups)}.` : "";
+      groups.length > 1 || groups[0] !== name ? ` This concerns ${groupsNamed(groups)}.` : "";
     const words = aboutHosts(worst.message);
     const peers = peersOf(worst);
     return {

@@ -1,12 +1,14 @@
 import type { NodeId } from "@quorate/core";
 import { hostOf } from "../api/ids.ts";
 
-/** How many groups a finding names. */
+/** How many groups a finding or an error names. */
 const nameCountMax = 3;
 
-/** Any number of groups, as part of a sentence. */
-export function groupsNamed(groups: readonly { readonly name: string }[]): string {
-  const names = groups.slice(0, nameCountMax).map(({ name }) => JSON.stringify(name));
+/** Any number of groups, or their names, as part of a sentence. */
+export function groupsNamed(groups: readonly (string | { readonly name: string })[]): string {
+  const names = groups
+    .slice(0, nameCountMax)
+    .map((group) => JSON.stringify(typeof group === "string" ? group : group.name));
   if (groups.length === 1) return `the group ${names.join()}`;
   const more = groups.length > nameCountMax ? ` and ${groups.length - nameCountMax} more` : "";
   return `${groups.length} groups (${names.join(", ")}${more})`;

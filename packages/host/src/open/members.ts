@@ -3,7 +3,7 @@ import type { CallOptions, MembersView, MemberWish, NewMember } from "@quorate/r
 import type { HostMembers } from "../api/host.ts";
 import { hostIdMax } from "../api/ids.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
-import { groupsCalled } from "../copies/troubles.ts";
+import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
 import { type CallHost, HostCall } from "./call.ts";
 
@@ -78,7 +78,7 @@ export class Members implements HostMembers {
     );
     if (others.length === 0) throw noOther(`host ${id} is the last that takes copies`);
     if (drain === "drained" && before === undefined && stranded.length > 0) {
-      throw noOther(`no other host can take the copy of ${groupsCalled(stranded.map(nameOf))}`);
+      throw noOther(`no other host can take the copy of ${groupsNamed(stranded.map(nameOf))}`);
     }
     if (before !== drain && before !== "leaving")
       await call.submit({ kind: "drain", host: id, drain });
@@ -87,7 +87,7 @@ export class Members implements HostMembers {
       catalog,
       () => isCalledOff() || held().length === 0,
       () =>
-        `host ${id} to give away its copy of ${groupsCalled(held().map(nameOf))}. The moves go on, if ` +
+        `host ${id} to give away its copy of ${groupsNamed(held().map(nameOf))}. The moves go on, if ` +
         "a group has a majority and another host can take the copy: ask again, or see explain(). A " +
         "group that has lost its majority for good can only be removed",
     );
