@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { expected, RaftError } from "@quorate/core";
 import {
   type CallOptions,
   checkCallOptions,
@@ -80,6 +80,17 @@ export class HostCall {
     what: () => string = () => noMajority,
   ): Promise<void> {
     if (!holds()) await this.#wait(what, (done) => source.onChange(() => holds() && done()));
+  }
+
+  /** Waits for `work` no longer than the call may last. The call succeeds without it, and the work goes on. */
+  async allowFor(work: Promise<unknown>): Promise<void> {
+    await this.#wait(
+      () => "its own disk",
+      (done) => {
+        void work.then(done, done);
+        return () => {};
+      },
+    ).catch(expected);
   }
 
   /** Waits before another attempt at `what`. */

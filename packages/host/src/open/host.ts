@@ -83,7 +83,8 @@ export class RunningHost implements Host {
     const named = catalog.state.names.get(name);
     if (named === undefined) return;
     await call.submit({ kind: "remove", group: named.first });
-    await Promise.all(groupIdsOf(named).map(async (id) => copies.find(id)?.review()));
+    const reviews = groupIdsOf(named).map(async (id) => copies.find(id)?.review());
+    await call.allowFor(Promise.all(reviews));
   }
 
   status(): HostStatus {
@@ -133,7 +134,8 @@ export class RunningHost implements Host {
       for (const group of groups) {
         await call.until(catalog, () => group.record === undefined || group.hosts.length > 0);
       }
-      await Promise.all([catalog.save(groupIdsOf(named)), this.#opened(groups, call)]);
+      const saved = call.allowFor(catalog.save(groupIdsOf(named)));
+      await Promise.all([saved, this.#opened(groups, call)]);
       call.checkOpen();
       // Otherwise somebody has removed it meanwhile.
       if (groups[0]?.record !== undefined) return groups.map((group) => this.#handleOf(group));
