@@ -1,7 +1,8 @@
 import { decodeUtf8, encodeUtf8 } from "@quorate/wire";
-import { type NodeId, RaftError } from "@quorate/core";
+import { assert, type NodeId, RaftError } from "@quorate/core";
 import { type Host, openHost, partsOf, type ValueBytes } from "@quorate/host";
 import { Violation } from "../../checking/checker.ts";
+import { Deadline } from "../checkers/settlement.ts";
 import { isComplete } from "../checks/explanations.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import { Computer } from "../hosts/computer.ts";
@@ -94,6 +95,19 @@ export class HostComputer extends Computer {
   /** Whether the disk has reported an error to this process. The remedy is to restart it. */
   get hasDiskFailed(): boolean {
     return this.#process?.diskFailed === true;
+  }
+
+  /** Makes a call in the process that runs, and requires it to end within `timeoutMs`. */
+  async timed<T>(timeoutMs: number, call: () => Promise<T>): Promise<T> {
+    assert(this.#process !== undefined, "a call is made in a process");
+    const { life, clock } = this.#process;
+    const deadline = new Deadline(clock, timeoutMs);
+    try {
+      return await call();
+    } finally {
+      const defect = life.isAlive && !life.isPaused ? deadline.defect : undefined;
+      if (defect !== undefined) this.#world.broken(defect);
+    }
   }
 
   forgetWork(): void {

@@ -1,10 +1,10 @@
 import { assert } from "@quorate/core";
 import { partsOf } from "@quorate/host";
 import { Draw } from "../../engine/draw.ts";
-import { calmWholePlan, drawFaultRates } from "../plan/plan.ts";
 import { Cluster } from "./cluster.ts";
 import type { HostComputer, Work } from "./computer.ts";
 import { demandRecovery } from "./demands.ts";
+import { calmClusterPlan } from "./plan.ts";
 
 /** What one host does in a second, and what it holds afterwards. */
 export interface HostCounts extends Work {
@@ -29,11 +29,10 @@ const writingUs = 900_000;
 
 /** Runs a cluster without faults, with the default timeouts, and counts for each host. */
 export async function countWork(load: CountedLoad): Promise<HostCounts[]> {
-  const whole = { ...calmWholePlan, nodes: load.hostCount, tickMs: 100, deadConnectionMs: 5000 };
   const wishes = [{ name: "shards", count: load.groupCount, copies: 3 }];
-  const plan = { whole, rates: drawFaultRates(whole), wishes, knowsAllNames: false };
-  const cluster = new Cluster(plan, undefined);
-  const draw = new Draw(whole.seed, 66);
+  const given = { nodes: load.hostCount, tickMs: 100, deadConnectionMs: 5000 };
+  const cluster = new Cluster(calmClusterPlan(wishes, given), undefined);
+  const draw = new Draw(cluster.plan.seed, 66);
   const groups = await demandRecovery(cluster);
   for (const computer of cluster.computers) computer.forgetWork();
   let answerCount = 0;

@@ -146,13 +146,17 @@ export class HostOperator {
       const hosts = cluster.running.filter(({ id }) => this.#takers.has(id));
       if (hosts.length === 0) continue;
       const host = this.#draw.pick(hosts);
-      const { life } = cluster.host(host.id);
+      const computer = cluster.host(host.id);
+      const { life } = computer;
+      const timeoutMs = 10 * cluster.electionMs;
       const attempt: { end?: "done" | Error } = {};
       cluster.tell(() => `operator at host ${host.id}: ${what}`);
-      call(host, { timeoutMs: 10 * cluster.electionMs }).then(
-        () => (attempt.end = "done"),
-        (error: unknown) => (attempt.end = asError(error)),
-      );
+      computer
+        .timed(timeoutMs, () => call(host, { timeoutMs }))
+        .then(
+          () => (attempt.end = "done"),
+          (error: unknown) => (attempt.end = asError(error)),
+        );
       while (attempt.end === undefined && life?.isAlive === true) {
         await this.#sleep(cluster.plan.tickMs);
       }

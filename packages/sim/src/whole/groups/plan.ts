@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
 import {
+  calmWholePlan,
   drawFaultRates,
   drawWholePlan,
   electionMsOf,
@@ -75,6 +76,12 @@ export interface HostsPlan extends ClusterPlan {
   /** Whether the groups are in their places before the first episode. Otherwise its faults hit their creation. */
   readonly beginsCalm: boolean;
   readonly episodes: readonly Episode[];
+}
+
+/** A plan without faults or unusual options, in which the program asks for `wishes`. */
+export function calmClusterPlan(wishes: readonly Wish[], given: Partial<WholePlan>): ClusterPlan {
+  const whole = { ...calmWholePlan, ...given };
+  return { whole, rates: drawFaultRates(whole), wishes, knowsAllNames: false };
 }
 
 /** The plan of a seed. */

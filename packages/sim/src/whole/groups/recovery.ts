@@ -43,7 +43,7 @@ export function problemOfGroup(cluster: Cluster, record: GroupRecord): Problem |
   const isFit = (node: NodeId): boolean => !cluster.troubles.isAfflicted(group.id, hostOf(node));
   const statuses = group.copies
     .map((copy) => copy.status())
-    .filter(({ id, state }) => isFit(id) && state === "running");
+    .filter(({ id, state }) => !cluster.troubles.isAway(hostOf(id)) && state === "running");
   const problem = (stall: WholeStall): Problem => {
     const states = statuses.map((status) => describeStatus(status));
     return [stall, [`group ${group.id}: ${JSON.stringify(record)}`, ...states].join("\n")];
