@@ -15,6 +15,7 @@ import { measureCoreRecorder, measureWholeOverheads } from "./overheads.ts";
 import { fullGrowth, measureGrowth, quickGrowth } from "./growth/measure-growth.ts";
 import { measureHttp } from "./http/measure-http.ts";
 import { measureHosts } from "./hosts/measure-hosts.ts";
+import { measureSpread } from "./hosts/measure-spread.ts";
 import { measureMessages } from "./messages.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
 import { measureServerPeers } from "./peers/server-peers.ts";
@@ -32,7 +33,7 @@ import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
                             [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
-                            [--http] [--hosts] [--peers [--server] [--only NAME,...]]
+                            [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
                             [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
@@ -52,6 +53,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --skeleton   replicas beside three processes that only frame, checksum, sync and acknowledge
   --http       the leader's processor time for a write to quorate serve, beside node:http alone
   --hosts      1,000 groups on three hosts: idle, starting, after a kill; 16 and 64 busy groups
+  --spread     the work and memory of each of 3, 9, 27 and 81 hosts, counted in the simulator
                Without any of these: the first four.
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them, or --hosts: builds
@@ -96,6 +98,7 @@ interface Choice {
   readonly skeleton: boolean;
   readonly http: boolean;
   readonly hosts: boolean;
+  readonly spread: boolean;
   /** The peers to measure. */
   readonly only: readonly string[];
   /** How long memory is observed. */
@@ -122,6 +125,7 @@ async function main(): Promise<void> {
       skeleton: { type: "boolean", default: false },
       http: { type: "boolean", default: false },
       hosts: { type: "boolean", default: false },
+      spread: { type: "boolean", default: false },
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
       server: { type: "boolean", default: false },
@@ -183,9 +187,9 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
-  const { store, locks, jobs, forming, skeleton, http } = values;
-  const isAlone =
-    counts || catchUp || growth || typed || store || locks || jobs || forming || skeleton || http;
+  const { store, locks, jobs, forming, skeleton, http, spread } = values;
+  const isService = store || locks || jobs || forming || http;
+  const isAlone = counts || catchUp || growth || typed || skeleton || spread || isService;
   if (values.peers && isAlone) {
     throw new Error("--peers is about --core, --whole, --failover, --server and --hosts alone");
   }
@@ -270,6 +274,9 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
     const alone = { only: [], log: console.error };
     const part = await withRunDir(choice.dir, (dir) => measureHosts(dir, choice.quick, alone));
     figures.push(...part.figures);
+  }
+  if (choice.spread) {
+    figures.push(...(await withRunDir(choice.dir, (dir) => measureSpread(dir, choice.quick))));
   }
   const order = ["elections", "latency", "throughput", "catch-up", "messages", "counts", "growth"];
   return figures.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group));
