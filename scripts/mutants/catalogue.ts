@@ -11,6 +11,7 @@ import { leavingMutants } from "./forming/leaving.ts";
 import { lossMutants } from "./forming/loss.ts";
 import { seatMutants } from "./forming/seats.ts";
 import { fullDiskMutants } from "./full-disk-mutants.ts";
+import { hostMutants } from "./hosts/hosts.ts";
 import { identityMutants } from "./identity-mutants.ts";
 import { leaseMutants } from "./lease-mutants.ts";
 import { memberMutants } from "./member-mutants.ts";
@@ -82,4 +83,5 @@ export const catalogue: readonly Mutant[] = [
   ...seatMutants,
   ...leavingMutants,
   ...lossMutants,
+  ...hostMutants,
 ];

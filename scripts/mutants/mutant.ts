@@ -1,5 +1,5 @@
 /** The id of a row in the catalogue of pitfalls: a letter for the subject, and a number. */
-export type RowId = `${"E" | "R" | "D" | "S" | "M" | "L" | "K" | "F"}${number}`;
+export type RowId = `${"E" | "R" | "D" | "S" | "M" | "L" | "K" | "F" | "H"}${number}`;
 
 /**
  * What a bug violates. ES: election safety. LC: leader completeness. LM: log matching. SMS: state machine

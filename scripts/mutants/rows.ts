@@ -218,6 +218,15 @@ const forming: readonly Row[] = [
   row("F23", "a stranger, or an older version, is taken for a fellow"),
 ];
 
+const hosts: readonly Row[] = [
+  row("H1", "a frame reaches the wrong group"),
+  row("H2", "a live host vouches for a copy that is dead"),
+  row("H3", "an idle group waits for a host that is dead"),
+  row("H4", "a frame of an earlier run is taken for a new one"),
+  row("H5", "a copy begins anew after its directory was lost"),
+  row("H6", "a call that goes to another host takes effect twice"),
+];
+
 /** The rows about one part of the system. */
 export interface Subject {
   readonly name: string;
@@ -234,4 +243,5 @@ export const subjects: readonly Subject[] = [
   { name: "reads and clients", rows: clients },
   { name: "store, locks and jobs", rows: store },
   { name: "groups that form themselves", rows: forming },
+  { name: "many groups on a host", rows: hosts },
 ];

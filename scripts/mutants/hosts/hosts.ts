@@ -1,0 +1,102 @@
+import type { Mutant, Patch } from "../mutant.ts";
+
+const scenarios = {
+  level: "unit",
+  tests: ["packages/sim/src/whole/groups/scenarios.test.ts"],
+} as const;
+
+function patch(name: string, find: string, replace: string): Patch {
+  return { file: `packages/host/src/${name}.ts`, find, replace };
+}
+
+/** Lets a copy take frames that were not sent to its end of a connection. */
+const anyEnd = patch(
+  "links/copy-network",
+  "end?.number !== to || end.admitted?.end !== from",
+  "end?.admitted === undefined",
+);
+
+/** Bugs of hosts with many groups. */
+export const hostMutants: readonly Mutant[] = [
+  {
+    id: "H1-frame-for-the-first-group",
+    rows: ["H1"],
+    property: "SMS",
+    ...scenarios,
+    patches: [
+      anyEnd,
+      patch(
+        "links/switchboard",
+        "else this.#copies.get(route.group)?.onFrame(session, route, frame);",
+        'else this.#copies.get(frame.type === "forward" ? 1 : route.group)?.onFrame(session, route, frame);',
+      ),
+    ],
+    why: "A command that a follower passes on to its leader is appended to the log of another group.",
+  },
+  {
+    id: "H2-live-host-vouches",
+    rows: ["H2"],
+    property: "LIVE",
+    ...scenarios,
+    patches: [
+      patch(
+        "links/copy-network",
+        "return this.isAway(peer) ? undefined :",
+        "return this.isAway(peer) ? (this.#host.isAlive(hostOf(peer)) ? this.#point : undefined) :",
+      ),
+    ],
+    why: "The followers of an idle group wait for ever for a leader that is gone, since its host answers.",
+  },
+  {
+    id: "H3-silence-unnoticed",
+    rows: ["H3"],
+    property: "LIVE",
+    ...scenarios,
+    patches: [patch("links/link", "this.#silentTicks += count;", "")],
+    why: "The followers of an idle group hold their ticks for a leader whose host stands still.",
+  },
+  {
+    id: "H4-frame-of-an-earlier-run",
+    rows: ["H4"],
+    property: "LIN",
+    level: "unit",
+    tests: ["packages/host/test/links.test.ts"],
+    patches: [anyEnd],
+    why: "A copy that has restarted takes the answer to a call of its last run for that to a new one.",
+  },
+  {
+    id: "H5-founded-again",
+    rows: ["H5"],
+    property: "DUR",
+    ...scenarios,
+    patches: [
+      patch(
+        "copies/hosted-group",
+        "await directories.find(this.id, node);",
+        "(await directories.find(this.id, node)) ?? (await directories.open(this.id, node));",
+      ),
+      patch(
+        "copies/hosted-group",
+        "{ ...setup, leadsFirst,",
+        "{ ...setup, ...(record.founders.includes(node) && { voters: record.founders, join: false }), leadsFirst,",
+      ),
+    ],
+    why: "A founder whose directory is gone starts empty under its old id, without its vote and its entries.",
+  },
+  {
+    id: "H6-routed-again",
+    rows: ["H6"],
+    property: "LIN",
+    ...scenarios,
+    patches: [patch("routing/search", "return !this.#call.hasEffect;", "return true;")],
+    why: "A command whose answer was lost goes to the next host, and is applied twice.",
+  },
+  {
+    id: "H6-bundle-taken-twice",
+    rows: ["H6"],
+    property: "LIN",
+    ...scenarios,
+    patches: [patch("links/session", " || this.#arrived[slot] === number", "")],
+    why: "A request that the network repeats is handled twice.",
+  },
+];
