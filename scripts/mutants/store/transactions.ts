@@ -172,15 +172,7 @@ export const transactionMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [
-      {
-        file: applier,
-        find: "return yield* this.#execution(index).run(operation);",
-        replace:
-          "const result = yield* this.#execution(index).run(operation);\n" +
-          "if (this.#committedEnd === this.state.history.end)\n" +
-          "this.#observer.onRevision(++this.state.revision);\n" +
-          "return result;",
-      },
+      { file: execution, find: "count, p", replace: "count, _: count || state.revision++, p" },
     ],
     why: "A transaction that changes nothing uses a revision.",
   },
