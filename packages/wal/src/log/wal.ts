@@ -239,7 +239,7 @@ export class Wal {
       let segment = this.#segments.at(-1);
       let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
       if (segment === undefined || !hasRoom(segment, length)) {
-        next = await this.#next.take(entries, options.makesDo ?? false);
+        next = await this.#next.take(append, options.makesDo ?? false);
         segment = next.segment;
         length = batchBytesIn(segment.header, entries, records);
       }

@@ -15,7 +15,7 @@ import {
 } from "../segments/segment.ts";
 import { withFile } from "../files/with-file.ts";
 
-/** A part of a segment that is rewritten: new bytes, without stamps, or those of the old file in `[from, to)`. */
+/** A part of a segment that is rewritten: new bytes without stamps, or `[from, to)` of the old file. */
 export type SegmentPart = Uint8Array | { readonly from: number; readonly to: number };
 
 /** How much is copied or filled at once. */

@@ -43,6 +43,12 @@ type Spare =
   | { readonly kind: "preparing"; readonly done: Promise<void> }
   | { readonly kind: "ready"; readonly next: OpenSegment };
 
+/** What a batch holds: see `Append`. */
+interface Payload {
+  readonly entries: readonly Entry[];
+  readonly records?: readonly Uint8Array[] | undefined;
+}
+
 /** How long a segment is to be, in bytes. */
 interface Sizes {
   /** What it needs in any case. */
@@ -83,19 +89,19 @@ export class NextSegment {
    * The next segment, with room for a batch of `entries`. With `makesDo`, one that has to be created is
    * short. Rejects with `disk_full`, or kills the log.
    */
-  async take(entries: readonly Entry[], makesDo: boolean): Promise<OpenSegment> {
+  async take({ entries, records }: Payload, makesDo: boolean): Promise<OpenSegment> {
     if (this.#spare.kind === "preparing") await this.#spare.done;
     this.#host.lifecycle.check();
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
     if (
       spare !== undefined &&
-      hasRoom(spare.segment, batchBytesIn(spare.segment.header, entries))
+      hasRoom(spare.segment, batchBytesIn(spare.segment.header, entries, records))
     ) {
       return spare;
     }
 
     const header = this.#header();
-    const length = writtenBytes(header, segmentHeaderBytes, batchBytesIn(header, entries));
+    const length = writtenBytes(header, segmentHeaderBytes, batchBytesIn(header, entries, records));
     const least = segmentHeaderBytes + length;
     const usual = this.#usualBytes(length);
     const whole = Math.max(usual, least);

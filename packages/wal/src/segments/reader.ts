@@ -21,7 +21,7 @@ import { withFile } from "../files/with-file.ts";
 
 /** One attempt to read a batch at `offset` bytes. Each case calls for a different recovery. */
 export type BatchRead =
-  /** A complete batch, with its checksums verified and its bytes as found, without stamps. Continue at `next`. */
+  /** A complete batch, with its checksums verified, and its bytes without stamps. Continue at `next`. */
   | {
       readonly kind: "batch";
       readonly batch: Batch;
