@@ -226,8 +226,9 @@ test("many logs write at once from shared memory, and hold two descriptors for a
   );
   if (process.platform === "linux") expect(descriptorCount(paths[0] ?? "")).toBe(2);
   await Promise.all(wals.map((wal) => wal.close()));
-  for (const [place, path] of paths.entries())
+  for (const [place, path] of paths.entries()) {
     await expectFiles(path, 128 * 1024, runs.slice(place, place + 1));
+  }
 });
 
 /** How many descriptors this process has of files in `directory`. */

@@ -43,8 +43,9 @@ async function inReusedFile(): Promise<{ readonly log: Harness; readonly name: s
   const name = (await segmentNames(log.disk)).at(-1) ?? "";
   const bytes = log.disk.readFile(name);
   expect(Buffer.from(bytes.subarray(1024, 1028)).toString()).toBe("BTCH");
-  for (const end of [2048, 2560, 3072])
+  for (const end of [2048, 2560, 3072]) {
     expect(bytes.subarray(end - 16, end)).not.toEqual(bytes.subarray(48, 64));
+  }
   expect(Buffer.from(bytes.subarray(1536)).includes("BEND")).toBe(true);
   return { log, name };
 }
@@ -155,8 +156,9 @@ test("rot in a last batch over stale ones, or in its stamps, is never taken for 
   await log.run([{ append: [900] }]);
   const bytes = log.disk.readFile(name);
   const rotten = [0, 0xff].map((byte) => bytes.slice().fill(byte, 1536, 2048));
-  for (let bit = 0; bit < 8 * bytes.length; bit += sized(1201, 101, 1))
+  for (let bit = 0; bit < 8 * bytes.length; bit += sized(1201, 101, 1)) {
     rotten.push(flipped(bytes, bit));
+  }
   // A stamp alone, and with the content before it: the sequence number becomes an earlier one.
   for (const start of [2040, 2020]) rotten.push(bytes.slice().fill(1, start, 2041));
   const counts = { held: 0, repaired: 0, refused: 0 };

@@ -8,8 +8,9 @@ export function offsetOf(place: number): number {
 /** The file of a segment without its stamps. */
 export function withoutStamps(file: Uint8Array): Uint8Array {
   const parts = [file.subarray(0, 1024)];
-  for (let offset = 1024; offset < file.length; offset += 512)
+  for (let offset = 1024; offset < file.length; offset += 512) {
     parts.push(file.subarray(offset, offset + 496));
+  }
   return new Uint8Array(Buffer.concat(parts));
 }
 

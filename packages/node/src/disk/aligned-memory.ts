@@ -67,8 +67,9 @@ export class AlignedMemory {
   /** Takes back a piece that nothing refers to any more. */
   giveBack(piece: Buffer): void {
     const free = this.#shelfFor(piece.length)?.free ?? [];
-    if (piece.length === shortBytes || (free.length + 1) * piece.length <= freeBytesMax)
+    if (piece.length === shortBytes || (free.length + 1) * piece.length <= freeBytesMax) {
       free.push(piece);
+    }
   }
 
   #shelfFor(bytes: number): Shelf | undefined {
@@ -81,8 +82,9 @@ async function restock({ bytes, free }: Shelf, probe: Probe): Promise<boolean> {
   // Without memory, or if the reads fail, there is still the cache.
   const memory = await allocate(Math.max(bytes, slabBytes), probe).catch(() => undefined);
   if (memory === undefined) return false;
-  for (let start = 0; start < memory.length; start += bytes)
+  for (let start = 0; start < memory.length; start += bytes) {
     free.push(memory.subarray(start, start + bytes));
+  }
   return true;
 }
 

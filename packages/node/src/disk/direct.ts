@@ -80,11 +80,13 @@ export class DirectWriter {
   /** Memory from which `write` takes `length` bytes for `offset` without a copy, if there is any. */
   memoryFor(offset: number, length: number): Uint8Array | undefined {
     const own = this.#own;
-    if (own === undefined || !this.#follows(offset) || offset + length > this.#limit)
+    if (own === undefined || !this.#follows(offset) || offset + length > this.#limit) {
       return undefined;
+    }
     const headBytes = offset % blockBytes;
-    if (headBytes + length > shortBytes)
+    if (headBytes + length > shortBytes) {
       return this.#lend(offset, length, aligned.take(headBytes + length));
+    }
     if (offset + length - this.#start > shortBytes) {
       own.copyWithin(0, offset - headBytes - this.#start, offset - this.#start);
       this.#start = offset - headBytes;

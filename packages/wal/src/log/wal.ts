@@ -322,8 +322,9 @@ export class Wal {
     this.#isCompacting = true;
     try {
       const keeps = mayKeep && this.frees(index) && (await this.#hasPlentyOfRoom());
-      if (this.#kept.bytes > 0 && this.frees(index))
+      if (this.#kept.bytes > 0 && this.frees(index)) {
         await this.#kept.drop(keeps ? unusedCountMax : 0);
+      }
       for (;;) {
         const [first] = this.#segments;
         if (first === undefined || !this.frees(index)) break;

@@ -70,8 +70,8 @@ export function unstamp(header: SegmentHeader, bytes: Uint8Array): Uint8Array {
   repeatInto(unwritten, 0, header.fill);
   const isStale = newStaleTest(header, bytes);
   for (let start = 0, target = 0; start < bytes.length; start += sectorBytes, target += content) {
-    if (start + sectorBytes <= bytes.length && isStale(start + content))
-      bytes.set(unwritten, target);
+    const hasStamp = start + sectorBytes <= bytes.length;
+    if (hasStamp && isStale(start + content)) bytes.set(unwritten, target);
     else bytes.copyWithin(target, start, start + content);
   }
   return bytes.subarray(0, positionOf(header, bytes.length));

@@ -76,7 +76,7 @@ function fillOf(header: Omit<SegmentHeader, "fill">): Uint8Array {
 /** The `segmentHeaderBytes` bytes of a header. */
 export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   // A header that a program has put together has no version.
-  const { version = segmentVersion }: Partial<SegmentHeader> = header;
+  const version = header.version === 3 ? 3 : segmentVersion;
   const bytes = encodeFileHeader(segmentKind, version, { ...header, mark: header.fill });
   sealFileHeader(bytes);
   return bytes;
