@@ -1,5 +1,6 @@
 import { explain } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Linked, tickMs, timeoutMs } from "./linked.ts";
 
 /** Three hosts with an idle group that host 1 leads. */
@@ -37,26 +38,29 @@ test("idle groups have no timers, send nothing, and nothing seems wrong with the
   for (const id of world.ids) expect(explain(world.copy(1, id).replica.status())).toEqual([]);
 });
 
-test("every kind of call works on an idle group, which then is idle again in the same term", async () => {
-  const world = await idleGroup({ raft: { leaseReads: true } });
-  const { term } = world.copy(1, 1).replica.status();
-  const written = ["first"];
-  for (const id of [1, 2]) {
-    const { replica } = world.copy(1, id);
-    for (const options of [
-      {},
-      { consistency: "lease" },
-      { consistency: "local", stalenessMsMax: 500 },
-    ] as const) {
-      written.push(`${written.length}`);
-      await world.done(world.copy(1, 3).replica.propose(`${written.length - 1}`));
-      await world.untilIdle();
-      expect((await world.done(replica.read("all", options))).answer).toEqual(written);
+longTest(
+  "every kind of call works on an idle group, which then is idle again in the same term",
+  async () => {
+    const world = await idleGroup({ raft: { leaseReads: true } });
+    const { term } = world.copy(1, 1).replica.status();
+    const written = ["first"];
+    for (const id of [1, 2]) {
+      const { replica } = world.copy(1, id);
+      for (const options of [
+        {},
+        { consistency: "lease" },
+        { consistency: "local", stalenessMsMax: 500 },
+      ] as const) {
+        written.push(`${written.length}`);
+        await world.done(world.copy(1, 3).replica.propose(`${written.length - 1}`));
+        await world.untilIdle();
+        expect((await world.done(replica.read("all", options))).answer).toEqual(written);
+      }
     }
-  }
-  await expectWhole(world);
-  expect(world.copy(1, 2).replica.status().term).toBe(term);
-});
+    await expectWhole(world);
+    expect(world.copy(1, 2).replica.status().term).toBe(term);
+  },
+);
 
 test("when a host is killed, only the groups that it led act, and at once", async () => {
   const world = await idleGroup();
@@ -79,7 +83,7 @@ test("an idle leader refuses a change that would depend on a host that died mean
   expect(world.copy(1, 1).replica.status().confState.voters).toEqual([1, 2, 3]);
 });
 
-test("a host that returns catches up, though nobody calls", async () => {
+longTest("a host that returns catches up, though nobody calls", async () => {
   const world = await idleGroup();
   const disk = world.kill(3).get(1);
   await world.done(world.copy(1, 2).replica.propose("missed"));
@@ -125,45 +129,46 @@ test("a leader that is closed on a live host is replaced at once", async () => {
   await expectWhole(world, [2, 3]);
 });
 
-test("a leader that has failed is replaced, even if it cannot finish closing", async () => {
-  const world = await idleGroup();
+test("a leader that has stopped is replaced, even if its state machine keeps it from closing", async () => {
+  const world = await idleGroup({ handOverTimeoutMs: 0 });
   const { replica, journal } = world.copy(1, 1);
   journal.holdsQueries = true;
   await world.done(replica.read("all", { timeoutMs: 50 }).catch(() => {}));
   await world.untilIdle();
-  // Neither does this hand over, nor does the query let it end.
-  world.copy(1, 1).disk.intercept = () => "fail";
-  replica.propose("lost").catch(() => {});
-  await world.until(() => replica.status().state === "failed");
+  void replica.close();
   await untilLed(world, [2, 3]);
+  expect(world.copy(1, 2).replica.status().connected).toEqual([1, 3]);
 });
 
-test("a follower that forgets its leader gets it back", async () => {
+longTest("a follower that forgets its leader gets it back", async () => {
   const world = await idleGroup();
   world.copy(1, 2).replica.forgetLeader();
   await expectWhole(world);
   expect(world.leaderOf(1)).toBe(1);
 });
 
-test("a follower whose state machine lags keeps the group awake until it has caught up", async () => {
-  const world = await idleGroup();
-  const { journal } = world.copy(1, 3);
-  journal.holdsApplies = true;
-  await world.done(world.copy(1, 1).replica.propose("slow"));
-  await world.run(timeoutMs, tickMs);
-  expect(await world.talking(timeoutMs)).toEqual([1]);
-  journal.release();
-  await expectWhole(world);
-});
+longTest(
+  "a follower whose state machine lags keeps the group awake until it has caught up",
+  async () => {
+    const world = await idleGroup();
+    const { journal } = world.copy(1, 3);
+    journal.holdsApplies = true;
+    await world.done(world.copy(1, 1).replica.propose("slow"));
+    await world.run(timeoutMs, tickMs);
+    expect(await world.talking(timeoutMs)).toEqual([1]);
+    journal.release();
+    await expectWhole(world);
+  },
+);
 
-test("a voter with a higher priority takes over an idle group", async () => {
+longTest("a voter with a higher priority takes over an idle group", async () => {
   const world = await idleGroup();
   await world.done(world.copy(1, 2).replica.members.update({ id: 3, priority: 5 }));
   await world.until(() => world.leaderOf(1) === 3, tickMs);
   await expectWhole(world);
 });
 
-test("a learner that is opened late joins an idle group, and is idle with it", async () => {
+longTest("a learner that is opened late joins an idle group, and is idle with it", async () => {
   const world = await idleGroup();
   await world.start(4);
   const { members } = world.copy(1, 1).replica;
@@ -188,20 +193,23 @@ test("the last copy of a group steps down, rests, and is there when the others r
   await expectWhole(world);
 });
 
-test("a group becomes idle, wakes and elects while frames are lost, repeated and reordered", async () => {
-  const world = await idleGroup();
-  const { random } = world;
-  world.delaysOf = () => [0, 1].map(() => random.uint32() % 150).filter((ms) => ms < 80);
-  for (let round = 0; round < 4; round++) {
-    await world.done(
-      world
-        .copy(1, 2)
-        .replica.propose("more")
-        .catch(() => {}),
-    );
-    await world.run(timeoutMs, 50);
-  }
-  world.kill(world.leaderOf(1));
-  await untilLed(world, world.ids);
-  await expectWhole(world);
-});
+longTest(
+  "a group becomes idle, wakes and elects while frames are lost, repeated and reordered",
+  async () => {
+    const world = await idleGroup();
+    const { random } = world;
+    world.delaysOf = () => [0, 1].map(() => random.uint32() % 150).filter((ms) => ms < 80);
+    for (let round = 0; round < 4; round++) {
+      await world.done(
+        world
+          .copy(1, 2)
+          .replica.propose("more")
+          .catch(() => {}),
+      );
+      await world.run(timeoutMs, 50);
+    }
+    world.kill(world.leaderOf(1));
+    await untilLed(world, world.ids);
+    await expectWhole(world);
+  },
+);

@@ -1,5 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { nodeIdOf } from "../src/api/ids.ts";
 import { Linked, tickMs, timeoutMs } from "./linked.ts";
 
@@ -18,30 +19,33 @@ test("what groups send in one turn shares a frame, and reaches each its own", as
   expect(journals).toEqual(groups.map((group) => ["first", `${group}`]));
 });
 
-test("a flood of one group on a slow link delays neither the writes of another nor liveness", async () => {
-  const world = await Linked.of(2);
-  for (const group of [1, 2]) await world.found(group, 1);
-  // One line for each direction, of 2 MB a second.
-  const freeAt = [0, 0, 0];
-  world.delaysOf = (from, _, size) => {
-    const now = world.clock.now();
-    freeAt[from] = Math.max(now, freeAt[from] ?? 0) + size / 2000;
-    return [freeAt[from] - now];
-  };
-  const changes: number[] = [];
-  world.links(2).onLiveness((host) => changes.push(host));
-  const big = [1, 2, 3, 4].map((fill) => new Uint8Array(1_000_000).fill(96 + fill));
-  const flood = Promise.all(big.map((command) => world.copy(1, 1).replica.propose(command)));
-  await world.run(300);
-  const startMs = world.clock.now();
-  await world.done(world.copy(2, 1).replica.propose("small"));
-  expect(world.clock.now() - startMs).toBeLessThan(1.5 * tickMs);
-  await world.done(flood);
-  await world.until(() => world.copy(1, 2).journal.commands.length === 5);
-  const ends = world.copy(1, 2).journal.commands.map((text) => [text.length, text.at(-1)]);
-  expect(ends.slice(1)).toEqual(["a", "b", "c", "d"].map((last) => [1_000_000, last]));
-  expect(changes).toEqual([]);
-});
+longTest(
+  "a flood of one group on a slow link delays neither the writes of another nor liveness",
+  async () => {
+    const world = await Linked.of(2);
+    for (const group of [1, 2]) await world.found(group, 1);
+    // One line for each direction, of 2 MB a second.
+    const freeAt = [0, 0, 0];
+    world.delaysOf = (from, _, size) => {
+      const now = world.clock.now();
+      freeAt[from] = Math.max(now, freeAt[from] ?? 0) + size / 2000;
+      return [freeAt[from] - now];
+    };
+    const changes: number[] = [];
+    world.links(2).onLiveness((host) => changes.push(host));
+    const big = [1, 2, 3, 4].map((fill) => new Uint8Array(1_000_000).fill(96 + fill));
+    const flood = Promise.all(big.map((command) => world.copy(1, 1).replica.propose(command)));
+    await world.run(300);
+    const startMs = world.clock.now();
+    await world.done(world.copy(2, 1).replica.propose("small"));
+    expect(world.clock.now() - startMs).toBeLessThan(1.5 * tickMs);
+    await world.done(flood);
+    await world.until(() => world.copy(1, 2).journal.commands.length === 5);
+    const ends = world.copy(1, 2).journal.commands.map((text) => [text.length, text.at(-1)]);
+    expect(ends.slice(1)).toEqual(["a", "b", "c", "d"].map((last) => [1_000_000, last]));
+    expect(changes).toEqual([]);
+  },
+);
 
 test("a copy that is not open elsewhere sends nothing, and says why it is alone", async () => {
   const world = await Linked.of(3);
@@ -53,21 +57,26 @@ test("a copy that is not open elsewhere sends nothing, and says why it is alone"
   await expect(world.open(1, 1)).rejects.toThrow(/locked: a copy of group 1 is open/);
 });
 
-test("a copy that has lost its disk is refused under its old id, and joins under a new one", async () => {
-  const world = await Linked.of(3);
-  await world.found(1, 1);
-  await world.done(world.copy(1, 3).replica.close());
-  const { replica } = await world.open(1, 3);
-  await world.run(timeoutMs, tickMs);
-  expect(replica.status().connected).toEqual([]);
-  expect(replica.status().peers[0]?.lostReason).toMatch(/^wrong_identity: node 3 has a different/);
-  await world.done(replica.close());
-  const id = nodeIdOf(3, 1);
-  const { journal } = await world.open(1, id, { join: true });
-  await world.done(world.copy(1, 1).replica.members.replace(3, { id, address: "host 3:1" }));
-  await world.untilIdle();
-  expect(journal.commands).toEqual(["first"]);
-});
+longTest(
+  "a copy that has lost its disk is refused under its old id, and joins under a new one",
+  async () => {
+    const world = await Linked.of(3);
+    await world.found(1, 1);
+    await world.done(world.copy(1, 3).replica.close());
+    const { replica } = await world.open(1, 3);
+    await world.run(timeoutMs, tickMs);
+    expect(replica.status().connected).toEqual([]);
+    expect(replica.status().peers[0]?.lostReason).toMatch(
+      /^wrong_identity: node 3 has a different/,
+    );
+    await world.done(replica.close());
+    const id = nodeIdOf(3, 1);
+    const { journal } = await world.open(1, id, { join: true });
+    await world.done(world.copy(1, 1).replica.members.replace(3, { id, address: "host 3:1" }));
+    await world.untilIdle();
+    expect(journal.commands).toEqual(["first"]);
+  },
+);
 
 test("a copy that was removed while it was closed is told so", async () => {
   const world = await Linked.of(3);
