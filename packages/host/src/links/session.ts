@@ -23,6 +23,8 @@ export interface SessionHost {
   readonly clock: Clock;
   readonly memory: FrameMemory;
   readonly tickMs: number;
+  /** Calls `flush` of `session` once the events that are waiting have been handled. */
+  flushSoon(session: Session): void;
   /** A frame has arrived. The receiver owns its payload. */
   onFrame(session: Session, route: Route, frame: Frame): void;
   /** The other host's card for `group` has changed. */
@@ -56,7 +58,6 @@ export class Session {
   #unconfirmedBytes = 0;
   /** Whether a bundle must leave even if it is empty. */
   #isOwing = false;
-  #isFlushDue = false;
   #isOver = false;
   #isAnswered = false;
 
@@ -128,13 +129,13 @@ export class Session {
     for (const group of cards === undefined ? [] : this.#cards.onBatch(cards)) {
       if (!this.#isOver) this.#host.onCard(this, group);
     }
-    // After the groups, whose answers then leave in the same bundle.
-    this.#flushSoon();
+    // Right behind the groups' pumps, so that their answers need not wait for another turn.
+    if (parcels.length > 0) this.#host.flushSoon(this);
+    else this.#flushSoon();
   }
 
   /** Sends what is due now, rather than at the end of the turn. */
-  readonly flush = (): void => {
-    this.#isFlushDue = false;
+  flush(): void {
     if (!this.#isDue) return;
     const parcels = this.#queue.take();
     let [start, bytes] = [0, 0];
@@ -146,16 +147,14 @@ export class Session {
       bytes += sizeOf(parcel);
     }
     this.#send(start === 0 ? parcels : parcels.slice(start), bytes, this.#cards.take());
-  };
+  }
 
   get #isDue(): boolean {
     return !this.#isOver && (this.#isOwing || this.#queue.isDue || this.#cards.isDue);
   }
 
   #flushSoon(): void {
-    if (this.#isFlushDue || !this.#isDue) return;
-    this.#isFlushDue = true;
-    this.#host.clock.defer(this.flush);
+    if (this.#isDue) this.#host.flushSoon(this);
   }
 
   /** A bundle that the network does not take is lost like any other. */

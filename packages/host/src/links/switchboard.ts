@@ -45,6 +45,8 @@ export class Switchboard implements Tap, CopyHost {
   readonly #outages = new Map<NodeId, Outage>();
   readonly #copies = new Map<GroupId, CopyNetwork>();
   readonly #inquiries = new Map<NodeId, Promise<boolean>>();
+  /** The sessions that may have something to send at the end of this turn. */
+  #unflushed: Session[] = [];
   #ticker: Ticker | undefined;
   #lastNumber = 0;
   #isClosed = false;
@@ -64,6 +66,10 @@ export class Switchboard implements Tap, CopyHost {
       tickMs,
       electionTimeoutTicks,
       memory: new FrameMemory(),
+      flushSoon: (session) => {
+        if (this.#unflushed.length === 0) clock.defer(() => this.#flush());
+        if (!this.#unflushed.includes(session)) this.#unflushed.push(session);
+      },
       onFrame: (session, route, frame) => {
         if (route.group === 0) this.requests.onFrame(session, route.from, frame);
         else this.#copies.get(route.group)?.onFrame(session, route, frame);
@@ -173,6 +179,12 @@ export class Switchboard implements Tap, CopyHost {
 
   detach(network: CopyNetwork): void {
     this.#copies.delete(network.group);
+  }
+
+  #flush(): void {
+    const sessions = this.#unflushed;
+    this.#unflushed = [];
+    for (const session of sessions) session.flush();
   }
 
   #outageOf(host: NodeId): Outage {

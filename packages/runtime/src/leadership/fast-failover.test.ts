@@ -76,7 +76,13 @@ test("a term that has begun gets a quarter of the election timeout before anothe
   expect(bench.campaigns).toEqual([260]);
 });
 
-test("a term that took long to begin gets twice that long", () => {
+test("a promise or a term that took long to come about gets twice that long", () => {
+  const promised = new Bench();
+  promised.failover.onPeerGone(2);
+  promised.clock.pause(100);
+  promised.failover.onSent([promise]);
+  promised.clock.advance(500);
+  expect(promised.campaigns).toEqual([300]);
   const bench = new Bench();
   bench.failover.onPeerGone(2);
   bench.clock.pause(200);

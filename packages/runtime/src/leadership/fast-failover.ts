@@ -90,7 +90,7 @@ export class FastFailover {
     const leaderless = this.#leaderless;
     if (leaderless === undefined || !messages.some(isPromise)) return;
     leaderless.timer.cancel();
-    leaderless.waitMs *= 2;
+    leaderless.waitMs = 2 * Math.max(leaderless.waitMs, this.#tookMs(leaderless));
     leaderless.timer = this.#wait(0, leaderless.waitMs);
   }
 
@@ -104,6 +104,11 @@ export class FastFailover {
   #stop(): void {
     this.#leaderless?.timer.cancel();
     this.#leaderless = undefined;
+  }
+
+  /** Where an election is slow to begin, as on a host with hundreds at once, its rest is slow, too. */
+  #tookMs({ sinceMs }: LeaderlessPeriod): number {
+    return this.#host.clock.now() - sinceMs;
   }
 
   #wait(leastMs: number, waitMs: number): Timer {
@@ -124,10 +129,9 @@ export class FastFailover {
     }
     if (node.term !== leaderless.term) {
       // Somebody had a majority for a campaign, which needs several disks. Another would only cut it short.
-      // Where the pre-vote took long, as on a host with hundreds of elections at once, so does the rest.
-      const tookMs = this.#host.clock.now() - leaderless.sinceMs;
+      const leastMs = Math.max(this.#timeoutMs / 4, 2 * this.#tookMs(leaderless));
       leaderless.term = node.term;
-      leaderless.waitMs = Math.max(leaderless.waitMs, this.#timeoutMs / 4, 2 * tookMs);
+      leaderless.waitMs = Math.max(leaderless.waitMs, leastMs);
     } else if (!this.#host.isFrozen()) {
       node.campaign();
       this.#host.wake();

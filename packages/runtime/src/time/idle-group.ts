@@ -85,7 +85,8 @@ export class IdleGroup implements TickSchedule {
     const announced = leader === id || this.#isHolding ? point : undefined;
     if (!isSamePoint(announced, this.#announced)) this.#liveness.announce(announced);
     this.#announced = announced;
-    return this.#isHolding ? 0 : count;
+    // A host that is late has many groups at work, whose messages are late as well: timeouts stretch with them.
+    return this.#isHolding ? 0 : 1;
   }
 
   /** Something has happened that the next tick must look at. */
