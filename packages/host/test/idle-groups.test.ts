@@ -213,3 +213,18 @@ longTest(
     await expectWhole(world);
   },
 );
+
+test("a host whose event loop lags adds no transfers to its work", async () => {
+  const world = await Linked.of(2);
+  await world.found(1, 1);
+  const { replica } = world.copy(1, 1);
+  const { term } = replica.status();
+  for (let count = 0; count < 4; count++) {
+    await world.done(replica.propose("busy"));
+    const resume = world.pause(1);
+    await world.run(1.2 * timeoutMs, tickMs);
+    resume();
+  }
+  await world.run(timeoutMs, tickMs);
+  expect(replica.status()).toMatchObject({ role: "leader", term });
+});

@@ -17,6 +17,8 @@ import type { Clock } from "../api/ports.ts";
 export interface LeadershipHost extends Preferences {
   readonly node: RaftNode;
   readonly clock: Clock;
+  /** Whether many groups share the event loop. If it lags, a transfer of each would only add to that. */
+  readonly sharesLoop?: boolean;
   /** The core has new work. */
   wake(): void;
   /** Runs `work`, which a timer delayed, as a separate event. */
@@ -217,7 +219,7 @@ export class Leadership {
     const { node } = this.#host;
     const isLeader = node.role === "leader";
     this.#diskMonitor.onTicks(count);
-    this.#eventLoopMonitor.onTicks(lateMs);
+    if (this.#host.sharesLoop !== true) this.#eventLoopMonitor.onTicks(lateMs);
     this.#priority.onTicks(count, isLeader);
     if (!isLeader) return;
     if (this.#diskMonitor.isStuck) this.#onStuck();

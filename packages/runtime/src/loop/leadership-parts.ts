@@ -31,6 +31,7 @@ export function newLeadership<Query, Answer>({
   return new Leadership(options, {
     node: opened.node,
     clock,
+    sharesLoop: options.liveness !== undefined,
     priorityOf: (id) => memberOf(parts.members.membership.table, id)?.priority ?? 0,
     isConnected: (id) => parts.observer.contacts.isConnected(id),
     isChangingMembers: () => parts.members.change !== undefined,
