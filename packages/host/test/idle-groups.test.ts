@@ -10,7 +10,7 @@ async function idleGroup(options: Parameters<Linked["found"]>[2] = {}): Promise<
   return world;
 }
 
-/** Waits, without any call that would wake the group, until one of `hosts` leads. Returns how long it took. */
+/** Waits, without a call that would wake the group, until one of `hosts` leads. Returns how long it took. */
 async function untilLed(world: Linked, hosts: readonly number[]): Promise<number> {
   const startMs = world.clock.now();
   await world.until(() => world.leaderOf(1, hosts) !== 0, 20);

@@ -219,7 +219,7 @@ test("hosts connect with each other, and with no plain replica of the same name"
       ?.error.message;
   await until(
     "all have been heard",
-    () => one.connected.has(2) && !!reasonAt(one, 3) && !!reasonAt(plain, 1),
+    () => one.connected.has(2) && Boolean(reasonAt(one, 3) && reasonAt(plain, 1)),
   );
   const reason = /^wrong_identity: .*node 1 is a host of many groups, and node 3 the replica of a/;
   expect(reasonAt(one, 3)).toMatch(reason);

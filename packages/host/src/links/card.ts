@@ -31,7 +31,7 @@ export interface Card {
   readonly origin: Origin | undefined;
   /** Its peers on the receiver's host. */
   readonly wanted: readonly NodeId[];
-  /** The end of the receiver's copy that it has decided on, or 0. That is let in, unless there is a refusal. */
+  /** The end of the receiver's copy that it has decided on, or 0. It is let in, unless refused. */
   readonly seen: number;
   readonly refusal: { readonly code: string; readonly message: string } | undefined;
   /** Where its group stands, while it is idle. Between a leader and its followers only. */

@@ -1,3 +1,4 @@
+import { at } from "@quorate/core";
 import type { Receiver } from "@quorate/runtime";
 import {
   LoopbackHub,
@@ -24,18 +25,18 @@ describe("the network of a copy", () => {
     const clock = new ManualClock();
     const hub = new LoopbackHub(clock);
     const ids = [1, 2, 3];
-    const boards = new Map<number, Switchboard>();
+    const boards: Switchboard[] = [];
     for (const id of ids) {
       const network = hub.network(id);
       const random = new SeededRandom(id);
       const times = { tickMs: 10, electionTimeoutTicks: 10 };
       const board = new Switchboard({ id, network, clock, random, ...times });
-      boards.set(id, board);
+      boards.push(board);
       await new CatalogNetwork(network, board).open(deaf);
     }
     return {
       network: (id) => {
-        const network = new CopyNetwork(7, id, boards.get(id)!);
+        const network = new CopyNetwork(7, id, at(boards, id - 1));
         network.setPeers(ids.map((peer) => ({ id: peer, address: "", incarnation: undefined })));
         return network;
       },

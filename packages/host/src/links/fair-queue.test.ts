@@ -28,8 +28,9 @@ test("flows that flood share the link by bytes, whatever the size of their frame
   for (let number = 1; number <= 40; number++) {
     window.onEcho(number, 1000 * number * number);
     const parcels = queue.take();
-    for (const { route, bytes } of parcels)
+    for (const { route, bytes } of parcels) {
       shares[route.group] = (shares[route.group] ?? 0) + bytes;
+    }
     window.onSent(
       number + 1,
       parcels.reduce((sum, parcel) => sum + sizeOf(parcel), 0),

@@ -85,7 +85,7 @@ export class IdleGroup implements TickSchedule {
     const announced = leader === id || this.#isHolding ? point : undefined;
     if (!isSamePoint(announced, this.#announced)) this.#liveness.announce(announced);
     this.#announced = announced;
-    // A host that is late has many groups at work, whose messages are late as well: timeouts stretch with them.
+    // On a host that is late, messages are late as well, so timeouts stretch with them.
     return this.#isHolding ? 0 : 1;
   }
 
