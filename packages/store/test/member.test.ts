@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
+import { anonymous } from "../src/model/admin.ts";
 import { prefixRange } from "../src/model/keys.ts";
 import type { Operation } from "../src/model/operations.ts";
 import type { RawWatch, WatchBatch } from "../src/model/raw-store.ts";
@@ -38,6 +39,37 @@ test("writes that are made together share an entry, but neither a revision nor a
     { value: { revision: 3, index } },
   ]);
 });
+
+test.for([
+  [3, "small", 1, [0, 0, 0, 0]],
+  [3, "large", 300_000, [0, 0, 1, 2]],
+  [2, "small", 1, [0, 1, 2, 3]],
+] as const)(
+  "in format %i, writes of clients with %s results share an entry as far as it is safe",
+  async ([formatMax, , length, places]) => {
+    const group = await Members.ready({ formatMax });
+    const [{ store }] = group.followers;
+    const value = "v".repeat(length);
+    const { revision } = await group.done(store.write({ kind: "put", key: "big", value }));
+    const writes = places.map((_, place) => {
+      const success = [put(`k${place}`), { kind: "range", key: "big" }] as const;
+      return store
+        .as(anonymous)
+        .write({ kind: "transaction", comparisons: [], success, failure: [] });
+    });
+    const written = await group.done(Promise.all(writes));
+    expect(written.map(({ index }) => index - (written[0]?.index ?? 0))).toEqual(places);
+    expect(written.map((each) => each.revision - revision)).toEqual([1, 2, 3, 4]);
+    const found = written.map(({ result }) =>
+      result.kind === "transaction" && result.results[1]?.kind === "range"
+        ? result.results[1].entries[0]?.value.length
+        : undefined,
+    );
+    expect(found).toEqual(places.map(() => length));
+    const { entries } = await group.done(store.range({ key: "k", end: "l" }));
+    expect(entries.map((entry) => entry.modRevision - revision)).toEqual([1, 2, 3, 4]);
+  },
+);
 
 longTest("more writes than a session holds wait for their turn", async () => {
   const group = await Members.ready();

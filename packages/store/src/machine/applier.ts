@@ -17,7 +17,7 @@ import { byteStringOf } from "../model/bytes.ts";
 import { counterIn, type Increment, type Incremented } from "../model/counter.ts";
 import { endOfKeys, type LeaseId, noLease } from "../model/keys.ts";
 import { numberedLeaseId } from "../model/lease-id.ts";
-import type { HistoryLimits } from "../model/limits.ts";
+import { type HistoryLimits, sharedResultBytesMax } from "../model/limits.ts";
 import { isSeries, type Operation, type OperationResult } from "../model/operations.ts";
 import { allHold, Execution } from "../state/execution.ts";
 import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
@@ -148,6 +148,8 @@ export class Applier {
         outcome = this.#failure(step, error);
       }
       writeStepOutcome(this.#results, outcome);
+      // A command begins with its format.
+      if (this.#results.length > sharedResultBytesMax && entry.data[0] !== 2) break;
       if (this.#slicer.spend(0.25)) yield;
     }
     return this.#results.take();

@@ -15,6 +15,13 @@ export type Written<Result = OperationResult> = RawWritten & { readonly result: 
 
 type AnyWritten = Written<OperationResult | Incremented>;
 
+/** Who waits for a step, and where that ends in its command. */
+interface Waiter {
+  readonly end: number;
+  resolve(written: AnyWritten): void;
+  reject(error: unknown): void;
+}
+
 /** Steps that share an entry, and with it their fate. */
 interface Batch {
   readonly options: RawWriteOptions;
@@ -24,9 +31,13 @@ interface Batch {
   format: number;
   /** A leader without memory refuses the entry if this is so. */
   readonly mayGrow: boolean;
+  /** Whether its steps are those of clients, whose calls have no order among them. */
+  readonly isOfClients: boolean;
+  /** Whether a step may have a large result, so that the command may end early. */
+  mayEndEarly: boolean;
   /** Whether its callers are answered only once this member has applied it too. */
   isAwaitedHere: boolean;
-  readonly callers: { resolve(written: AnyWritten): void; reject(error: unknown): void }[];
+  readonly callers: Waiter[];
 }
 
 /** The most steps in an entry. */
@@ -36,6 +47,10 @@ const nothing: OperationResult = { kind: "transaction", succeeded: true, results
 /**
  * The writes of one member. Those that are made together share an entry, which pays for their session. None
  * waits for company: a batch leaves as soon as the code that is running has finished.
+ *
+ * The result of an entry has to fit into a frame. From format 3 on, a command ends early once its result is
+ * large, and the remaining steps are proposed again, each by itself. Later writes may overtake them, so only
+ * those of clients take that risk: the others have an entry to themselves if their result may be large.
  */
 export class Writes {
   readonly #views: Views;
@@ -62,12 +77,15 @@ export class Writes {
       if (refusal !== undefined) throw refusal;
       checkStep(step);
       const format = formatOf(step);
-      const isAlone =
-        options.idempotency !== undefined || returnedKeysOf(step) > 1 || !this.#views.uses(format);
+      const mayBeLarge = returnedKeysOf(step) > 1;
+      const mayShare = !mayBeLarge || (step.caller !== undefined && this.#views.uses(3));
+      const isAlone = options.idempotency !== undefined || !mayShare || !this.#views.uses(format);
       const batch = (isAlone ? undefined : this.#join(step, options)) ?? this.#begin(step, options);
       batch.format = Math.max(batch.format, format);
       batch.isAwaitedHere ||= step.caller !== undefined || step.kind === "administer";
-      if (batch.callers.push({ resolve, reject }) === batchCountMax || isAlone) this.#flush();
+      batch.mayEndEarly ||= mayBeLarge;
+      const count = batch.callers.push({ end: this.#writer.length, resolve, reject });
+      if (count === batchCountMax || isAlone) this.#flush();
     });
   }
 
@@ -78,6 +96,7 @@ export class Writes {
     if (batch === undefined || batch.options.signal !== signal) return undefined;
     if (Math.abs(timeoutMs - batch.timeoutMs) > timeoutMs / 100) return undefined;
     if (batch.mayGrow !== mayGrow(step)) return undefined;
+    if (batch.isOfClients !== (step.caller !== undefined)) return undefined;
     const { length } = this.#writer;
     writeStep(this.#writer, step);
     if (this.#writer.length <= this.#options.batchBytesMax) return batch;
@@ -96,6 +115,8 @@ export class Writes {
       deadline,
       format: formatOf(step),
       mayGrow: mayGrow(step),
+      isOfClients: step.caller !== undefined,
+      mayEndEarly: false,
       isAwaitedHere: false,
       callers: [],
     };
@@ -108,8 +129,13 @@ export class Writes {
     if (batch === undefined) return;
     this.#batch = undefined;
     const command = this.#writer.take();
+    if (batch.mayEndEarly && batch.callers.length > 1) batch.format = Math.max(batch.format, 3);
     // Its first step may have begun it in an older format.
     command[0] = batch.format;
+    this.#dispatch(command, batch);
+  }
+
+  #dispatch(command: Uint8Array, batch: Batch): void {
     this.#send(command, batch).catch((error: unknown) => {
       for (const caller of batch.callers) caller.reject(error);
     });
@@ -133,7 +159,12 @@ export class Writes {
     const outcomes = decodeStoreResult(bytes);
     const { restoredRevision } = this.#views;
     callers.forEach((caller, place) => {
-      const outcome = at(outcomes, place);
+      const outcome = outcomes[place];
+      if (outcome === undefined) {
+        const step = command.subarray(at(callers, place - 1).end, caller.end);
+        const alone = new Writer().number(batch.format).raw(step).take();
+        return this.#dispatch(alone, { ...batch, callers: [caller] });
+      }
       const result = "result" in outcome ? outcome.result : nothing;
       if (outcome.kind === "failed") caller.reject(errorOf(outcome, restoredRevision));
       else caller.resolve({ revision: outcome.revision, index, isReplay, result });

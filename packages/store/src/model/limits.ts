@@ -24,6 +24,9 @@ export const operationTotalMax = 1024;
 /** The most that a transaction may return, in bytes: its keys and values, and 64 more for each key. */
 export const resultBytesMax: number = 4 * 1024 * 1024;
 
+/** A command of format 3 ends with the step by which its result has more bytes than this. */
+export const sharedResultBytesMax: number = 512 * 1024;
+
 /** The longest time to live of a lease, in milliseconds. The shortest is 1. */
 export const ttlMsMax = 9e12;
 
