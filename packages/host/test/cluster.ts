@@ -41,7 +41,7 @@ export class Words implements StateMachine<undefined, string[]> {
 export const words = { stateMachine: (): Words => new Words() };
 
 /** The directories of one run of a host. */
-export class MemoryDisks implements Disks {
+class MemoryDisks implements Disks {
   readonly directories = new Map<string, MemoryDisk>();
 
   #isDead = false;
@@ -176,8 +176,9 @@ export class Cluster {
     for (;;) {
       await new Promise((resolve) => setImmediate(resolve));
       if (holds()) return;
-      if (this.clock.now() > endMs)
+      if (this.clock.now() > endMs) {
         throw new Error(`never: ${holds.toString()}\n${this.errors.join("\n")}`);
+      }
       if (this.clock.hasDeferred) this.clock.runDeferred();
       else this.clock.advance(50);
     }

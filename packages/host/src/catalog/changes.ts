@@ -124,8 +124,9 @@ function changedGroup(
       if (stateOf(group, change.node) !== "ready") return undefined;
       return { ...group, copies: withState(group, change.node, "lost") };
     case "lead":
-      if (group.leader === change.host || copyOn(group, change.host) === undefined)
+      if (group.leader === change.host || copyOn(group, change.host) === undefined) {
         return undefined;
+      }
       return { ...group, leader: change.host };
     case "decline":
       if (declined.includes(change.host)) return undefined;

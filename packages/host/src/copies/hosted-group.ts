@@ -297,8 +297,9 @@ export class HostedGroup implements GroupPlace {
   #onEvent(event: ReplicaEvent): void {
     const { id: host, troubles } = this.#host;
     if (event.kind === "failed") {
-      if (this.copy)
+      if (this.copy) {
         this.#host.onCopyFailed?.(directoryOf(this.id, this.#node), this.copy, event.error);
+      }
       this.#onFailed(event.error);
     }
     if (event.kind !== "disk-full") return;

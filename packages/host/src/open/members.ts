@@ -80,8 +80,9 @@ export class Members implements HostMembers {
     if (drain === "drained" && before === undefined && stranded.length > 0) {
       throw noOther(`no other host can take the copy of ${groupsNamed(stranded.map(nameOf))}`);
     }
-    if (before !== drain && before !== "leaving")
+    if (before !== drain && before !== "leaving") {
       await call.submit({ kind: "drain", host: id, drain });
+    }
     const isCalledOff = (): boolean => !catalog.state.drains.has(id);
     await call.until(
       catalog,
