@@ -82,7 +82,7 @@ export class HostCall {
     if (!holds()) await this.#wait(what, (done) => source.onChange(() => holds() && done()));
   }
 
-  /** Waits for `work` no longer than the call may last. The call succeeds without it, and the work goes on. */
+  /** Waits for `work` no longer than the call may last. The call succeeds without it, and it goes on. */
   async allowFor(work: Promise<unknown>): Promise<void> {
     await this.#wait(
       () => "its own disk",

@@ -4,7 +4,7 @@ import { type CatalogState, directoryOf, type GroupRecord, hostOf } from "@quora
 import type { Cluster } from "./cluster.ts";
 import type { Problem } from "./recovery.ts";
 
-/** Every group is as the catalog says, on as many hosts as it should be, and no move would make it more even. */
+/** Every group is as the catalog says, on enough hosts, and no move would make things more even. */
 export function problemOfPlacement(cluster: Cluster, catalog: CatalogState): Problem | undefined {
   const takers = cluster.born.filter((id) => !catalog.drains.has(id));
   const records = [...catalog.groups.values()];

@@ -73,7 +73,7 @@ export interface ClusterPlan {
 
 /** A cluster of hosts, and what happens to it. */
 export interface HostsPlan extends ClusterPlan {
-  /** Whether the groups are in their places before the first episode. Otherwise its faults hit their creation. */
+  /** Whether the groups are in place before the first episode. Otherwise its faults hit their creation. */
   readonly beginsCalm: boolean;
   readonly episodes: readonly Episode[];
 }
