@@ -78,7 +78,8 @@ export const hostMutants: readonly Mutant[] = [
       patch(
         "copies/hosted-group",
         "{ ...setup, leadsFirst,",
-        "{ ...setup, ...(record.founders.includes(node) && { voters: record.founders, join: false }), leadsFirst,",
+        "{ ...setup, ...(record.founders.includes(node) && { voters: record.founders, join: false }), " +
+          "leadsFirst,",
       ),
     ],
     why: "A founder whose directory is gone starts empty under its old id, without its vote and its entries.",
