@@ -69,7 +69,8 @@ async function untilReady(url: string): Promise<void> {
   }
 }
 
-async function freeAddresses(count: number): Promise<string[]> {
+/** Addresses of this machine at which nothing listens. */
+export async function freeAddresses(count: number): Promise<string[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
   await Promise.all(servers.map((server) => once(server, "listening")));
   return servers.map((server) => {

@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
 import { startApplication } from "./application.ts";
 import { type Served, withGroup } from "./group.ts";
+import { withHosts } from "./hosts.ts";
 import { root } from "../tree.ts";
 
 // `npm run pictures -- [NAME…]`: takes the manual's pictures of the real page, with a real group behind it.
@@ -12,6 +13,7 @@ const pictures: Readonly<Record<string, () => Promise<void>>> = {
   live: () => withGroup(3, takeLive),
   jobs: () => withGroup(3, takeJobs),
   forming: () => withGroup(7, takeForming, ["west", "north", "east"]),
+  hosts: () => withHosts(takeHosts),
 };
 
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(pictures)) {
@@ -84,6 +86,14 @@ async function takeForming(browser: Browser, nodes: readonly Served[]): Promise<
   await page.getByText("1 standby is ready").waitFor();
   await page.locator(".verdict.is-good").waitFor({ timeout: 45_000 });
   await take(page, "forming");
+}
+
+/** Four hosts with 128 groups, a few of which are busy. */
+async function takeHosts(browser: Browser, [host]: readonly Served[]): Promise<void> {
+  const page = await opened(browser, 920, host?.url ?? "");
+  await delay(10_000);
+  await page.locator(".verdict.is-good").waitFor({ timeout: 120_000 });
+  await take(page, "hosts");
 }
 
 /** A group under a load that comes and goes, one of whose followers has stopped. */
