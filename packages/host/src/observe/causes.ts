@@ -81,7 +81,7 @@ function unclaimed({ id, groups }: HostFacts, { electionTimeoutMs }: ReplicaStat
       code: "copy_unclaimed",
       severity: isLate ? "warning" : "info",
       message: `Host ${id} has no state machine for ${groupsNamed(waiting)}, and runs no copy until then.`,
-      remedy: `Let the program on host ${id} call replica or shards for every name, or set the option groups.`,
+      remedy: `On host ${id}, call replica or shards for every name, or set the option groups.`,
     },
   ];
 }

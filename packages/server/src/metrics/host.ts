@@ -104,7 +104,7 @@ function summedStatus(own: ReplicaStatus, sets: readonly SetFigures[]): ReplicaS
 
 type Samples = ReturnType<FigureMetric["read"]>;
 
-/** What is counted over copies, for the whole host as `quorate_host_…` and for a set as `quorate_group_…`. */
+/** What is counted over copies: for the host as `quorate_host_…` and for a set as `quorate_group_…`. */
 const overCopies: readonly (readonly [string, string, (status: ReplicaStatus) => number])[] = [
   ["leaders", "Copies that lead their group.", ({ role }) => Number(role === "leader")],
   ["leaderless_copies", "Copies that know no leader.", ({ leader }) => Number(leader === none)],
