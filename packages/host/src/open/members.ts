@@ -105,7 +105,9 @@ export class Members implements HostMembers {
         return;
       } catch (error) {
         const { code, reason } = expected(error);
-        if (!passing.has(code)) throw error;
+        // The planner promotes a host that is alive, which displaces an `add` that has not heard it yet.
+        const mayCatchUp = code === "catch_up_failed" && call.left.timeoutMs > electionMs;
+        if (!passing.has(code) && !mayCatchUp) throw error;
         await call.catchUp();
         // The planner may have promoted the host meanwhile.
         const isSame = JSON.stringify(wish) === JSON.stringify(wishFor(members.list()));
