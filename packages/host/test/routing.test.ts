@@ -1,8 +1,7 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { exactlyOnce, openSession, type ReplicaEvent, type StateMachine } from "@quorate/runtime";
+import { replicatedOn } from "@quorate/typed";
 import { describe, expect, test } from "vitest";
-import { replicatedWith } from "../../typed/src/machine/replicated.ts";
-import { ownFormats } from "../../typed/src/machine/format.ts";
 import { endOf } from "../../typed/test/group.ts";
 import { nodeIdOf } from "../src/api/ids.ts";
 import { RoutedGroup } from "./routed-group.ts";
@@ -174,7 +173,7 @@ describe("typed state", () => {
       warn() {},
       notify: (message: string) => notices.push(message),
     };
-    const cart = replicatedWith(ownFormats, platform, {
+    const cart = replicatedOn(platform, {
       initial: (): { items: string[] } => ({ items: [] }),
       errors: { Missing },
       commands: { add: (state, item: string) => state.items.push(item) },

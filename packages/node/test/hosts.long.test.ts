@@ -45,6 +45,8 @@ function startProcess(run: string, options: object, writes: Writes) {
       void exit.then((status) => fail(new Error(`${run} has ended with ${String(status)}`)));
     });
   const started = answered();
+  // Whoever asks it something is told.
+  started.catch(() => {});
   const ask = async (call: string, argument?: unknown): Promise<unknown> => {
     await started;
     child.send({ call, argument });

@@ -54,7 +54,7 @@ export class Router {
       onEnd: () => this.#handles.delete(handle),
     });
     this.#handles.add(handle);
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the types are those of its state machine
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its state machine has these types
     return handle as Replica<Query, Answer>;
   }
 

@@ -23,7 +23,7 @@ function bytesOf(key: unknown): Uint8Array {
   );
 }
 
-/** MurmurHash3 (x86, 32 bits) with the seed 0, without a sign. Stored data depends on it: it never changes. */
+/** MurmurHash3 (x86, 32 bits) with the seed 0, unsigned. Stored data depends on it: it never changes. */
 export function hashOf(bytes: Uint8Array): number {
   const tail = bytes.length & ~3;
   let hash = 0;

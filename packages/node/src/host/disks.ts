@@ -26,8 +26,8 @@ const descriptorsPerBusyLog = 6;
 const busyCountMax = 128;
 
 /**
- * The logs of the host in `dataDir`, which must be locked, for a process that may have `descriptorCount` files
- * open. Finishes removals that a crash has interrupted.
+ * The logs of the host in `dataDir`, which must be locked, for a process that may have `descriptorCount`
+ * files open. Finishes removals that a crash has interrupted.
  */
 export async function openHostDisks(dataDir: string, descriptorCount: number): Promise<HostDisks> {
   const path = resolve(dataDir, hostFolderName);
