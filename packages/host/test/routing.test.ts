@@ -1,6 +1,6 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { exactlyOnce, openSession, type ReplicaEvent, type StateMachine } from "@quorate/runtime";
-import { replicatedOn } from "@quorate/typed";
+import { replicatedOn, type ReplicatedQuery } from "@quorate/typed";
 import { describe, expect, test } from "vitest";
 import { endOf } from "../../typed/test/group.ts";
 import { nodeIdOf } from "../src/api/ids.ts";
@@ -165,7 +165,9 @@ describe("typed state", () => {
 
   async function beginTyped() {
     const notices: string[] = [];
-    const group = new RoutedGroup(() => cart.newStateMachine());
+    const group = new RoutedGroup((): StateMachine<ReplicatedQuery, unknown> =>
+      cart.newStateMachine(),
+    );
     const platform = {
       clock: group.clock,
       isDevelopment: true,

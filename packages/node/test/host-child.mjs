@@ -15,7 +15,6 @@ const shards = await host.shards("tallies", { count, stateMachine: tally });
 let isWriting = true;
 let number = 0;
 const clients = Array.from({ length: 4 }, async () => {
-  // oxlint-disable-next-line no-unmodified-loop-condition -- the parent ends it
   while (isWriting) {
     const key = `${run} ${++number}`;
     try {

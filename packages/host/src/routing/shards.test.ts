@@ -5,7 +5,6 @@ import { hashOf, shardsOf } from "./shards.ts";
 
 /** The number of the shard that a key belongs to, among `count`. */
 function numbered(count: number): (key: string | number | Uint8Array) => number {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- shards only hand their replicas out
   const replicas = Array.from({ length: count }, (_, id) => ({ id }) as Replica<unknown, unknown>);
   const shards = shardsOf(replicas);
   return (key) => shards.of(key).id;
