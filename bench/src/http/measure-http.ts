@@ -9,14 +9,15 @@ import { Samples } from "../samples.ts";
 import { type HttpLoad, writeOverHttp } from "./writers.ts";
 
 const command = fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url));
-const floorProgram = fileURLToPath(new URL("floor-process.js", import.meta.url));
+const floorProgram = fileURLToPath(new URL("./floor-process.js", import.meta.url));
 
 const startMsMax = 60_000;
 const [clients, bytes] = [64, 256];
 
 /**
  * The processor time that the leader of three `quorate serve` takes for a write, in all its threads, in turns
- * with `node:http` alone. All clients have one address, so the limit of its rate is raised; it is still checked.
+ * with `node:http` alone. All clients have one address, so the limit of its rate is raised; it is still
+ * checked.
  */
 export async function measureHttp(dir: string, isQuick: boolean): Promise<Figure[]> {
   const [floorPort = 0, ...ports] = await freePorts(7);

@@ -20,9 +20,9 @@ const streakMax = 1024;
  * gives the proposers one turn first: if they go on, their appends carry the news at no cost.
  *
  * A proposer in another process takes longer than a turn, and announcing each of its writes would double the
- * messages. So while entries keep following closely, announcements are delayed, as TCP delays acknowledgements.
- * But a proposer may be waiting for the very announcement, through a watch: each time that delays have saved
- * only a few, it takes twice the streak to try again.
+ * messages. So while entries keep following closely, announcements are delayed, as TCP delays
+ * acknowledgements. But a proposer may be waiting for the very announcement, through a watch: each time that
+ * delays have saved only a few, it takes twice the streak to try again.
  */
 export class CommitNotifier {
   readonly #node: NotifiedNode;

@@ -55,9 +55,9 @@ export class AdmissionControl {
   }
 
   /**
-   * Lets in a request, or throws `rate_limited`, `busy`, `unauthenticated` or `forbidden`.
-   * Of those in progress, `streamCount` have limits of their own. Anybody may ask whether the node is alive
-   * and ready, and load the dashboard, which holds no data and asks for the token. Returns what to call when it is
+   * Lets in a request, or throws `rate_limited`, `busy`, `unauthenticated` or `forbidden`. Of those in
+   * progress, `streamCount` have limits of their own. Anybody may ask whether the node is alive and ready,
+   * and load the dashboard, which holds no data and asks for the token. Returns what to call when it is
    * over, if it was counted.
    */
   enter({ request, resource }: Exchange, streamCount: number): (() => void) | undefined {

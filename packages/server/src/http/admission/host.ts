@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { ApiError } from "@quorate/client";
 import { isAtLoopback, siteNameIn } from "@quorate/node";
 
-/** The last `host` that was found to name no website. Most requests have the same, and the check takes long. */
+/** The last `host` that has named no website. Most requests have the same, and the check takes long. */
 let harmlessHost = "";
 
 /** Throws `forbidden` for a request to this very machine under a name that may be a website's. */
