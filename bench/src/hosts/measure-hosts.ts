@@ -62,8 +62,9 @@ async function measureMany(run: Run, peers: readonly HostSystem[]): Promise<Figu
   await inTurns(run, peers, `${manyGroups} groups`, (system) =>
     withHosts(system, manyGroups, run.dir, async (hosts) => {
       idles.add(system, ...(await watchIdle(hosts, seconds)));
-      for (let i = 0; i < outageCount; i++)
+      for (let i = 0; i < outageCount; i++) {
         outages.add(system, await killAndStart(hosts, manyGroups));
+      }
     }),
   );
   const few = await withHosts(product, fewGroups, run.dir, (hosts) => watchIdle(hosts, seconds));

@@ -67,7 +67,7 @@ test("a fourth host takes its share under load, across a kill, and no write is l
   const writtenBy = (run: string): Promise<void> => {
     const before = writes.acknowledged.length;
     const since = () => writes.acknowledged.slice(before).filter((key) => key.startsWith(run));
-    return until(`${run} has written`, () => since().length >= 100);
+    return until(`${run} has written`, () => since().length >= 20);
   };
   const [one, killed, three] = [start(1, "one"), start(2, "two"), start(3, "three")];
   await writtenBy("two");

@@ -28,8 +28,9 @@ test.each([
 test("an integer stands for its digits, and other keys are refused", () => {
   const shardOf = numbered(1000);
   expect([42, -7, -0].map(shardOf)).toEqual(["42", "-7", "0"].map(shardOf));
-  for (const key of [0.5, Number.NaN, 2 ** 53])
+  for (const key of [0.5, Number.NaN, 2 ** 53]) {
     expect(() => shardOf(key)).toThrow("invalid_argument");
+  }
 });
 
 test.each([7, 64])("keys that count up in steps are spread evenly over %i shards", (count) => {

@@ -107,8 +107,9 @@ export class GroupDisk extends NodeDisk {
     this.#writeCount += 1;
     if (this.#quick !== undefined) return this.#quick;
     const nowMs = this.#busyDisks.clock.now();
-    if (nowMs - this.#countedSinceMs > busyMs)
+    if (nowMs - this.#countedSinceMs > busyMs) {
       [this.#countedSinceMs, this.#writeCount] = [nowMs, 1];
+    }
     if (this.#writeCount >= busyWriteCount && this.#busyDisks.admit(this)) {
       this.#quick = new NodeDisk(this.#directory);
     }
@@ -145,8 +146,8 @@ class GroupFile implements DiskFile {
   /** The same file. While there is one, it makes all changes, since it remembers what the file ends with. */
   #quick: DiskFile | undefined;
   /** The latest change through `#quick`. */
-  #changing: Promise<void> | undefined;
-  #resting: Promise<void> | undefined;
+  #changing: Promise<void> = Promise.resolve();
+  #resting: Promise<void> = Promise.resolve();
 
   constructor(name: string, plain: DiskFile, host: FileHost) {
     this.name = name;
