@@ -13,7 +13,8 @@ export type { FoundBatch, LogWatcher, TornPlace } from "./log/recovery.ts";
 export type { SegmentHeader } from "./segments/segment.ts";
 export { openSnapshot, type OpenedSnapshot } from "./snapshots/open.ts";
 export { openWal, type OpenedWal, type WalOptions, type WalStart } from "./log/open.ts";
-export type { Append, AppendOptions, Wal } from "./log/wal.ts";
+export type { Append, AppendOptions } from "./log/append.ts";
+export type { Wal } from "./log/wal.ts";
 export type { Reserve } from "./files/reserve.ts";
 export type { WalIdentity } from "./files/header.ts";
 export type {

@@ -170,9 +170,7 @@ interface WritingHandle {
 class NodeFile implements DiskFile {
   readonly #path: string;
   readonly #fd: number;
-  /**
-   * The same file, opened so that each write is durable when it completes; undefined where that is no help.
-   */
+  /** See `WritingHandle`. */
   readonly #syncedFd: number | undefined;
   readonly #direct: DirectWriter | undefined;
   /** If there is one, it makes all writes. */

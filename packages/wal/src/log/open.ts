@@ -28,7 +28,8 @@ import { growingLengths, type SegmentLengths } from "../segments/lengths.ts";
 import { sectorBytes, segmentHeaderOf, segmentVersion } from "../segments/segment.ts";
 import { metadataProblem, snapshotIdBytes } from "../snapshots/file.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
-import { Wal, type WalParts } from "./wal.ts";
+import type { WalParts } from "./parts.ts";
+import { Wal } from "./wal.ts";
 
 /** What a node starts from before its first entry. */
 export interface WalStart {

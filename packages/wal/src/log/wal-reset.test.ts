@@ -10,7 +10,7 @@ import {
 import { expect, test } from "vitest";
 import { MemoryDisk } from "../testing/memory-disk.ts";
 import { openWal, type OpenedWal } from "./open.ts";
-import type { Append } from "./wal.ts";
+import type { Append } from "./append.ts";
 
 const options = {
   identity: { clusterId: "test", nodeId: 1 },

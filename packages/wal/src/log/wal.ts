@@ -10,7 +10,8 @@ import {
 } from "@quorate/core";
 import { type Batch, batchBytesIn, encodeBatch } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
-import type { WalIdentity } from "../files/header.ts";
+import type { Append, AppendOptions } from "./append.ts";
+import type { WalParts } from "./parts.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
 import { contradiction, type LogShape } from "./shape.ts";
 import { NextSegment, type OpenSegment } from "../segments/next.ts";
@@ -29,73 +30,6 @@ import { nextLength, type SegmentLengths } from "../segments/lengths.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
 import { offsetAfter, stamp, writtenBytes } from "../segments/sectors.ts";
 import { sectorBytes } from "../segments/segment.ts";
-
-/** What one append makes durable. */
-export interface Append {
-  /** Entries to append, in order. They replace all that the log holds from the first one's index on. */
-  readonly entries: readonly Entry[];
-  /** The new hard state, or undefined if it did not change. */
-  readonly hardState: HardState | undefined;
-  /**
-   * If set, the log starts afresh after this entry, whatever it held: a snapshot replaces
-   * everything up to it, and `entries` follow it. That snapshot must be stored already. The commit
-   * index was at most at this entry, and reaches it from now on.
-   */
-  readonly reset?: EntryId | undefined;
-  /**
-   * The records of `entries`, in chunks, if the caller has them: exactly what would be written for them.
-   * @internal
-   */
-  readonly records?: readonly Uint8Array[] | undefined;
-}
-
-/** How to append. */
-export interface AppendOptions {
-  /**
-   * Whether the append must be durable when it resolves. `false` is only for a new commit index, with the
-   * term and vote unchanged: it is kept in memory, and becomes durable with the next append.
-   *
-   * @default true
-   */
-  readonly sync?: boolean;
-  /**
-   * Whether to take as little room as possible, if the append needs a new segment: the rest of a disk that
-   * is almost full is for the snapshot that lets the log shrink.
-   *
-   * @default false
-   */
-  readonly makesDo?: boolean;
-  /**
-   * Called when there is no room to write into a segment, although it is allocated: see `Reserve.spareBytes`.
-   * The write is repeated when this resolves. If it rejects, the log is dead.
-   *
-   * @default the log is dead at once
-   */
-  readonly untilRoom?: () => Promise<void>;
-}
-
-/** What a log is made of when it is opened. */
-export interface WalParts {
-  readonly disk: Disk;
-  readonly identity: WalIdentity;
-  readonly incarnation: Uint8Array;
-  readonly lengths: SegmentLengths;
-  /** See `WalOptions`. */
-  readonly keepsVersion3: () => boolean;
-  /** The segments that hold batches, in order. */
-  readonly segments: Segment[];
-  /** The file of the last of these; undefined if there are none. */
-  readonly file: DiskFile | undefined;
-  readonly spare: OpenSegment | undefined;
-  /** Is told if overwriting takes room, too. */
-  readonly reserve: Pick<Reserve, "isWhole" | "spareBytes">;
-  /** What was compacted away, or is about to be, must be covered by one of these. */
-  readonly snapshots: Pick<SnapshotStore, "newest">;
-  readonly shape: LogShape;
-  readonly hardState: HardState;
-  /** The number of the next batch. */
-  readonly nextNumber: number;
-}
 
 /** Batches up to this length share one buffer; longer ones get one of their own. */
 const sharedBufferBytesMax = 1024 * 1024;
