@@ -34,7 +34,7 @@ export const packageRules: readonly PackageRule[] = [
   impure("server", [...raft, "host", "store", "coordinate", "node", "client", "etcd"]),
   impure("app", [...raft, "typed", "host", "store", "coordinate", "node", "client", "server"], []),
   impure("cli", [...raft, "store", "coordinate", "sim", "node", "client", "etcd", "server"]),
-  impure("dashboard", ["core", "runtime", "coordinate", "sim"]),
+  impure("dashboard", ["core", "runtime", "host", "coordinate", "sim"]),
 ];
 
 function pure(name: string, above: readonly string[]): PackageRule {
