@@ -4,6 +4,7 @@ import {
   type Change,
   decodeCatalog,
   decodeChanges,
+  decodeCopyQuestion,
   encodeCatalog,
   encodeChanges,
   newCatalogState,
@@ -53,7 +54,9 @@ function decodeAndApply(bytes: Uint8Array): Change[] {
 
 const codes = ["malformed", "unsupported_version"];
 
-/** The commands and snapshots of the hosts' catalog. */
+const question = { group: "carts/7", run: "a1", fromMs: 12, eventCount: 3 };
+
+/** The commands and snapshots of the hosts' catalog, and questions about its groups. */
 export const catalogTargets: readonly Target[] = [
   target(decodeAndApply, [begin, rest].map(encodeChanges), {
     name: "decodeChanges",
@@ -65,4 +68,5 @@ export const catalogTargets: readonly Target[] = [
     codes,
     encode: encodeCatalog,
   }),
+  target(decodeCopyQuestion, [Buffer.from(JSON.stringify(question))], { codes: ["malformed"] }),
 ];

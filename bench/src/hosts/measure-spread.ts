@@ -54,7 +54,7 @@ export async function measureSpread(dir: string, isQuick: boolean): Promise<Figu
 async function loadSimulator(dir: string): Promise<CountWork> {
   const file = join(dir, "counts.mjs");
   await build({
-    input: "packages/sim/src/whole/groups/counts.ts",
+    input: "packages/sim/test/host-counts.ts",
     platform: "node",
     tsconfig: false,
     resolve: { conditionNames: ["@quorate/source", "node", "default"] },

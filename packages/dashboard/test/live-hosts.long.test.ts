@@ -1,3 +1,4 @@
+import { at } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
 import { byCookie, listening } from "../../app/test/mounts.ts";
 import { words } from "../../host/test/cluster.ts";
@@ -9,7 +10,9 @@ import { overflows, press, sees, verdict } from "./live-page.ts";
 
 test("a host's page shows all hosts, and leads to a group that has no copy there", async () => {
   const files = await SecretFiles.create();
-  const cluster = new Map((await freePorts(4)).map((port, at) => [at + 1, `127.0.0.1:${port}`]));
+  const cluster = new Map(
+    (await freePorts(4)).map((port, place) => [place + 1, `127.0.0.1:${port}`]),
+  );
   const name = "<img src=x> & #orders";
   const hosts = await Promise.all(
     [...cluster.keys()].map(async (id) => {
@@ -22,7 +25,7 @@ test("a host's page shows all hosts, and leads to a group that has no copy there
       return host;
     }),
   );
-  const dashboard = createDashboard(hosts[0]!, { access: byCookie });
+  const dashboard = createDashboard(at(hosts, 0), { access: byCookie });
   const { url } = await listening((request, response) => void dashboard(request, response));
   const page = await openPage(`${url}/admin`, {
     extraHTTPHeaders: { cookie: "may=change" },
@@ -34,7 +37,7 @@ test("a host's page shows all hosts, and leads to a group that has no copy there
   await press(page, "Next");
   await page.locator(".groups tbody tr:nth-child(3):last-child").waitFor();
 
-  await hosts[3]!.close();
+  await at(hosts, 3).close();
   await verdict(page, /^Host 4 is down\./);
   await sees(
     page.locator(".findings"),
@@ -51,7 +54,7 @@ test("a host's page shows all hosts, and leads to a group that has no copy there
   await verdict(page, /Node 4 is down.*Node [23] leads/);
   await page.locator('.log[data-node="2"]').waitFor();
   expect(await page.locator("main img, .changes").count()).toBe(0);
-  await hosts[1]!.remove(name, { timeoutMs: 60_000 });
+  await at(hosts, 1).remove(name, { timeoutMs: 60_000 });
   await page.getByRole("link", { name: "See all groups" }).click();
   await verdict(page, /12 groups on 4 hosts/);
   await page.close();

@@ -116,7 +116,7 @@ test("a drain without room is told, then its moves, and a move that takes long i
   ]);
   // A directory that is never made holds the move up.
   await cluster.start(4, { groups: () => words });
-  cluster.disks.get(4)!.open = () => new Promise(() => {});
+  (cluster.disks.get(4) ?? expect.unreachable()).open = () => new Promise(() => {});
   await cluster.until(() => host.status().groups[0]?.isMoving === true);
   expect(host.status().hosts.map(({ moves }) => moves)).toEqual([0, 0, 1, 1]);
   const what = 'move_under_way: A copy of the group "orders" is moving from host 3 to host 4';

@@ -49,8 +49,9 @@ const calls = {
     process.channel.unref();
   },
 };
-process.on("message", async ({ call, argument }) => {
+async function answer({ call, argument }) {
   process.send({ answer: (await calls[call](argument)) ?? null });
-});
+}
+process.on("message", (message) => void answer(message));
 process.on("disconnect", () => process.exit(1));
 process.send({ answer: null });

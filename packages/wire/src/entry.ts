@@ -128,8 +128,8 @@ export function decodeEntry(bytes: Uint8Array): Entry {
 }
 
 /**
- * Reads the next field of the open message if it is a record as `writeCommandHead` begins one. Otherwise reads
- * nothing.
+ * Reads the next field of the open message if it is a record as `writeCommandHead` begins one. Otherwise
+ * reads nothing.
  */
 export function readCommandRecord(reader: ProtoReader): Entry | undefined {
   const start = reader.offset;

@@ -150,9 +150,11 @@ export function decodeMessage(bytes: Uint8Array): Message {
   return readMessage(new ProtoReader(bytes));
 }
 
-/** Reads the fields of the open message, up to its end. Notes the records of its entries in `runs`. */
+/**
+ * Reads the fields of the open message, up to its end: first those that come in the usual order, then the
+ * rest in any. Notes the records of its entries in `runs`.
+ */
 export function readMessage(reader: ProtoReader, runs?: Runs): Message {
-  // The fields mostly come in this order. The loop takes the rest, in any order.
   let type = Math.max(0, reader.expected(tagType));
   let to = Math.max(0, reader.expected(tagTo));
   let from = Math.max(0, reader.expected(tagFrom));

@@ -148,7 +148,7 @@ export class RunWriter {
     return this.#data;
   }
 
-  /** `data` has become the entry at `index`. If that is the latest copy, and as expected, it joins the runs. */
+  /** `data` has become the entry at `index`. It joins the runs if it is the latest copy, as expected. */
   onAppended(data: Uint8Array, term: Term, index: LogIndex): void {
     if (data !== this.#data || term !== this.#term || index !== this.#index) return;
     this.#runs.add(index, data, this.#buffer, this.#start, this.#end);

@@ -146,7 +146,7 @@ export class Proposals {
     if (proposal !== undefined) this.#handOver(proposal);
   }
 
-  /** Lets the time of the latest commands run. Call this at the end of each turn in which the core was woken. */
+  /** Lets the time of the latest commands run. Call this at the end of a turn that woke the core. */
   startDeadline(): void {
     this.#deadline?.start(this.#host.clock);
     this.#deadline = undefined;
@@ -470,7 +470,7 @@ export class Proposals {
  * caller would change the log, and other nodes could be sent something else than what was applied here.
  */
 function apartFrom({ data }: Entry, result: Uint8Array): Uint8Array {
-  // To ask a short array for its buffer is slow. A part of a record's data never begins where its buffer does.
+  // To ask a short array for its buffer is slow. The data of a record never begin with their buffer.
   const mayShare = result.length > 0 && (result.byteOffset > 0 || data.byteOffset === 0);
   return mayShare && result.buffer === data.buffer ? new Uint8Array(result) : result;
 }

@@ -159,7 +159,7 @@ export class Cluster
     }
   }
 
-  protected override worked(life: Life): void {
+  override worked(life: Life): void {
     const { host } = this.host(life.node);
     if (host === undefined) return;
     const { catalog, copies } = partsOf(host);

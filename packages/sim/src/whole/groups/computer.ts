@@ -75,7 +75,7 @@ export class HostComputer extends Computer {
     this.directories = new Directories(world.plan.copiesOnWrite === 1);
   }
 
-  protected get process(): Running | undefined {
+  get process(): Running | undefined {
     return this.#process;
   }
 

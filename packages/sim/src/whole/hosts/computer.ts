@@ -50,7 +50,7 @@ export abstract class Computer {
     this.clockRatePerMille = usualRateOf(world.plan, id);
   }
 
-  protected abstract get process(): Running | undefined;
+  abstract get process(): Running | undefined;
   /** Starts a process, unless one is running. */
   abstract start(): void;
   /** Ends the process abruptly, and leaves on its disk what survives this kind of crash. */
@@ -130,7 +130,7 @@ export abstract class Computer {
   }
 
   /** Makes what the next process runs on. */
-  protected boot(): Boot {
+  boot(): Boot {
     const { plan, timeline } = this.#world;
     const run = ++this.#runCount;
     const life: Life = { node: this.id, isAlive: true, isPaused: false };
@@ -147,7 +147,7 @@ export abstract class Computer {
   }
 
   /** Decides what a crash leaves behind. */
-  protected crashed(how: CrashKind, survivePerMille: number): Crash {
+  crashed(how: CrashKind, survivePerMille: number): Crash {
     const { plan, coverage, timeline } = this.#world;
     const keys = [plan.seed, this.id, ++this.#crashCount];
     this.traps.length = 0;

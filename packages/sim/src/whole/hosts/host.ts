@@ -57,7 +57,7 @@ export class Host<Query, Answer> extends Computer {
     return this.isUp && (this.replica === undefined || this.#process?.isClosing === true);
   }
 
-  protected get process(): Process<Query, Answer> | undefined {
+  get process(): Process<Query, Answer> | undefined {
     return this.#process;
   }
 

@@ -29,7 +29,7 @@ export class ScriptedWorld<Kind> {
   }
 
   /** A process has done deferred work, which is the time to look at it. */
-  protected worked?(life: Life): void;
+  worked?(life: Life): void;
 
   count(kind: Kind): void {
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);

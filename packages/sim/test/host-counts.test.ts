@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { countWork, type HostCounts } from "./counts.ts";
+import { countWork, type HostCounts } from "./host-counts.ts";
 
 function most(hosts: readonly HostCounts[], kind: keyof HostCounts): number {
   return Math.max(...hosts.map((host) => host[kind]));

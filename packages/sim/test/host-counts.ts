@@ -1,10 +1,10 @@
 import { assert } from "@quorate/core";
 import { partsOf } from "@quorate/host";
-import { Draw } from "../../engine/draw.ts";
-import { Cluster } from "./cluster.ts";
-import type { HostComputer, Work } from "./computer.ts";
-import { demandRecovery } from "./demands.ts";
-import { calmClusterPlan } from "./plan.ts";
+import { Draw } from "../src/engine/draw.ts";
+import { Cluster } from "../src/whole/groups/cluster.ts";
+import type { HostComputer, Work } from "../src/whole/groups/computer.ts";
+import { demandRecovery } from "../src/whole/groups/demands.ts";
+import { calmClusterPlan } from "../src/whole/groups/plan.ts";
 
 /** What one host does in a second, and what it holds afterwards. */
 export interface HostCounts extends Work {
