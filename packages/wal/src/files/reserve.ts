@@ -1,4 +1,4 @@
-import { isDiskFull, RaftError, SeededRandom, viewOf } from "@quorate/core";
+import { isDiskFull, RaftError } from "@quorate/core";
 import { roundUp } from "./bytes.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import { temporaryName } from "./name.ts";
@@ -301,9 +301,13 @@ export async function lendReserve<T>(disk: Disk, work: () => Promise<T>): Promis
 
 /** Bytes without a pattern, the same for the same `seed`. */
 function noise(length: number, seed: number): Uint8Array {
-  const bytes = new Uint8Array(Math.ceil(length / 4) * 4);
-  const view = viewOf(bytes);
-  const random = new SeededRandom(seed);
-  for (let offset = 0; offset < bytes.length; offset += 4) view.setUint32(offset, random.uint32());
-  return bytes.subarray(0, length);
+  const words = new Int32Array(Math.ceil(length / 4));
+  // Marsaglia's xorshift, whose state must not be 0.
+  for (let place = 0, state = Math.imul(seed, 0x9e3779b1) | 1; place < words.length; place++) {
+    state ^= state << 13;
+    state ^= state >>> 17;
+    state ^= state << 5;
+    words[place] = state;
+  }
+  return new Uint8Array(words.buffer, 0, length);
 }
