@@ -12,7 +12,7 @@ import {
 import { prefixedBytes, ProtoReader, varintBytes, withItem } from "./protobuf.ts";
 import { ChunkWriter } from "./chunk-writer.ts";
 import { fromRaftpb, noEntries, type OutgoingMessage, toRaftpb } from "./raftpb.ts";
-import type { Runs } from "./runs.ts";
+import { recordsAround, type Runs } from "./runs.ts";
 
 /** Tags of `raftpb.Message`: field number times eight plus wire type. */
 const tagType = 0x08;
@@ -53,7 +53,10 @@ export function planMessage(message: Message, referenceBytesMin: number, runs?: 
   let bytes = scalarBytes(raw);
   let referencedBytes = 0;
   const { entries, commands } = raw;
-  const records = entries.length > 0 ? runs?.recordsOf(entries) : undefined;
+  const records =
+    entries.length > 0 && runs !== undefined
+      ? (runs.recordsOf(entries) ?? recordsAround(entries))
+      : undefined;
   for (let i = 0; records !== undefined && i < records.length; i++) {
     const { length } = at(records, i);
     bytes += length;
@@ -233,7 +236,9 @@ function readCommands(reader: ProtoReader, runs: Runs | undefined): Entry[] | un
     if (entry === undefined) return entries;
     const { buffer, byteOffset, offset } = reader;
     runs?.add(entry.index, entry.data, buffer, byteOffset + start, byteOffset + offset);
-    entries = withItem(entries, entry);
+    // Not `withItem`, which sees all kinds of arrays: its `push` is a call, and this one is not.
+    if (entries === undefined) entries = [entry];
+    else entries.push(entry);
   }
 }
 

@@ -97,6 +97,35 @@ function countAlike(
   return count;
 }
 
+/** Room for the longest head of a record. */
+const head = new Uint8Array(48);
+
+/**
+ * The records of `entries`, in chunks, if the data of each still lies in its record: as it was proposed,
+ * received, or read from the log. So entries that `Runs` has forgotten are sent without a copy, too.
+ */
+export function recordsAround(entries: readonly Entry[]): Uint8Array[] | undefined {
+  const chunks: Uint8Array[] = [];
+  let bytes: Uint8Array = nothing;
+  let start = 0;
+  let end = 0;
+  for (const { kind, term, index, data, encoded } of entries) {
+    if (kind !== "command" || encoded !== undefined) return undefined;
+    const headBytes = writeCommandHead(head, 0, term, index, data.length);
+    const from = data.byteOffset - headBytes;
+    if (from !== end || data.buffer !== bytes.buffer) {
+      if (end > start) chunks.push(bytes.subarray(start, end));
+      bytes = new Uint8Array(data.buffer);
+      start = from;
+    }
+    if (from < 0) return undefined;
+    for (let i = 0; i < headBytes; i++) if (bytes[from + i] !== head[i]) return undefined;
+    end = from + headBytes + data.length;
+  }
+  chunks.push(bytes.subarray(start, end));
+  return chunks;
+}
+
 /** The least and the most bytes that records share a buffer of. Each is twice as long as the one before. */
 const sharedBytesMin = 1024;
 const sharedBytesMax = 64 * 1024;

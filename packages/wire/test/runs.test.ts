@@ -6,7 +6,7 @@ import { encodeBatch, readBatch } from "../src/batch.ts";
 import { encodeEntry } from "../src/entry.ts";
 import { encodeFrame } from "../src/frame.ts";
 import { varintBytes, writeField } from "../src/protobuf.ts";
-import { Runs, RunWriter } from "../src/runs.ts";
+import { recordsAround, Runs, RunWriter } from "../src/runs.ts";
 
 const hex = (chunks: readonly Uint8Array[] | undefined): string | undefined =>
   chunks && Buffer.concat(chunks).toString("hex");
@@ -135,4 +135,30 @@ test("a command whose memory was given away cannot be copied", () => {
   const gone = new Uint8Array(10);
   structuredClone(gone, { transfer: [gone.buffer] });
   expect(() => new RunWriter(new Runs()).copy(gone, 1, 1)).toThrow(TypeError);
+});
+
+test("entries that were forgotten are framed from where they lie, without a copy", () => {
+  const writer = new RunWriter(new Runs());
+  const proposed = Array.from({ length: 40 }, (_, place) => append(writer, 2, 120 + place, 4096));
+  const payload = joinChunks(encodeBatch([appendOf(proposed)]));
+  for (const entries of [proposed, received(payload, new Runs())]) {
+    const message = appendOf(entries.slice(3));
+    const frame = new BatchFramer(new Runs()).frame([message]);
+    expect(hex(frame)).toBe(hex(encodeFrame("raft", encodeBatch([message]))));
+    expect(frame.map(({ buffer }) => buffer).includes(at(entries, 20).data.buffer)).toBe(true);
+  }
+});
+
+test("the bytes before the data of an entry count only if they are the head of its record", () => {
+  const entry = append(new RunWriter(new Runs()), 2, 7, 50);
+  expect(hex(recordsAround([entry]))).toBe(hex(recordsOf([entry])));
+  const others: Entry[] = [
+    { ...entry, term: 3 },
+    { ...entry, index: 8 },
+    { ...entry, kind: "conf-change" },
+    { ...entry, encoded: encodeEntry(entry) },
+    { ...entry, data: entry.data.subarray(0, 49) },
+    { ...entry, data: entry.data.slice() },
+  ];
+  for (const other of others) expect(recordsAround([entry, other])).toBeUndefined();
 });
