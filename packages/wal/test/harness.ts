@@ -26,7 +26,12 @@ import type { MemoryDisk, UnsyncedPart } from "../src/testing.ts";
 /** What a test does with a log. */
 export type Step =
   /** Appends entries after `after` (by default the end): their data lengths, in `term`. */
-  | { readonly append: readonly number[]; readonly term?: number; readonly after?: LogIndex }
+  | {
+      readonly append: readonly number[];
+      readonly term?: number;
+      readonly after?: LogIndex;
+      readonly isCommitted?: boolean;
+    }
   /** Sets the commit index, with a sync or without one. */
   | { readonly commit: LogIndex; readonly sync: boolean }
   /** Begins a term, with a vote. */
@@ -210,7 +215,9 @@ function plan(model: Model, step: Step): Plan {
     const after = step.after ?? model.entries.length;
     const term = Math.max(step.term ?? 0, hardState.term);
     const added = step.append.map((length, i) => entryAt(term, after + 1 + i, length));
-    const newer = term > hardState.term ? { ...hardState, term, vote: 0 } : undefined;
+    const ofTerm = term > hardState.term ? { ...hardState, term, vote: 0 } : undefined;
+    const commitIndex = after + added.length;
+    const newer = step.isCommitted === true ? { ...(ofTerm ?? hardState), commitIndex } : ofTerm;
     const entries = [...model.entries.slice(0, after), ...added.map(text)];
     return {
       next: { ...model, entries, hardState: newer ?? hardState },

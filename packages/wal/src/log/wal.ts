@@ -14,7 +14,7 @@ import type { Append, AppendOptions } from "./append.ts";
 import type { WalParts } from "./parts.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
 import { contradiction, type LogShape } from "./shape.ts";
-import { NextSegment, type OpenSegment } from "../segments/next.ts";
+import { NextSegment, type OpenSegment, type TakenSegment } from "../segments/next.ts";
 import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
 import {
@@ -169,13 +169,15 @@ export class Wal {
     this.#isAppending = true;
     // The usual append waits once, here: every further asynchronous function allocates half a kilobyte.
     try {
-      let next: OpenSegment | undefined;
+      let next: TakenSegment | undefined;
       let segment = this.#segments.at(-1);
       let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
+      this.#next.onBatch(batch, length);
       if (segment === undefined || !hasRoom(segment, length)) {
-        next = await this.#next.take(append, options.makesDo ?? false);
+        next = await this.#next.take({ batch, records }, options.makesDo ?? false);
         segment = next.segment;
         length = batchBytesIn(segment.header, entries, records);
+        if (next.hasBatch === true) return await this.#moveOn(next, batch, length);
       }
       const file = next?.file ?? this.#file;
       assert(file !== undefined, "the segment with room is open");

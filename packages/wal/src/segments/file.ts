@@ -1,10 +1,10 @@
 import { at, type EntryId, type LogIndex, none } from "@quorate/core";
-import type { Batch } from "./batch.ts";
+import { type Batch, encodeBatch } from "./batch.ts";
 import { repeatInto, roundUp } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import { makeFile } from "../files/new-file.ts";
-import { writtenBytes } from "./sectors.ts";
+import { stamp, writtenBytes } from "./sectors.ts";
 import {
   encodeSegmentHeader,
   sectorBytes,
@@ -38,6 +38,12 @@ export interface Segment {
 export interface KeptFile {
   readonly name: string;
   readonly size: number;
+}
+
+/** A batch that is about to be written, and the records of its entries if they are at hand. */
+export interface Pending {
+  readonly batch: Batch;
+  readonly records: readonly Uint8Array[] | undefined;
 }
 
 /** A segment without batches, of a file of `size` bytes. */
@@ -103,6 +109,26 @@ export async function createSegment(
     preallocate(made, header, segment.size),
   );
   return { segment, file };
+}
+
+/**
+ * Like `createSegment`, but `batch` is in the file from the start, so its bytes are written only once. `size`
+ * is in whole sectors, and has room for it. The file is not used again: it does not have the usual length.
+ */
+export async function createSegmentWith(
+  disk: Disk,
+  header: SegmentHeader,
+  size: number,
+  { batch, records }: Pending,
+): Promise<{ readonly segment: Segment; readonly file: DiskFile }> {
+  const segment = newSegment(header, size);
+  const bytes = new Uint8Array(size - segment.end);
+  stamp(header, segment.end, bytes, encodeBatch(batch, segment, bytes, records));
+  const writeAll = async (file: DiskFile): Promise<void> => {
+    await file.write(0, [encodeSegmentHeader(header), bytes]);
+    await file.sync();
+  };
+  return { segment, file: await makeFile(disk, segment.name, writeAll) };
 }
 
 /** Like `createSegment`, in a `kept` file. Only the header is written: with that, all sectors are stale. */

@@ -1,9 +1,17 @@
-import { AssertionError, type Entry, isDiskFull } from "@quorate/core";
+import { AssertionError, isDiskFull } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
-import { batchBytesIn } from "./batch.ts";
-import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
+import { type Batch, batchBytesIn } from "./batch.ts";
+import {
+  createSegment,
+  createSegmentWith,
+  hasRoom,
+  type Pending,
+  reuseSegment,
+  type Segment,
+  usedBytesOf,
+} from "./file.ts";
 import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
 import { writtenBytes } from "./sectors.ts";
@@ -43,10 +51,10 @@ type Spare =
   | { readonly kind: "preparing"; readonly done: Promise<void> }
   | { readonly kind: "ready"; readonly next: OpenSegment };
 
-/** What a batch holds: see `Append`. */
-interface Payload {
-  readonly entries: readonly Entry[];
-  readonly records?: readonly Uint8Array[] | undefined;
+/** The segment that a batch goes to. */
+export interface TakenSegment extends OpenSegment {
+  /** Whether the batch is durable in it already. */
+  readonly hasBatch?: boolean;
 }
 
 /** How long a segment is to be, in bytes. */
@@ -57,7 +65,17 @@ interface Sizes {
   readonly sizes: readonly number[];
   /** With less, the log is short of room. */
   readonly usual: number;
+  /** The batch that a new file is created with, if any. */
+  readonly first?: Pending;
 }
+
+/** A batch is long if it is this part of the log so far, but within these bounds, in bytes. */
+const longShare = 1 / 4;
+const longBytes = { least: 128 * 1024, most: 4 * 1024 * 1024 };
+/** For how many batches a log counts as catching up, from a long one of committed entries on. */
+const catchUpBatchCount = 8;
+/** The most room that a segment then has after its first batch: short ones come between the long ones. */
+const catchUpRoomBytes = 1024 * 1024;
 
 /** Creates the segment after a log's current one, ahead of time or on demand. */
 export class NextSegment {
@@ -68,6 +86,8 @@ export class NextSegment {
   #isShortOfRoom = false;
   /** Whether a segment is being created for a batch that waits for it. */
   #isMaking = false;
+  /** For how many more batches the log counts as catching up. */
+  #catchUpCount = 0;
 
   /** `spare` is the next segment, if it exists already. */
   constructor(host: NextSegmentHost, spare: OpenSegment | undefined) {
@@ -86,10 +106,23 @@ export class NextSegment {
   }
 
   /**
-   * The next segment, with room for a batch of `entries`. With `makesDo`, one that has to be created is
-   * short. Rejects with `disk_full`, or kills the log.
+   * `batch`, of `length` bytes, is written next. Long batches of entries that are committed already mean that
+   * the log catches up, as fast as the disk allows. Filling segments would halve that rate, so they are
+   * then created with their first batch instead.
    */
-  async take({ entries, records }: Payload, makesDo: boolean): Promise<OpenSegment> {
+  onBatch({ prev, entries, hardState }: Batch, length: number): void {
+    if (hardState.commitIndex < prev.index + entries.length) this.#catchUpCount = 0;
+    else if (this.#isLong(length)) this.#catchUpCount = catchUpBatchCount;
+    else if (this.#catchUpCount > 0) this.#catchUpCount--;
+  }
+
+  /**
+   * The next segment, for the `pending` batch. With `makesDo`, one that has to be created is short. Rejects
+   * with `disk_full`, or kills the log.
+   */
+  async take(pending: Pending, makesDo: boolean): Promise<TakenSegment> {
+    const { entries } = pending.batch;
+    const { records } = pending;
     if (this.#spare.kind === "preparing") await this.#spare.done;
     this.#host.lifecycle.check();
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
@@ -102,18 +135,12 @@ export class NextSegment {
 
     const header = this.#header();
     const length = writtenBytes(header, segmentHeaderBytes, batchBytesIn(header, entries, records));
-    const least = segmentHeaderBytes + length;
-    const usual = this.#usualBytes(length);
-    const whole = Math.max(usual, least);
-    // Not the least first, so that a trickle of appends does not create a file for each.
-    const part = Math.max(segmentHeaderBytes + (whole >> 4), least);
-    const sizes = makesDo ? [part, least] : [whole];
     this.#isMaking = true;
     try {
       // The new one takes over the name of a spare that is too short. On Windows, that must not be open.
       this.#spare = { kind: "none" };
       if (spare !== undefined) await this.#orFail(spare.file.close(), "closing");
-      const next = await this.#createOneOf(header, { least, sizes, usual });
+      const next = await this.#createOneOf(header, this.#sizesFor(pending, length, makesDo));
       this.#spare = { kind: "ready", next };
       return next;
     } catch (error) {
@@ -129,10 +156,14 @@ export class NextSegment {
     this.#spare = { kind: "none" };
   }
 
-  /** Starts creating the next segment once half of `current` is used, so that no append waits for it. */
+  /**
+   * Starts creating the next segment once half of `current` is used, so that no append waits for it. A log
+   * that catches up does so only in a kept file.
+   */
   maybePrepare(current: Segment): void {
     const isHalfUsed = 2 * (current.end - segmentHeaderBytes) >= current.size - segmentHeaderBytes;
-    if (this.#spare.kind === "none" && !this.#isShortOfRoom && isHalfUsed) this.#makeSpare();
+    if (this.#spare.kind !== "none" || this.#isShortOfRoom || !isHalfUsed) return;
+    if (!this.#isCatchingUp || this.#host.kept.bytes > 0) this.#makeSpare();
   }
 
   /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */
@@ -155,6 +186,33 @@ export class NextSegment {
 
   get #sequence(): number {
     return (this.#host.segments.at(-1)?.header.sequence ?? 0) + 1;
+  }
+
+  #isLong(length: number): boolean {
+    if (length < longBytes.least) return false;
+    return length >= Math.min(longBytes.most, longShare * usedBytesOf(this.#host.segments));
+  }
+
+  /** Never if the length of segments is given, or limited by the room on the disk. */
+  get #isCatchingUp(): boolean {
+    const { least, most } = this.#host.lengths;
+    return (
+      this.#catchUpCount > 0 && least < most && most <= this.limitBytes && !this.#isShortOfRoom
+    );
+  }
+
+  /** The sizes for a segment that the `pending` batch, which takes `length` bytes of it, waits for. */
+  #sizesFor(pending: Pending, length: number, makesDo: boolean): Sizes {
+    const least = segmentHeaderBytes + length;
+    const usual = this.#usualBytes(length);
+    if (this.#isCatchingUp && !makesDo) {
+      const size = least + Math.min(usual, catchUpRoomBytes);
+      return { least, sizes: [size], usual: size, first: pending };
+    }
+    const whole = Math.max(usual, least);
+    // Not the least first, so that a trickle of appends does not create a file for each.
+    const part = Math.max(segmentHeaderBytes + (whole >> 4), least);
+    return { least, sizes: makesDo ? [part, least] : [whole], usual };
   }
 
   /** The header of the next segment. A log never goes back to an older version. */
@@ -202,19 +260,24 @@ export class NextSegment {
   }
 
   /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
-  async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
+  async #createOneOf(
+    header: SegmentHeader,
+    { least, sizes, usual, first }: Sizes,
+  ): Promise<TakenSegment> {
     const { disk, kept } = this.#host;
     const file =
       kept.bytes === 0 ? undefined : await kept.take(least, Math.max(usual, this.limitBytes));
     for (const [place, size] of sizes.entries()) {
       try {
         const isReused = file !== undefined && place === 0;
-        const next = await this.#unlessFull(
-          header,
-          isReused ? reuseSegment(disk, header, file) : createSegment(disk, header, size),
-        );
+        const create = (): Promise<OpenSegment> =>
+          first === undefined
+            ? createSegment(disk, header, size)
+            : createSegmentWith(disk, header, size, first);
+        const made = isReused ? reuseSegment(disk, header, file) : create();
+        const next = await this.#unlessFull(header, made);
         this.#isShortOfRoom = !isReused && size < usual;
-        return next;
+        return { ...next, hasBatch: !isReused && first !== undefined };
       } catch (error) {
         if (!isDiskFull(error)) throw error;
         this.#isShortOfRoom = true;
