@@ -38,9 +38,9 @@ async function firstCommit(replica: Bench, besides: number): Promise<number> {
   }
 }
 
-/** Waits until everything up to `index` is applied here, and returns the time of that, to a millisecond. */
+/** Waits until everything up to `index` is applied here, and returns the time of that. */
 async function reach(replica: Bench, index: number): Promise<number> {
-  while (replica.status().appliedIndex < index) await delay(1);
+  await replica.read(undefined, { consistency: "local", atLeast: index, timeoutMs: 600_000 });
   return nowMs();
 }
 
