@@ -1,12 +1,14 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { confStateOf } from "@quorate/core";
+import { ManualClock } from "@quorate/runtime/testing";
 import { openWal, type Disk, type DiskFile, type Wal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { takesDirectWrites } from "../src/disk/direct.ts";
 import { openNodeDisk } from "../src/disk/disk.ts";
+import { BusyDisks, GroupDisk } from "../src/host/group-disk.ts";
 import { temporaryDirectory } from "./processes.ts";
 
 const identity = { nodeId: 1, clusterId: "direct" };
@@ -18,11 +20,11 @@ async function open(disk: Disk, segmentBytes: number): Promise<Wal> {
   return (await openWal(disk, { identity, incarnation, segmentBytes })).wal;
 }
 
-async function append(wal: Wal, length: number): Promise<void> {
+async function append(wal: Wal, length: number, untilRoom = async () => {}): Promise<void> {
   const index = wal.lastIndex + 1;
   const data = Buffer.alloc(length, `entry ${index}`);
   const entries = [{ term: 1, index, kind: "command", data } as const];
-  await wal.append({ entries, hardState }, { untilRoom: async () => {} });
+  await wal.append({ entries, hardState }, { untilRoom });
 }
 
 /** Appends values of the lengths of each run, and opens the log again between two runs. */
@@ -126,6 +128,26 @@ test.each([
   for (const length of [9000, 20, 30]) await append(wal, length);
   await wal.close();
   await expectFiles(path, mebi, [[10, 9000, 20, 30]]);
+});
+
+test("a batch that waits for room keeps its bytes while its disk rests and another log writes", async () => {
+  const [path, otherPath] = [await temporaryDirectory(), await temporaryDirectory()];
+  const clock = new ManualClock();
+  const wal = await open(new GroupDisk(path, new BusyDisks(clock, 1)), mebi);
+  const other = await open(await openNodeDisk(otherPath), mebi);
+  const lengths = Array.from({ length: 10 }, () => 10);
+  for (const length of lengths) await append(wal, length);
+  const isDirect = await takesDirectWrites(path);
+  if (isDirect) mislead("write", 0);
+  mislead("writev", "ENOSPC");
+  await append(wal, 20, async () => {
+    clock.advance(10_000);
+    await new Promise(setImmediate);
+    await append(other, 9000);
+  });
+  await Promise.all([wal.close(), other.close()]);
+  await expectFiles(path, mebi, [[...lengths, 20]]);
+  await expectFiles(otherPath, mebi, [[9000]]);
 });
 
 test("a write that fails ends the log, and is not tried in another way", async () => {

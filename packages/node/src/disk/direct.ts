@@ -42,7 +42,7 @@ export class DirectWriter {
   /** The file, opened with `O_DIRECT` and `O_DSYNC`. */
   readonly fd: number;
   readonly #host: DirectHost;
-  /** Undefined until first needed. */
+  /** Undefined until it is needed. */
   #own: Buffer | undefined;
   #isRefused = false;
   /** `#own` has the bytes of the file from `#start`, where a block begins, to `#end`; that is -1 if none. */
@@ -63,6 +63,7 @@ export class DirectWriter {
 
   /** The file is changed in another way. That may be from lent memory, so nobody else gets it. */
   forget(): void {
+    if (this.#lent !== undefined && this.#long === undefined) this.#own = undefined;
     this.#end = -1;
     this.#lent = undefined;
     this.#long = undefined;
@@ -70,10 +71,10 @@ export class DirectWriter {
 
   /** Leaves the memory to other files. */
   release(): void {
-    // While it is lent, the system may still be reading it.
-    if (this.#own !== undefined && this.#lent === undefined) aligned.giveBack(this.#own);
-    this.#own = undefined;
+    // This comes first: what is lent stays the caller's, who may write it again through another descriptor.
     this.#refuse();
+    if (this.#own !== undefined) aligned.giveBack(this.#own);
+    this.#own = undefined;
     aligned.leave();
   }
 
