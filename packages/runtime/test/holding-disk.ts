@@ -5,6 +5,8 @@ export class HoldingDisk implements Disk {
   holdsSyncs = false;
   syncCount = 0;
   openFileCount = 0;
+  /** It does not tell, unless a test sets this. */
+  declare freeBytes?: () => Promise<number>;
   readonly #inner: Disk;
   #held: (() => void)[] = [];
 

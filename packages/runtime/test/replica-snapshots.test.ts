@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 import { bytesOf } from "./journal.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
@@ -366,3 +366,25 @@ async function damageSnapshot(memory: MemoryDisk, text: string): Promise<void> {
   bytes[offset] = 0;
   memory.writeFile(name, bytes);
 }
+
+test.each([
+  { room: "plenty of", freeBytes: 2 ** 30, keeps: true },
+  { room: "little", freeBytes: 4096, keeps: false },
+])(
+  "on a disk with $room room, a log keeps compacted files: $keeps",
+  async ({ freeBytes, keeps }) => {
+    const cluster = new Cluster(1, { ...small, segmentBytes: 2048 });
+    const { disk, memory } = await cluster.start(1, new MemoryDisk(), {
+      stateMachine: new Ledger(),
+    });
+    disk.freeBytes = () => Promise.resolve(freeBytes);
+    const rename = vi.spyOn(memory, "rename");
+    await cluster.untilLed();
+    for (let number = 0; number < 12; number++) {
+      await cluster.write(cluster.leader, ".".repeat(700));
+    }
+    expect(await memory.list()).not.toContain("0000000000000001.wal");
+    expect(rename.mock.calls.some(([, to]) => to.endsWith(".wal.tmp"))).toBe(keeps);
+    await cluster.close();
+  },
+);

@@ -37,7 +37,7 @@ const exchangeTryCount = 50;
 export class LocalPool implements FolderPool {
   readonly secretFile: string;
   /** Leads to the folder that it has at the time. */
-  readonly disk: Disk = {
+  readonly disk: Required<Disk> = {
     list: () => this.#disk.list(),
     create: (name) => this.#disk.create(name),
     open: (name) => this.#disk.open(name),
@@ -45,6 +45,7 @@ export class LocalPool implements FolderPool {
     remove: (name) => this.#disk.remove(name),
     syncDirectory: () => this.#disk.syncDirectory(),
     isOutOfFiles: () => this.#disk.isOutOfFiles(),
+    freeBytes: () => this.#disk.freeBytes(),
   };
   readonly #root: string;
   #path = "";

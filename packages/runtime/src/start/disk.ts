@@ -7,7 +7,7 @@ import type { AbortSignalLike } from "../api/replica.ts";
  * behind. So once the start is aborted, reads are refused as `aborted`, while any work that writes runs to
  * its end.
  */
-export class StartDisk implements Disk {
+export class StartDisk implements Required<Disk> {
   readonly #disk: Disk;
   readonly #signal: AbortSignalLike | undefined;
   /** How many operations that must not be left half-done are in progress. */
@@ -58,6 +58,14 @@ export class StartDisk implements Disk {
 
   syncDirectory(): Promise<void> {
     return this.#disk.syncDirectory();
+  }
+
+  isOutOfFiles(): Promise<boolean> {
+    return this.#disk.isOutOfFiles?.() ?? Promise.resolve(false);
+  }
+
+  freeBytes(): Promise<number> {
+    return this.#disk.freeBytes?.() ?? Promise.resolve(Infinity);
   }
 
   #watched(file: DiskFile): DiskFile {
