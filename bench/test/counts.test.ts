@@ -76,6 +76,7 @@ describe("a group of replicas", () => {
   test("copies a command when it is proposed, and for each connection and each log", async () => {
     const bytes = 4096;
     const { copiedBytes } = await group.count({ clients: 1, bytes, writes: 100 });
-    expect(copiedBytes / bytes).toBeLessThan(6.6);
+    // A short frame is copied for each follower, and each log moves its copy apart for the stamps of sectors.
+    expect(copiedBytes / bytes).toBeLessThan(9.6);
   });
 });

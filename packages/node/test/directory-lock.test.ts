@@ -116,7 +116,8 @@ test("a holder removes what a process left that crashed before it published", as
 
 test("a socket that answers, but not as a holder, is in the way only as long as it lives", async () => {
   const directory = await temporaryDirectory();
-  const server = createServer((socket) => socket.end("trying"));
+  // Whoever asks may hang up before it has read this.
+  const server = createServer((socket) => socket.on("error", () => {}).end("trying"));
   await new Promise<void>((done) => {
     server.listen(join(directory, ".lock-77-0123456789abcdef"), done);
   });
@@ -175,7 +176,8 @@ test("lockDirectory needs no temporary directory, however long the path is", asy
 
 test("an attempt that nobody wants any more does not wait for others", async () => {
   const directory = await temporaryDirectory();
-  const server = createServer((socket) => socket.end("trying"));
+  // Whoever asks may hang up before it has read this.
+  const server = createServer((socket) => socket.on("error", () => {}).end("trying"));
   onTestFinished(() => void server.close());
   await new Promise<void>((done) => {
     server.listen(join(directory, ".lock-77-0123456789abcdef"), done);

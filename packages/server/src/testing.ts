@@ -42,7 +42,7 @@ export { clientAddressOf } from "./http/admission/client-address.ts";
 /** @deprecated Internal to Quorate, which tests it itself. */
 export { conditionsOf } from "./http/conditions.ts";
 /** @deprecated Internal to Quorate, which tests it itself. */
-export { partOf } from "./http/range.ts";
+export { releasedPartOf as partOf } from "./http/range.ts";
 /** @deprecated Internal to Quorate, which tests it itself. */
 export { SnapshotDecoder } from "./store/snapshot.ts";
 /** @deprecated Internal to Quorate, which tests it itself. */

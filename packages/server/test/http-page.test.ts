@@ -3,6 +3,7 @@ import { brotliDecompressSync, gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
 import { loadPageFiles } from "../src/page/files.ts";
+import { bytesOf } from "../src/http/answer.ts";
 import { HttpPage } from "../src/http/page.ts";
 import type { HttpServerOptions } from "../src/http/options.ts";
 import { HttpFixture } from "./http-fixture.ts";
@@ -138,7 +139,7 @@ test("HttpPage loads and compresses once, when it is asked, and tries again afte
     return new Map([["index.html", Buffer.from("text")]]);
   });
   const request = { headers: { "accept-encoding": "br" } } as IncomingMessage;
-  const ask = async (): Promise<Uint8Array> => (await page.answer(request, "index.html")).body;
+  const ask = async (): Promise<Uint8Array> => bytesOf(await page.answer(request, "index.html"));
   expect(loadCount).toBe(0);
   await expect(ask()).rejects.toThrow("too many open files");
   const bodies = [...(await Promise.all([ask(), ask()])), await ask()];

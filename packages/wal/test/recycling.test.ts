@@ -155,7 +155,7 @@ test("rot in a last batch over stale ones, or in its stamps, is never taken for 
   const { log, name } = await inReusedFile();
   await log.run([{ append: [900] }]);
   const bytes = log.disk.readFile(name);
-  const rotten = [0, 0xff].map((byte) => bytes.slice().fill(byte, 1536, 2048));
+  const rotten: Uint8Array[] = [0, 0xff].map((byte) => bytes.slice().fill(byte, 1536, 2048));
   for (let bit = 0; bit < 8 * bytes.length; bit += sized(1201, 101, 1)) {
     rotten.push(flipped(bytes, bit));
   }

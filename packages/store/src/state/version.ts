@@ -6,7 +6,7 @@ import { Hash, type Hashed } from "./hash.ts";
 import { type Holder, lengthOf, type Page, peekAt, valueOf } from "./values.ts";
 
 /** What one change made of a key. It never changes. A delete leaves a *tombstone*, whose `version` is 0. */
-export class Version implements Omit<KeyValue, "value">, Holder, Hashed, Change {
+export class Version implements KeyValue, Holder, Hashed, Change {
   readonly key: ByteString;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
@@ -48,6 +48,11 @@ export class Version implements Omit<KeyValue, "value">, Holder, Hashed, Change 
 
   get after(): Version {
     return this;
+  }
+
+  /** Its value, to keep. It may be a new copy each time. */
+  get value(): Bytes {
+    return valueOf(this);
   }
 
   /** The length of its value. */
