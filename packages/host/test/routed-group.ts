@@ -19,6 +19,8 @@ export class RoutedGroup<Query, Answer> extends Group {
   readonly asked: NodeId[] = [];
   readonly down: Set<NodeId> = new Set();
   fate: Fate = "answered";
+  /** Begins when a host has answered, before the caller knows. */
+  onAnswered: (() => Promise<void>) | undefined;
   readonly #newMachine: (host: NodeId) => StateMachine<Query, Answer>;
   readonly #copies = new Map<NodeId, Replica<Query, Answer>>();
   readonly #routers = new Map<NodeId, { router: Router; place: GroupPlace }>();
@@ -129,6 +131,7 @@ export class RoutedGroup<Query, Answer> extends Group {
     this.asked.push(to);
     this.fate = "answered";
     const answer = await handler(from, request, ms);
+    void this.onAnswered?.();
     if (fate === "lost") throw new RaftError("leadership_lost", "the link has ended");
     return fate === "silent" ? new Promise(() => {}) : answer;
   }

@@ -50,6 +50,22 @@ test("a handle uses the copy here, and otherwise learns who leads and asks that 
   );
 });
 
+test("a command that is aborted just as its answer comes is never called not applied", async () => {
+  const group = await begin();
+  const handle = group.handle(4);
+  const ends = new Set<string>();
+  for (let stepCount = 0; stepCount < 12; stepCount++) {
+    const controller = new AbortController();
+    group.onAnswered = async () => {
+      for (let step = 0; step < stepCount; step++) await Promise.resolve();
+      controller.abort();
+    };
+    const end = await group.done(endOf(handle.propose("a", { signal: controller.signal })));
+    ends.add(end.replace(/,.*/, ""));
+  }
+  expect([...ends]).toEqual(["unknown", "done"]);
+});
+
 test("a command whose answer is lost is not sent again, but a read is", async () => {
   const group = await begin();
   const handle = group.handle(4);

@@ -114,9 +114,9 @@ export class Search<Result> {
         } catch (error) {
           if (!this.#mayRepeatAfter(error)) throw error;
           this.#refusals.set(host, error);
-        } finally {
-          this.#holder = "none";
         }
+        // Only after a refusal: an abort may overtake any other end on its way to the caller.
+        this.#holder = "none";
         if (this.#signal?.aborted === true) this.#onAbort();
       }
       const refusals = hosts.map((host) => this.#refusals.get(host));
