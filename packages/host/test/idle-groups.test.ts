@@ -228,3 +228,43 @@ test("a host whose event loop lags adds no transfers to its work", async () => {
   await world.run(timeoutMs, tickMs);
   expect(replica.status()).toMatchObject({ role: "leader", term });
 });
+
+test("an idle leader can hand over to a follower whose link was gone for a moment", async () => {
+  const world = await idleGroup();
+  for (const id of [2, 3]) {
+    world.hub.cut(1, id);
+    world.hub.join(1, id);
+    await world.untilIdle();
+  }
+  const { replica } = world.copy(1, 1);
+  expect(replica.status().progress.map(({ kind }) => kind)).toEqual(["replicate", "replicate"]);
+  await world.done(replica.close());
+  expect(replica.status().leadershipEnd).toBe("shutting-down");
+});
+
+test("a group that was idle while the memory ran out refuses its next command", async () => {
+  let isFull = false;
+  const world = await idleGroup({ isMemoryFull: () => isFull });
+  isFull = true;
+  const proposed = world.copy(1, 1).replica.propose("more");
+  await expect(world.done(proposed)).rejects.toMatchObject({ code: "busy" });
+});
+
+longTest(
+  "a follower that is put back from an older backup stops, though nobody calls",
+  async () => {
+    const world = await idleGroup();
+    const disk = world.kill(3).get(1);
+    const backup = disk?.afterKill();
+    await world.start(3);
+    await world.open(1, 3, disk && { disk });
+    await world.done(world.copy(1, 1).replica.propose("later"));
+    await world.untilIdle();
+    world.kill(3);
+    await world.start(3);
+    const { replica } = await world.open(1, 3, backup && { disk: backup });
+    await world.until(() => replica.status().state === "failed", tickMs);
+    expect(replica.status().failure).toContain("log_lost");
+    await expectWhole(world, [1, 2]);
+  },
+);

@@ -74,6 +74,8 @@ longTest("a host that returns leads again, and a transfer by the program stays",
   await cluster.until(() => cluster.leaderCounts.reduce((a, b) => a + b) === 6);
   await cluster.start(3);
   await cluster.until(() => cluster.leaderCounts.join() === "2,2,2");
+  // Idle, so that the transfer is the first that its target hears for long.
+  await cluster.pass(3000);
   const led = found(shards.find((shard) => shard.status().leader === 1));
   await cluster.run(led.transferLeadership(2));
   await cluster.pass(30_000);

@@ -74,7 +74,11 @@ export class MemoryGuard {
 
   /** What is in memory. */
   get use(): MemoryUse {
-    this.measure();
+    try {
+      this.measure();
+    } catch {
+      // The state machine is broken, which stops the replica elsewhere. The status must be able to say so.
+    }
     const { memoryBytesMax } = this.#options;
     return {
       stateBytes: this.#stateBytes,
@@ -109,6 +113,11 @@ export class MemoryGuard {
     this.measure();
     this.#askProcess();
     this.#exhaustedTicks = this.#isExhausted ? this.#exhaustedTicks + 1 : 0;
+  }
+
+  /** No tick may come before the next command, so that one asks the process itself. */
+  onTicksHeld(): void {
+    this.#unaskedBytes = askEveryBytes;
   }
 
   /** Notes how much is in memory. Call this when entries were applied. */

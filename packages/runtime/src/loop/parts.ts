@@ -205,7 +205,9 @@ export class ReplicaParts<Query, Answer> {
     this.diskGuard.onTicks(count);
     this.memory.onTicks();
     this.gate?.onTicks();
-    return this.#schedule?.onTicks(count) ?? count;
+    const unheld = this.#schedule?.onTicks(count) ?? count;
+    if (unheld === 0) this.memory.onTicksHeld();
+    return unheld;
   }
 
   /** Tells the parts that a connection to `peer` was made. */

@@ -96,6 +96,10 @@ export class Observer {
   /** This node received and processed `message`. */
   onMessage(message: Message): void {
     this.#elections.onHeard(message);
+    // By the end of its frame, the core no longer takes the sender for its leader.
+    if (message.kind === "timeout-now" && message.from === this.#heardLeader) {
+      this.#leaderHeardMs = this.#host.clock.now();
+    }
   }
 
   /** This node is sending `messages`. */

@@ -63,10 +63,12 @@ export class IdleGroup implements TickSchedule {
 
   stride(): Ticks {
     if (!this.#isHolding) return 1;
-    const point = this.#point();
+    const [point, before] = [this.#point(), this.#vouching];
     this.#findVouching(point);
     this.#isHolding =
       isSamePoint(point, this.#announced) &&
+      // The core may have given up on a peer that returns, and only a tick looks at that.
+      this.#vouching.every((peer) => before.includes(peer)) &&
       (point === undefined ? this.#isStranded() : this.#isSupported(point));
     return this.#isHolding ? Number.POSITIVE_INFINITY : 1;
   }
@@ -151,7 +153,8 @@ export class IdleGroup implements TickSchedule {
     if (leader !== id) return 2 * electionElapsedTicks < this.#timeoutTicks;
     return progress.every(
       (peer) =>
-        !this.#vouching.includes(peer.id) || (peer.recentlyActive && peer.matchIndex === index),
+        !this.#vouching.includes(peer.id) ||
+        (peer.recentlyActive && peer.kind === "replicate" && peer.matchIndex === index),
     );
   }
 
