@@ -1,6 +1,8 @@
+import { RaftError } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { partsOf } from "../src/open/host.ts";
 import { Cluster, found, Words, words } from "./cluster.ts";
 
 async function wordsOf(cluster: Cluster, replica: Replica<undefined, string[]>): Promise<string[]> {
@@ -111,6 +113,45 @@ longTest("a group whose only copy is lost is not founded anew, and says so", asy
   await expect(cluster.start(1)).rejects.toMatchObject({ code: "log_lost" });
 });
 
+test("a catalog that is older than the copies gives their data to no other group", async () => {
+  const cluster = await Cluster.start(1);
+  await cluster.run(cluster.host(1).replica("a", words));
+  cluster.kill(1);
+  const backup = found(cluster.disksOf(1).directories.get("catalog")).afterKill();
+  const second = await cluster.run((await cluster.start(1)).replica("b", words));
+  await cluster.run(second.propose("of b"));
+  cluster.kill(1);
+  cluster.disksOf(1).directories.set("catalog", backup);
+  const host = await cluster.start(1);
+  const reading = host.replica("c", words).then((third) => third.read(undefined));
+  await expect(cluster.run(reading)).rejects.toMatchObject({ code: "closed" });
+  await cluster.run(host.close());
+  expect(cluster.errors).toEqual([expect.stringMatching(/^1 log_lost: .* older .*group-2-1/)]);
+  expect(cluster.directoriesOf(1)).toEqual(["group-1-1", "group-2-1"]);
+});
+
+longTest("a host whose catalog had no room for a snapshot takes it later", async () => {
+  const cluster = await Cluster.start(1);
+  const { replica } = partsOf(cluster.host(1)).catalog;
+  const snapshot = vi.spyOn(replica, "snapshot");
+  snapshot.mockRejectedValue(new RaftError("disk_full", "no room"));
+  await cluster.run(cluster.host(1).replica("a", words));
+  await cluster.pass(2000);
+  snapshot.mockRestore();
+  await cluster.pass(2000);
+  const { snapshotIndex, appliedIndex } = replica.status();
+  expect(snapshotIndex).toBe(appliedIndex);
+});
+
+longTest("a host without a majority keeps one change for a copy that it declines", async () => {
+  const cluster = await Cluster.start(3);
+  await cluster.onAll((host) => host.replica("a", words));
+  for (const id of [1, 2, 3]) cluster.kill(id);
+  const submit = vi.spyOn(partsOf(await cluster.start(1)).catalog, "submit");
+  await cluster.pass(20_000);
+  expect(submit.mock.calls.map(([{ kind }]) => kind)).toEqual(["decline"]);
+});
+
 longTest("groups work after a crash of all hosts, while the catalog has no majority", async () => {
   const cluster = await Cluster.start(5);
   const options = { ...words, hosts: [1, 2, 3] };
@@ -136,9 +177,9 @@ longTest("hosts whose programs never ask make room for others, and say so once",
   );
   await cluster.pass(15_000);
   expect(cluster.copyCounts).toEqual([5, 0, 0, 5, 5]);
-  expect(cluster.errors.toSorted().map((error) => error.slice(0, 46))).toEqual([
-    "2 unavailable: host 2 is to hold a copy of the",
-    "3 unavailable: host 3 is to hold a copy of the",
+  expect(cluster.errors.toSorted().map((error) => error.slice(0, 42))).toEqual([
+    "2 unavailable: host 2 is to hold a copy of",
+    "3 unavailable: host 3 is to hold a copy of",
   ]);
   await cluster.run(Promise.all([ask(2), ask(3)]));
   await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3,3");
@@ -172,6 +213,24 @@ test("shards that fail on one host stop alone, with one error", async () => {
   expect(cluster.errors).toEqual([
     expect.stringMatching(/^1 .*groups \("a\/.", "a\/.".*no such word/),
   ]);
+});
+
+test("a state machine that cannot even tell its size stops alone", async () => {
+  const cluster = await Cluster.start(1);
+  class Sizeless extends Words {
+    memoryBytes(): number {
+      if (this.words.length > 0) throw new Error("no size");
+      return 0;
+    }
+  }
+  const host = cluster.host(1);
+  const broken = await cluster.run(host.replica("a", { stateMachine: new Sizeless() }));
+  await cluster.run(host.replica("b", words));
+  await cluster.run(Promise.allSettled([broken.propose("a")]));
+  await cluster.pass(1000);
+  expect(host.status().groups.map(({ state }) => state)).toEqual(["failed", "running"]);
+  await cluster.run(host.close());
+  expect(cluster.errors).toEqual([expect.stringContaining("no size")]);
 });
 
 longTest("all copies on a host share its memory", async () => {

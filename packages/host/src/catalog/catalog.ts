@@ -142,7 +142,10 @@ export class Catalog {
     // The replica learns what was applied after the listeners do.
     await new Promise<void>((resolve) => this.#clock.defer(resolve));
     const covered = new Map([...this.#unsaved].map((id) => [id, this.state.groups.get(id)]));
-    await this.replica.snapshot().catch(expected);
+    await this.replica.snapshot().catch((error: unknown) => {
+      // One that is only late goes on, and nobody should wait for another.
+      if (expected(error).code === "disk_full") covered.clear();
+    });
     const isNewer = (id: GroupId): boolean =>
       !covered.has(id) || covered.get(id) !== this.state.groups.get(id);
     this.#unsaved = new Set([...this.#unsaved].filter(isNewer));

@@ -108,6 +108,12 @@ export function stayingOf({ copies, move }: GroupRecord): readonly CopyRecord[] 
   return leaving === none ? copies : copies.filter(({ node }) => node !== leaving);
 }
 
+/** Whether `state` has yet to give out the id `node` in the group `id`, or the id of that group. */
+export function isAhead(state: CatalogState, id: GroupId, node: NodeId): boolean {
+  const group = state.groups.get(id);
+  return group === undefined ? id >= state.nextId : generationOf(node) >= group.generation;
+}
+
 /**
  * Whether the copy `node` has been, and is no more. This never changes again, so it holds however old the
  * state is; of a copy from the future, it is false.

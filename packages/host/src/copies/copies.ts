@@ -30,6 +30,8 @@ export class Copies {
   readonly #owners = new WeakMap<object, GroupId>();
   /** The names that were declined as a whole. */
   readonly #declined = new WeakSet<NameRecord>();
+  /** The groups that are being declined. Without a majority, that may take for ever. */
+  readonly #declining = new WeakSet<HostedGroup>();
 
   constructor(host: CopiesHost) {
     const { catalog, links, clock, directories } = host;
@@ -117,9 +119,12 @@ export class Copies {
       if (own === undefined) group.giveUp();
     }
     const limit = own?.state === "new" ? newWaitTimeouts : waitTimeouts;
-    if (timeouts < limit || record.declined.includes(host)) return;
+    if (timeouts < limit || record.declined.includes(host) || this.#declining.has(group)) return;
+    this.#declining.add(group);
     const isWanted = (): boolean => group.definition === undefined;
-    void catalog.submit({ kind: "decline", group: group.id, host }, isWanted);
+    void catalog
+      .submit({ kind: "decline", group: group.id, host }, isWanted)
+      .then(() => this.#declining.delete(group));
     if (this.#declined.has(record.named)) return;
     // Otherwise each of the other shards would be sent here in turn, only to wait.
     this.#declined.add(record.named);

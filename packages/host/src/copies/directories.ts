@@ -2,6 +2,7 @@ import { type NodeId, RaftError } from "@quorate/core";
 import type { Disk } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Disks } from "../api/ports.ts";
+import { type CatalogState, isAhead } from "../catalog/state.ts";
 
 const catalogName = "catalog";
 
@@ -39,6 +40,22 @@ export class Directories {
       "log_lost",
       `this host has copies of ${this.#copies.size} groups, but its directory ${catalogName} was lost: ` +
         "remove the host from its cluster, and add one with another id and an empty data directory",
+    );
+  }
+
+  /**
+   * A `log_lost` if `state`, which has caught up with a majority, has never had one of the copies here. Then
+   * it has gone back, and would give their ids to others.
+   */
+  contradictionOf(state: CatalogState): RaftError | undefined {
+    const ahead = [...this.#copies].flatMap(([group, nodes]) =>
+      nodes.filter((node) => isAhead(state, group, node)).map((node) => directoryOf(group, node)),
+    );
+    if (ahead.length === 0) return undefined;
+    return new RaftError(
+      "log_lost",
+      `this host has stopped, since the catalog is older than ${ahead.length} of its directories, such as ` +
+        `${ahead.slice(0, 3).join(", ")}: restore all directories of all hosts from the same backup`,
     );
   }
 

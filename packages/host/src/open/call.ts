@@ -63,6 +63,7 @@ export class HostCall {
   /** Changes the catalog, and resolves once that is applied here. */
   async submit(change: Change): Promise<void> {
     let isWanted = true;
+    this.checkOpen();
     this.#isTouched = true;
     await this.#wait(
       () => noMajority,

@@ -9,6 +9,7 @@ import {
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
 import type { HostStatus } from "../api/status.ts";
 import { groupIdsOf, type GroupWish, type NameRecord } from "../catalog/state.ts";
+import type { Directories } from "../copies/directories.ts";
 import type { Definition, HostedGroup } from "../copies/hosted-group.ts";
 import { Inspector } from "../observe/inspector.ts";
 import type { Journals } from "../observe/journals.ts";
@@ -24,6 +25,7 @@ import { checkFits, checkName, checkObject, type PlaceOptions, refuse, wishOf } 
 export interface HostParts extends WatchHost {
   readonly router: Router;
   readonly definitions: Definitions;
+  readonly directories: Directories;
   readonly journals: Journals;
   readonly onClosed: (() => Promise<void>) | undefined;
 }
@@ -57,6 +59,12 @@ export class RunningHost implements Host {
     });
     parts.router.serve((id) => parts.copies.find(id));
     parts.catalog.replica.subscribe((event) => this.#onEvent(event));
+    const unlisten = parts.catalog.onChange(() => {
+      if (!parts.catalog.isCurrent) return;
+      unlisten();
+      const error = parts.directories.contradictionOf(parts.catalog.state);
+      if (error !== undefined) this.#end(error);
+    });
   }
 
   async replica<Query, Answer>(
@@ -182,18 +190,20 @@ export class RunningHost implements Host {
 
   /** Without the catalog's replica, a host has no links. */
   #onEvent(event: ReplicaEvent): void {
-    if (event.kind !== "failed" && event.kind !== "removed") return;
-    this.#parts.troubles.note("end", undefined, () => {
-      if (event.kind === "removed") {
-        const message = `host ${this.id} was removed from its cluster, and has stopped: its id is used up`;
-        return new RaftError("removed", message);
-      }
-      const { error } = event;
-      const message = `host ${this.id} has stopped, since its catalog has failed: ${error.message}`;
-      return new RaftError(error instanceof RaftError ? error.code : "stopped", message, {
-        cause: error,
-      });
-    });
+    if (event.kind === "removed") {
+      const message = `host ${this.id} was removed from its cluster, and has stopped: its id is used up`;
+      this.#end(new RaftError("removed", message));
+    } else if (event.kind === "failed") {
+      const { error: cause } = event;
+      const message = `host ${this.id} has stopped, since its catalog has failed: ${cause.message}`;
+      this.#end(
+        new RaftError(cause instanceof RaftError ? cause.code : "stopped", message, { cause }),
+      );
+    }
+  }
+
+  #end(reason: RaftError): void {
+    this.#parts.troubles.note("end", undefined, () => reason);
     this.#parts.troubles.tell();
     // Whoever closes it learns how that went.
     void Promise.allSettled([this.close()]);

@@ -56,7 +56,8 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
     definitionOf: ({ name, count }) => definitions.named(name, count > 0),
   });
   const router = new Router(links, options);
-  return new RunningHost({ ...common, copies, definitions, router, onClosed: options.onClosed });
+  const { onClosed } = options;
+  return new RunningHost({ ...common, copies, definitions, directories, router, onClosed });
 }
 
 function checkOptions(options: OpenHostOptions): void {
