@@ -1,9 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { expect } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { ownFormats } from "../../typed/src/machine/format.ts";
-import { replicatedWith } from "../../typed/src/machine/replicated.ts";
-import { nextFormats } from "../../typed/test/next-format.ts";
+import { nextFormats, ownFormats, replicatedWith } from "../../typed/test/next-format.ts";
 import { Cluster, found } from "./cluster.ts";
 
 const ids = [1, 2, 3];

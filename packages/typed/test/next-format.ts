@@ -1,6 +1,10 @@
 import { firstFormat, Formats, type TypedFormat } from "../src/machine/format.ts";
 import { headOf } from "../src/machine/head.ts";
 
+// For the tests of packages above, which cannot reach into this one.
+export { ownFormats } from "../src/machine/format.ts";
+export { replicatedWith } from "../src/machine/replicated.ts";
+
 function inverted(bytes: Uint8Array): Uint8Array {
   return bytes.map((byte) => ~byte);
 }
