@@ -1,10 +1,10 @@
-import { existsSync, readdirSync, readlinkSync } from "node:fs";
+import fs, { existsSync, readdirSync, readlinkSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { StateMachine } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { diskConformance } from "@quorate/wal/testing";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { FlightRecordResult } from "../src/disk/flight-files.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { openHostDisks } from "../src/host/disks.ts";
@@ -105,7 +105,7 @@ test("a removal is finished after a crash, and logs beyond the descriptors are r
 describe("the disk of a copy", () => {
   async function newDisk(busyDisks: BusyDisks, writeCount: number) {
     const directory = await temporaryDirectory();
-    const disk = new GroupDisk(directory, busyDisks);
+    const disk = new GroupDisk(directory, busyDisks, process.platform === "linux");
     const file = await disk.create("first");
     for (let i = 0; i < writeCount; i++) await file.writeSynced(i, [Uint8Array.of(i)]);
     return { directory, disk, file };
@@ -125,6 +125,42 @@ describe("the disk of a copy", () => {
         expect({ [claim]: actual }).toEqual({ [claim]: expected }),
     },
   );
+
+  test("reads the parts of a small file as they are after a write", async () => {
+    const { file } = await newDisk(new BusyDisks(new ManualClock(), 0), 4);
+    expect([...(await file.read(0, 1)), ...(await file.read(1, 1))]).toEqual([0, 1]);
+    await file.write(2, [Uint8Array.of(7)]);
+    expect([...(await file.read(2, 9))]).toEqual([7, 3]);
+    await file.close();
+  });
+
+  test.runIf(process.platform === "linux")("syncs names unless they are durable", async () => {
+    const dataDir = await temporaryDirectory();
+    await mkdir(join(dataDir, "host-logs", "old"), { recursive: true });
+    const disks = await openHostDisks(dataDir, 1024);
+    const fsync = vi.spyOn(fs, "fsync");
+    onTestFinished(() => fsync.mockRestore());
+    const syncCountOf = async (work: () => Promise<unknown>): Promise<number> => {
+      fsync.mockClear();
+      await work();
+      return fsync.mock.calls.length;
+    };
+    const old = await disks.open("old");
+    expect(await syncCountOf(() => old.syncDirectory())).toBe(1);
+    expect(await syncCountOf(() => old.syncDirectory())).toBe(0);
+    expect(await syncCountOf(() => disks.open("new"))).toBe(1);
+    const disk = await disks.open("new");
+    expect(await syncCountOf(() => disk.syncDirectory())).toBe(0);
+    const changes = [
+      async () => (await disk.create("a")).close(),
+      () => disk.rename("a", "b"),
+      () => disk.remove("b"),
+    ];
+    for (const change of changes) {
+      await change();
+      expect(await syncCountOf(() => disk.syncDirectory())).toBe(1);
+    }
+  });
 
   test("has one descriptor for a file, unless it is one of the few that are busy", async () => {
     const clock = new ManualClock();

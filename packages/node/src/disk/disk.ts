@@ -167,7 +167,7 @@ interface WritingHandle {
 }
 
 /** An open file. Its reads and writes have explicit positions, so their order does not matter. */
-class NodeFile implements DiskFile {
+export class NodeFile implements DiskFile {
   readonly #path: string;
   readonly #fd: number;
   /** See `WritingHandle`. */

@@ -10,6 +10,7 @@ import { GuestClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
 import { storageError, systemCode } from "../system/storage-error.ts";
 import { BusyDisks, GroupDisk } from "./group-disk.ts";
+import { isLocal } from "./local-directory.ts";
 
 const logName = /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/;
 /** A directory has this before its name while its files are being removed. */
@@ -34,10 +35,19 @@ export async function openHostDisks(dataDir: string, descriptorCount: number): P
   const folder = await openNodeDisk(path);
   // An earlier run may have crashed before it had synced a name that it made or changed.
   await folder.syncDirectory();
-  for (const name of await directoriesIn(path)) {
+  const names = await directoriesIn(path);
+  for (const name of names) {
     if (name.startsWith(removedPrefix)) await removeAll(join(path, name));
   }
-  return new HostDisks(path, folder, descriptorCount);
+  return new HostDisks(path, folder, descriptorCount, { names, isLocal: await isLocal(path) });
+}
+
+/** What a host finds at its start. */
+interface Found {
+  /** Of the directories. They are durable. */
+  readonly names: readonly string[];
+  /** See `isLocal`. */
+  readonly isLocal: boolean;
 }
 
 /** A directory for each log. */
@@ -47,12 +57,20 @@ export class HostDisks implements Disks {
   readonly #descriptorCount: number;
   readonly #logCountMax: number;
   readonly #busyDisks: BusyDisks;
-  readonly #opened = new Set<string>();
+  readonly #isLocal: boolean;
+  /** The directories that were there at the start, and have not been opened or removed since. */
+  readonly #found: Set<string>;
+  readonly #opened = new Map<string, NodeDisk>();
   /** The directories whose names may not be durable yet. */
   readonly #unsynced = new Set<string>();
+  /** The latest sync of the folder, which never rejects, and the one that waits for it. */
+  #syncing: Promise<unknown> = Promise.resolve();
+  #nextSync: Promise<void> | undefined;
 
-  constructor(path: string, folder: NodeDisk, descriptorCount: number) {
+  constructor(path: string, folder: NodeDisk, descriptorCount: number, found: Found) {
     this.#path = path;
+    this.#isLocal = found.isLocal;
+    this.#found = new Set(found.names);
     this.#folder = folder;
     this.#descriptorCount = descriptorCount;
     const busyCount = Math.floor((descriptorCount * busyShare) / descriptorsPerBusyLog);
@@ -75,23 +93,24 @@ export class HostDisks implements Disks {
           `${this.#logCountMax} logs: raise the limit (ulimit -n, LimitNOFILE), or add hosts`,
       );
     }
-    this.#opened.add(name);
     const path = this.pathOf(name);
-    await this.#make(path);
-    // Elsewhere, a file has no further descriptors, or cannot do without them.
-    const isPlain = process.platform !== "linux" || isDeno();
-    return isPlain ? new NodeDisk(path) : new GroupDisk(path, this.#busyDisks);
+    const disk = this.#opened.get(name) ?? this.#newDisk(path);
+    this.#opened.set(name, disk);
+    const isMade = !this.#found.delete(name) && (await this.#make(path));
+    if (disk instanceof GroupDisk) disk.onOpened(isMade);
+    return disk;
   }
 
   async remove(name: string): Promise<void> {
     const [path, aside] = [this.pathOf(name), join(this.#path, removedPrefix + name)];
+    this.#found.delete(name);
     await removeAll(aside);
     await despiteReaders(() => rename(path, aside)).catch((error: unknown) => {
       if (systemCode(error) !== "ENOENT") throw storageError(`remove ${path}`, error);
     });
     this.#opened.delete(name);
     // No file goes before the name has: a log that lacks some would be taken for a damaged one.
-    await this.#folder.syncDirectory();
+    await this.#syncFolder();
     await removeAll(aside);
   }
 
@@ -101,16 +120,37 @@ export class HostDisks implements Disks {
     return join(this.#path, name);
   }
 
-  /** Creates the directory durably, unless it exists. */
-  async #make(path: string): Promise<void> {
+  #newDisk(path: string): NodeDisk {
+    // Elsewhere, a file has no further descriptors, or cannot do without them.
+    const isPlain = process.platform !== "linux" || isDeno();
+    return isPlain ? new NodeDisk(path) : new GroupDisk(path, this.#busyDisks, this.#isLocal);
+  }
+
+  /** Creates the directory durably, unless it exists. Returns whether it did. */
+  async #make(path: string): Promise<boolean> {
+    let isMade = false;
     try {
       await mkdir(path);
+      isMade = true;
       this.#unsynced.add(path);
     } catch (error) {
       if (systemCode(error) !== "EEXIST") throw storageError(`create the directory ${path}`, error);
     }
-    if (this.#unsynced.has(path)) await this.#folder.syncDirectory();
+    if (this.#unsynced.has(path)) await this.#syncFolder();
     this.#unsynced.delete(path);
+    return isMade;
+  }
+
+  /** Those who ask during a sync share the next one. */
+  #syncFolder(): Promise<void> {
+    if (this.#nextSync !== undefined) return this.#nextSync;
+    const sync = this.#syncing.then(() => {
+      this.#nextSync = undefined;
+      return this.#folder.syncDirectory();
+    });
+    this.#nextSync = sync;
+    this.#syncing = Promise.allSettled([sync]);
+    return sync;
   }
 }
 

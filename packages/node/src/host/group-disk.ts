@@ -4,11 +4,14 @@
 import { join } from "node:path";
 import type { Clock, DiskFile } from "@quorate/runtime";
 import { NodeDisk, openFile } from "../disk/disk.ts";
+import { openLocalFile, syncLocalDirectory } from "./local-directory.ts";
 
 /** A disk is busy after this many synced writes within `busyMs`, until it makes none for `restMs`. */
 const busyWriteCount = 8;
 const busyMs = 1000;
 const restMs = 5000;
+/** A file up to this length is read whole, since a log reads its header and the rest one after the other. */
+const smallBytesMax = 64 * 1024;
 
 /** The disks of a host that are busy. If there are too many, the others write and sync in two steps. */
 export class BusyDisks {
@@ -46,19 +49,36 @@ export class BusyDisks {
 export class GroupDisk extends NodeDisk {
   readonly #directory: string;
   readonly #busyDisks: BusyDisks;
+  readonly #isLocal: boolean;
   readonly #files = new Set<GroupFile>();
   /** Opens the files a second time while the disk is busy, and has their memory. */
   #quick: NodeDisk | undefined;
   /** The names of the files, until one changes. A start asks for them five times. */
   #names: readonly string[] | undefined;
   #changeCount = 0;
+  /** How many of those changes are known to be durable; -1 while those of an earlier run may not be. */
+  #syncedCount = -1;
   #writeCount = 0;
   #countedSinceMs = -Infinity;
 
-  constructor(directory: string, busyDisks: BusyDisks) {
+  constructor(directory: string, busyDisks: BusyDisks, isLocal = false) {
     super(directory);
+    this.#isLocal = isLocal;
     this.#directory = directory;
     this.#busyDisks = busyDisks;
+  }
+
+  /** A log is about to be opened here. A directory that `isMade` just now has no names to list or sync. */
+  onOpened(isMade: boolean): void {
+    this.#names = isMade ? [] : undefined;
+    if (isMade) this.#syncedCount = this.#changeCount;
+  }
+
+  override async syncDirectory(): Promise<void> {
+    const changeCount = this.#changeCount;
+    if (changeCount === this.#syncedCount) return;
+    await (this.#isLocal ? syncLocalDirectory(this.#directory) : super.syncDirectory());
+    this.#syncedCount = Math.max(this.#syncedCount, changeCount);
   }
 
   override async list(): Promise<readonly string[]> {
@@ -117,8 +137,10 @@ export class GroupDisk extends NodeDisk {
   }
 
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
-    const plain = await openFile(join(this.#directory, name), flags, verb);
+    const path = join(this.#directory, name);
+    const plain = await (this.#isLocal ? openLocalFile : openFile)(path, flags, verb);
     const file: GroupFile = new GroupFile(name, plain, {
+      isLocal: this.#isLocal,
       onWrite: () => this.#onWrite(),
       onClose: () => this.#files.delete(file),
     });
@@ -134,6 +156,7 @@ export class GroupDisk extends NodeDisk {
 }
 
 interface FileHost {
+  readonly isLocal: boolean;
   onWrite(): NodeDisk | undefined;
   onClose(): void;
 }
@@ -148,6 +171,8 @@ class GroupFile implements DiskFile {
   /** The latest change through `#quick`. */
   #changing: Promise<void> = Promise.resolve();
   #resting: Promise<void> = Promise.resolve();
+  /** All of a small file, from a read of its beginning until one that reaches its end, or a change. */
+  #content: Uint8Array | undefined;
 
   constructor(name: string, plain: DiskFile, host: FileHost) {
     this.name = name;
@@ -159,8 +184,15 @@ class GroupFile implements DiskFile {
     return this.#plain.size();
   }
 
-  read(offset: number, length: number): Promise<Uint8Array> {
-    return this.#plain.read(offset, length);
+  async read(offset: number, length: number): Promise<Uint8Array> {
+    if (offset === 0 && this.#host.isLocal) {
+      const size = await this.#plain.size();
+      this.#content = size <= smallBytesMax ? await this.#plain.read(0, size) : undefined;
+    }
+    const content = this.#content;
+    if (content === undefined) return this.#plain.read(offset, length);
+    if (offset + length >= content.length) this.#content = undefined;
+    return content.slice(offset, offset + length);
   }
 
   sync(): Promise<void> {
@@ -198,12 +230,14 @@ class GroupFile implements DiskFile {
 
   async close(): Promise<void> {
     this.name = undefined;
+    this.#content = undefined;
     this.#host.onClose();
     await this.rest();
     await this.#plain.close();
   }
 
   #change(change: (file: DiskFile) => Promise<void>): Promise<void> {
+    this.#content = undefined;
     return this.#quick === undefined ? change(this.#plain) : (this.#changing = change(this.#quick));
   }
 
