@@ -58,8 +58,8 @@ export class FileSnapshotWriter implements SnapshotWriter {
   readonly #temporary: string;
   readonly #seed: number;
   readonly #serial = new SerialQueue();
-  /** The blocks that are being filled, one after the other. */
-  #blocks: Uint8Array = new Uint8Array(groupBytes);
+  /** The blocks that are being filled, one after the other. Empty until there is content. */
+  #blocks: Uint8Array = new Uint8Array(0);
   /** Whole groups that are not written yet, in order; and memory of those that are. */
   readonly #waiting: Uint8Array[] = [];
   readonly #unused: Uint8Array[] = [];
@@ -119,6 +119,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
     assert(!this.#metadata.external || chunk.length === 0, "an external snapshot has no content");
     await this.#attempt(async () => {
       for (let offset = 0; offset < chunk.length;) {
+        if (this.#blocks.length === 0) this.#blocks = new Uint8Array(groupBytes);
         const room = this.#blockStart + blockBytes - this.#filled;
         const part = chunk.subarray(offset, offset + room);
         this.#blocks.set(part, this.#filled);
