@@ -340,8 +340,8 @@ export class Members {
   #beginning(): Origin {
     const { confState, table } = this.#membership;
     const { voters } = confState;
-    const isFirst = this.#isNew || isOfFounders(this.#self.incarnation, voters);
-    this.#drawn ??= newOrigin(this.#host.random, isFirst ? voters : []);
+    const isFirst = (): boolean => this.#isNew || isOfFounders(this.#self.incarnation, voters);
+    this.#drawn ??= newOrigin(this.#host.random, isFirst() ? voters : []);
     return table.origin ?? this.#toldOrigin() ?? this.#drawn;
   }
 
@@ -400,7 +400,10 @@ export class Members {
     if (node.role !== "leader" || isJoint(confState) || !this.#recorder.hasNews(known)) return;
     const now = clock.now();
     if (!this.#recorder.isDue(known, now) || this.#host.refusal() !== undefined) return;
-    const table = this.#recorder.take(this.#membership, now, this.#beginning());
+    const beginning = this.#beginning();
+    // The core would refuse, at every event until the first entry is committed.
+    if (this.isBootstrapping && node.commitIndex === none) return;
+    const table = this.#recorder.take(this.#membership, now, beginning);
     if (table === undefined) return;
     try {
       node.proposeChange(retelling(confState, table));
