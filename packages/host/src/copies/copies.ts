@@ -13,8 +13,11 @@ export type CopiesHost = Omit<
   "machines" | "turns" | "transfers" | "signal" | "waiting" | "onGone" | "isAlive"
 >;
 
-/** How many directories are created, opened or removed at a time. */
-const diskWorkCountMax = 16;
+/**
+ * How many directories are created, opened or removed at a time. The more, the more calls share a turn of the
+ * event loop and frames a bundle; but the writes of a running group wait behind one call of each.
+ */
+const diskWorkCountMax = 64;
 
 // In election timeouts:
 /** How long a copy waits for the program, or for anything else, before its host acts and says so. */
