@@ -19,7 +19,8 @@ import { LocalGroup } from "./local-group.ts";
 describe("the core", () => {
   const bounds = [
     { perReady: 1, objectsMax: 102, bytesMax: 5250 },
-    { perReady: 64, objectsMax: 4.2, bytesMax: 470 },
+    // About 100 bytes are the running sums of the entries' lengths, which spare a pass over each batch.
+    { perReady: 64, objectsMax: 4.2, bytesMax: 590 },
   ];
 
   test.each(sampled(bounds, 1))(

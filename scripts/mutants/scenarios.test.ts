@@ -47,15 +47,6 @@ const defects: readonly (readonly [path: string, failure: string, defect: string
   ],
   ["whole-scenarios/removed-stays-until-voters-know.txt", "contract", "M12-let-go-at-once"],
   ["whole-scenarios/superseded-not-acknowledged.txt", "I12", "L14-other-entry-acknowledged"],
-  [
-    "whole-scenarios/torn-end-cut.txt",
-    "contract",
-    {
-      file: recovery,
-      find: "torn === undefined ? await file.size() : last.end",
-      replace: "await file.size()",
-    },
-  ],
 ];
 
 /** The scenarios that are not known to show a defect. */
@@ -66,6 +57,8 @@ const unproven: readonly string[] = [
   "scenarios/only-voter-reads-alone.txt",
   // Holds with `S8-refused-stream-is-answered`, which a unit test catches.
   "whole-scenarios/refused-stream-is-not-answered.txt",
+  // Holds if the log goes on in the torn segment, which two unit tests of `wal` catch.
+  "whole-scenarios/torn-end-cut.txt",
 ];
 
 function patchesOf(defect: string | Patch): readonly Patch[] {

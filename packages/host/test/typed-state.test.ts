@@ -1,6 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { expect } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { expect, test } from "vitest";
 import { nextFormats, ownFormats, replicatedWith } from "../../typed/test/next-format.ts";
 import { Cluster, found } from "./cluster.ts";
 
@@ -30,31 +29,28 @@ async function deploy(cluster: Cluster, id: NodeId, version: "old" | "new") {
   return { replica, counter: counter.on(replica) };
 }
 
-longTest(
-  "typed state is idle between deploys, and changes its format though nobody calls",
-  async () => {
-    const cluster = await Cluster.start(3);
-    const runs = new Map<NodeId, Awaited<ReturnType<typeof deploy>>>();
-    const statuses = () => [...runs.values()].map(({ replica }) => replica.status());
-    const expectIdle = async (): Promise<void> => {
-      await cluster.pass(5000);
-      const frameCounts = statuses().map(({ counters }) => counters.sent.frames);
-      await cluster.pass(2000);
-      expect(statuses().map(({ counters }) => counters.sent.frames)).toEqual(frameCounts);
-    };
-    for (const id of ids) runs.set(id, await deploy(cluster, id, "old"));
-    expect(await cluster.run(found(runs.get(1)).counter.add())).toBe(1);
-    await expectIdle();
+test("typed state is idle between deploys, and changes its format though nobody calls", async () => {
+  const cluster = await Cluster.start(3);
+  const runs = new Map<NodeId, Awaited<ReturnType<typeof deploy>>>();
+  const statuses = () => [...runs.values()].map(({ replica }) => replica.status());
+  const expectIdle = async (): Promise<void> => {
+    await cluster.pass(5000);
+    const frameCounts = statuses().map(({ counters }) => counters.sent.frames);
+    await cluster.pass(2000);
+    expect(statuses().map(({ counters }) => counters.sent.frames)).toEqual(frameCounts);
+  };
+  for (const id of ids) runs.set(id, await deploy(cluster, id, "old"));
+  expect(await cluster.run(found(runs.get(1)).counter.add())).toBe(1);
+  await expectIdle();
 
-    for (const id of [1, 2]) runs.set(id, await deploy(cluster, id, "new"));
-    await expectIdle();
-    const { counter } = found(runs.get(2));
-    await expect(cluster.run(counter.more())).rejects.toMatchObject({ outcome: "not-applied" });
-    expect(statuses().map(({ format }) => format?.used)).toEqual([1, 1, 1]);
+  for (const id of [1, 2]) runs.set(id, await deploy(cluster, id, "new"));
+  await expectIdle();
+  const { counter } = found(runs.get(2));
+  await expect(cluster.run(counter.more())).rejects.toMatchObject({ outcome: "not-applied" });
+  expect(statuses().map(({ format }) => format?.used)).toEqual([1, 1, 1]);
 
-    runs.set(3, await deploy(cluster, 3, "new"));
-    await expectIdle();
-    expect(statuses().map(({ format }) => format?.used)).toEqual([2, 2, 2]);
-    expect(await cluster.run(counter.more())).toBe(2);
-  },
-);
+  runs.set(3, await deploy(cluster, 3, "new"));
+  await expectIdle();
+  expect(statuses().map(({ format }) => format?.used)).toEqual([2, 2, 2]);
+  expect(await cluster.run(counter.more())).toBe(2);
+});

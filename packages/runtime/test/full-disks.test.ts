@@ -20,7 +20,10 @@ async function trio(options: ClusterOptions = {}): Promise<Cluster> {
 /** Ends `id` as a power failure would, and returns its disk without the reserve, and without any room. */
 async function crashFull(cluster: Cluster, id: NodeId): Promise<MemoryDisk> {
   const left = await cluster.crash(id);
-  await left.remove("reserve");
+  for (const name of await left.list()) {
+    // Opening the log would free the segments that it kept for later use.
+    if (name === "reserve" || name.endsWith(".tmp")) await left.remove(name);
+  }
   await left.syncDirectory();
   left.capacityBytes = left.bytes;
   return left;

@@ -1,3 +1,4 @@
+import { isDiskFull } from "@quorate/core";
 import { expect, test } from "vitest";
 import { type DiskFault, MemoryDisk } from "../src/testing.ts";
 import { coin, Harness, keepsAll, losesAll, segmentNames, type Step } from "./harness.ts";
@@ -57,8 +58,8 @@ test.each<DiskFault>(["kill-after", "fail", "full"])(
       const log = await newLog();
       const target = log.disk.operationCount + number;
       log.disk.intercept = (operation) => (operation.number === target ? fault : undefined);
-      await log.run([long]).catch(async (error: { readonly code: string }) => {
-        if (error.code === "disk_full") await log.run([long]);
+      await log.run([long]).catch(async (error: unknown) => {
+        if (isDiskFull(error)) await log.run([long]);
         else expect(error).toMatchObject({ code: "storage_failed" });
       });
       for (const survives of [losesAll, keepsAll, coin(number)]) {
