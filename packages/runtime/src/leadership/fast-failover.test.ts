@@ -66,6 +66,18 @@ test("whoever has promised its vote to another node waits once more", () => {
   expect(bench.campaigns).toEqual([29, 69]);
 });
 
+test("many promises leave it to the election timer, and the next end of that leader counts again", () => {
+  const bench = new Bench();
+  bench.failover.onPeerGone(2);
+  for (let count = 0; count < 40; count++) bench.failover.onSent([promise]);
+  bench.clock.advance(1000);
+  expect(bench.campaigns).toEqual([]);
+  bench.node.leader = 2;
+  bench.failover.onPeerGone(2);
+  bench.clock.advance(10);
+  expect(bench.campaigns).toEqual([1010]);
+});
+
 test("a term that has begun gets a quarter of the election timeout before another may", () => {
   const bench = new Bench();
   bench.failover.onPeerGone(2);

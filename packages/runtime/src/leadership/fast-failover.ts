@@ -90,7 +90,8 @@ export class FastFailover {
     const leaderless = this.#leaderless;
     if (leaderless === undefined || !messages.some(isPromise)) return;
     leaderless.timer.cancel();
-    leaderless.waitMs = 2 * Math.max(leaderless.waitMs, this.#tookMs(leaderless));
+    const doubledMs = 2 * Math.max(leaderless.waitMs, this.#tookMs(leaderless));
+    leaderless.waitMs = Math.min(doubledMs, this.#timeoutMs);
     leaderless.timer = this.#wait(0, leaderless.waitMs);
   }
 
