@@ -165,7 +165,7 @@ async function measureLarge(dir: string, count: number): Promise<Figure[]> {
     await Promise.all([member.ask("add", at(ports, 1)), learner.ask("reach", count)]);
     add("a new member catches up", "ms", performance.now() - startMs);
     await learner.kill();
-    await watchPauses("expire", count, 5000 + count / 16);
+    await watchPauses("expire", count, 5000 + count / 12);
   } finally {
     await Promise.all([member.kill(), learner.kill()]);
   }

@@ -129,12 +129,12 @@ function largeTasks(store: MemberStore): Record<string, Task> {
         for await (const _ of store.list()) count -= 1;
         assert(count === 0, "every key is listed");
       }),
-    /** Gives each key a lease of its own. All run out together, `ttlMs` from now. */
+    /** Gives each key a lease of its own. All run out `ttlMs` from now, or at once if that is past. */
     async expire(count = 0, ttlMs = 0) {
       const endMs = performance.now() + ttlMs;
       await rate(count, 1024, async (number) => {
         const lease = (number + 1).toString(16).padStart(16, "0");
-        await store.raw.grant(lease, Math.ceil(endMs - performance.now()));
+        await store.raw.grant(lease, Math.max(1, Math.ceil(endMs - performance.now())));
         await store.raw.write({ kind: "put", key: keyOf(number), value, lease });
       });
       await setTimeout(endMs - performance.now());
