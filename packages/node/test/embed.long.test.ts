@@ -13,7 +13,7 @@ import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
-// The guide leaves the log files at their default size, 64 MiB, and each node here would write two of them.
+// The guide leaves the log files at their default size, and each node here would write two of them.
 vi.mock("quorate", async (load) => {
   const original = await load<{ startReplica: typeof startReplica }>();
   const startSmall: typeof startReplica = (options) =>

@@ -54,9 +54,9 @@ test("segments double as the log is used, and the reserve follows", async () => 
   expect(log.opened.reserve).toMatchObject({ bytes: 576 * kibi, isWhole: true, isOutgrown: false });
 });
 
-test("segments stop growing at 64 MiB, and are shorter on a disk that has refused one", () => {
-  expect(nextLength(growingLengths, 2 ** 40, false)).toBe(64 * kibi * kibi);
-  expect(nextLength(growingLengths, 2 ** 40, true)).toBe(8 * kibi * kibi);
+test("segments stop growing at 16 MiB, and are shorter on a disk that has refused one", () => {
+  expect(nextLength(growingLengths, 2 ** 40, false)).toBe(16 * kibi * kibi);
+  expect(nextLength(growingLengths, 2 ** 40, true)).toBe(2 * kibi * kibi);
   expect(nextLength(growingLengths, 0, true)).toBe(16 * kibi);
   expect(nextLength({ least: 2560, most: 2560 }, 2 ** 40, true)).toBe(2560);
 });

@@ -165,7 +165,7 @@ function addStorage(command: Command): void {
     )
     .option(
       "--segment-bytes <bytes>",
-      "the size of each file of the log (default: grows with the log, up to 64 MiB)",
+      "the size of each file of the log (default: grows with the log, up to 16 MiB)",
       integer(2048, 1024 * mebi),
     )
     .option(

@@ -174,7 +174,7 @@ export interface ReplicaOptions<Query, Answer>
   /**
    * The size at which a log file is full and the next one is started, in bytes.
    *
-   * @default about as much as the log so far, from 16 KiB to 64 MiB
+   * @default about as much as the log so far, from 16 KiB to 16 MiB
    */
   readonly segmentBytes?: number;
 

@@ -52,7 +52,7 @@ export interface WalOptions {
    * The length of a segment file, in bytes: a multiple of 512 from 2 KiB to 1 GiB. A longer batch
    * gets a segment of its own length. The log takes up to two segments more than its entries need.
    *
-   * @default about as long as the log so far, from 16 KiB to 64 MiB
+   * @default about as long as the log so far, from 16 KiB to 16 MiB
    */
   readonly segmentBytes?: number;
   /**

@@ -4,8 +4,11 @@ export interface SegmentLengths {
   readonly most: number;
 }
 
-/** The lengths in a log that was not given one. */
-export const growingLengths: SegmentLengths = { least: 16 * 1024, most: 64 * 1024 * 1024 };
+/**
+ * The lengths in a log that was not given one. Appends get little of the disk while a segment is filled, and
+ * a log has up to two more segments than it needs: longer ones would make both worse.
+ */
+export const growingLengths: SegmentLengths = { least: 16 * 1024, most: 16 * 1024 * 1024 };
 
 /** What part of the usual length is enough on a disk that has refused a segment. */
 const shortShare = 1 / 8;
