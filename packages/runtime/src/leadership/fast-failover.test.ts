@@ -71,6 +71,7 @@ test("many promises leave it to the election timer, and the next end of that lea
   bench.failover.onPeerGone(2);
   for (let count = 0; count < 40; count++) bench.failover.onSent([promise]);
   bench.clock.advance(1000);
+  expect(bench.clock.timerCount).toBe(0);
   expect(bench.campaigns).toEqual([]);
   bench.node.leader = 2;
   bench.failover.onPeerGone(2);
