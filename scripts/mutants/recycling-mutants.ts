@@ -2,8 +2,9 @@ import type { Mutant } from "./mutant.ts";
 
 const wal = "packages/wal/src/log/wal.ts";
 const recycled = { level: "unit", tests: ["packages/wal/test/recycling.test.ts"] } as const;
+const sparse = { level: "unit", tests: ["packages/wal/test/sparse.test.ts"] } as const;
 
-/** Bugs in how the files of segments are used again. */
+/** Bugs in how the files of segments are used again, or left sparse. */
 export const recyclingMutants: readonly Mutant[] = [
   {
     id: "D5-stale-sector-counts",
@@ -13,8 +14,8 @@ export const recyclingMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/segments/sectors.ts",
-        find: "      isStale = isEarlierFill(header, last);\n",
-        replace: "",
+        find: "isStale = isEarlierFill(header, last) || ",
+        replace: "isStale = ",
       },
     ],
     why: "What an earlier segment left in a file is read, and looks like damage.",
@@ -27,8 +28,8 @@ export const recyclingMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/segments/segment.ts",
-        find: "  return sameBytes(bytes, fillOf({ ...header, sequence }));\n",
-        replace: "  return true;\n",
+        find: "  return sameBytes(bytes, fillOf(earlier, false)) || ",
+        replace: "  return true || ",
       },
     ],
     why: "Rot in a stamp makes its sector look unwritten, and an acknowledged batch is cut off as torn.",
@@ -68,5 +69,33 @@ export const recyclingMutants: readonly Mutant[] = [
     ...recycled,
     patches: [{ file: wal, find: "return isReusable && ", replace: "return " }],
     why: "A file without stamps is used again, so that its old content looks like damage.",
+  },
+  {
+    id: "D6-zeros-are-unwritten-anywhere",
+    rows: ["D6"],
+    property: "DUR",
+    ...sparse,
+    patches: [
+      {
+        file: "packages/wal/src/segments/sectors.ts",
+        find: "(header.isSparse && last.every(isZero))",
+        replace: "last.every(isZero)",
+      },
+    ],
+    why: "In a file that was filled, a sector of zeros makes an acknowledged batch look torn.",
+  },
+  {
+    id: "D5-hole-is-used-again",
+    rows: ["D5"],
+    property: "CRASH",
+    ...sparse,
+    patches: [
+      {
+        file: "packages/wal/src/segments/file.ts",
+        find: "header.isSparse ? end - (end % pageBytes) : size",
+        replace: "size",
+      },
+    ],
+    why: "What a sparse segment never wrote looks like damage to the next one in its file.",
   },
 ];

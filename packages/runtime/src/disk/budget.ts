@@ -23,6 +23,8 @@ const marginShare = 1 / 8;
 const worthShare = 1 / 16;
 /** How far ahead of a snapshot the reserve gives way. Not all at once: others could take what it frees. */
 const aheadBytes = 8 * 1024 * 1024;
+/** With this much free space, the reserve is not needed soon. */
+const roomyBytes = 1024 * 1024 * 1024;
 
 /**
  * Divides a small disk among the log, the reserve and the next snapshot, so that none of them is refused.
@@ -40,6 +42,7 @@ export class DiskBudget {
   #triedBytes = 0;
   #isTight = false;
   #isSpent = false;
+  #isRoomy = false;
 
   constructor(host: DiskBudgetHost) {
     this.#host = host;
@@ -65,6 +68,11 @@ export class DiskBudget {
   /** Whether the snapshot that is due, or being taken, may need all the room that is left. */
   get isSpent(): boolean {
     return this.#isSpent && (this.#isTight || this.#host.isBusy());
+  }
+
+  /** Whether the disk is known to be far from full. */
+  get isRoomy(): boolean {
+    return this.#isRoomy;
   }
 
   /** Whether it is stale or tight. */
@@ -99,6 +107,7 @@ export class DiskBudget {
     const besideSnapshot = usable - Math.min(dueBytes, aheadBytes);
 
     log.limitSegments(room * segmentShare);
+    this.#isRoomy = freeBytes >= roomyBytes && freeBytes < Infinity && !isShort;
     this.#isTight = mayFit && !isBusy && isShort && isWorthIt;
     this.#isSpent = mayFit && usable < dueBytes;
     if (mayFit && isBusy) {

@@ -93,6 +93,38 @@ test.each([1999, 2000])(
   },
 );
 
+test.each([
+  [2 ** 40, [1, 2, 3]],
+  [2 ** 29, [4, 4, 4]],
+])(
+  "DiskGuard lets the reserve follow the log, slowly if %i bytes are plenty",
+  async (freeBytes, mebibytes) => {
+    const { wal: log, reserve, snapshots: store } = await openWal(new MemoryDisk(), growingOptions);
+    const budget = new DiskBudget({
+      log,
+      store,
+      reserve,
+      freeBytes: async () => freeBytes,
+      isBusy: () => false,
+      growthBytes: () => 0,
+    });
+    const clock = new ManualClock();
+    const guard = new DiskGuard(
+      { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
+      { ...hostOf(log, reserve), budget, isStoring: () => false },
+    );
+    const entries = [newEntry({ term: 1, index: 1 }, "command", new Uint8Array(1_200_000))];
+    await guard.append({ entries, hardState: { term: 1, vote: 0, commitIndex: 0 } });
+    for (const wanted of mebibytes) {
+      await setImmediate();
+      expect(Math.floor(reserve.bytes / 2 ** 20)).toBe(wanted);
+      clock.advance(500);
+    }
+    await guard.stop();
+    await log.close();
+  },
+);
+
 test("DiskGuard does not repeat an early snapshot that has failed before the log has grown", async () => {
   const { wal: log, reserve, snapshots: store } = await openWal(new MemoryDisk(), growingOptions);
   let isBusy = false;

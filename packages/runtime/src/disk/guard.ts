@@ -4,6 +4,7 @@ import type { Clock, Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { DiskLack } from "../api/status.ts";
 import type { DiskBudget } from "./budget.ts";
+import { GrowthPause } from "./pause.ts";
 import { isSilent } from "./silence.ts";
 
 /** What managing disk space works with. */
@@ -72,6 +73,7 @@ export class DiskGuard {
   readonly #clock: Clock;
   readonly #retryMs: number;
   readonly #electionTimeoutTicks: Ticks;
+  readonly #pause: GrowthPause;
   #isFull: boolean;
   /** How many ticks it has been full. */
   #fullTicks = 0;
@@ -92,7 +94,8 @@ export class DiskGuard {
   readonly #waitForSpace = (): Promise<void> => this.#untilRoom();
   readonly #afterAppend = (): void => {
     const { log, reserve, budget } = this.#host;
-    const isDue = log.isShortOfRoom || reserve.isOutgrown || budget?.needsAttention === true;
+    const mayGrow = !this.#pause.isRunning && reserve.isOutgrown;
+    const isDue = log.isShortOfRoom || mayGrow || budget?.needsAttention === true;
     if (this.#isFull || this.#isWaiting || isDue) {
       this.#host.resume(() => this.#onAppended());
     }
@@ -104,6 +107,7 @@ export class DiskGuard {
     this.#clock = options.clock;
     this.#retryMs = options.diskFullRetryMs;
     this.#electionTimeoutTicks = options.electionTimeoutTicks;
+    this.#pause = new GrowthPause(options.clock, () => host.resume(() => this.#keepRoom()));
     this.#isFull = !host.reserve.isWhole;
     host.reserve.onGivenUp = () => host.resume(() => this.#enter());
   }
@@ -184,6 +188,7 @@ export class DiskGuard {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#pause.cancel();
     this.#endWait?.();
     await this.#host.reserve.close();
     await this.#working;
@@ -337,7 +342,12 @@ export class DiskGuard {
 
   /** Lets the reserve follow the log. If it cannot, the log is compacted while the reserve still suffices. */
   async #growReserve(): Promise<void> {
-    if (!(await this.#host.reserve.grow())) await this.#compactInTime("all");
+    const { reserve, budget } = this.#host;
+    const isRoomy = budget?.isRoomy === true;
+    if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
+    if (isRoomy && (await reserve.growSlightly())) {
+      if (reserve.isOutgrown && !this.#isStopped) this.#pause.start();
+    } else if (!(await reserve.grow())) await this.#compactInTime("all");
   }
 
   async #recover(): Promise<void> {

@@ -163,11 +163,16 @@ export class Reserve {
   async grow(): Promise<boolean> {
     // Piece by piece, so that a new limit counts at once.
     while (this.isOutgrown && !this.#isClosed) {
-      if (await this.#serial.take(() => this.#growByPiece())) continue;
+      if (await this.#serial.take(() => this.#growBy(pieceBytes))) continue;
       if (!(await this.freeOther())) return false;
       this.#refusedBytes = 0;
     }
     return true;
+  }
+
+  /** Like `grow`, but by no more than a mebibyte. @internal */
+  growSlightly(): Promise<boolean> {
+    return this.#serial.take(() => this.#growBy(chunkBytes));
   }
 
   /**
@@ -190,10 +195,10 @@ export class Reserve {
     await this.#serial.take(async () => {});
   }
 
-  async #growByPiece(): Promise<boolean> {
+  async #growBy(addedBytes: number): Promise<boolean> {
     if (!this.isOutgrown || this.#isClosed) return true;
     const wanted = this.#lengthFor("soon");
-    const bytes = Math.min(wanted, this.#bytes + pieceBytes);
+    const bytes = Math.min(wanted, this.#bytes + addedBytes);
     const hasGrown = await this.#withFile(async (file) => {
       try {
         await this.#fill(file, this.#bytes, bytes);

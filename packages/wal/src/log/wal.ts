@@ -14,7 +14,7 @@ import type { Append, AppendOptions } from "./append.ts";
 import type { WalParts } from "./parts.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
 import { contradiction, type LogShape } from "./shape.ts";
-import { NextSegment, type OpenSegment, type TakenSegment } from "../segments/next.ts";
+import { NextSegment, type OpenSegment } from "../segments/next.ts";
 import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
 import {
@@ -22,6 +22,7 @@ import {
   hasRoom,
   lowestOf,
   noteBatch,
+  reusableBytes,
   type Segment,
   usedBytesOf,
 } from "../segments/file.ts";
@@ -117,7 +118,8 @@ export class Wal {
   }
 
   /**
-   * Keeps further segments within `bytes`, if they grow with use. A longer batch still gets its own.
+   * Keeps further segments within `bytes`, if they grow with use. A longer batch still gets its own. A finite
+   * limit that no segment reaches allows sparse files, so appends must then come with `untilRoom`.
    * @internal
    */
   limitSegments(bytes: number): void {
@@ -169,15 +171,14 @@ export class Wal {
     this.#isAppending = true;
     // The usual append waits once, here: every further asynchronous function allocates half a kilobyte.
     try {
-      let next: TakenSegment | undefined;
+      let next: OpenSegment | undefined;
       let segment = this.#segments.at(-1);
       let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
-      this.#next.onBatch(batch, length);
+      this.#next.onBatch(length);
       if (segment === undefined || !hasRoom(segment, length)) {
-        next = await this.#next.take({ batch, records }, options.makesDo ?? false);
+        next = await this.#next.take(entries, records, options.makesDo ?? false);
         segment = next.segment;
         length = batchBytesIn(segment.header, entries, records);
-        if (next.hasBatch === true) return await this.#moveOn(next, batch, length);
       }
       const file = next?.file ?? this.#file;
       assert(file !== undefined, "the segment with room is open");
@@ -284,8 +285,9 @@ export class Wal {
     return freeBytes >= 2 * (this.bytes + (this.#snapshots.newest?.contentBytes ?? 0));
   }
 
-  #isWorthKeeping({ isReusable, size }: Segment): boolean {
-    const isOutgrown = size < keptShareMin * (this.#segments.at(-1)?.size ?? 0);
+  #isWorthKeeping(segment: Segment): boolean {
+    const { isReusable } = segment;
+    const isOutgrown = reusableBytes(segment) < keptShareMin * (this.#segments.at(-1)?.size ?? 0);
     return isReusable && !isOutgrown && this.#reserve.isWhole && !this.isShortOfRoom;
   }
 
@@ -356,8 +358,8 @@ export class Wal {
   }
 
   /**
-   * Deals with the `failure` of a write into a segment. Copy-on-write file systems need room even for that.
-   * Some of it may be there already, so the same bytes are written again once there is room.
+   * Deals with the `failure` of a write into a segment. Sparse files and copy-on-write file systems need room
+   * even for that. Some of it may be there already, so the same bytes are written again once there is room.
    */
   async #writeAgain(
     failure: unknown,

@@ -149,13 +149,14 @@ class DamageFinder {
     return undefined;
   }
 
-  /** The header that segment `sequence` had. Its sectors tell the version. */
+  /** The header that segment `sequence` had. Its sectors tell the version, and whether it is sparse. */
   async #lostHeader(sequence: number, incarnation: Uint8Array): Promise<SegmentHeader> {
     const header = newSegmentHeader(this.#identity, incarnation, sequence);
     const sectors = await withFile(this.#disk, segmentName(sequence), async (file) => {
       return await file.read(segmentHeaderBytes, sampleSectorCount * sectorBytes);
     });
-    return hasStamps(header, sectors) ? header : segmentHeaderOf({ ...header, version: 3 });
+    const stamped = [header, segmentHeaderOf(header, true)].find((one) => hasStamps(one, sectors));
+    return stamped ?? segmentHeaderOf({ ...header, version: 3 });
   }
 
   /** What can be done about the first place where a complete batch should be, but is not. */

@@ -1,10 +1,10 @@
 import { at, type EntryId, type LogIndex, none } from "@quorate/core";
-import { type Batch, encodeBatch } from "./batch.ts";
+import type { Batch } from "./batch.ts";
 import { repeatInto, roundUp } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import { makeFile } from "../files/new-file.ts";
-import { stamp, writtenBytes } from "./sectors.ts";
+import { writtenBytes } from "./sectors.ts";
 import {
   encodeSegmentHeader,
   sectorBytes,
@@ -28,8 +28,8 @@ export interface Segment {
   /** The highest index among its entries since the last reset, even if replaced later; else `none`. */
   highestIndex: LogIndex;
   /**
-   * Whether a later segment may use its file: only if every sector certainly has a stamp. Of a file that was
-   * found at the start, that is not known.
+   * Whether a later segment may use its file: only if it is certain which sectors have a stamp. Of a file
+   * that was found at the start, that is not known.
    */
   readonly isReusable: boolean;
 }
@@ -37,13 +37,8 @@ export interface Segment {
 /** The file of a compacted segment, under its temporary name. */
 export interface KeptFile {
   readonly name: string;
+  /** Up to here, every sector has a stamp. What follows takes no room. */
   readonly size: number;
-}
-
-/** A batch that is about to be written, and the records of its entries if they are at hand. */
-export interface Pending {
-  readonly batch: Batch;
-  readonly records: readonly Uint8Array[] | undefined;
 }
 
 /** A segment without batches, of a file of `size` bytes. */
@@ -73,6 +68,11 @@ export function noteBatch(segments: readonly Segment[], batch: Batch, end: numbe
   segment.end = end;
 }
 
+/** How much of the file of a reusable `segment` a later one can use, in bytes. */
+export function reusableBytes({ header, end, size }: Segment): number {
+  return header.isSparse ? end - (end % pageBytes) : size;
+}
+
 /** Whether `segment` takes a batch of `length` bytes. */
 export function hasRoom({ header, end, size }: Segment, length: number): boolean {
   return end + writtenBytes(header, end, length) <= size;
@@ -93,8 +93,8 @@ const pageBytes = 4096;
 const atOnceBytesMax = 64 * 1024;
 
 /**
- * Creates a segment of `size` bytes, all of them allocated on the disk, which gets its name only
- * once it is complete and durable. Replaces any segment of that name, which must hold no batches.
+ * Creates a segment of `size` bytes, all of them allocated on the disk unless it is sparse. It gets its name
+ * only once it is complete and durable. Replaces any segment of that name, which must hold no batches.
  *
  * Throws `disk_full` if there is no room: nothing has happened then, and it may be tried again. Any
  * other error means that the state of the disk is unknown.
@@ -106,29 +106,9 @@ export async function createSegment(
 ): Promise<{ readonly segment: Segment; readonly file: DiskFile }> {
   const segment = newSegment(header, roundUp(size, sectorBytes), header.version !== 3);
   const file = await makeFile(disk, segment.name, (made) =>
-    preallocate(made, header, segment.size),
+    (header.isSparse ? leaveSparse : preallocate)(made, header, segment.size),
   );
   return { segment, file };
-}
-
-/**
- * Like `createSegment`, but `batch` is in the file from the start, so its bytes are written only once. `size`
- * is in whole sectors, and has room for it. The file is not used again: it does not have the usual length.
- */
-export async function createSegmentWith(
-  disk: Disk,
-  header: SegmentHeader,
-  size: number,
-  { batch, records }: Pending,
-): Promise<{ readonly segment: Segment; readonly file: DiskFile }> {
-  const segment = newSegment(header, size);
-  const bytes = new Uint8Array(size - segment.end);
-  stamp(header, segment.end, bytes, encodeBatch(batch, segment, bytes, records));
-  const writeAll = async (file: DiskFile): Promise<void> => {
-    await file.write(0, [encodeSegmentHeader(header), bytes]);
-    await file.sync();
-  };
-  return { segment, file: await makeFile(disk, segment.name, writeAll) };
 }
 
 /** Like `createSegment`, in a `kept` file. Only the header is written: with that, all sectors are stale. */
@@ -141,9 +121,22 @@ export async function reuseSegment(
   const writeHeader = async (file: DiskFile): Promise<void> => {
     // Where directories cannot be synced, only this makes sure that the old name is gone for good.
     await file.sync();
+    if ((await file.size()) > kept.size) {
+      await file.truncate(kept.size);
+      await file.sync();
+    }
     await file.writeSynced(0, [encodeSegmentHeader(header)]);
   };
   return { segment, file: await makeFile(disk, segment.name, writeHeader, kept.name) };
+}
+
+/** The stamps of the first page tell what kind of file it is, should the header be damaged. */
+async function leaveSparse(file: DiskFile, header: SegmentHeader, size: number): Promise<void> {
+  const page = new Uint8Array(pageBytes);
+  repeatInto(page, 0, header.fill);
+  await file.write(0, [encodeSegmentHeader(header), page.subarray(segmentHeaderBytes)]);
+  await file.write(size - sectorBytes, [page.subarray(0, sectorBytes)]);
+  await file.sync();
 }
 
 async function preallocate(file: DiskFile, header: SegmentHeader, size: number): Promise<void> {

@@ -3,7 +3,7 @@ import type { Disk } from "../files/disk.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
 import { temporaryName } from "../files/name.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
-import type { KeptFile, Segment } from "./file.ts";
+import { type KeptFile, reusableBytes, type Segment } from "./file.ts";
 
 /**
  * The files of compacted segments that later ones will use: filling a new file would write every byte of the
@@ -33,7 +33,9 @@ export class KeptFiles {
    * Takes `segment` out of the log, durably, and keeps its file. Resolves with false, having done nothing,
    * if there is no room for the new name.
    */
-  keep({ name, size }: Segment): Promise<boolean> {
+  keep(segment: Segment): Promise<boolean> {
+    const { name } = segment;
+    const size = reusableBytes(segment);
     return this.#inTurn(async () => {
       const file = { name: temporaryName(name), size };
       try {

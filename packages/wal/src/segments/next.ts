@@ -1,17 +1,9 @@
-import { AssertionError, isDiskFull } from "@quorate/core";
+import { AssertionError, type Entry, isDiskFull } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
-import { type Batch, batchBytesIn } from "./batch.ts";
-import {
-  createSegment,
-  createSegmentWith,
-  hasRoom,
-  type Pending,
-  reuseSegment,
-  type Segment,
-  usedBytesOf,
-} from "./file.ts";
+import { batchBytesIn } from "./batch.ts";
+import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
 import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
 import { writtenBytes } from "./sectors.ts";
@@ -51,12 +43,6 @@ type Spare =
   | { readonly kind: "preparing"; readonly done: Promise<void> }
   | { readonly kind: "ready"; readonly next: OpenSegment };
 
-/** The segment that a batch goes to. */
-export interface TakenSegment extends OpenSegment {
-  /** Whether the batch is durable in it already. */
-  readonly hasBatch?: boolean;
-}
-
 /** How long a segment is to be, in bytes. */
 interface Sizes {
   /** What it needs in any case. */
@@ -65,17 +51,15 @@ interface Sizes {
   readonly sizes: readonly number[];
   /** With less, the log is short of room. */
   readonly usual: number;
-  /** The batch that a new file is created with, if any. */
-  readonly first?: Pending;
 }
 
-/** A batch is long if it is this part of the log so far, but within these bounds, in bytes. */
-const longShare = 1 / 4;
-const longBytes = { least: 128 * 1024, most: 4 * 1024 * 1024 };
-/** For how many batches a log counts as catching up, from a long one of committed entries on. */
-const catchUpBatchCount = 8;
-/** The most room that a segment then has after its first batch: short ones come between the long ones. */
-const catchUpRoomBytes = 1024 * 1024;
+/**
+ * From this mean length of its batches on, in bytes, a log leaves new files sparse. An append to one takes a
+ * second write, for the file system's journal, which then costs less than writing every byte twice.
+ */
+const sparseBatchBytesMin = 32 * 1024;
+/** How much the latest batch counts in that mean. */
+const latestShare = 1 / 8;
 
 /** Creates the segment after a log's current one, ahead of time or on demand. */
 export class NextSegment {
@@ -86,8 +70,8 @@ export class NextSegment {
   #isShortOfRoom = false;
   /** Whether a segment is being created for a batch that waits for it. */
   #isMaking = false;
-  /** For how many more batches the log counts as catching up. */
-  #catchUpCount = 0;
+  /** The mean length of recent batches, in bytes. */
+  #batchBytes = 0;
 
   /** `spare` is the next segment, if it exists already. */
   constructor(host: NextSegmentHost, spare: OpenSegment | undefined) {
@@ -105,24 +89,20 @@ export class NextSegment {
     return this.#isShortOfRoom;
   }
 
-  /**
-   * `batch`, of `length` bytes, is written next. Long batches of entries that are committed already mean that
-   * the log catches up, as fast as the disk allows. Filling segments would halve that rate, so they are
-   * then created with their first batch instead.
-   */
-  onBatch({ prev, entries, hardState }: Batch, length: number): void {
-    if (hardState.commitIndex < prev.index + entries.length) this.#catchUpCount = 0;
-    else if (this.#isLong(length)) this.#catchUpCount = catchUpBatchCount;
-    else if (this.#catchUpCount > 0) this.#catchUpCount--;
+  /** A batch of `length` bytes is written next. */
+  onBatch(length: number): void {
+    this.#batchBytes += Math.round((length - this.#batchBytes) * latestShare);
   }
 
   /**
-   * The next segment, for the `pending` batch. With `makesDo`, one that has to be created is short. Rejects
-   * with `disk_full`, or kills the log.
+   * The next segment, for a batch with these entries. With `makesDo`, one that has to be created is short.
+   * Rejects with `disk_full`, or kills the log.
    */
-  async take(pending: Pending, makesDo: boolean): Promise<TakenSegment> {
-    const { entries } = pending.batch;
-    const { records } = pending;
+  async take(
+    entries: readonly Entry[],
+    records: readonly Uint8Array[] | undefined,
+    makesDo: boolean,
+  ): Promise<OpenSegment> {
     if (this.#spare.kind === "preparing") await this.#spare.done;
     this.#host.lifecycle.check();
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
@@ -140,7 +120,7 @@ export class NextSegment {
       // The new one takes over the name of a spare that is too short. On Windows, that must not be open.
       this.#spare = { kind: "none" };
       if (spare !== undefined) await this.#orFail(spare.file.close(), "closing");
-      const next = await this.#createOneOf(header, this.#sizesFor(pending, length, makesDo));
+      const next = await this.#createOneOf(header, this.#sizesFor(length, makesDo));
       this.#spare = { kind: "ready", next };
       return next;
     } catch (error) {
@@ -156,14 +136,10 @@ export class NextSegment {
     this.#spare = { kind: "none" };
   }
 
-  /**
-   * Starts creating the next segment once half of `current` is used, so that no append waits for it. A log
-   * that catches up does so only in a kept file.
-   */
+  /** Starts creating the next segment once half of `current` is used, so that no append waits for it. */
   maybePrepare(current: Segment): void {
     const isHalfUsed = 2 * (current.end - segmentHeaderBytes) >= current.size - segmentHeaderBytes;
-    if (this.#spare.kind !== "none" || this.#isShortOfRoom || !isHalfUsed) return;
-    if (!this.#isCatchingUp || this.#host.kept.bytes > 0) this.#makeSpare();
+    if (this.#spare.kind === "none" && !this.#isShortOfRoom && isHalfUsed) this.#makeSpare();
   }
 
   /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */
@@ -188,27 +164,17 @@ export class NextSegment {
     return (this.#host.segments.at(-1)?.header.sequence ?? 0) + 1;
   }
 
-  #isLong(length: number): boolean {
-    if (length < longBytes.least) return false;
-    return length >= Math.min(longBytes.most, longShare * usedBytesOf(this.#host.segments));
-  }
-
-  /** Never if the length of segments is given, or limited by the room on the disk. */
-  get #isCatchingUp(): boolean {
+  /** Only on a disk that is known to have plenty of room, and never if the length of segments is given. */
+  get #staysSparse(): boolean {
     const { least, most } = this.#host.lengths;
-    return (
-      this.#catchUpCount > 0 && least < most && most <= this.limitBytes && !this.#isShortOfRoom
-    );
+    const isRoomy = most <= this.limitBytes && this.limitBytes < Infinity && !this.#isShortOfRoom;
+    return isRoomy && least < most && this.#batchBytes >= sparseBatchBytesMin;
   }
 
-  /** The sizes for a segment that the `pending` batch, which takes `length` bytes of it, waits for. */
-  #sizesFor(pending: Pending, length: number, makesDo: boolean): Sizes {
+  /** The sizes for a segment that a batch, which takes `length` bytes of it, waits for. */
+  #sizesFor(length: number, makesDo: boolean): Sizes {
     const least = segmentHeaderBytes + length;
     const usual = this.#usualBytes(length);
-    if (this.#isCatchingUp && !makesDo) {
-      const size = least + Math.min(usual, catchUpRoomBytes);
-      return { least, sizes: [size], usual: size, first: pending };
-    }
     const whole = Math.max(usual, least);
     // Not the least first, so that a trickle of appends does not create a file for each.
     const part = Math.max(segmentHeaderBytes + (whole >> 4), least);
@@ -260,24 +226,20 @@ export class NextSegment {
   }
 
   /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
-  async #createOneOf(
-    header: SegmentHeader,
-    { least, sizes, usual, first }: Sizes,
-  ): Promise<TakenSegment> {
+  async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
     const { disk, kept } = this.#host;
     const file =
       kept.bytes === 0 ? undefined : await kept.take(least, Math.max(usual, this.limitBytes));
     for (const [place, size] of sizes.entries()) {
       try {
         const isReused = file !== undefined && place === 0;
-        const create = (): Promise<OpenSegment> =>
-          first === undefined
-            ? createSegment(disk, header, size)
-            : createSegmentWith(disk, header, size, first);
-        const made = isReused ? reuseSegment(disk, header, file) : create();
+        const isSparse = header.version !== 3 && this.#staysSparse;
+        const made = isReused
+          ? reuseSegment(disk, header, file)
+          : createSegment(disk, segmentHeaderOf(header, isSparse), size);
         const next = await this.#unlessFull(header, made);
         this.#isShortOfRoom = !isReused && size < usual;
-        return { ...next, hasBatch: !isReused && first !== undefined };
+        return next;
       } catch (error) {
         if (!isDiskFull(error)) throw error;
         this.#isShortOfRoom = true;

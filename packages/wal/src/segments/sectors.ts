@@ -61,7 +61,8 @@ export function stamp(
 
 /**
  * The content of `bytes`, which were read from the start of a sector on, in their own memory. A sector with
- * the stamp of an earlier segment was never written in this one: whatever it holds, its content is fill.
+ * the stamp of an earlier segment, or with none in a sparse file, was never written in this segment: whatever
+ * it holds, its content is fill.
  */
 export function unstamp(header: SegmentHeader, bytes: Uint8Array): Uint8Array {
   const content = sectorContentBytes(header);
@@ -96,9 +97,13 @@ function newStaleTest(header: SegmentHeader, bytes: Uint8Array): (offset: number
     for (let word = 0; word < alignmentBytes; word += 4) {
       if (view.getInt32(offset + word) === lastView.getInt32(word)) continue;
       last.set(bytes.subarray(offset, offset + alignmentBytes));
-      isStale = isEarlierFill(header, last);
+      isStale = isEarlierFill(header, last) || (header.isSparse && last.every(isZero));
       break;
     }
     return isStale;
   };
+}
+
+function isZero(byte: number): boolean {
+  return byte === 0;
 }

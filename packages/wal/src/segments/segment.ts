@@ -16,6 +16,8 @@ import { fileName } from "../files/name.ts";
 export interface SegmentHeader {
   /** The version of the segment's format. @internal */
   readonly version: number;
+  /** Whether its file was not filled, so that sectors that were never written are zeros. @internal */
+  readonly isSparse: boolean;
   /** The segment's place in the log, from 1, without gaps. */
   readonly sequence: number;
   readonly identity: WalIdentity;
@@ -49,24 +51,28 @@ export function newSegmentHeader(
   return segmentHeaderOf({ version: segmentVersion, sequence, identity, incarnation });
 }
 
-/** Like `newSegmentHeader`, for any version. */
-export function segmentHeaderOf(fields: Omit<SegmentHeader, "fill">): SegmentHeader {
-  return { ...fields, fill: fillOf(fields) };
+/** Like `newSegmentHeader`, for any version, and for a sparse file. */
+export function segmentHeaderOf(
+  fields: Omit<SegmentHeader, "fill" | "isSparse">,
+  isSparse = false,
+): SegmentHeader {
+  return { ...fields, isSparse, fill: fillOf(fields, isSparse) };
 }
 
 /** Whether `bytes` are the fill of a segment of the same log before that of `header`. */
 export function isEarlierFill(header: SegmentHeader, bytes: Uint8Array): boolean {
   const sequence = getUint64(viewOf(bytes), 8);
   if (!isSafe(sequence) || sequence >= header.sequence) return false;
-  return sameBytes(bytes, fillOf({ ...header, sequence }));
+  const earlier = { ...header, sequence };
+  return sameBytes(bytes, fillOf(earlier, false)) || sameBytes(bytes, fillOf(earlier, true));
 }
 
-function fillOf(header: Omit<SegmentHeader, "fill">): Uint8Array {
+function fillOf(header: Omit<SegmentHeader, "fill" | "isSparse">, isSparse: boolean): Uint8Array {
   const fill = new Uint8Array(alignmentBytes);
   const view = viewOf(fill);
   const seed = fileSeed(header);
   for (let word = 0; word < 4; word++) {
-    view.setUint32(4 * word, crc32c(Uint8Array.of(word, 0xf1), seed), true);
+    view.setUint32(4 * word, crc32c(Uint8Array.of(word, isSparse ? 0xf2 : 0xf1), seed), true);
   }
   view.setUint8(0, view.getUint8(0) | 1);
   if (header.version !== 3) setUint64(view, 8, header.sequence);
@@ -85,7 +91,8 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
 /** Reads a header back. Throws like `decodeFileHeader`; `name` is for the message. */
 export function decodeSegmentHeader(bytes: Uint8Array, name: string): SegmentHeader {
   const { mark, ...header } = decodeFileHeader(segmentKind, bytes, name);
-  return { ...header, fill: mark };
+  const isSparse = header.version !== 3 && sameBytes(mark, fillOf(header, true));
+  return { ...header, isSparse, fill: mark };
 }
 
 /** The name of segment `sequence`. */

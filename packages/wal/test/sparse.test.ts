@@ -1,0 +1,137 @@
+import { isDiskFull } from "@quorate/core";
+import { expect, test } from "vitest";
+import { type DiskFault, MemoryDisk } from "../src/testing.ts";
+import { coin, Harness, keepsAll, losesAll, segmentNames, type Step } from "./harness.ts";
+import { flipped, repair } from "./repairing.ts";
+
+const long: Step = { append: [150_000, 150_000], isCommitted: true };
+const short: Step = { append: [100], isCommitted: true };
+const plenty = 2 ** 30;
+
+async function newLog(
+  limitBytes = plenty,
+  segmentBytes: number | "growing" = "growing",
+): Promise<Harness> {
+  const log = new Harness(new MemoryDisk(), segmentBytes);
+  await log.open();
+  log.wal.limitSegments(limitBytes);
+  await log.run([{ append: [10], term: 1 }]);
+  return log;
+}
+
+/** Whether each segment has a hole, once the next one is ready. */
+async function holesOf(log: Harness): Promise<boolean[]> {
+  await log.wal.prepare();
+  return (await segmentNames(log.disk)).map((name) => {
+    return log.disk
+      .readFile(name)
+      .subarray(-1024, -512)
+      .every((byte) => byte === 0);
+  });
+}
+
+/** The log after a kill, with the file of segment `sequence` changed. */
+async function changed(
+  log: Harness,
+  sequence: number,
+  change: (bytes: Uint8Array) => Uint8Array,
+): Promise<Harness> {
+  await log.wal.prepare();
+  const disk = log.disk.afterKill();
+  const name = (await segmentNames(disk))[sequence - 1] ?? "";
+  disk.writeFile(name, change(disk.readFile(name)));
+  return log.fork(disk);
+}
+
+test("a log with long batches leaves its files sparse, and goes on in them after a restart", async () => {
+  const log = await newLog();
+  await log.run([long, short]);
+  expect(await holesOf(log)).toEqual([false, true, true]);
+  await log.fork(log.disk.afterPowerLoss(losesAll)).survive();
+});
+
+test("segments are filled again once batches are short", async () => {
+  const log = await newLog();
+  await log.run([long, ...Array.from({ length: 40 }, () => ({ append: [15_000] }))]);
+  expect(await holesOf(log)).toEqual([false, expect.anything(), true, false]);
+});
+
+test.each<[string, number, number | "growing"]>([
+  ["their length was asked for", plenty, 524_288],
+  ["the disk is small", 4 * 1024 * 1024, "growing"],
+  ["the room on the disk is not known", Infinity, "growing"],
+])("segments are filled if %s", async (_, limitBytes, segmentBytes) => {
+  const log = await newLog(limitBytes, segmentBytes);
+  await log.run([long, long]);
+  expect(await holesOf(log)).not.toContain(true);
+});
+
+test.each<DiskFault>(["kill-after", "fail", "full"])(
+  "a sparse segment, and the next one in its file, survive any operation (%s)",
+  async (fault) => {
+    const steps: Step[] = [long, { append: [280_000], isCommitted: true }, { compact: 3 }, short];
+    for (let number = 1; ; number++) {
+      const log = await newLog();
+      log.recycles = true;
+      const target = log.disk.operationCount + number;
+      log.disk.intercept = (operation) => (operation.number === target ? fault : undefined);
+      await log.run(steps).catch((error: unknown) => {
+        if (!isDiskFull(error)) expect(error).toMatchObject({ code: "storage_failed" });
+      });
+      await log.wal.prepare().catch(() => false);
+      for (const survives of [losesAll, keepsAll, coin(number)]) {
+        await log.fork(log.disk.afterPowerLoss(survives)).survive();
+      }
+      if (log.disk.operationCount < target) break;
+    }
+  },
+);
+
+test("the file of a sparse segment is used again without its hole", async () => {
+  const log = await newLog();
+  log.recycles = true;
+  await log.run([long, { append: [250_000], isCommitted: true }, { compact: 3 }]);
+  expect(log.wal.keptBytes).toBeGreaterThan(290_000);
+  await log.run([{ append: [100_000] }]);
+  await log.wal.prepare();
+  expect(log.wal.keptBytes).toBe(0);
+  expect((await holesOf(log)).at(-1)).toBe(false);
+  await log.run([{ append: [200_000] }]);
+  await log.fork(log.disk.afterPowerLoss(losesAll)).survive();
+});
+
+test.each([
+  ["the last batch of a filled file", Infinity, [long]],
+  ["an earlier batch of a sparse file", plenty, [long, short]],
+])("a sector of zeros in %s is damage", async (_, limitBytes, steps) => {
+  const log = await newLog(limitBytes);
+  await log.run(steps);
+  const damaged = await changed(log, 2, (bytes) => bytes.slice().fill(0, 100_352, 100_864));
+  await expect(damaged.look()).rejects.toMatchObject({ code: "corrupt" });
+});
+
+test.each([
+  ["its header", 20],
+  ["a stamp", 8 * 512 + 500],
+  ["its last batch", 100_000],
+])("a sparse segment loses nothing by a wrong bit in %s", async (_, offset) => {
+  const log = await newLog();
+  await log.run([long]);
+  const damaged = await changed(log, 2, (bytes) => flipped(bytes, 8 * offset));
+  expect(await repair(damaged)).not.toBe("refused");
+  await damaged.survive();
+});
+
+test("an append to a sparse file waits for room", async () => {
+  const log = await newLog();
+  await log.run([long]);
+  await log.wal.prepare();
+  log.disk.intercept = ({ kind }) => (kind === "write" ? "full" : undefined);
+  const untilRoom = async (): Promise<void> => {
+    log.disk.intercept = () => undefined;
+  };
+  const hardState = { ...log.wal.hardState, term: 2, vote: 0 };
+  await log.wal.append({ entries: [], hardState }, { untilRoom });
+  const found = await log.fork(log.disk.afterPowerLoss(losesAll)).look();
+  expect(found.storage.hardState).toEqual(hardState);
+});
