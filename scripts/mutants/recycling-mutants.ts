@@ -85,6 +85,20 @@ export const recyclingMutants: readonly Mutant[] = [
     why: "In a file that was filled, a sector of zeros makes an acknowledged batch look torn.",
   },
   {
+    id: "D5-cut-zeroes-a-stamp",
+    rows: ["D5"],
+    property: "DUR",
+    ...sparse,
+    patches: [
+      {
+        file: "packages/wal/src/segments/file.ts",
+        find: "header.isSparse ? roundUp(size, sectorBytes) : size",
+        replace: "size",
+      },
+    ],
+    why: "Cutting off a torn batch makes the last sector of the batch before it look unwritten.",
+  },
+  {
     id: "D5-hole-is-used-again",
     rows: ["D5"],
     property: "CRASH",

@@ -138,7 +138,9 @@ function largeTasks(store: MemberStore): Record<string, Task> {
         await store.raw.write({ kind: "put", key: keyOf(number), value, lease });
       });
       await setTimeout(endMs - performance.now());
-      return timed(() => until(() => store.status().keyCount === 0));
+      const [, ...pause] = await timed(() => until(() => store.status().keyCount === 0));
+      // From when they ran out, even if granting lasted beyond that.
+      return [performance.now() - endMs, ...pause];
     },
   };
 }

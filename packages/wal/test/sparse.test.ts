@@ -1,7 +1,15 @@
 import { isDiskFull } from "@quorate/core";
 import { expect, test } from "vitest";
 import { type DiskFault, MemoryDisk } from "../src/testing.ts";
-import { coin, Harness, keepsAll, losesAll, segmentNames, type Step } from "./harness.ts";
+import {
+  coin,
+  Harness,
+  keepsAll,
+  losesAll,
+  segmentNames,
+  type Step,
+  storeSnapshot,
+} from "./harness.ts";
 import { flipped, repair } from "./repairing.ts";
 
 const long: Step = { append: [150_000, 150_000], isCommitted: true };
@@ -54,6 +62,54 @@ test("segments are filled again once batches are short", async () => {
   const log = await newLog();
   await log.run([long, ...Array.from({ length: 40 }, () => ({ append: [15_000] }))]);
   expect(await holesOf(log)).toEqual([false, expect.anything(), true, false]);
+});
+
+test("a log that has calmed down leaves its sparse files", async () => {
+  const log = await newLog();
+  await log.run([long]);
+  for (let count = 0; count < 24; count++) {
+    await log.run([short]);
+    await log.wal.prepare();
+  }
+  expect(await holesOf(log)).toEqual([false, true, true, false]);
+  const damaged = await changed(log, 4, (bytes) => bytes.slice().fill(0, 1024, 4096));
+  await expect(damaged.look()).rejects.toMatchObject({ code: "corrupt" });
+  await log.fork(log.disk.afterPowerLoss(losesAll)).survive();
+});
+
+test("cutting off a torn batch harms no batch before it, even if only the zeros of the cut last", async () => {
+  const log = await newLog();
+  await log.run([long, short]);
+  await log.wal.prepare();
+  const [, name = ""] = await segmentNames(log.disk);
+  const before = log.disk.readFile(name).slice();
+  const { durable } = log;
+  await log.run([{ append: [5000] }]);
+  const torn = await changed(log, 2, (bytes) => {
+    const lost = bytes.findIndex((byte, offset) => byte !== before[offset]) + 2048;
+    return Uint8Array.from(bytes, (byte, offset) =>
+      offset < lost - (lost % 512) ? byte : (before[offset] ?? 0),
+    );
+  });
+  torn.durable = durable;
+  torn.pending = durable;
+  await torn.open();
+  await torn.run([short]);
+  await torn.fork(torn.disk.afterPowerLoss(({ kind }) => kind !== "size")).survive();
+});
+
+test("a start that must complete an install in a sparse file gives up the reserve for it", async () => {
+  const log = await newLog();
+  await log.run([long]);
+  await log.wal.prepare();
+  await storeSnapshot(log.snapshots, { term: 2, index: 9 });
+  const disk = log.disk.afterKill();
+  let writeCount = 0;
+  // The first write is that of the last batch over itself.
+  disk.intercept = ({ kind, name }) =>
+    kind === "write" && name.endsWith(".wal") && ++writeCount === 2 ? "full" : undefined;
+  const { wal } = await log.fork(disk).look();
+  expect([wal.base.index, writeCount]).toEqual([9, 3]);
 });
 
 test.each<[string, number, number | "growing"]>([

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { newEntry } from "@quorate/core";
 import { openWal, type Reserve, type Wal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { growingOptions, walOptions } from "../../../wal/test/harness.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { DiskBudget } from "./budget.ts";
@@ -93,37 +93,64 @@ test.each([1999, 2000])(
   },
 );
 
+/** A guard whose log has just outgrown the reserve, on a disk that reports `freeBytes`. */
+async function outgrown(disk: MemoryDisk, freeBytes: number, host: Partial<DiskGuardHost> = {}) {
+  const { wal: log, reserve, snapshots: store } = await openWal(disk, growingOptions);
+  const budget = new DiskBudget({
+    log,
+    store,
+    reserve,
+    freeBytes: async () => freeBytes,
+    isBusy: () => false,
+    growthBytes: () => 0,
+  });
+  const clock = new ManualClock();
+  const guard = new DiskGuard(
+    { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
+    { ...hostOf(log, reserve), budget, isStoring: () => false, ...host },
+  );
+  onTestFinished(() => guard.stop().then(() => log.close()));
+  const entries = [newEntry({ term: 1, index: 1 }, "command", new Uint8Array(1_200_000))];
+  await guard.append({ entries, hardState: { term: 1, vote: 0, commitIndex: 0 } });
+  /** The mebibytes of the reserve, and then half a second passes. */
+  return async (): Promise<number> => {
+    await setImmediate();
+    const mebibytes = Math.floor(reserve.bytes / 2 ** 20);
+    clock.advance(500);
+    return mebibytes;
+  };
+}
+
 test.each([
   [2 ** 40, [1, 2, 3]],
   [2 ** 29, [4, 4, 4]],
 ])(
   "DiskGuard lets the reserve follow the log, slowly if %i bytes are plenty",
-  async (freeBytes, mebibytes) => {
-    const { wal: log, reserve, snapshots: store } = await openWal(new MemoryDisk(), growingOptions);
-    const budget = new DiskBudget({
-      log,
-      store,
-      reserve,
-      freeBytes: async () => freeBytes,
-      isBusy: () => false,
-      growthBytes: () => 0,
-    });
-    const clock = new ManualClock();
-    const guard = new DiskGuard(
-      { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
-      { ...hostOf(log, reserve), budget, isStoring: () => false },
-    );
-    const entries = [newEntry({ term: 1, index: 1 }, "command", new Uint8Array(1_200_000))];
-    await guard.append({ entries, hardState: { term: 1, vote: 0, commitIndex: 0 } });
-    for (const wanted of mebibytes) {
-      await setImmediate();
-      expect(Math.floor(reserve.bytes / 2 ** 20)).toBe(wanted);
-      clock.advance(500);
-    }
-    await guard.stop();
-    await log.close();
+  async (freeBytes, wanted) => {
+    const next = await outgrown(new MemoryDisk(), freeBytes);
+    expect([await next(), await next(), await next()]).toEqual(wanted);
   },
 );
+
+test("DiskGuard lets the reserve of an idle log grow after a snapshot", async () => {
+  let isStoring = true;
+  const next = await outgrown(new MemoryDisk(), 2 ** 40, { isStoring: () => isStoring });
+  expect([await next(), await next()]).toEqual([0, 0]);
+  isStoring = false;
+  expect([await next(), await next()]).toEqual([0, 1]);
+});
+
+test("DiskGuard compacts if the reserve is refused on a disk that reports plenty of room", async () => {
+  const disk = new MemoryDisk();
+  disk.intercept = ({ kind, name }) =>
+    kind === "write" && name === "reserve" ? "full" : undefined;
+  const extents: string[] = [];
+  const next = await outgrown(disk, 2 ** 40, {
+    compact: async (extent) => extents.push(extent) < 0,
+  });
+  await next();
+  expect(extents).toEqual(["all"]);
+});
 
 test("DiskGuard does not repeat an early snapshot that has failed before the log has grown", async () => {
   const { wal: log, reserve, snapshots: store } = await openWal(new MemoryDisk(), growingOptions);

@@ -270,6 +270,7 @@ export class DiskGuard {
     const { reserve, budget } = this.#host;
     if (budget?.isTight === true && !reserve.isOutgrown) this.#work(() => this.#relieve());
     else if (!this.#host.isStoring()) this.#work(() => this.#growReserve());
+    else if (budget?.isRoomy === true && reserve.isOutgrown) this.#pause.start();
   }
 
   /** Updates the budget if that is due, and acts on it. */

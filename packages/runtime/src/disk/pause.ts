@@ -18,9 +18,9 @@ export class GrowthPause {
     return this.#timer !== undefined;
   }
 
-  /** Does not keep a process alive. */
+  /** Unless it is running. Does not keep a process alive. */
   start(): void {
-    this.#timer = this.#clock.setTimer(pauseMs, () => {
+    this.#timer ??= this.#clock.setTimer(pauseMs, () => {
       this.#timer = undefined;
       this.#onEnd();
     });

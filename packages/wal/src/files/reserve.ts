@@ -170,9 +170,11 @@ export class Reserve {
     return true;
   }
 
-  /** Like `grow`, but by no more than a mebibyte. @internal */
-  growSlightly(): Promise<boolean> {
-    return this.#serial.take(() => this.#growBy(chunkBytes));
+  /** Like `grow`, but by no more than a mebibyte. After a refusal, it is still outgrown. @internal */
+  async growSlightly(): Promise<boolean> {
+    const hasGrown = await this.#serial.take(() => this.#growBy(chunkBytes));
+    if (!hasGrown) this.#refusedBytes = 0;
+    return hasGrown;
   }
 
   /**

@@ -36,8 +36,8 @@ export interface AppendOptions {
    */
   readonly makesDo?: boolean;
   /**
-   * Called when there is no room to write into a segment, although it is allocated: see `Reserve.spareBytes`.
-   * The write is repeated when this resolves. If it rejects, the log is dead.
+   * Called when there is no room to write into a segment that exists: it is sparse, or see
+   * `Reserve.spareBytes`. The write is repeated when this resolves. If it rejects, the log is dead.
    *
    * @default the log is dead at once
    */

@@ -258,7 +258,10 @@ async function resetLog(wal: Wal, base: EntryId, reserve: Reserve): Promise<void
     hardState: hardStateAfterReset(wal.hardState, base),
     reset: base,
   };
-  await reserve.lend(() => wal.append(append, { makesDo: true }));
+  const untilRoom = async (): Promise<void> => {
+    if (!(await reserve.giveUp())) throw new RaftError("disk_full", "there is no room for the log");
+  };
+  await reserve.lend(() => wal.append(append, { makesDo: true, untilRoom }));
 }
 
 async function openSpare(

@@ -175,7 +175,7 @@ export class Wal {
       let segment = this.#segments.at(-1);
       let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
       this.#next.onBatch(length);
-      if (segment === undefined || !hasRoom(segment, length)) {
+      if (segment === undefined || !hasRoom(segment, length) || this.#next.replaces(segment)) {
         next = await this.#next.take(entries, records, options.makesDo ?? false);
         segment = next.segment;
         length = batchBytesIn(segment.header, entries, records);

@@ -162,9 +162,11 @@ async function preallocate(file: DiskFile, header: SegmentHeader, size: number):
  * Closes the file of a segment once the next one has a batch, and cuts off what a crash left at its end. If
  * the power fails on the way, zeros may be left there; but now nothing depends on that any more.
  */
-export async function finishSegment(file: DiskFile, { size }: Segment): Promise<void> {
+export async function finishSegment(file: DiskFile, { header, size }: Segment): Promise<void> {
+  // In a sparse file, zeros in a stamp would take the end of the last batch with them.
+  const length = header.isSparse ? roundUp(size, sectorBytes) : size;
   try {
-    if ((await file.size()) > size) await file.truncate(size);
+    if ((await file.size()) > length) await file.truncate(length);
   } finally {
     await file.close();
   }

@@ -58,6 +58,8 @@ interface Sizes {
  * second write, for the file system's journal, which then costs less than writing every byte twice.
  */
 const sparseBatchBytesMin = 32 * 1024;
+/** Below this mean, it moves on from a sparse file to a filled one, in which more damage is detected. */
+const calmBatchBytes = sparseBatchBytesMin / 8;
 /** How much the latest batch counts in that mean. */
 const latestShare = 1 / 8;
 
@@ -136,10 +138,16 @@ export class NextSegment {
     this.#spare = { kind: "none" };
   }
 
+  /** Whether the next batch goes to the next segment, even if `current` has room for it. */
+  replaces(current: Segment): boolean {
+    return this.#isLeaving(current) && this.#spare.kind === "ready";
+  }
+
   /** Starts creating the next segment once half of `current` is used, so that no append waits for it. */
   maybePrepare(current: Segment): void {
     const isHalfUsed = 2 * (current.end - segmentHeaderBytes) >= current.size - segmentHeaderBytes;
-    if (this.#spare.kind === "none" && !this.#isShortOfRoom && isHalfUsed) this.#makeSpare();
+    const isDue = isHalfUsed || this.#isLeaving(current);
+    if (this.#spare.kind === "none" && !this.#isShortOfRoom && isDue) this.#makeSpare();
   }
 
   /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */
@@ -162,6 +170,11 @@ export class NextSegment {
 
   get #sequence(): number {
     return (this.#host.segments.at(-1)?.header.sequence ?? 0) + 1;
+  }
+
+  /** Not before it has a batch: only one segment may follow the last batch. */
+  #isLeaving({ header, lowest }: Segment): boolean {
+    return header.isSparse && lowest !== undefined && this.#batchBytes < calmBatchBytes;
   }
 
   /** Only on a disk that is known to have plenty of room, and never if the length of segments is given. */
