@@ -6,6 +6,7 @@ import {
   Harness,
   keepsAll,
   losesAll,
+  newRandom,
   segmentNames,
   type Step,
   storeSnapshot,
@@ -191,3 +192,31 @@ test("an append to a sparse file waits for room", async () => {
   const found = await log.fork(log.disk.afterPowerLoss(losesAll)).look();
   expect(found.storage.hardState).toEqual(hardState);
 });
+
+test.each([1, 2, 3, 4])(
+  "bursts, calm, compactions and power failures in any order (seed %i)",
+  async (seed) => {
+    const random = newRandom(seed);
+    const below = (count: number): number => Math.floor(random() * count);
+    let log = await newLog();
+    log.recycles = true;
+    for (let life = 0; life < 8; life++) {
+      const target = log.disk.operationCount + 1 + below(50);
+      log.disk.intercept = ({ number }) => (number === target ? "kill-after" : undefined);
+      while (log.disk.operationCount < target) {
+        const burst: Step = { append: [40_000 + below(250_000)], isCommitted: true };
+        const calm = Array.from({ length: 12 }, () => short);
+        const compact = { compact: log.wal.committedIndex };
+        const steps = [[burst], [burst, short], calm, [short, compact]][below(4)] ?? [];
+        const error = await log.run(steps).catch((thrown: unknown) => thrown);
+        if (error === undefined) continue;
+        expect(error).toMatchObject({ code: "storage_failed" });
+        break;
+      }
+      log = log.fork(log.disk.afterPowerLoss(coin(below(1000))));
+      await log.open();
+      log.wal.limitSegments(plenty);
+    }
+    await log.close();
+  },
+);
