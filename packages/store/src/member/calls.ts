@@ -151,7 +151,13 @@ export class StoreCalls implements GuardedStore {
     const deadline = views.deadlineOf(options);
     // A process that has just begun must not count in a key whose time ran out before.
     const mayBeOverdue = checkpoints.mayBeOverdue || group.node.leader === none;
-    if (mayBeOverdue) await views.fresh(deadline.left);
+    if (mayBeOverdue) {
+      const endMs = group.clock.now() + deadline.left.timeoutMs;
+      await views.fresh(deadline.left);
+      // A write that begins only now would end late, and leave its outcome unknown.
+      if (group.clock.now() >= endMs)
+        throw new RaftError("unavailable", "no leader answered in time");
+    }
     const written = await writes.submit(
       step,
       mayBeOverdue ? { ...options, ...deadline.left } : options,
