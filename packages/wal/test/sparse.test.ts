@@ -78,7 +78,7 @@ test("a log that has calmed down leaves its sparse files", async () => {
   await log.fork(log.disk.afterPowerLoss(losesAll)).survive();
 });
 
-test("cutting off a torn batch harms no batch before it, even if only the zeros of the cut last", async () => {
+test("cutting off a torn batch harms no batch before it, even if only its zeros last", async () => {
   const log = await newLog();
   await log.run([long, short]);
   await log.wal.prepare();

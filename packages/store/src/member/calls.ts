@@ -155,8 +155,9 @@ export class StoreCalls implements GuardedStore {
       const endMs = group.clock.now() + deadline.left.timeoutMs;
       await views.fresh(deadline.left);
       // A write that begins only now would end late, and leave its outcome unknown.
-      if (group.clock.now() >= endMs)
+      if (group.clock.now() >= endMs) {
         throw new RaftError("unavailable", "no leader answered in time");
+      }
     }
     const written = await writes.submit(
       step,
