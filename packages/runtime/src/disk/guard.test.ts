@@ -142,12 +142,15 @@ test("DiskGuard lets the reserve of an idle log grow after a snapshot", async ()
 
 test("DiskGuard compacts if the reserve is refused on a disk that reports plenty of room", async () => {
   const disk = new MemoryDisk();
-  disk.intercept = ({ kind, name }) =>
-    kind === "write" && name === "reserve" ? "full" : undefined;
   const extents: string[] = [];
   const next = await outgrown(disk, 2 ** 40, {
     compact: async (extent) => extents.push(extent) < 0,
   });
+  // From the second step on, the length of the log stays the same.
+  await next();
+  disk.intercept = ({ kind, name }) =>
+    kind === "write" && name === "reserve" ? "full" : undefined;
+  await next();
   await next();
   expect(extents).toEqual(["all"]);
 });
