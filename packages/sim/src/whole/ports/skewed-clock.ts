@@ -21,8 +21,8 @@ const wallStartMs = 1_700_000_000_000;
  * The clock of one process. It may run fast or slow, and jump ahead, but never goes back. It counts whole
  * microseconds, so that rounding is the same on every platform. Deferred work runs a moment later, in order.
  *
- * The time of day follows it, including its rate and jumps, with two exceptions: only the time of day
- * continues while the machine is suspended, and somebody may set it.
+ * The time of day starts right, and then follows it, including its rate and jumps, with two exceptions: only
+ * the time of day continues while the machine is suspended, and somebody may set it.
  */
 export class SkewedClock implements Clock {
   readonly #timeline: Timeline;
@@ -37,7 +37,7 @@ export class SkewedClock implements Clock {
   /** What this clock showed when its process last went on after a pause, or when the clock last jumped. */
   #wokeAt: Microseconds = 0;
   /** How far the time of day is ahead of the clock, without the current suspension. */
-  #wallAhead: Microseconds = 0;
+  #wallAhead: Microseconds;
 
   /** `deferUs` is how long deferred work waits: at least 1, so that time passes. */
   constructor(
@@ -50,6 +50,7 @@ export class SkewedClock implements Clock {
     this.#life = life;
     this.#deferUs = Math.max(1, deferUs);
     this.#worldStart = timeline.now;
+    this.#wallAhead = timeline.now;
     this.#ratePerMille = ratePerMille;
   }
 
