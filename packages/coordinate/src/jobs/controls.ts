@@ -165,7 +165,7 @@ export class JobControls {
   async #writeIf(comparison: Comparison, operation: Operation): Promise<boolean> {
     const { result } = await this.#connection.write(
       { kind: "transaction", comparisons: [comparison], success: [operation], failure: [] },
-      this.#steps.next,
+      this.#steps.nextWrite(),
     );
     return result.kind === "transaction" && result.succeeded;
   }

@@ -229,7 +229,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     if (!fitsAnyOrigin && originCount !== this.life.originCount) {
       throw new RaftError("unavailable", "this instance has joined another group meanwhile");
     }
-    return make(this.#current.replica, { ...options, ...deadline.left });
+    return make(this.#current.replica, { ...options, ...deadline.leftToWrite() });
   }
 
   /** The end of a replica is not that of the instance: its callers may try again. */

@@ -21,10 +21,25 @@ export class CallDeadline {
     this.#endMs = clock.now() + this.#timeoutMs;
   }
 
-  /** The options of the next step. */
+  /** The options of the next step, which gets a millisecond even if the time is over. */
   get left(): CallOptions & { readonly timeoutMs: number } {
     const timeoutMs = Math.min(this.#timeoutMs, Math.max(1, this.#endMs - this.#clock.now()));
     return { signal: this.#signal, timeoutMs };
+  }
+
+  /**
+   * The options of the step that may take effect. Throws `unavailable` if the time is over: that step would end
+   * late, and leave its outcome unknown.
+   */
+  leftToWrite(): CallOptions & { readonly timeoutMs: number } {
+    const leftMs = this.#endMs - this.#clock.now();
+    if (leftMs <= 0) {
+      throw new RaftError(
+        "unavailable",
+        `${this.#timeoutMs} ms passed before the write could begin`,
+      );
+    }
+    return { signal: this.#signal, timeoutMs: Math.min(this.#timeoutMs, Math.max(1, leftMs)) };
   }
 
   /** Waits for `what`, a step before the command is proposed. Gives up with `unavailable` or `aborted`. */

@@ -148,4 +148,9 @@ export class Steps extends CallDeadline {
   get next(): CallOptions {
     return this.#hasTimeout ? this.left : { signal: this.left.signal };
   }
+
+  /** The same for a call that may take effect. Throws `unavailable` if the caller's time is over. */
+  nextWrite(): CallOptions {
+    return this.#hasTimeout ? this.leftToWrite() : this.next;
+  }
 }

@@ -111,7 +111,7 @@ export class Counters {
     for (let firstLease: LeaseId | undefined; ;) {
       const result =
         (await this.#refusal(key, limit - cost, steps)) ??
-        (await connection.increment(increment, steps.next)).result;
+        (await connection.increment(increment, steps.nextWrite())).result;
       const value = this.#valueOf(key, result);
       const resetMs = await this.#timeLeft(key, { ...result, value }, windowMs, steps);
       const remaining = Math.min(limit, Math.max(0, limit - value));

@@ -177,11 +177,13 @@ class Update {
     const { clock } = this.#connection.platform;
     const isLeaseOld = this.#lease !== undefined;
     this.#lease ??= await this.#grant();
+    // Before others join the series, who would wait for it.
+    const { signal } = this.#steps.nextWrite();
     const series = new Series(this.#key, current, this.#terms, this.#lease);
     series.add(value);
     if (this.#mayLead && !this.#isAborted) await this.#queue.gather(series, clock.now());
     // The signal of this call must not end the others.
-    const { signal, ...options } = this.#steps.next;
+    const options = { ...this.#steps.next, signal: undefined };
     const isShared = series.length > 1;
     try {
       return await (isShared

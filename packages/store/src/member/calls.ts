@@ -151,17 +151,10 @@ export class StoreCalls implements GuardedStore {
     const deadline = views.deadlineOf(options);
     // A process that has just begun must not count in a key whose time ran out before.
     const mayBeOverdue = checkpoints.mayBeOverdue || group.node.leader === none;
-    if (mayBeOverdue) {
-      const endMs = group.clock.now() + deadline.left.timeoutMs;
-      await views.fresh(deadline.left);
-      // A write that begins only now would end late, and leave its outcome unknown.
-      if (group.clock.now() >= endMs) {
-        throw new RaftError("unavailable", "no leader answered in time");
-      }
-    }
+    if (mayBeOverdue) await views.fresh(deadline.left);
     const written = await writes.submit(
       step,
-      mayBeOverdue ? { ...options, ...deadline.left } : options,
+      mayBeOverdue ? { ...options, ...deadline.leftToWrite() } : options,
     );
     const { isNewLease, lease } = written.result;
     if (isNewLease) await checkpoints.untilFirst(lease, deadline);

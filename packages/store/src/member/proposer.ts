@@ -59,7 +59,7 @@ export class OnceProposer {
       if (this.#session === undefined && !this.#isOpening) void this.#open();
       const what = "a leader: is a majority of the group running?";
       const session = enter() ?? (await this.#waiters.wait(what, deadline, enter));
-      return await session.propose(command, deadline.left);
+      return await session.propose(command, deadline.leftToWrite());
     } finally {
       if (hasPlace) this.#flyingCount -= 1;
       this.#waiters.look(1);
@@ -78,7 +78,7 @@ export class OnceProposer {
         ? { kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key), command }
         : { ...name, stamp, command },
     );
-    const { signal, timeoutMs } = deadline.left;
+    const { signal, timeoutMs } = deadline.leftToWrite();
     const endMs = this.#clock.now() + timeoutMs;
     // Whoever has a session of their own repeats its commands too, perhaps at another member.
     const { index, result } =

@@ -103,7 +103,7 @@ export class Caller {
     if (this.#definition.rehearse) {
       await this.#replica.read({ kind: "rehearse", command }, deadline.left).catch(notApplied);
     }
-    const { result } = await session.propose(command, deadline.left);
+    const { result } = await session.propose(command, deadline.leftToWrite());
     return { format, result };
   }
 
