@@ -262,3 +262,21 @@ test("a peer that takes back what it confirmed starts no second write", async ()
   await socket.take();
   expect([queue.bytes, queue.takenBytes]).toEqual([1, 4]);
 });
+
+test("the sender of a bulk frame is told once the kernel has its last byte", async () => {
+  const socket = new SlowSocket();
+  const queue = new SendQueue(socket, unlimited);
+  const told: string[] = [];
+  queue.push([new Uint8Array(300_000)], "bulk", () => told.push("long"));
+  queue.push([new Uint8Array(10)], "bulk", () => told.push("short"));
+  await turn();
+  await socket.take();
+  queue.push([new Uint8Array(5)], "urgent");
+  expect(told).toEqual([]);
+  await socket.take();
+  expect(told).toEqual(["long"]);
+  await socket.take();
+  expect(told).toEqual(["long"]);
+  await socket.take();
+  expect([told, queue.bytes]).toEqual([["long", "short"], 0]);
+});

@@ -200,10 +200,10 @@ export class NodeFile implements DiskFile {
     return size;
   }
 
-  async read(offset: number, length: number): Promise<Uint8Array> {
-    // Not a Buffer: its `slice` shares memory, whereas that of other byte arrays copies. It need not be
-    // zeroed: only what was read is returned.
-    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
+  async read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array> {
+    // Not a Buffer, whose `slice` shares memory. It need not be zeroed: only what was read is returned.
+    const { buffer, byteOffset } = spare ?? Buffer.allocUnsafeSlow(length);
+    const bytes = new Uint8Array(buffer, byteOffset, length);
     let done = 0;
     while (done < length) {
       const count = await this.#readSome(bytes, done, offset + done);

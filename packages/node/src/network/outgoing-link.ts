@@ -157,8 +157,8 @@ export class OutgoingLink {
   }
 
   /** Queues a frame; returns false if it was dropped. */
-  send(chunks: readonly Uint8Array[], lane: Lane): boolean {
-    return this.#state.kind === "open" && this.#state.queue.push(chunks, lane);
+  send(chunks: readonly Uint8Array[], lane: Lane, onSent?: () => void): boolean {
+    return this.#state.kind === "open" && this.#state.queue.push(chunks, lane, onSent);
   }
 
   /** Like `send`, for an urgent frame that need not wait for the others of its turn. */

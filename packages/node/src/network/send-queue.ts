@@ -31,6 +31,11 @@ export interface SendRate {
   readonly pieceBytesMax?: number | undefined;
 }
 
+interface BulkFrame {
+  readonly chunks: readonly Uint8Array[];
+  readonly onSent: (() => void) | undefined;
+}
+
 /**
  * Frames that wait to be sent on one connection, limited in bytes. Frames that are pushed in the same turn
  * of the event loop are sent in one write. A bulk frame starts only when no urgent frame waits, so an urgent
@@ -41,9 +46,10 @@ export class SendQueue {
   readonly #limits: LaneLimits;
   readonly #urgent = new ChunkQueue();
   /** Bulk frames that have not been started. */
-  readonly #bulk: (readonly Uint8Array[])[] = [];
+  readonly #bulk: BulkFrame[] = [];
   /** The rest of the bulk frame that was started. It goes first, since other frames must not interrupt it. */
   readonly #begun = new ChunkQueue();
+  #onBegunSent: (() => void) | undefined;
   readonly #waiting: Record<Lane, number> = { urgent: 0, bulk: 0 };
   readonly #pieceBytesMax: number | undefined;
   #takenBytes = 0;
@@ -98,15 +104,15 @@ export class SendQueue {
 
   /**
    * Queues one frame. Returns false, and queues nothing, if its lane has no room for it, or the queue has
-   * ended.
+   * ended. Calls `onSent` once the kernel has all of a bulk frame.
    */
-  push(chunks: readonly Uint8Array[], lane: Lane): boolean {
+  push(chunks: readonly Uint8Array[], lane: Lane, onSent?: () => void): boolean {
     const bytes = bytesOf(chunks);
     if (!this.#hasRoom(bytes, lane)) return false;
     if (bytes === 0) return true;
     this.#waiting[lane] += bytes;
     if (lane === "urgent") this.#urgent.push(chunks);
-    else this.#bulk.push(chunks);
+    else this.#bulk.push({ chunks, onSent });
     if (!this.#busy) {
       this.#busy = true;
       process.nextTick(this.#flush);
@@ -181,6 +187,10 @@ export class SendQueue {
     this.#takenBytes += writing.urgent + writing.bulk;
     writing.urgent = 0;
     writing.bulk = 0;
+    if (this.#onBegunSent !== undefined && this.#begun.isEmpty) {
+      this.#onBegunSent();
+      this.#onBegunSent = undefined;
+    }
     if (!this.#isUnconfirmed) this.#flush();
   };
 
@@ -192,7 +202,8 @@ export class SendQueue {
     const urgent = this.#urgent.take(batch, bytesMax - bulk);
     const next = urgent + bulk === 0 ? this.#bulk.shift() : undefined;
     if (next !== undefined) {
-      this.#begun.push(next);
+      this.#begun.push(next.chunks);
+      this.#onBegunSent = next.onSent;
       bulk = this.#begun.take(batch, bytesMax);
     }
     this.#writing.urgent = urgent;
@@ -212,6 +223,10 @@ class ChunkQueue {
   readonly #chunks: Uint8Array[] = [];
   /** How many of `#chunks` have been taken, counted from the first. */
   #takenCount = 0;
+
+  get isEmpty(): boolean {
+    return this.#takenCount === this.#chunks.length;
+  }
 
   push(chunks: readonly Uint8Array[]): void {
     for (const chunk of chunks) if (chunk.length > 0) this.#chunks.push(chunk);

@@ -202,13 +202,15 @@ export class TcpNetwork implements Network {
     for (const [id, link] of this.#links) if (!this.#book.isRecorded(id)) link.introduceAgain();
   }
 
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
+  send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
     const link = this.#links.get(to);
     if (link === undefined) return false;
     const type = frameTypeOf(chunks);
     // A replica, or a host, has already collected the messages of its turn.
     if (type === "raft" || type === "groups") return link.sendAtOnce(chunks);
-    return link.send(chunks, type === "snapshot-chunk" ? "bulk" : "urgent");
+    return type === "snapshot-chunk"
+      ? link.send(chunks, "bulk", onSent)
+      : link.send(chunks, "urgent");
   }
 
   async answers(peer: NodeId, timeoutMs: number): Promise<boolean> {

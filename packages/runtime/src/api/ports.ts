@@ -81,9 +81,10 @@ export interface Network {
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void>;
   /**
    * Takes one encoded frame, in `chunks`, for `to`. Returns false if it was dropped because the peer is not
-   * connected or its queue is full. Never waits and never throws. The bytes must not change afterwards.
+   * connected or its queue is full. Never waits and never throws. The bytes must not change afterwards,
+   * until the network calls `onSent`, which it need not do.
    */
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
+  send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean;
   /**
    * Finds out whether the machine of `peer` still answers, even if its process is busy. Resolves to false if
    * it has not answered within `timeoutMs` milliseconds, or cannot be reached. Never rejects. A network that

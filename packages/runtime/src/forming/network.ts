@@ -44,8 +44,8 @@ export class InstanceNetwork extends WrappedNetwork {
     return this.#network.open(this.#tellingMoves(receiver), incarnation);
   }
 
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
-    return this.#network.send(to, chunks);
+  send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
+    return this.#network.send(to, chunks, onSent);
   }
 
   override setPeers(peers: readonly Peer[]): void {

@@ -38,9 +38,9 @@ export class CountedNetwork extends WrappedNetwork {
     return this.#network.open(counting, incarnation);
   }
 
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
+  send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
     const { sent } = this;
-    if (!this.#network.send(to, chunks)) {
+    if (!this.#network.send(to, chunks, onSent)) {
       sent.droppedFrames++;
       return false;
     }

@@ -13,7 +13,7 @@ export abstract class WrappedNetwork implements Network {
 
   abstract open(receiver: Receiver, incarnation?: Uint8Array): Promise<void>;
 
-  abstract send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
+  abstract send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean;
 
   answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
     return this.#network.answers?.(peer, timeoutMs) ?? Promise.resolve(true);

@@ -5,7 +5,7 @@ import { type SnapshotChunks, SnapshotContent } from "./content.ts";
 async function takeAll(content: SnapshotContent, length: number): Promise<Uint8Array[]> {
   const pieces: Uint8Array[] = [];
   for (;;) {
-    const piece = await content.take(length);
+    const piece = await content.readInto(new Uint8Array(length));
     if (piece.length === 0) return pieces;
     pieces.push(piece);
   }
@@ -73,11 +73,11 @@ test("SnapshotContent.close lets the state machine know, unless it knows", async
     },
   };
   const content = new SnapshotContent(chunks);
-  await content.take(1);
+  await content.readInto(new Uint8Array(1));
   await content.close();
   await content.close();
   expect(endCount).toBe(1);
-  expect(await content.take(1)).toHaveLength(0);
+  expect(await content.readInto(new Uint8Array(1))).toHaveLength(0);
 
   const whole = new SnapshotContent(chunks);
   await takeAll(whole, 1);

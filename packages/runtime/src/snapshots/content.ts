@@ -20,11 +20,11 @@ export class SnapshotContent {
   }
 
   /**
-   * The next `length` bytes, or all remaining ones if there are fewer; empty at the end. They belong to the
-   * caller. Rejects with `snapshot_failed` if the state machine throws, or returns anything but bytes.
+   * Fills `piece` with the next bytes, and returns it; only its beginning if fewer remain. Rejects with
+   * `snapshot_failed` if the state machine throws, or returns anything but bytes.
    */
-  async take(length: number): Promise<Uint8Array> {
-    const piece = new Uint8Array(length);
+  async readInto(piece: Uint8Array): Promise<Uint8Array> {
+    const { length } = piece;
     let filled = 0;
     while (filled < length) {
       if (this.#takenBytes === this.#chunk.length && !(await this.#next())) break;
@@ -33,7 +33,7 @@ export class SnapshotContent {
       filled += part.length;
       this.#takenBytes += part.length;
     }
-    return filled < length ? piece.slice(0, filled) : piece;
+    return piece.subarray(0, filled);
   }
 
   /** Stops reading, and lets the state machine know. Rejects with `snapshot_failed`. */

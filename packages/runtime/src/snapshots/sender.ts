@@ -130,8 +130,12 @@ export class SnapshotSender {
         open: () => this.#open(() => this.#streams.get(peer)?.purpose.streamId === streamId),
         sendOffer: (to, offer) =>
           this.#host.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
-        sendChunk: (to, chunk) =>
-          this.#host.network.send(to, encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk))),
+        sendChunk: (to, chunk, onSent) =>
+          this.#host.network.send(
+            to,
+            encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk)),
+            onSent,
+          ),
         onEnded: (ended, ending) => this.#onEnded(ended, ending),
         resume: (work) => this.#host.resume(work),
       },

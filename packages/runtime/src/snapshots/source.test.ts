@@ -16,17 +16,19 @@ const pinned = {
   release: async (): Promise<void> => {},
 };
 
+const spare = new Uint8Array(74);
+
 test("PinnedSource lets other work go first while it skips what the follower has", async () => {
   let pauseCount = 0;
   const source = new PinnedSource(metadata, pinned, async () => {
     pauseCount++;
   });
-  expect(await source.read(0, 10)).toHaveLength(10);
-  expect(await source.read(10, 10)).toHaveLength(10);
+  expect(await source.read(0, 10, spare)).toHaveLength(10);
+  expect(await source.read(10, 10, spare)).toHaveLength(10);
   expect(pauseCount).toBe(0);
-  expect((await source.read(35, 10))[0]).toBe(35);
+  expect((await source.read(35, 10, spare))[0]).toBe(35);
   expect(pauseCount).toBe(2);
-  expect((await source.read(30, 10))[0]).toBe(30);
+  expect((await source.read(30, 10, spare))[0]).toBe(30);
   expect(pauseCount).toBe(5);
   await source.close();
 });
@@ -34,6 +36,6 @@ test("PinnedSource lets other work go first while it skips what the follower has
 test("PinnedSource skips nothing more once its stream has ended", async () => {
   const ended = new Error("ended");
   const source = new PinnedSource(metadata, pinned, () => Promise.reject(ended));
-  await expect(source.read(30, 10)).rejects.toBe(ended);
+  await expect(source.read(30, 10, spare)).rejects.toBe(ended);
   await source.close();
 });

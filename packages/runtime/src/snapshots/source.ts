@@ -5,6 +5,9 @@ import type { Random } from "../api/ports.ts";
 import { orFailed, SnapshotContent } from "./content.ts";
 import type { PinnedState } from "../api/state-machine.ts";
 
+/** Room for what a file has between the bytes of a chunk. */
+export const spareExtraBytes = 64;
+
 /** A snapshot that can be sent. Calls of `read` must not overlap. */
 export interface SnapshotSource {
   /** The last entry that it covers, and the configuration at that entry. */
@@ -16,10 +19,10 @@ export interface SnapshotSource {
   readonly bytes: number;
   /**
    * The content from `offset`: `length` bytes, or all remaining ones if there are fewer. The bytes belong to
-   * the caller. Cheap if it continues where the last call ended; otherwise it may have to read everything
-   * before `offset`.
+   * the caller, and may be in `spare`, which has `spareExtraBytes` more than `length`. Cheap if it continues
+   * where the last call ended; otherwise it may have to read everything before `offset`.
    */
-  read(offset: number, length: number): Promise<Uint8Array>;
+  read(offset: number, length: number, spare: Uint8Array): Promise<Uint8Array>;
   /** The CRC-32C of the whole content. Known once everything has been read. */
   readonly checksum: number;
   /** Releases it. Called once, when no call is in progress. */
@@ -35,7 +38,7 @@ export function storedSource(reader: SnapshotReader): SnapshotSource {
     id,
     bytes: contentBytes,
     checksum,
-    read: (offset, length) => reader.read(offset, length),
+    read: (offset, length, spare) => reader.read(offset, length, spare),
     close: () => reader.close(),
   };
 }
@@ -76,7 +79,7 @@ export class PinnedSource implements SnapshotSource {
     return this.#checksum;
   }
 
-  async read(offset: number, length: number): Promise<Uint8Array> {
+  async read(offset: number, length: number, spare: Uint8Array): Promise<Uint8Array> {
     if (offset < this.#position) {
       await this.#content?.close();
       this.#content = undefined;
@@ -85,13 +88,14 @@ export class PinnedSource implements SnapshotSource {
     }
     this.#content ??= await orFailed(() => new SnapshotContent(this.#pinned.chunks()));
     while (this.#position < offset) {
-      const passed = await this.#take(this.#content, Math.min(length, offset - this.#position));
+      const passedBytes = Math.min(length, offset - this.#position);
+      const passed = await this.#take(this.#content, spare.subarray(0, passedBytes));
       if (passed.length === 0) {
         throw new RaftError("snapshot_failed", `the pinned state is shorter than ${offset} bytes`);
       }
       await this.#pause();
     }
-    return this.#take(this.#content, length);
+    return this.#take(this.#content, spare.subarray(0, length));
   }
 
   async close(): Promise<void> {
@@ -102,8 +106,8 @@ export class PinnedSource implements SnapshotSource {
     }
   }
 
-  async #take(content: SnapshotContent, length: number): Promise<Uint8Array> {
-    const piece = await content.take(length);
+  async #take(content: SnapshotContent, into: Uint8Array): Promise<Uint8Array> {
+    const piece = await content.readInto(into);
     this.#position += piece.length;
     this.#checksum = crc32c(piece, this.#checksum);
     return piece;

@@ -15,13 +15,15 @@ class SlowSource implements SnapshotSource {
   readonly bytes = 40;
   readonly checksum = 7;
   readonly offsets: number[] = [];
+  readonly spares = new Set<Uint8Array>();
   isClosed = false;
   #finish: (() => void) | undefined;
 
-  read(offset: number, length: number): Promise<Uint8Array> {
+  read(offset: number, length: number, spare: Uint8Array): Promise<Uint8Array> {
     expect(this.#finish).toBeUndefined();
     expect(this.isClosed).toBe(false);
     this.offsets.push(offset);
+    this.spares.add(spare);
     const data = Uint8Array.from({ length: 40 }, (_, at) => at).slice(offset, offset + length);
     return new Promise((resolve) => {
       this.#finish = () => resolve(data);
@@ -55,14 +57,14 @@ async function newStream(
   stream: SnapshotStream;
   sent: SnapshotChunk[];
   told: string[];
-  network: { hasRoom: boolean };
+  network: { hasRoom: boolean; onSent: (() => void)[] };
   more: (received: number) => Promise<void>;
 }> {
   const clock = new ManualClock();
   const source = new SlowSource();
   const sent: SnapshotChunk[] = [];
   const told: string[] = [];
-  const network = { hasRoom: true };
+  const network = { hasRoom: true, onSent: new Array<() => void>() };
   const resume = (work: () => void): void => work();
   const stream = new SnapshotStream(
     { peer: 2, streamId: 5, term: 1, index: 8 },
@@ -82,7 +84,8 @@ async function newStream(
         told.push("offer");
         return true;
       },
-      sendChunk: (_, chunk) => {
+      sendChunk: (_, chunk, onSent) => {
+        network.onSent.push(onSent);
         if (network.hasRoom) sent.push(chunk);
         return network.hasRoom;
       },
@@ -226,4 +229,16 @@ test("a state that takes long to pin and to read is not held against the followe
   for (let second = 0; second < 4; second++) clock.advance(1000);
   expect(told.at(-1)).toBe("given-up");
   await stream.cancel();
+});
+
+test("a stream uses the memory of a chunk again once the network has let go of it, not before", async () => {
+  const { source, network, more } = await newStream();
+  await more(0);
+  for (let read = 0; read < 2; read++) await source.finish();
+  await more(10);
+  expect([source.offsets.length, source.spares.size]).toEqual([3, 3]);
+  await source.finish();
+  network.onSent[0]?.();
+  await more(20);
+  expect([source.offsets.length, source.spares.size]).toEqual([4, 3]);
 });

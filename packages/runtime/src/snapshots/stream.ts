@@ -2,7 +2,7 @@ import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core"
 import type { SnapshotChunk, SnapshotOffer, SnapshotReceipt } from "@quorate/wire";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
-import type { SnapshotSource } from "./source.ts";
+import { type SnapshotSource, spareExtraBytes } from "./source.ts";
 import type { SnapshotThrottle, ThrottleTicket } from "./throttle.ts";
 
 /** How a stream ended: either the follower has the snapshot, or there is a reason why it was given up. */
@@ -19,7 +19,8 @@ export interface SnapshotStreamHost {
   open(): Promise<SnapshotSource>;
   /** Returns false if the frame was certainly not sent. */
   sendOffer(to: NodeId, offer: SnapshotOffer): boolean;
-  sendChunk(to: NodeId, chunk: SnapshotChunk): boolean;
+  /** May call `onSent` once the data of `chunk` is no longer needed. */
+  sendChunk(to: NodeId, chunk: SnapshotChunk, onSent: () => void): boolean;
   /** The stream has ended, and does nothing more. Called once, unless the stream was cancelled. */
   onEnded(stream: SnapshotStream, ending: StreamEnding): void;
   /** Runs `work` as a separate event. */
@@ -45,6 +46,12 @@ type Phase =
   | "offered"
   | "streaming"
   | "over";
+
+/** The data of a chunk, and the memory that it may be in. */
+interface Piece {
+  readonly data: Uint8Array;
+  readonly spare: Uint8Array;
+}
 
 /** How long to wait when the network did not accept a chunk, in milliseconds. */
 const blockedMs = 20;
@@ -82,6 +89,8 @@ export class SnapshotStream {
   #blockedTimer: Timer | undefined;
   #ticket: ThrottleTicket | undefined;
   #isReading = false;
+  /** The memory of chunks that have left: V8 collects its whole heap for every few megabytes of new ones. */
+  readonly #spares: Uint8Array[] = [];
   /** Settles when the current read, if any, is over; never rejects. */
   #inFlight: Promise<void>;
   #closing: Promise<void> | undefined;
@@ -210,26 +219,27 @@ export class SnapshotStream {
     if (this.#sentBytes + chunkBytes - this.#ackedBytes > windowBytes) return;
     this.#isReading = true;
     const pass = this.#passCount;
-    this.#inFlight = source.read(this.#sentBytes, chunkBytes).then(
-      (data) => this.#host.resume(() => this.#onRead(source, data, pass)),
+    const spare = this.#spares.pop() ?? new Uint8Array(chunkBytes + spareExtraBytes);
+    this.#inFlight = source.read(this.#sentBytes, chunkBytes, spare).then(
+      (data) => this.#host.resume(() => this.#onRead(source, { data, spare }, pass)),
       (error: unknown) => this.#host.resume(() => this.#onReadFailed(error)),
     );
   }
 
-  #onRead(source: SnapshotSource, data: Uint8Array, pass: number): void {
+  #onRead(source: SnapshotSource, piece: Piece, pass: number): void {
     this.#isReading = false;
     if (pass !== this.#passCount) {
       this.#pump();
       return;
     }
     const { throttle } = this.#host;
-    if (throttle.tryTake(data.length)) {
-      this.#send(source, data);
+    if (throttle.tryTake(piece.data.length)) {
+      this.#send(source, piece);
       return;
     }
-    this.#ticket = throttle.wait(data.length, () => {
+    this.#ticket = throttle.wait(piece.data.length, () => {
       this.#ticket = undefined;
-      this.#send(source, data);
+      this.#send(source, piece);
     });
   }
 
@@ -238,18 +248,19 @@ export class SnapshotStream {
     if (this.#phase !== "over") this.#giveUp(error);
   }
 
-  #send(source: SnapshotSource, data: Uint8Array): void {
+  #send(source: SnapshotSource, piece: Piece): void {
+    const { data, spare } = piece;
     const { peer, streamId } = this.purpose;
     const offset = this.#sentBytes;
     const last = data.length < this.#host.options.snapshotChunkBytes;
     const chunk: SnapshotChunk = last
       ? { streamId, offset, data, last, checksum: source.checksum }
       : { streamId, offset, data, last };
-    if (!this.#host.sendChunk(peer, chunk)) {
+    if (!this.#host.sendChunk(peer, chunk, () => this.#spares.push(spare))) {
       this.#blockedTimer = this.#host.clock.setTimer(blockedMs, () =>
         this.#host.resume(() => {
           this.#blockedTimer = undefined;
-          this.#send(source, data);
+          this.#send(source, piece);
         }),
       );
       return;

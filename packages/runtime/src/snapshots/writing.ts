@@ -16,8 +16,9 @@ export async function writeSnapshot(
   const content = new SnapshotContent(chunks);
   const writer = await store.create(metadata);
   try {
+    const memory = new Uint8Array(pieceBytes);
     for (;;) {
-      const piece = await content.take(pieceBytes);
+      const piece = await content.readInto(memory);
       if (piece.length > 0) await writer.write(piece);
       if (piece.length < pieceBytes) break;
       await pause();

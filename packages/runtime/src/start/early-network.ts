@@ -67,8 +67,8 @@ export class EarlyNetwork extends WrappedNetwork {
     if (this.#removedBy !== undefined) receiver.onRemoved(this.#removedBy);
   }
 
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
-    return this.#network.send(to, chunks);
+  send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
+    return this.#network.send(to, chunks, onSent);
   }
 
   #remember(node: Introduction): void {

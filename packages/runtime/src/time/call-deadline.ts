@@ -28,8 +28,8 @@ export class CallDeadline {
   }
 
   /**
-   * The options of the step that may take effect. Throws `unavailable` if the time is over: that step would end
-   * late, and leave its outcome unknown.
+   * The options of the step that may take effect. Throws `unavailable` if the time is over: that step would
+   * end late, and leave its outcome unknown.
    */
   leftToWrite(): CallOptions & { readonly timeoutMs: number } {
     const leftMs = this.#endMs - this.#clock.now();

@@ -39,8 +39,11 @@ export type ReadableDisk = Pick<Disk, "list" | "open">;
 export interface DiskFile {
   /** The length of the file, in bytes. */
   size(): Promise<number>;
-  /** Reads up to `length` bytes at `offset`; fewer only at its end. The caller owns the result. */
-  read(offset: number, length: number): Promise<Uint8Array>;
+  /**
+   * Reads up to `length` bytes at `offset`; fewer only at its end. The caller owns the result. That may be a
+   * part of `spare`, which has at least `length` bytes, and whose content nobody needs.
+   */
+  read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array>;
   /** Writes all of `chunks`, one after the other, at `offset`; the file grows as needed. */
   write(offset: number, chunks: readonly Uint8Array[]): Promise<void>;
   /** Makes all writes so far durable (data sync). If it fails, the file is lost: close it and stop. */

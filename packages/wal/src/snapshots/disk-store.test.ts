@@ -127,6 +127,8 @@ test.each([0, 1, 65_535, 65_536, 65_537, 131_072, 1_200_000])(
         const found = await reader.read(offset, lengthMax);
         const wanted = content.slice(offset, Math.min(length, offset + lengthMax));
         expect(Buffer.from(found).equals(wanted), `${offset} ${lengthMax}`).toBe(true);
+        const again = await reader.read(offset, lengthMax, new Uint8Array(65_536 + 64));
+        expect(Buffer.from(again).equals(wanted), `${offset} ${lengthMax}, spare`).toBe(true);
       }
     }
     await reader.close();

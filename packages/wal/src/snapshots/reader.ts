@@ -62,7 +62,7 @@ export class FileSnapshotReader implements SnapshotReader {
     return this.#place.stored;
   }
 
-  async read(offset: number, lengthMax: number): Promise<Uint8Array> {
+  async read(offset: number, lengthMax: number, spare?: Uint8Array): Promise<Uint8Array> {
     assert(offset >= 0 && lengthMax >= 0, "a piece of content lies after its start");
     return await this.#serial.take(async () => {
       const file = this.#openFile();
@@ -72,7 +72,7 @@ export class FileSnapshotReader implements SnapshotReader {
       let bytes: Uint8Array | undefined;
       for (let first = Math.floor(offset / blockContentBytes); first < last;) {
         const until = Math.min(first + groupBlockCount, last);
-        const { content } = await this.#readBlocks(file, first, until, undefined);
+        const { content } = await this.#readBlocks(file, first, until, undefined, spare);
         const start = first * blockContentBytes;
         if (start === offset && start + content.length === end) return content;
         bytes ??= new Uint8Array(end - offset);
@@ -140,12 +140,14 @@ export class FileSnapshotReader implements SnapshotReader {
     first: number,
     last: number,
     before: number | undefined,
+    spare?: Uint8Array,
   ): Promise<Piece> {
     const { seed, blocksOffset } = this.#place;
     const contentEnd = Math.min(last * blockContentBytes, this.stored.contentBytes);
     const start = first * blockBytes;
     const length = blocksBytes(contentEnd) - start;
-    const group = await file.read(blocksOffset + start, length);
+    const isLongEnough = spare !== undefined && spare.length >= length;
+    const group = await file.read(blocksOffset + start, length, isLongEnough ? spare : undefined);
     if (group.length !== length) throw this.#damaged(blocksOffset + start);
     const view = viewOf(group);
     let checksum = before ?? 0;

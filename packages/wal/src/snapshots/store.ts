@@ -56,11 +56,12 @@ export interface SnapshotReader {
   readonly stored: StoredSnapshot;
   /**
    * The content from `offset` on, each byte verified: `lengthMax` bytes of it, or whatever is left if that
-   * is less; none at the end. The caller owns the result. No more than that is held in memory.
+   * is less; none at the end. The caller owns the result. No more than that is held in memory. It may be a
+   * part of `spare`, if that has 64 bytes more, and nobody needs its content.
    *
    * Rejects with `corrupt` if the file is damaged, with what the disk rejects with, or with `closed`.
    */
-  read(offset: number, lengthMax: number): Promise<Uint8Array>;
+  read(offset: number, lengthMax: number, spare?: Uint8Array): Promise<Uint8Array>;
   /**
    * The whole content in pieces of at most 1 MiB, for restoring a state machine. Reads one piece ahead.
    * Verifies each piece, and the whole at the end. Rejects like `read`. Does not close the reader.

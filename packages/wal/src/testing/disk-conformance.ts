@@ -99,6 +99,9 @@ class Suite {
       ]);
       this.#equal(await file.size(), 5, "the size");
       this.#equal([...(await file.read(0, 5))], [1, 2, 3, 4, 5], "the bytes");
+      const spare = new Uint8Array(9).fill(7).subarray(1);
+      this.#equal([...(await file.read(1, 2, spare))], [2, 3], "a part, with spare memory");
+      this.#equal([...(await file.read(3, 8, spare))], [4, 5], "the end, with spare memory");
     });
 
     this.#testFile("DiskFile.write takes very many chunks", async (file) => {

@@ -249,9 +249,11 @@ export class MemoryDisk implements Disk {
         check();
         return file.size;
       },
-      read: async (offset, length) => {
+      read: async (offset, length, spare) => {
         check();
-        return file.read(offset, length);
+        const bytes = file.read(offset, length);
+        spare?.set(bytes);
+        return spare?.subarray(0, bytes.length) ?? bytes;
       },
       write,
       sync,
