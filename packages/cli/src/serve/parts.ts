@@ -33,6 +33,7 @@ import { logFormat } from "../logging/format.ts";
 import { refusalLogger } from "../logging/refusals.ts";
 import { repairLogger, replicaLogger } from "../logging/replica.ts";
 import { CommandError } from "../shell/exit-status.ts";
+import { compileSooner } from "./compiler.ts";
 import { type Home, logFlightRecord } from "./flight-signal.ts";
 import { etcdListenError, type UrlsByFlag } from "./listen-error.ts";
 import type { NodeProcess } from "./process.ts";
@@ -175,6 +176,7 @@ export class NodeParts {
     const where = { http: this.#httpAddress, etcd: etcd?.urls.join(","), dataDir: home.dataDir };
     log.info({ version, pid: process.pid, ...where }, `node ${replica.id} serves`);
     void etcd?.ready.then((isReady) => isReady && log.info("ready to serve client requests"));
+    compileSooner();
     return runNode({ replica, store, http, etcd, log, stop, ...duties })
       .finally(stopFindings)
       .finally(stopFormat);
