@@ -38,7 +38,9 @@ export const transactionMutants: readonly Mutant[] = [
     rows: ["K1"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: rules, find: "checkApart(other, one);", replace: "" }],
+    patches: [
+      { file: rules, find: "for (const putKey of putKeys)", replace: "for (const putKey of [])" },
+    ],
     why: "A put collides only with a delete that comes before it.",
   },
   {
@@ -46,7 +48,7 @@ export const transactionMutants: readonly Mutant[] = [
     rows: ["K1"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: rules, find: "    return earlier;", replace: "    return [];" }],
+    patches: [{ file: rules, find: "        writes.push(write);", replace: "" }],
     why: "A nested transaction may write what the outer one writes.",
   },
   {
@@ -57,8 +59,8 @@ export const transactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: rules,
-        find: "[operation.success, operation.failure].flatMap",
-        replace: "[[...operation.success, ...operation.failure]].flatMap",
+        find: "branch of [operation.success, operation.failure]",
+        replace: "branch of [[...operation.success, ...operation.failure]]",
       },
     ],
     why: "The two branches of a transaction may not write the same key.",

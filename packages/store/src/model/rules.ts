@@ -218,6 +218,12 @@ function checkLength(name: string, { length }: Bytes, bytesMax: number): void {
 
 type Write = KeyRange & { readonly kind: "put" | "delete" };
 
+/** The writes of a branch so far. */
+interface Earlier {
+  readonly putKeys: Set<ByteString>;
+  readonly deletes: KeyRange[];
+}
+
 /** All writes that `operation` may make. Throws if two that can both happen collide. */
 function writesOf(operation: Operation, skipsEndless: boolean): Write[] {
   if (operation.kind === "range") return [];
@@ -225,25 +231,33 @@ function writesOf(operation: Operation, skipsEndless: boolean): Write[] {
   if (operation.kind === "delete") {
     return skipsEndless && operation.end === endOfKeys ? [] : [operation];
   }
-  return [operation.success, operation.failure].flatMap((branch) => {
-    const earlier: Write[] = [];
+  const writes: Write[] = [];
+  for (const branch of [operation.success, operation.failure]) {
+    const earlier: Earlier = { putKeys: new Set(), deletes: [] };
     for (const inner of branch) {
-      const writes = writesOf(inner, skipsEndless);
-      for (const one of writes) {
-        for (const other of earlier) {
-          checkApart(one, other);
-          checkApart(other, one);
-        }
+      const own = writesOf(inner, skipsEndless);
+      for (const write of own) checkApart(write, earlier);
+      for (const write of own) {
+        if (write.kind === "put") earlier.putKeys.add(write.key);
+        else earlier.deletes.push(write);
+        writes.push(write);
       }
-      earlier.push(...writes);
     }
-    return earlier;
-  });
+  }
+  return writes;
 }
 
-function checkApart(one: Write, other: Write): void {
-  if (one.kind !== "put" || !isInRange(other, one.key)) return;
-  throw invalid(`a transaction may write a key only once, but has ${shown(one.key)} twice`);
+function checkApart(write: Write, { putKeys, deletes }: Earlier): void {
+  const { kind, key } = write;
+  if (kind === "delete") {
+    for (const putKey of putKeys) if (isInRange(write, putKey)) throw writtenTwice(putKey);
+  } else if (putKeys.has(key) || deletes.some((range) => isInRange(range, key))) {
+    throw writtenTwice(key);
+  }
+}
+
+function writtenTwice(key: ByteString): RaftError {
+  return invalid(`a transaction may write a key only once, but has ${shown(key)} twice`);
 }
 
 function tooMany(): RaftError {
