@@ -21,8 +21,8 @@ export function compilerFlagFor({
 }
 
 /**
- * Lets V8 compile code after an eighth of the usual calls. A write passes through hundreds of short functions,
- * which otherwise stay slow for the first ten thousand batches. Only for a process that runs nothing else.
+ * Lets V8 compile code after an eighth of the usual calls. A write passes through hundreds of short
+ * functions, which otherwise stay slow for thousands of batches. Only for a process that runs nothing else.
  */
 export function compileSooner(): void {
   const flag = compilerFlagFor(process);

@@ -184,13 +184,13 @@ class GroupFile implements DiskFile {
     return this.#plain.size();
   }
 
-  async read(offset: number, length: number): Promise<Uint8Array> {
+  async read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array> {
     if (offset === 0 && this.#host.isLocal) {
       const size = await this.#plain.size();
       this.#content = size <= smallBytesMax ? await this.#plain.read(0, size) : undefined;
     }
     const content = this.#content;
-    if (content === undefined) return this.#plain.read(offset, length);
+    if (content === undefined) return this.#plain.read(offset, length, spare);
     if (offset + length >= content.length) this.#content = undefined;
     return content.slice(offset, offset + length);
   }

@@ -69,9 +69,9 @@ class LocalFile implements DiskFile {
     }
   }
 
-  async read(offset: number, length: number): Promise<Uint8Array> {
+  async read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array> {
     this.#descriptor();
-    return this.#file.read(offset, length);
+    return this.#file.read(offset, length, spare);
   }
 
   async write(offset: number, chunks: readonly Uint8Array[]): Promise<void> {

@@ -82,7 +82,7 @@ export interface Network {
   /**
    * Takes one encoded frame, in `chunks`, for `to`. Returns false if it was dropped because the peer is not
    * connected or its queue is full. Never waits and never throws. The bytes must not change afterwards,
-   * until the network calls `onSent`, which it need not do.
+   * until the network calls `onSent`. It need not do that, and may only once, for a frame that it has taken.
    */
   send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean;
   /**

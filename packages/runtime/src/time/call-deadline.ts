@@ -36,7 +36,7 @@ export class CallDeadline {
     if (leftMs <= 0) {
       throw new RaftError(
         "unavailable",
-        `${this.#timeoutMs} ms passed before the write could begin`,
+        `${this.#timeoutMs} ms passed before the call could be handed over`,
       );
     }
     return { signal: this.#signal, timeoutMs: Math.min(this.#timeoutMs, Math.max(1, leftMs)) };
