@@ -88,8 +88,8 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "readRound: isBound ? none : readRound",
-        replace: "readRound",
+        find: "isBound ? { ...response, readRound: none } : response",
+        replace: "response",
       },
     ],
     why: "A follower answers that it knows of the removal before its disk does.",

@@ -229,16 +229,16 @@ export function onHeartbeat(state: RaftState, message: Heartbeat): void {
   commitTo(state, message.commitIndex);
   const { id, term, log, persistedHardState, commitIndex, outbox } = state;
   const { from, readRound, context } = message;
-  const response = { kind: "heartbeat-response", from: id, to: from, term } as const;
+  const response = { kind: "heartbeat-response", from: id, to: from, term, readRound } as const;
   if (context !== undefined) {
-    outbox.messages.push({ ...response, readRound, context });
+    outbox.messages.push({ ...response, context });
     return;
   }
   // Confirming the round tells a removed leader that this node knows, so that it may go: the disk must know
   // first. But every leader must hear at once that this node is alive, however slow the disk is.
   const isBound = readRound !== none && log.hasChange(persistedHardState.commitIndex, commitIndex);
-  if (isBound) outbox.messagesAfterPersist.push({ ...response, readRound });
-  outbox.messages.push({ ...response, readRound: isBound ? none : readRound });
+  if (isBound) outbox.messagesAfterPersist.push(response);
+  outbox.messages.push(isBound ? { ...response, readRound: none } : response);
 }
 
 /** A follower holds this log up to `matchIndex`. */

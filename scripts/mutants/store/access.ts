@@ -111,8 +111,8 @@ export const accessMutants: readonly Mutant[] = [
     "step-without-its-caller",
     calls,
     "Any other step enters the log as the member's own.",
-    "{ ...step, caller: this.#caller }",
-    "step",
+    "{ caller: this.#caller, ...action }",
+    "action",
   ),
   unchecked(
     "range-read",

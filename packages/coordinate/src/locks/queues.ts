@@ -76,7 +76,7 @@ export class Queues {
 
   async #enter(request: QueueRequest, claim: Claim): Promise<boolean> {
     const all = prefixRange(request.prefix);
-    const isEmpty: Comparison = { ...all, target: "version", is: "=", operand: 0 };
+    const isEmpty: Comparison = { target: "version", is: "=", operand: 0, ...all };
     const { clock, jobs } = this.#claims.connection.platform;
     const note = { ...request.note, by: jobs?.process };
     const askedMs = clock.now();
@@ -116,7 +116,7 @@ export class Queues {
     { prefix, holders }: QueueRequest,
     signal: AbortSignalLike,
   ): Promise<readonly KeyValue[]> {
-    const request = { ...prefixRange(prefix), limit: holders + headCount };
+    const request = { limit: holders + headCount, ...prefixRange(prefix) };
     return (await this.#claims.connection.raw.range(request, { signal })).entries;
   }
 

@@ -117,7 +117,7 @@ class Series {
     this.#isAnswered = true;
     this.#next?.cancel();
     const isRepeated = this.#unknown !== undefined || this.#pendingCount > 1;
-    this.#caller.resolve({ ...answer, isRepeated });
+    this.#caller.resolve({ isRepeated, ...answer });
   }
 
   #onError(error: unknown): void {

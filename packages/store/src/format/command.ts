@@ -27,7 +27,8 @@ export type Step = Action & {
   readonly caller?: Caller | undefined;
 };
 
-type Action =
+/** A step without its caller. */
+export type Action =
   /** Begins to use `format`, or 2, unless the group already does. The limits are for a group of format 1. */
   | { readonly kind: "upgrade"; readonly limits: HistoryLimits; readonly format?: number }
   | { readonly kind: "write"; readonly operation: Operation }
@@ -238,7 +239,7 @@ function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
     return { kind: "write", operation: marked, caller };
   }
   if (kind === "upgrade" && format > 2) return { kind, limits: limitsFrom(reader), format, caller };
-  if (kind !== "caller") return { ...actionFrom(reader, kind), caller };
+  if (kind !== "caller") return { caller, ...actionFrom(reader, kind) };
   if (caller !== undefined) throw malformed("a step has two callers");
   return stepFrom(reader, format, { user: reader.string(), since: reader.number() });
 }

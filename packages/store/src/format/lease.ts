@@ -1,5 +1,5 @@
 import { ttlMsMax } from "../model/limits.ts";
-import { type Checkpoint, type Lease, pourCheckpoint } from "../state/view.ts";
+import { type Checkpoint, type Lease, newLease, pourCheckpoint } from "../state/view.ts";
 import type { Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
@@ -19,9 +19,8 @@ export function leaseFrom(reader: Reader, format: number, grantCount?: number): 
     ttlMs: reader.number(ttlMsMax),
     serial: reader.number(grantCount),
   };
-  if (format < 3) return lease;
-  const isUnheld = reader.flag();
-  return { ...lease, isUnheld, checkpoint: reader.flag() ? checkpointFrom(reader) : undefined };
+  if (format < 3) return newLease(lease);
+  return newLease(lease, reader.flag(), reader.flag() ? checkpointFrom(reader) : undefined);
 }
 
 /** Throws `malformed`. */

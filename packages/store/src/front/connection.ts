@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import { CallDeadline, type CallOptions, onceKeyBytesMax, type Timer } from "@quorate/runtime";
 import type { Increment } from "../model/counter.ts";
 import type { KeyRange, Revision } from "../model/keys.ts";
+import { LeaseIds } from "../model/lease-id.ts";
 import { mayChange, type Operation } from "../model/operations.ts";
 import type { RawStore, RawWriteOptions } from "../model/raw-store.ts";
 import { invalid } from "./checks.ts";
@@ -29,6 +30,8 @@ export interface LocalCopy {
 export class Connection {
   readonly raw: RawStore;
   readonly platform: StorePlatform;
+  /** For the leases of keys with `ttlMs`. */
+  readonly leaseIds: LeaseIds;
   /** Its open mirrors. */
   readonly copies: Set<LocalCopy> = new Set();
   readonly #endings = new Set<() => Promise<void> | void>();
@@ -38,6 +41,7 @@ export class Connection {
   constructor(raw: RawStore, platform: StorePlatform) {
     this.raw = raw;
     this.platform = platform;
+    this.leaseIds = new LeaseIds(platform.random);
   }
 
   /** Throws `invalid_argument`. */
@@ -93,7 +97,7 @@ export class Connection {
     if (this.#held === undefined) return options;
     const steps = new Steps(this.platform, options);
     await steps.wait("an earlier watch to begin", this.#held);
-    return { ...options, ...steps.next };
+    return { ...options, ...steps.nextWrite() };
   }
 
   /** Waits for `step` of a call, or rejects with `closed`. */

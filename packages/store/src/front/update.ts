@@ -2,7 +2,6 @@ import { assert, at, hasCode, RaftError } from "@quorate/core";
 import { type CallOptions, isPromiseLike, whenAborted } from "@quorate/runtime";
 import type { Bytes, ByteString } from "../model/bytes.ts";
 import type { KeyValue, Revision } from "../model/keys.ts";
-import { newLeaseId } from "../model/lease-id.ts";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";
@@ -200,9 +199,9 @@ class Update {
   async #grant(): Promise<SeriesLease | undefined> {
     const { ttlMs } = this.#terms;
     if (ttlMs === undefined) return undefined;
-    const { raw, platform } = this.#connection;
-    const lease = { id: newLeaseId(platform.random), askedAt: platform.clock.now() };
-    await raw.grant(lease.id, ttlMs, { ...this.#steps.next, isHeld: false }).catch(withoutLease);
+    const { raw, platform, leaseIds } = this.#connection;
+    const lease = { id: leaseIds.next(), askedAt: platform.clock.now() };
+    await raw.grant(lease.id, ttlMs, { isHeld: false, ...this.#steps.next }).catch(withoutLease);
     return lease;
   }
 

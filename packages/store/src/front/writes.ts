@@ -1,7 +1,6 @@
 import { assert, hasCode, RaftError } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
-import { newLeaseId } from "../model/lease-id.ts";
 import type {
   DeleteOperation,
   OperationResult,
@@ -169,22 +168,26 @@ export class Writes {
     expected: Revision | undefined,
     options: StoreWriteOptions,
   ): Promise<Done> {
-    const { raw, platform } = this.#connection;
+    const { raw, platform, leaseIds } = this.#connection;
     const steps = new Steps(platform, options);
+    const { idempotencyKey } = options;
     const { idempotency } = this.#connection.rawOptions(options);
     const isNamed = idempotency?.kind === "once";
     const lease = isNamed
       ? leaseIdFor(JSON.stringify([idempotency.key, put.key, ttlMs]))
-      : newLeaseId(platform.random);
+      : leaseIds.next();
     await raw
-      .grant(lease, ttlMs, { ...steps.next, isHeld: false })
+      .grant(lease, ttlMs, { isHeld: false, ...steps.next })
       .catch((error: unknown) => {
         if (!isNamed || !hasCode(error, "lease_exists")) throw error;
         return raw.renew(lease, steps.next);
       })
       .catch(withoutLease);
     try {
-      return await this.#write({ ...put, lease }, expected, { ...options, ...steps.next });
+      return await this.#write({ ...put, lease }, expected, {
+        idempotencyKey,
+        ...steps.nextWrite(),
+      });
     } catch (error) {
       // Somebody who polls with `ifAbsent` must not pile up leases.
       if (!isNamed && hasCode(error, "precondition_failed")) {

@@ -23,7 +23,13 @@ import { allHold, Execution } from "../state/execution.ts";
 import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
 import { live, plainKey, tombstone } from "../state/version.ts";
-import { checkRevision, keysOfLease, type Lease, oldestRevisionOf } from "../state/view.ts";
+import {
+  checkRevision,
+  keysOfLease,
+  type Lease,
+  newLease,
+  oldestRevisionOf,
+} from "../state/view.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { MachineObserver } from "./observer.ts";
 
@@ -197,7 +203,7 @@ export class Applier {
         break;
       case "grant":
         if (state.leases.get(step.id) !== undefined) throw new RaftError("lease_exists", "");
-        this.#grant({ key: step.id, ttlMs: step.ttlMs, serial: ++state.grantCount });
+        this.#grant(newLease({ key: step.id, ttlMs: step.ttlMs, serial: ++state.grantCount }));
         break;
       case "revoke": {
         const lease = state.leases.get(step.id);
@@ -235,13 +241,8 @@ export class Applier {
   ): void {
     const lease = this.state.leases.get(id);
     if (lease === undefined || (serial ?? lease.serial) !== lease.serial) return;
-    const amended: Lease = {
-      key: lease.key,
-      ttlMs: lease.ttlMs,
-      serial: lease.serial,
-      isUnheld: fields.isUnheld ?? lease.isUnheld,
-      checkpoint: "checkpoint" in fields ? fields.checkpoint : lease.checkpoint,
-    };
+    const checkpoint = "checkpoint" in fields ? fields.checkpoint : lease.checkpoint;
+    const amended = newLease(lease, fields.isUnheld ?? lease.isUnheld, checkpoint);
     this.state.replaceLease(lease, amended);
     this.#observer.onAmended?.(amended);
   }
@@ -317,7 +318,7 @@ export class Applier {
       while (state.leases.get((lease = numberedLeaseId(number++))) !== undefined) {
         if (this.#slicer.spend(1)) yield;
       }
-      this.#grant({ key: lease, ttlMs, serial: ++state.grantCount, isUnheld: true });
+      this.#grant(newLease({ key: lease, ttlMs, serial: ++state.grantCount }, true));
     }
     yield* this.#write({ kind: "put", key, value: String(value), lease }, index);
     return { succeeded: true, value, lease, isNewLease };

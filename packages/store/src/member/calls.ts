@@ -1,6 +1,6 @@
 import { none, RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import type { Step } from "../format/command.ts";
+import type { Action, Step } from "../format/command.ts";
 import { AccessError } from "../model/access-error.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
 import type { Increment, Incremented } from "../model/counter.ts";
@@ -268,9 +268,9 @@ export class StoreCalls implements GuardedStore {
     if (this.#caller === undefined) await this.#context.parts?.departure.leave();
   }
 
-  async #submit(step: Step, options: RawWriteOptions = {}): Promise<RawWritten> {
+  async #submit(action: Action, options: RawWriteOptions = {}): Promise<RawWritten> {
     const { writes } = this.#context.running;
-    const written = await writes.submit({ ...step, caller: this.#caller }, options);
+    const written = await writes.submit({ caller: this.#caller, ...action }, options);
     return { revision: written.revision, index: written.index, isReplay: written.isReplay };
   }
 

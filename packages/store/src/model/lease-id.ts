@@ -8,8 +8,29 @@ export function isLeaseId(id: unknown): boolean {
 
 /** Draws the id of a new lease: a positive number of 63 bits, as etcd's clients expect. */
 export function newLeaseId(random: Random): LeaseId {
-  const halves = [random.uint32() >>> 1 || 1, random.uint32()];
-  return halves.map((half) => half.toString(16).padStart(8, "0")).join("");
+  return idOf(random.uint32() >>> 1 || 1, random.uint32());
+}
+
+/**
+ * Draws the ids of many leases. Their first halves count up from a drawn number, so each lies beside the one
+ * before it in the trees of the members, and in their caches.
+ */
+export class LeaseIds {
+  readonly #random: Random;
+  #first: number | undefined;
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  next(): LeaseId {
+    this.#first = ((this.#first ?? this.#random.uint32()) % 0x7eff_ffff) + 1;
+    return idOf(this.#first, this.#random.uint32());
+  }
+}
+
+function idOf(first: number, second: number): LeaseId {
+  return [first, second].map((half) => half.toString(16).padStart(8, "0")).join("");
 }
 
 /** The id with this number among those that the store itself gives. A drawn one is hardly ever the same. */

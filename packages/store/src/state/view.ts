@@ -22,6 +22,15 @@ export interface Lease {
   readonly checkpoint?: Checkpoint | undefined;
 }
 
+/** All leases have these fields in this order, so that the trees see few shapes. */
+export function newLease(
+  { key, ttlMs, serial }: Lease,
+  isUnheld?: boolean,
+  checkpoint?: Checkpoint,
+): Lease {
+  return { key, ttlMs, serial, isUnheld, checkpoint };
+}
+
 /** How old a lease was at a moment that outlasts processes. A renewal clears it. */
 export interface Checkpoint {
   /** At least so long ago, the lease was granted or last renewed. */

@@ -83,7 +83,7 @@ function comparisonIn(fields: JsonFields): Comparison {
   const found: Comparison[] = [];
   for (const target of ["version", "createRevision", "modRevision"] as const) {
     const operand = fields.integer(target, 0);
-    if (operand !== undefined) found.push({ ...range, is, target, operand });
+    if (operand !== undefined) found.push({ is, target, operand, ...range });
   }
   const [value, lease] = [fields.buffer("value"), fields.text("lease")];
   if (value !== undefined) found.push({ ...range, is, target: "value", operand: value });
