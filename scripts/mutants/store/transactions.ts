@@ -73,8 +73,8 @@ export const transactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: rules,
-        find: 'one.kind !== "put" ||',
-        replace: 'one.kind !== "put" || other.kind === "put" ||',
+        find: "putKeys.has(key) ||",
+        replace: "",
       },
     ],
     why: "A transaction may put a key twice.",
