@@ -1,4 +1,5 @@
 import { setFlagsFromString } from "node:v8";
+import { isBun } from "@quorate/node";
 
 /** By the version of V8: those of Node.js 20 and 22. Later ones have a quick compiler, and gain nothing. */
 const flags: ReadonlyMap<string, string> = new Map([
@@ -6,18 +7,12 @@ const flags: ReadonlyMap<string, string> = new Map([
   ["12.4", "--invocation-count-for-turbofan=400"],
 ]);
 
-/** The flag with which the V8 of `runtime` compiles sooner; undefined if there is none, or the user chose. */
-export function compilerFlagFor({
-  versions,
-  execArgv,
-}: Pick<NodeJS.Process, "execArgv"> & { readonly versions: NodeJS.Dict<string> }):
-  | string
-  | undefined {
-  if (versions["bun"] !== undefined) return undefined;
-  const flag = flags.get(versions["v8"]?.split(".", 2).join(".") ?? "");
-  const name = flag?.slice(0, flag.indexOf("=") + 1);
-  const isChosen = (given: string): boolean => given.replaceAll("_", "-").startsWith(name ?? "");
-  return execArgv.some(isChosen) ? undefined : flag;
+/** The flag with which version `v8` compiles sooner; undefined if there is none, or `execArgv` has it. */
+export function compilerFlagFor(v8: string, execArgv: readonly string[]): string | undefined {
+  const flag = isBun() ? undefined : flags.get(v8.split(".", 2).join("."));
+  if (flag === undefined) return undefined;
+  const name = flag.slice(0, flag.indexOf("=") + 1);
+  return execArgv.some((given) => given.replaceAll("_", "-").startsWith(name)) ? undefined : flag;
 }
 
 /**
@@ -25,6 +20,6 @@ export function compilerFlagFor({
  * functions, which otherwise stay slow for thousands of batches. Only for a process that runs nothing else.
  */
 export function compileSooner(): void {
-  const flag = compilerFlagFor(process);
+  const flag = compilerFlagFor(process.versions.v8, process.execArgv);
   if (flag !== undefined) setFlagsFromString(flag);
 }

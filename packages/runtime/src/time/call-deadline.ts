@@ -30,16 +30,12 @@ export class CallDeadline {
   /**
    * The options of the step that may take effect. Throws `unavailable` if the time is over: that step would
    * end late, and leave its outcome unknown.
+   * @internal
    */
   leftToWrite(): CallOptions & { readonly timeoutMs: number } {
-    const leftMs = this.#endMs - this.#clock.now();
-    if (leftMs <= 0) {
-      throw new RaftError(
-        "unavailable",
-        `${this.#timeoutMs} ms passed before the call could be handed over`,
-      );
-    }
-    return { signal: this.#signal, timeoutMs: Math.min(this.#timeoutMs, Math.max(1, leftMs)) };
+    if (this.#clock.now() < this.#endMs) return this.left;
+    const reason = `${this.#timeoutMs} ms passed before the call could be handed over`;
+    throw new RaftError("unavailable", reason);
   }
 
   /** Waits for `what`, a step before the command is proposed. Gives up with `unavailable` or `aborted`. */
