@@ -103,11 +103,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
 
   advanced(): void {
     let rate = 0;
-    const worldMs = this.world.timeline.now / usPerMs;
-    for (const { clockRatePerMille, process } of this.world.hosts) {
-      rate = Math.max(rate, clockRatePerMille);
-      if (process !== undefined) this.leases.sawTimeOfDay(process.clock.wall() - worldMs);
-    }
+    for (const host of this.world.hosts) rate = Math.max(rate, host.clockRatePerMille);
     this.#fastest.setRate(rate);
     for (const [node, { connection }] of this.stores) {
       if (connection.life.isAlive && this.#calm?.members.includes(node) !== false) continue;

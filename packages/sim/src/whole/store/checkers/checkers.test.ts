@@ -276,15 +276,6 @@ describe("LeaseChecker", () => {
     expect(() => expireAt(99)).toThrow("1.000 ms early");
   });
 
-  test("lets times of day that differ shorten only a lease that nobody holds, and by no more", () => {
-    for (const aheadMs of [1000, 1020]) leases.sawTimeOfDay(aheadMs);
-    nowMs = 80;
-    expect(() => leases.assured(call(), id, 0)).toThrow("said to be over");
-    commit({ kind: "unheld", id });
-    leases.assured(call(), id, 0);
-    expect(() => expireAt(79)).toThrow("21.000 ms early");
-  });
-
   test("counts from the call of a renewal, however late that is acknowledged", () => {
     const renewal = call();
     expireAt(100);

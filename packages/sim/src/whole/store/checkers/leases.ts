@@ -17,32 +17,19 @@ const roundingMs = 0.01;
 
 /**
  * I20: no lease expires, or is said to be over, before its time to live has passed since the call of its
- * grant or of a renewal that was acknowledged. All times are those of the fastest clock. A lease that nobody
- * holds may end earlier, by as much as the times of day have differed.
+ * grant or of a renewal that was acknowledged. All times are those of the fastest clock.
  */
 export class LeaseChecker {
   readonly #reference: ReferenceStore;
   readonly #assurances: LeaseGuarantee[] = [];
   readonly #expiredMs = new Map<Lease, number>();
-  readonly #unheld = new Set<Lease>();
-  /** The least and the most that any time of day has been ahead of the world's clock. */
-  #aheadMsMin = Infinity;
-  #aheadMsMax = -Infinity;
 
   constructor(reference: ReferenceStore) {
     this.#reference = reference;
   }
 
-  /** The time of day of a process is so far ahead of the world's clock. */
-  sawTimeOfDay(aheadMs: number): void {
-    this.#aheadMsMin = Math.min(this.#aheadMsMin, aheadMs);
-    this.#aheadMsMax = Math.max(this.#aheadMsMax, aheadMs);
-  }
-
   /** The reference store has a new step. */
   stepped({ command, before, state, time }: Step): void {
-    const unheld = command.kind === "unheld" ? leaseIn(state, command.id) : undefined;
-    if (unheld !== undefined) this.#unheld.add(unheld);
     if (command.kind !== "expire") return;
     for (const lease of before.leases) {
       if (!state.leases.includes(lease)) this.#expiredMs.set(lease, time.fastestMs);
@@ -97,7 +84,7 @@ export class LeaseChecker {
   #over(called: Called, id: LeaseId): void {
     const nowMs = this.#reference.now().fastestMs;
     const lasting = this.#assurances.flatMap(({ leases, untilMs, toldMs }) => {
-      const holds = toldMs < called.fastestMs && nowMs < untilMs - this.#slackMsOf(leases);
+      const holds = toldMs < called.fastestMs && nowMs < untilMs - roundingMs;
       return holds && leases.length === 1 ? leases : [];
     });
     const states = this.#reference.statesSince(called.place);
@@ -108,14 +95,9 @@ export class LeaseChecker {
 
   #check({ leases, untilMs }: LeaseGuarantee): void {
     const endMs = Math.max(...leases.map((lease) => this.#expiredMs.get(lease) ?? Infinity));
-    if (endMs >= untilMs - this.#slackMsOf(leases)) return;
+    if (endMs >= untilMs - roundingMs) return;
     const early = (untilMs - endMs).toFixed(3);
     throw new Violation("I20", `the lease ${textOf(leases[0])} expires ${early} ms early`);
-  }
-
-  #slackMsOf(leases: readonly Lease[]): number {
-    const isUnheld = leases.some((lease) => this.#unheld.has(lease));
-    return roundingMs + (isUnheld ? Math.max(0, this.#aheadMsMax - this.#aheadMsMin) : 0);
   }
 }
 
