@@ -79,6 +79,7 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
     ["interface Less { a?: 1; b?: 1 }", "interface Less { a?: 1 }", "read Less"],
     ["interface Box<A = 1> { a: A }", "interface Box<A = 1 | 2> { a: A }", "read Box"],
     ["interface Result { a: 1 }", "interface Result { a: 1; b: 1 }"],
+    ["interface Fake { a(): 1 }", "interface Fake { a(): 1; b(): 1 }", "write Fake"],
     ["type Code = 1 | 2;", "type Code = 1 | 2 | 3;"],
     ["declare const list: readonly [1, 2];", "declare const list: readonly [1, 3];", "use list"],
     ["interface Known { a: 1; b: 1 }", "interface Known { a: 2; b: 1 }"],
@@ -87,7 +88,7 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
     cases.map((each) => `// quorate\n${each[side]}\n`).join("\n");
   const found = await breaksOf(new Map([["1.0.0", report(0)]]), report(1), {
     growing: ["Code", "list"],
-    results: ["Result"],
+    grown: { "0.9.0": ["Fake"], "1.0.0": ["Result"] },
     breaks: { "1.0.0": ["Known.a"] },
   });
   const named = found.flatMap((line) => /^1\.0\.0: ([^:]+)/.exec(line)?.[1] ?? []);

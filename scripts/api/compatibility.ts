@@ -17,8 +17,8 @@ import { childrenOf, type Edit, edited, idOf, parseDeclarations, referencesIn } 
 export interface Exceptions {
   /** Unions and lists that may gain members. They must keep those that they had. */
   readonly growing: readonly string[];
-  /** Types whose values only Quorate makes. They may gain fields. */
-  readonly results: readonly string[];
+  /** By version, the types that have gained required members since: a fake of one no longer compiles. */
+  readonly grown: Readonly<Record<string, readonly string[]>>;
   /** By version, what does not fit: `Name`, or `Name.member`. */
   readonly breaks: Readonly<Record<string, readonly string[]>>;
 }
@@ -88,7 +88,11 @@ function compare(
     return heir === undefined ? [] : { start, end, text: heir };
   });
   const statements = new Map(program.body.map((each) => [idOf(each)?.name, each]));
-  const rules = { ...exceptions, breaks: exceptions.breaks[version] ?? [] };
+  const rules = {
+    growing: exceptions.growing,
+    grown: exceptions.grown[version] ?? [],
+    breaks: exceptions.breaks[version] ?? [],
+  };
   const checks = [...pairs.values()].flatMap((pair) => {
     const statement = statements.get(pair.old);
     if (statement === undefined || rules.breaks.includes(pair.old)) return [];
@@ -114,7 +118,7 @@ interface Pair {
 function checksOf(
   { old, now, isValue }: Pair,
   statement: ESTree.Node,
-  rules: Omit<Exceptions, "breaks"> & { readonly breaks: readonly string[] },
+  rules: Readonly<Record<keyof Exceptions, readonly string[]>>,
   textOf: (node: ESTree.Node) => string,
 ): readonly string[] {
   const broken = rules.breaks.filter((each) => each.startsWith(`${old}.`));
@@ -141,7 +145,7 @@ function checksOf(
     // A value without an optional field fits a type that has it, so the keys are compared too.
     const keys = fits("read", `keyof ${part(old + given)}`, `keyof ${now + given}`, generic);
     const writing = fits("write", part(old + given), part(now + given), generic);
-    return isClass || rules.results.includes(old) ? [reading, keys] : [reading, keys, writing];
+    return isClass || rules.grown.includes(old) ? [reading, keys] : [reading, keys, writing];
   });
   if (!isClass || !isValue) return checks;
   const maker = `new (...args: ConstructorParameters<typeof ${old}>) => unknown`;

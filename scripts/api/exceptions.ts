@@ -13,19 +13,19 @@ export const exceptions: Exceptions = {
     "Message",
     "WholeCoverageKind",
   ],
-  // Programs read these, or pass them on.
-  results: [
-    "CompleteReplicaOptions",
-    "CompleteSnapshotOptions",
-    "HttpServer",
-    "JobStatus",
-    "MemberStore",
-    "Observations",
-    "Peer_2", // that of quorate/core
-    "ReplicaFigures",
-    "ReplicaStatus",
-    "Store",
-  ],
+  // Later programs read the new members, so these cannot become optional. The changelog names them.
+  grown: {
+    "0.1.0": [
+      "CompleteReplicaOptions",
+      "CompleteSnapshotOptions",
+      "HttpServer",
+      "Observations",
+      "Peer_2", // that of quorate/core
+      "ReplicaFigures",
+      "ReplicaStatus",
+    ],
+    "0.2.0": ["CompleteReplicaOptions", "JobStatus", "MemberStore", "Store"],
+  },
   // Those of 0.1.0 changed in 0.2.0, whose programs need them as they are. The changelog names them.
   breaks: {
     "0.1.0": [

@@ -1,15 +1,16 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { transformSync } from "rolldown/utils";
-import { expect, onTestFinished, test } from "vitest";
+import { test } from "vitest";
 import { runScript } from "../child.ts";
 import { root } from "../tree.ts";
 
 const programs = join(root, "scripts/api/programs");
-const names = readdirSync(programs, { recursive: true, encoding: "utf8" });
+const files = readdirSync(programs, { recursive: true, encoding: "utf8" });
+const names = files.filter((name) => name.endsWith(".mts"));
 
 // The stage `api` checks their types. They check their own results.
-test.for(names.filter((name) => name.endsWith(".mts")))("the program %s runs", async (name) => {
+test.concurrent.for(names)("the program %s runs", async (name, { expect, onTestFinished }) => {
   // Inside the repository, where the names of the packages lead to the bundle.
   mkdirSync(join(root, "scripts/dist"), { recursive: true });
   const folder = mkdtempSync(join(root, "scripts/dist/program-"));
