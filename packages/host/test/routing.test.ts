@@ -77,6 +77,43 @@ test("a command whose answer is lost is not sent again, but a read is", async ()
   expect(group.asked).toHaveLength(3);
 });
 
+test("a read goes on to the next host when one falls silent, and a late answer counts", async () => {
+  const group = await begin();
+  const handle = group.handle(4);
+  const msOf = async (read: Promise<unknown>): Promise<number> => {
+    const startMs = group.clock.now();
+    await group.done(read);
+    return group.clock.now() - startMs;
+  };
+  await group.done(handle.read("count"));
+  group.fate = "silent";
+  expect(await msOf(handle.read("count"))).toBeLessThan(3000);
+
+  group.fate = "silent";
+  const unheard = handle.read("count");
+  group.down.add(1);
+  expect(await msOf(unheard)).toBeLessThan(500);
+
+  // Only the first host that is asked stays within reach, and it answers after most of the time.
+  group.down.delete(1);
+  group.down.add(2).add(3);
+  const { index } = await group.done(group.copy(1).propose("a"));
+  const slow = handle.read("count", { consistency: "local", atLeast: index + 1 });
+  await group.run(4000);
+  await group.done(group.copy(1).propose("b"));
+  expect((await group.done(slow)).answer).toEqual({ count: 2, host: 1 });
+});
+
+test("a session repeats a command that another host has lost, though no leader is known here", async () => {
+  const group = await new RoutedGroup((host) => exactlyOnce(counter(host))).begin();
+  const handle = group.handle(4);
+  const session = await group.done(openSession(handle, { clock: group.clock }));
+  handle.forgetLeader();
+  group.fate = "silent";
+  expect(await group.done(endOf(session.propose("a")))).toBe("done");
+  expect((await group.done(handle.read("count"))).answer).toMatchObject({ count: 1 });
+});
+
 test("a deadline, a signal and closing say whether a host may have the command", async () => {
   const group = await begin();
   const ends = async (before: () => void): Promise<string[]> => {

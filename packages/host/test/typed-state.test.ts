@@ -6,9 +6,8 @@ import { Cluster, found } from "./cluster.ts";
 const ids = [1, 2, 3];
 const add = (state: { count: number }): number => ++state.count;
 
-/** Starts the next run of a host. A `new` program has one more command, and one more format. */
-async function deploy(cluster: Cluster, id: NodeId, version: "old" | "new") {
-  const { clock } = cluster;
+/** A program with typed state. A `new` one has one more command, and one more format. */
+function counterOf({ clock }: Cluster, version: "old" | "new") {
   const platform = {
     clock,
     isDevelopment: true,
@@ -16,13 +15,18 @@ async function deploy(cluster: Cluster, id: NodeId, version: "old" | "new") {
     warn() {},
     notify() {},
   };
-  const counter = replicatedWith(version === "new" ? nextFormats : ownFormats, platform, {
+  return replicatedWith(version === "new" ? nextFormats : ownFormats, platform, {
     initial: () => ({ count: 0 }),
     commands: (version === "new" ? { add, more: add } : { add }) as Record<
       "add" | "more",
       typeof add
     >,
   });
+}
+
+/** Starts the next run of a host. */
+async function deploy(cluster: Cluster, id: NodeId, version: "old" | "new") {
+  const counter = counterOf(cluster, version);
   await cluster.run(cluster.host(id).close());
   const host = await cluster.start(id);
   const replica = await cluster.run(host.replica("a", { stateMachine: counter }));
@@ -54,3 +58,50 @@ test("typed state is idle between deploys, and changes its format though nobody 
   expect(statuses().map(({ format }) => format?.used)).toEqual([2, 2, 2]);
   expect(await cluster.run(counter.more())).toBe(2);
 });
+
+/** What may happen to the host that leads. Each resolves once that is over. */
+const mishaps: Record<string, (cluster: Cluster, id: NodeId) => Promise<void>> = {
+  "is cut off": async (cluster, id) => {
+    cluster.hub.isolate(id);
+    await cluster.pass(3000);
+    cluster.hub.rejoin(id);
+  },
+  "falls silent": async (cluster, id) => {
+    cluster.hub.meddle(({ from, to }) => (from === id || to === id ? 0 : 1));
+    await cluster.pass(4000);
+    cluster.hub.meddle(() => 1);
+  },
+  "is drained": (cluster, id) => cluster.run(cluster.host(id).members.drain(id)),
+};
+
+test.each(Object.keys(mishaps))(
+  "typed commands from every host take effect once while the leader %s",
+  async (mishap) => {
+    const cluster = await Cluster.start(4);
+    const counter = counterOf(cluster, "old");
+    const opening = [...cluster.hosts.values()].map((host) =>
+      host.replica("a", { stateMachine: counter }),
+    );
+    const replicas = await cluster.run(Promise.all(opening));
+    const results: number[] = [];
+    let isOver = false;
+    const callers = replicas.map(async (replica) => {
+      while (!isOver) {
+        // Three at a time, so that some are past their rehearsal whenever the leader is lost.
+        const calls = [0, 1, 2].map(() => counter.on(replica, { timeoutMs: 8000 }).add());
+        results.push(...(await Promise.all(calls)));
+        await new Promise<void>((resolve) => void cluster.clock.setTimer(200, resolve));
+      }
+    });
+    const ended = Promise.allSettled(callers);
+    const leading = () => replicas.find((replica) => replica.status().role === "leader");
+    await cluster.until(
+      () => results.length > 0 && (leading()?.status().pending.proposals ?? 0) > 0,
+    );
+    await found(mishaps[mishap])(cluster, found(leading()).id);
+    isOver = true;
+    expect((await cluster.run(ended)).filter(({ status }) => status === "rejected")).toEqual([]);
+    results.push(await cluster.run(counter.on(found(replicas[0])).add()));
+    expect(results.toSorted((a, b) => a - b)).toEqual(results.map((_, at) => at + 1));
+  },
+);

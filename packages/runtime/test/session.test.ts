@@ -146,6 +146,21 @@ test("a command goes on where the leader it was handed to was closed", async () 
   await cluster.close();
 });
 
+test("a command goes on where another leader's entry has taken its place", async () => {
+  const cluster = await newCluster();
+  const old = cluster.leader;
+  const session = await opened(cluster, old.replica, { timeoutMs: 60_000 });
+  cluster.hub.isolate(old.id);
+  const call = new Watched(session.propose(bytesOf("a")));
+  await cluster.run(5000);
+  cluster.hub.rejoin(old.id);
+  await cluster.until(() => call.isSettled);
+  expect(call.code).toBe("resolved");
+  expect(old.replica.status().counters.proposals).toMatchObject({ notApplied: 1, unknown: 0 });
+  expect(await cluster.read(old)).toEqual(["a"]);
+  await cluster.close();
+});
+
 test("an answer that takes most of the time still counts, although the command was repeated", async () => {
   const cluster = await newCluster();
   const { leader, clock } = cluster;

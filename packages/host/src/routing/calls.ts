@@ -40,6 +40,7 @@ export function reading(
   const freshness = { consistency, stalenessMsMax, atLeast };
   return {
     hasEffect: false,
+    mayOverlap: true,
     here: (copy, left) => copy.read(query, { ...freshness, ...left }),
     request() {
       const payload = encodeValue(values, "a query", query);

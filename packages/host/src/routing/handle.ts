@@ -44,7 +44,7 @@ export class Handle implements Replica<unknown, unknown> {
   /** Those who need the copy here: the listeners of typed state. */
   readonly #watchers = new Set<() => void>();
   /** The calls that the copy here did not take at once. */
-  readonly #searches = new Set<Search<unknown>>();
+  readonly #searches = new Set<Pick<Search<unknown>, "isElsewhere" | "stop">>();
   readonly #pending: Record<CallKind, number> = { proposals: 0, reads: 0, calls: 0 };
   #proposalBytes = 0;
   /** Whether subscribers were told that the copy here leads. */
@@ -138,6 +138,12 @@ export class Handle implements Replica<unknown, unknown> {
       proposalBytes: this.#proposalBytes,
     };
     return this.#end === undefined ? status : { ...status, state: this.#end };
+  }
+
+  /** See `Proposer.waitsForLeader`. Without a copy, a command may be with a leader that is not known here. */
+  waitsForLeader(): boolean {
+    for (const search of this.#searches) if (search.isElsewhere) return false;
+    return this.#route.leader === none;
   }
 
   flightRecord(): Uint8Array | undefined {

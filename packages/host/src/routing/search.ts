@@ -14,11 +14,15 @@ import { type Copy, type Route, withoutEnd } from "./route.ts";
 
 /** The longest pause between two rounds over the hosts, in milliseconds. */
 const pauseMsMax = 250;
+/** How often a call that may overlap checks on the host that has it, in milliseconds. */
+const checkMs = 250;
 
 /** A call that any copy can take. */
 export interface GroupCall<Result> {
   /** Whether it must not be made again once a copy may have taken it. */
   readonly hasEffect: boolean;
+  /** Whether several hosts may work on it at once, so that it need not wait for a silent one. */
+  readonly mayOverlap?: boolean;
   here(copy: Copy, options: CallOptions): Promise<Result>;
   /** What another host is asked. */
   request(): Uint8Array;
@@ -50,6 +54,7 @@ export class Search<Result> {
   #holder: "none" | "here" | "there" = "none";
   #isOver = false;
   #pause: Timer | undefined;
+  #resolve: (result: Result) => void = () => {};
   #reject: (error: unknown) => void = () => {};
 
   constructor(
@@ -66,12 +71,18 @@ export class Search<Result> {
     if (unlisten instanceof RaftError) throw unlisten;
     const key = host.deadlines.add(this, timeoutMs);
     this.result = new Promise<Result>((resolve, reject) => {
+      this.#resolve = resolve;
       this.#reject = reject;
       this.#run().then(resolve, reject);
     }).finally(() => {
       host.deadlines.remove(key);
       unlisten?.();
     });
+  }
+
+  /** Whether another host has the call now. */
+  get isElsewhere(): boolean {
+    return this.#holder === "there";
   }
 
   onDeadline(): void {
@@ -142,7 +153,10 @@ export class Search<Result> {
 
   async #attempt(host: NodeId, timeoutMs: number): Promise<Result> {
     const { id, route } = this.#host;
-    if (host !== id) return this.#call.resultOf(await this.#ask(host, timeoutMs));
+    if (host !== id) {
+      const asking = this.#ask(host, timeoutMs).then((reply) => this.#call.resultOf(reply));
+      return this.#call.mayOverlap === true ? this.#unlessSilent(host, asking, timeoutMs) : asking;
+    }
     if (route.copy === undefined) throw route.absence();
     this.#holder = "here";
     try {
@@ -150,6 +164,41 @@ export class Search<Result> {
     } catch (error) {
       throw withoutEnd(error);
     }
+  }
+
+  /**
+   * Rejects with `unavailable` once `host` is no longer heard, or has used half of `timeoutMs`, so that the
+   * next host is asked while there is time. If `host` is only slow, its answer still ends the search.
+   */
+  #unlessSilent(host: NodeId, asking: Promise<Result>, timeoutMs: number): Promise<Result> {
+    const { clock, deadlines, requests } = this.#host;
+    const halfTimeMs = clock.now() + timeoutMs / 2;
+    return new Promise((resolve, reject) => {
+      const check = {
+        onDeadline: (): void => {
+          if (this.#isOver) return;
+          if (requests.isAlive(host) && clock.now() < halfTimeMs) {
+            key = deadlines.add(check, checkMs);
+            return;
+          }
+          void this.#takeLateAnswer(asking);
+          reject(new RaftError("unavailable", "no answer"));
+        },
+      };
+      let key = deadlines.add(check, checkMs);
+      void asking.then(resolve, reject).then(() => deadlines.remove(key));
+    });
+  }
+
+  async #takeLateAnswer(asking: Promise<Result>): Promise<void> {
+    try {
+      this.#resolve(await asking);
+    } catch (error) {
+      if (this.#mayRepeatAfter(error)) return;
+      this.#reject(error);
+    }
+    this.#isOver = true;
+    this.#pause?.cancel();
   }
 
   async #ask(host: NodeId, timeoutMs: number): Promise<Reply> {

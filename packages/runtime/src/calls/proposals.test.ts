@@ -77,3 +77,14 @@ test("Proposals.retry gives a command up whose time is over, and hands over thos
   expect(bench.forwarded).toEqual([2]);
   expect([...bench.ended]).toEqual([[1, "unavailable"]]);
 });
+
+test("a command that waited at a leader which has closed is handed to the next one", () => {
+  const { proposals, bench } = newProposals();
+  bench.isConnected = true;
+  submit(proposals, bench, 7, 1000);
+  const message = "the replica closed before the call was handed over";
+  proposals.onResult(2, { requestId: 1, ok: false, code: "closed", message, leader: none });
+  bench.clock.advance(20);
+  expect(bench.forwarded).toEqual([7, 7]);
+  expect(bench.ended.size).toBe(0);
+});

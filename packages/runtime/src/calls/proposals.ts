@@ -72,6 +72,8 @@ const retryable: ReadonlySet<string> = new Set([
   "leader_not_ready",
   "transferring",
   "disk_full",
+  // The leader ended while the command waited there. This replica is not closed.
+  "closed",
 ]);
 
 /** The commands that were accepted and have not settled. */

@@ -9,6 +9,11 @@ export interface Proposer {
   propose(command: Uint8Array, options?: CallOptions): Promise<Applied>;
   /** Its `leader` is `none` while commands wait for one. Without this method, there is always one. */
   status?(): { readonly leader: NodeId };
+  /**
+   * Whether commands wait for a leader, for a proposer that hands them on without knowing who leads.
+   * @internal
+   */
+  waitsForLeader?(): boolean;
 }
 
 /** How long a call may continue. */
@@ -36,6 +41,9 @@ export interface Attempted extends Answer {
  * with one of these.
  */
 const final: ReadonlySet<ErrorCode> = new Set(["closed", "removed"]);
+
+/** After one of these errors the command was not applied, and the next leader may take it. */
+const passing: ReadonlySet<ErrorCode> = new Set(["unavailable", "superseded"]);
 
 /** With less time left than this, in milliseconds, an attempt is not repeated just because it takes long. */
 const silenceMsMin = 100;
@@ -135,7 +143,7 @@ class Series {
     const { clock, retryMs } = this.#host;
     const { deadline, signal } = this.#budget;
     if (clock.now() + retryMs >= deadline || signal?.aborted === true) return false;
-    return error.code === "unavailable" || this.#unknown !== undefined || this.#pendingCount > 0;
+    return passing.has(error.code) || this.#unknown !== undefined || this.#pendingCount > 0;
   }
 
   #repeatIn(delayMs: number): void {
@@ -148,7 +156,7 @@ class Series {
     this.#next = this.#host.clock.setTimer(leftMs / 2, () => {
       // The node that has the command may have lost it. If it is only slow, its answer still counts. But
       // without a leader, all attempts would wait, and then reach the next one together.
-      if (this.#host.replica.status?.().leader === none) this.#repeatIfSilent(leftMs / 2);
+      if (waitsForLeader(this.#host.replica)) this.#repeatIfSilent(leftMs / 2);
       else this.attempt();
     });
     routinely(this.#next, retrying);
@@ -159,6 +167,10 @@ class Series {
 interface Caller {
   resolve(attempted: Attempted): void;
   reject(error: unknown): void;
+}
+
+function waitsForLeader(replica: Proposer): boolean {
+  return replica.waitsForLeader?.() ?? replica.status?.().leader === none;
 }
 
 function resultOf({ index, result }: Applied): SessionResult {
