@@ -9,7 +9,7 @@ const tests = join(root, "packages/cli/test");
 
 /**
  * `npm run upgrade -- REVISION [--keep]`: packs the command of an earlier revision into one file, and runs
- * the test of upgrades from it. With `--keep`, the file is put among those of releases, from which
+ * the tests of upgrades from it. With `--keep`, the file is put among those of releases, from which
  * `npm run test:all` upgrades.
  */
 async function main([revision = "-", ...rest]: readonly string[]): Promise<number> {
@@ -26,8 +26,9 @@ async function main([revision = "-", ...rest]: readonly string[]): Promise<numbe
     console.log(`packing ${commit} into ${path} …`);
     await writeFile(path, await packedProgram(commit, folder));
     process.env["UPGRADE_FROM"] = path;
-    const test = join(tests, "e2e/upgrade.long.test.ts");
-    return (await runTool("vitest", ["run", test], { show: true, env: { LONG: "1" } })).ok ? 0 : 1;
+    // A revision from before instances or hosts leaves their files without a test.
+    const args = ["run", join(tests, "e2e/upgrade"), "--passWithNoTests"];
+    return (await runTool("vitest", args, { show: true, env: { LONG: "1" } })).ok ? 0 : 1;
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     return 1;

@@ -6,10 +6,18 @@ import { Client } from "@quorate/client";
 import { expect, onTestFinished } from "vitest";
 import { until } from "../../node/test/until.ts";
 import { Cluster, type ClusterNode } from "./cluster.ts";
+import { KeptKeys } from "./kept-keys.ts";
 import { Load } from "./load.ts";
 
-const digestEveryCount = 16;
-const oftenSnapshots = ["--snapshot-every-count", "50", "--snapshot-tail-count", "5"];
+/** After how many entries the nodes of an upgrade compare their states. */
+export const digestEveryCount = 16;
+/** The flags with which a node that is a little behind needs a snapshot. */
+export const oftenSnapshots: readonly string[] = [
+  "--snapshot-every-count",
+  "50",
+  "--snapshot-tail-count",
+  "5",
+];
 
 /** Three nodes under load, each of which runs either an earlier command or the present one. */
 export class UpgradingGroup {
@@ -18,19 +26,14 @@ export class UpgradingGroup {
   readonly load: Load;
   /** The path of the earlier command. */
   readonly earlier: string;
-  /** Keys below `kept/`, each of which was written once, with itself as value, and acknowledged. */
-  readonly kept: string[] = [];
-  readonly #keeping: Promise<void>;
-  #isStopped = false;
+  readonly kept: KeptKeys;
 
   private constructor(cluster: Cluster, earlier: string) {
     this.cluster = cluster;
     this.earlier = earlier;
     this.client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
     this.load = new Load(cluster.endpoints);
-    this.#keeping = this.#keep();
-    // `stopLoad` reports a failure.
-    this.#keeping.catch(() => {});
+    this.kept = new KeptKeys(this.client);
     onTestFinished(() => this.client.close());
   }
 
@@ -89,21 +92,11 @@ export class UpgradingGroup {
   }
 
   async stopLoad(): Promise<void> {
-    this.#isStopped = true;
-    await Promise.all([this.load.stop(), this.#keeping]);
+    await Promise.all([this.load.stop(), this.kept.stop()]);
   }
 
   async #mark(): Promise<number> {
     return (await this.client.put("mark", "")).index;
-  }
-
-  async #keep(): Promise<void> {
-    for (let number = 0; !this.#isStopped; number++) {
-      const key = `kept/${String(number).padStart(6, "0")}`;
-      await this.client.put(key, key);
-      if (number % 5 === 4) await this.client.delete(key, { idempotencyKey: key });
-      else this.kept.push(key);
-    }
   }
 }
 

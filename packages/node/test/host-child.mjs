@@ -1,15 +1,19 @@
 // A host with shards, whose clients write until they are told to stop. It does what its parent asks by IPC.
-import { RaftError, replicated, startHost } from "quorate";
-
-const { run, count, ...options } = JSON.parse(process.argv[2]);
+const { run, count, library = "quorate", ...options } = JSON.parse(process.argv[2]);
+const { RaftError, replicated, startHost } = await import(library);
 const tally = replicated({
   initial: () => ({ times: new Map() }),
   commands: { add: ({ times }, key) => void times.set(key, (times.get(key) ?? 0) + 1) },
   queries: { all: ({ times }) => times },
 });
 // Small logs, so that a new copy gets a snapshot.
-const limits = { snapshotEveryCount: 50, snapshotTailCount: 10 };
-const host = await startHost({ ...options, limits, onError() {} });
+const limits = { snapshotEveryCount: 50, snapshotTailCount: 10, digestEveryCount: 16 };
+const host = await startHost({
+  ...options,
+  limits,
+  groups: (name) => (name === "room" ? { stateMachine: tally } : undefined),
+  onError: (error) => process.send({ error: String(error) }),
+});
 const shards = await host.shards("tallies", { count, stateMachine: tally });
 
 let isWriting = true;
@@ -29,13 +33,29 @@ const clients = Array.from({ length: 4 }, async () => {
 });
 
 const long = { timeoutMs: 120_000 };
+let room;
 const calls = {
+  status: () => host.status(),
   add: (member) => host.members.add(member, long),
   drain: (id) => host.members.drain(id, long),
   share: () => ({
     copies: host.status().groups.filter(({ state }) => state === "running").length,
     leaders: shards.all.filter((shard) => shard.status().role === "leader").length,
   }),
+  async openRoom(hosts) {
+    room = await host.replica("room", { stateMachine: tally, hosts, ...long });
+    return host.status().groups.find(({ name }) => name === "room").id;
+  },
+  addToRoom: (key) =>
+    tally
+      .on(room, long)
+      .add(key)
+      .then(
+        () => "acknowledged",
+        (error) => error.code,
+      ),
+  readRoom: async () => [...(await tally.on(room, long).all()).keys()],
+  removeRoom: () => host.remove("room", long),
   async stop() {
     isWriting = false;
     await Promise.all(clients);

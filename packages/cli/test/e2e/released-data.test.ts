@@ -1,21 +1,18 @@
-import { readdirSync } from "node:fs";
-import { cp, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
 import { freePorts, replicated, startReplica } from "@quorate/node";
+import { structured } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster } from "../cluster.ts";
+import { copyOfReleased, releasesWith } from "../releases.ts";
 import { until } from "../../../node/test/until.ts";
 
 const released = fileURLToPath(new URL("../released", import.meta.url));
-const releases = readdirSync(released, { withFileTypes: true }).filter((one) => one.isDirectory());
 
 /** Sets the date of a process to before all releases: an idempotency key is forgotten after a day. */
 const earlyDate = "const now=Date.now,shift=now()-Date.UTC(2026,0);Date.now=()=>now()-shift";
 
-test.each(releases.map(({ name }) => name))("the data of release %s opens whole", async (name) => {
+test.for(releasesWith("node-1"))("the data of release %s opens whole", async (name) => {
   vi.stubEnv("NODE_OPTIONS", `--import=data:text/javascript,${encodeURIComponent(earlyDate)}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = await Cluster.prepare(3, [], `${released}/${name}`);
@@ -44,11 +41,12 @@ test.each(releases.map(({ name }) => name))("the data of release %s opens whole"
 
   await until("the group knows where it began, and all is well", async () => {
     const status = await leader.status();
-    // No process schedules the stored job.
-    const isWell = status?.findings.every(({ code }) => code === "job_unscheduled") === true;
-    return status?.origin?.founders.join() === "1,2,3" && isWell;
+    // No process schedules the stored job, and it may be paused.
+    const isWell = status?.findings.every(({ code }) => /^job_(unscheduled|paused)$/.test(code));
+    return status?.origin?.founders.join() === "1,2,3" && isWell === true;
   });
   if (hasStore) await expectStore(cluster);
+  if (hasStore && name !== "b3f5156") await expectFormat3(cluster);
   if (hasStore) await expectUsers(cluster, etcd);
 });
 
@@ -69,6 +67,29 @@ async function expectStore({ endpoints }: Cluster): Promise<void> {
   expect(await store.count("leased/")).toBe(0);
 }
 
+async function expectFormat3({ endpoints }: Cluster): Promise<void> {
+  const store = await connectStore({ endpoints, timeoutMs: 600_000 });
+  onTestFinished(() => store.close());
+  // The second increment is not done again.
+  expect(await store.increment("visits", 2, { idempotencyKey: "visit" })).toBe(7);
+  expect(await store.increment("visits")).toBe(8);
+  const fiveYearsMs = 5 * 365 * 86_400_000;
+  const window = await store.rateLimit("window", { limit: 3, windowMs: fiveYearsMs });
+  expect(window).toMatchObject({ allowed: true, count: 3, remaining: 0 });
+  const expiring = await store.list("expiring/").toArray();
+  expect(expiring.map(({ value }) => value)).toEqual([2, 1]);
+  for (const { lease = "" } of expiring) {
+    expect(await store.raw.lease(lease)).toMatchObject({ ttlMs: fiveYearsMs });
+  }
+  expect((await store.as(structured).get("structured"))?.value).toEqual(
+    new Map(Object.entries({ since: new Date(0), sum: 1n, tags: new Set("a") })),
+  );
+  expect(await store.job("report")).toMatchObject({
+    pausedAt: expect.any(Number) as unknown,
+    recent: [{ outcome: "succeeded", isManual: true, result: "sent" }],
+  });
+}
+
 async function expectUsers({ endpoints }: Cluster, etcd: string): Promise<void> {
   const enabled = await fetch(`http://${etcd}/v3/auth/enable`, { method: "POST", body: "{}" });
   expect(enabled.status).toBe(200);
@@ -81,12 +102,8 @@ async function expectUsers({ endpoints }: Cluster, etcd: string): Promise<void> 
   expect(await read("root:secret", "key-2")).toBe(200);
 }
 
-const typed = releases.map(({ name }) => name).filter((name) => name !== "2c6eb60");
-
-test.each(typed)("the typed state of release %s opens whole", async (name) => {
-  const dataDir = await mkdtemp(join(tmpdir(), "quorate-typed-"));
-  onTestFinished(() => rm(dataDir, { recursive: true, force: true }));
-  await cp(`${released}/${name}/typed`, dataDir, { recursive: true });
+test.for(releasesWith("typed"))("the typed state of release %s opens whole", async (name) => {
+  const dataDir = await copyOfReleased(name, "typed");
   const stock = replicated({
     initial: () => ({
       items: new Map<string, number>(),

@@ -6,6 +6,7 @@ import { at } from "@quorate/core";
 import { NodeClock, startReplica } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { expect, onTestFinished, test } from "vitest";
+import { releasesWith } from "../releases.ts";
 import { until } from "../../../node/test/until.ts";
 import { control } from "../../../server/test/users.ts";
 import { Cluster } from "../cluster.ts";
@@ -85,7 +86,7 @@ test("programs that outlive a restore of three nodes are told of it, and go on",
   await until("the job runs again", () => slots.length > length);
 });
 
-test.for(["2c6eb60", "b3f5156"])(
+test.for(releasesWith("node-1"))(
   "the data of release %s is restored and then recovered, each time with greater revisions",
   async (release) => {
     const data = fileURLToPath(new URL(`../released/${release}`, import.meta.url));

@@ -1,23 +1,15 @@
-import { readdirSync } from "node:fs";
-import { basename, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { storeFormat } from "@quorate/store";
 import { expect, test } from "vitest";
 import type { ClusterNode } from "../cluster.ts";
 import { type Ended, run } from "../command-process.ts";
+import { earlierPrograms } from "../releases.ts";
 import { runHere } from "../run-here.ts";
 import { until } from "../../../node/test/until.ts";
 import { UpgradingGroup } from "../upgrading-group.ts";
 
-const released = fileURLToPath(new URL("../released", import.meta.url));
-const given = process.env["UPGRADE_FROM"];
-const names = readdirSync(released);
-const paths = given === undefined ? names.map((name) => join(released, name)) : [given];
-const programs = paths
-  .filter((path) => path.endsWith(".mjs.br"))
-  .map((path) => [basename(path, ".mjs.br"), path]);
+const programs = earlierPrograms();
 
-test.each(programs)("a group of %s is upgraded node by node under load", async (_, packed) => {
+test.for(programs)("a group of %s is upgraded node by node under load", async ([, packed]) => {
   const group = await UpgradingGroup.start(packed);
   const [one, two, three] = group.cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   const first = await group.client.put("first", "old", { idempotencyKey: "first" });
@@ -50,8 +42,7 @@ test.each(programs)("a group of %s is upgraded node by node under load", async (
   expect(await group.load.check()).toEqual([]);
   expect(await group.client.put("first", "old", { idempotencyKey: "first" })).toMatchObject(first);
   for (const node of group.cluster.nodes) {
-    const { stdout } = await runHere(["list", "kept/", "--endpoints", node.url]);
-    expect(stdout).toBe(group.kept.map((key) => `${key}\t${key}\n`).join(""));
+    await group.kept.expectAt(node.url);
     expect(node.log).not.toMatch(/diverged|states_differ/);
     // A node that still restores one snapshot puts off the next.
     expect(node.log).not.toMatch(/"reason":"(?!busy: the snapshot).*message refused/);

@@ -1,0 +1,141 @@
+// What releases have stored besides the data of three fixed members: see ../released/README.md.
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { freePorts, newSecret } from "@quorate/node";
+import { type MemberStore, openStore, replicated, startHost } from "quorate";
+import { expect, onTestFinished, test } from "vitest";
+import { until } from "../../../node/test/until.ts";
+import { copyOfReleased, releasesWith } from "../releases.ts";
+
+const budget = { timeoutMs: 600_000 };
+const quiet = { tickMs: 20, callTimeoutMs: 600_000, onError: (): void => {} };
+const asInstance = { ...quiet, leavesAtSignal: false, mayFound: false };
+
+async function freeAddresses(count: number): Promise<string[]> {
+  return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
+}
+
+async function valuesOf(store: MemberStore): Promise<Record<string, string>> {
+  const entries = await store.as("text").list("key-").toArray();
+  return Object.fromEntries(entries.map(({ key, value }) => [key, value]));
+}
+
+function numbered(count: number, valueOf: (at: number) => string): Record<string, string> {
+  return Object.fromEntries(Array.from({ length: count }, (_, at) => [`key-${at}`, valueOf(at)]));
+}
+
+/** What the sectors of the last segment in `dataDir` are stamped with, in order and without repetitions. */
+async function stampsIn(dataDir: string): Promise<readonly string[]> {
+  const names = (await readdir(dataDir)).filter((name) => name.endsWith(".wal")).toSorted();
+  const file = await readFile(join(dataDir, names.at(-1) ?? ""));
+  const kinds = new Set<string>();
+  for (let end = 1536; end <= file.length; end += 512) {
+    const stamp = file.subarray(end - 16, end);
+    if (stamp.equals(file.subarray(48, 64))) kinds.add("own");
+    else kinds.add(stamp.every((byte) => byte === 0) ? "none" : "earlier");
+  }
+  return [...kinds];
+}
+
+const logs = [
+  { part: "sparse", rest: "none", count: 6, length: 100_000 },
+  { part: "reused", rest: "earlier", count: 42, length: 1000 },
+].flatMap((log) => releasesWith(log.part).map((release) => ({ ...log, release })));
+
+test.for(logs)(
+  "a log of $release that ends in a $part file opens whole, and goes on",
+  async ({ release, part, rest, count, length }) => {
+    const dataDir = await copyOfReleased(release, part);
+    expect(await stampsIn(dataDir)).toEqual(["own", rest]);
+    const [address = ""] = await freeAddresses(1);
+    for (const visits of [2, 3]) {
+      const store = await openStore({ ...quiet, id: 1, cluster: { 1: address }, dataDir });
+      onTestFinished(() => store.close());
+      expect(await valuesOf(store)).toEqual(numbered(count, (at) => `${at % 10}`.repeat(length)));
+      expect(await store.increment("visits")).toBe(visits);
+      await store.close();
+    }
+  },
+);
+
+test.for(releasesWith("instances"))(
+  "instances of %s resume their group at other addresses",
+  async (release) => {
+    const directory = await copyOfReleased(release, "instances");
+    const [discover, secret] = [await freeAddresses(4), newSecret()];
+    const start = async (place: number): Promise<MemberStore> => {
+      const where = { listen: discover[place - 1], dataDir: join(directory, String(place)) };
+      const store = await openStore({ ...asInstance, ...where, discover, secret });
+      onTestFinished(() => store.replica.close());
+      return store;
+    };
+    const stores = await Promise.all([1, 2, 3].map(start));
+    // Instance 1 has left, and its id is never used again.
+    expect(stores.map(({ replica }) => replica.id).toSorted((a, b) => a - b)).toEqual([2, 3, 4]);
+    const newcomer = await start(4);
+    expect(newcomer.replica.id).toBeGreaterThan(4);
+    for (const store of [...stores, newcomer]) {
+      expect(await valuesOf(store)).toEqual(numbered(20, String));
+    }
+    // Revisions began at the time of the founding, in microseconds.
+    expect((await newcomer.put("new", 1)).revision).toBeGreaterThan(Date.UTC(2026, 0) * 1000);
+    await Promise.all([...stores, newcomer].map((store) => store.close()));
+  },
+);
+
+test.for(releasesWith("local"))("one process resumes the local group of %s", async (release) => {
+  const dataDir = await copyOfReleased(release, "local");
+  const store = await openStore({ ...asInstance, discover: "local", dataDir });
+  onTestFinished(() => store.close());
+  expect(await valuesOf(store)).toEqual(numbered(20, String));
+});
+
+const tally = replicated({
+  initial: () => ({ times: new Map<string, number>() }),
+  commands: { add: ({ times }, key: string) => void times.set(key, (times.get(key) ?? 0) + 1) },
+  queries: { all: ({ times }) => Object.fromEntries(times) },
+});
+
+test.for(releasesWith("hosts"))(
+  "hosts of %s have their groups, and none that was removed",
+  async (release) => {
+    const directory = await copyOfReleased(release, "hosts");
+    const cluster = new Map((await freeAddresses(3)).map((address, at) => [at + 1, address]));
+    const start = async (id: number) => {
+      const host = await startHost({
+        ...{ id, cluster, dataDir: join(directory, String(id)), tickMs: 20, onError: () => {} },
+        groups: () => ({ stateMachine: tally }),
+      });
+      onTestFinished(() => host.close());
+      return host;
+    };
+    const hasRemovedCopy = async (): Promise<boolean> =>
+      (await readdir(join(directory, "3/host-logs"))).includes("group-5-3");
+    // Host 3 was down when that group was removed.
+    expect(await hasRemovedCopy()).toBe(true);
+    const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
+    await until("host 3 has deleted its copy", async () => !(await hasRemovedCopy()));
+
+    const options = { stateMachine: tally, copies: 2, ...budget };
+    for (const host of [one, two, three]) {
+      const { all } = await host.shards("tallies", { ...options, count: 2 });
+      const groups = [...all, await host.replica("room", options)];
+      expect(await Promise.all(groups.map((group) => tally.on(group, budget).all()))).toEqual([
+        { a: 1, 42: 1, abc: 1 },
+        { user: 1, hello: 1 },
+        { successor: 1 },
+      ]);
+    }
+    const again = tally.on(await three.replica("gone", options), budget);
+    await again.add("new");
+    expect(await again.all()).toEqual({ new: 1 });
+    const status = three.status();
+    expect(status.hosts.map(({ isDrained }) => isDrained)).toEqual([true, false, false]);
+    expect(status.groups.map(({ id, name }) => `${id} ${name}`)).toEqual([
+      "1 tallies/0",
+      "2 tallies/1",
+      "4 room",
+      "6 gone",
+    ]);
+  },
+);

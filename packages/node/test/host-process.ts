@@ -1,0 +1,90 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { expect, onTestFinished } from "vitest";
+import { until } from "./until.ts";
+
+/** What the clients of all hosts were told, and what the hosts have reported to `onError`. */
+export class Writes {
+  readonly acknowledged: string[] = [];
+  readonly refused: string[] = [];
+  readonly errors: string[] = [];
+
+  /** Waits until twenty more writes of the process `run` are acknowledged. */
+  by(run: string): Promise<void> {
+    const before = this.acknowledged.length;
+    const since = (): string[] => this.acknowledged.slice(before);
+    return until(`${run} has written`, () => {
+      return since().filter((key) => key.startsWith(run)).length >= 20;
+    });
+  }
+
+  /** Expects the answer to `read` to have each acknowledged write once, and none that was refused. */
+  expectIn(answer: unknown): void {
+    const times = new Map(Object.entries(answer ?? {}));
+    expect(this.acknowledged.filter((key) => !times.has(key))).toEqual([]);
+    expect(this.refused.filter((key) => times.has(key))).toEqual([]);
+    expect(new Set(times.values())).toEqual(new Set([1]));
+  }
+}
+
+/** A process of `host-child.mjs`. */
+export interface HostProcess {
+  /** Calls are made one at a time, and the first waits for its shards. */
+  ask(call: string, argument?: unknown): Promise<unknown>;
+  kill(): Promise<unknown>;
+  /** Resolves with its exit status. */
+  readonly exit: Promise<unknown>;
+}
+
+/** The options of the host, and what `host-child.mjs` needs besides. */
+interface HostProcessSettings {
+  /** The name of this process, with which its keys begin. */
+  readonly run: string;
+  /** How many shards there are. */
+  readonly count: number;
+  /** What it imports in the place of `quorate`. */
+  readonly library?: string;
+  readonly [option: string]: unknown;
+}
+
+interface Told {
+  readonly acknowledged?: string;
+  readonly refused?: string;
+  readonly error?: string;
+  readonly answer?: unknown;
+}
+
+/** Starts `host-child.mjs`, which ends with the running test. */
+export function startHostProcess(settings: HostProcessSettings, writes: Writes): HostProcess {
+  const program = new URL("host-child.mjs", import.meta.url);
+  const child = fork(program, [JSON.stringify(settings)], { execArgv: [] });
+  const exit = once(child, "close").then(([status]: unknown[]) => status);
+  const kill = (): Promise<unknown> => {
+    child.kill("SIGKILL");
+    return exit;
+  };
+  onTestFinished(async () => void (await kill()));
+  let onAnswer: (answer: unknown) => void;
+  child.on("message", ({ acknowledged, refused, error, answer }: Told) => {
+    if (acknowledged !== undefined) writes.acknowledged.push(acknowledged);
+    else if (refused !== undefined) writes.refused.push(refused);
+    else if (error !== undefined) writes.errors.push(error);
+    else onAnswer(answer);
+  });
+  const answered = (): Promise<unknown> =>
+    new Promise((done, fail) => {
+      onAnswer = done;
+      void exit.then((status) => {
+        fail(new Error(`${settings.run} has ended with ${String(status)}`));
+      });
+    });
+  const started = answered();
+  // Whoever asks it something is told.
+  started.catch(() => {});
+  const ask = async (call: string, argument?: unknown): Promise<unknown> => {
+    await started;
+    child.send({ call, argument });
+    return answered();
+  };
+  return { ask, kill, exit };
+}
