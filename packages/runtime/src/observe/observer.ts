@@ -130,6 +130,8 @@ export class Observer {
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
     this.#sample(status, now);
+    // An idle copy on a host gets no ticks, and must forget old delays all the same.
+    this.#noteLate(0, now);
     const leader = this.#heardLeader;
     return {
       runningMs: this.contacts.runningMs,
@@ -199,7 +201,9 @@ export class Observer {
       this.#late.worstMs = Math.max(worstMs, lateMs);
       return;
     }
-    const beforeMs = now - sinceMs < 2 * lateMemoryMs ? worstMs : 0;
-    this.#late = { sinceMs: now, worstMs: lateMs, beforeMs };
+    // The periods are fixed, so that it makes no difference when somebody asks.
+    const periodCount = Math.floor((now - sinceMs) / lateMemoryMs);
+    const beforeMs = periodCount === 1 ? worstMs : 0;
+    this.#late = { sinceMs: sinceMs + periodCount * lateMemoryMs, worstMs: lateMs, beforeMs };
   }
 }
