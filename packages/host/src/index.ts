@@ -36,3 +36,4 @@ export { partsOf } from "./open/host.ts";
 export { openHost } from "./open/open-host.ts";
 export { decodeReply, decodeRouted, encodeReply, encodeRouted } from "./routing/codec.ts";
 export { decodeThrown, encodeThrown } from "./routing/values.ts";
+export { errorForHosts } from "./observe/advice.ts";

@@ -137,3 +137,36 @@ test("a spread that the program has made uneven is told", async () => {
     ),
   ]);
 });
+
+test("a host that comes back empty is told how hosts are replaced, and that advice works", async () => {
+  const cluster = await withCarts(3);
+  cluster.kill(3);
+  cluster.disks.delete(3);
+  await cluster.start(3);
+  await cluster.pass(13_000);
+  const steps =
+    /new id, an empty data directory and `join: true`.*members\.add.*members\.remove\(3\)/;
+  const advice = (id: number): string[] => [
+    ...cluster.errors.filter((error) => error.startsWith(`${id} `)),
+    ...cluster
+      .host(id)
+      .explain()
+      .map(({ message, remedy }) => `${message} ${remedy}`),
+  ];
+  expect(advice(3)).toEqual([expect.stringMatching(steps), expect.stringMatching(steps)]);
+
+  cluster.kill(3);
+  await cluster.add(4, { groups: () => words });
+  await cluster.run(cluster.host(1).members.remove(3));
+  await cluster.until(() => [...cluster.hosts.values()].flatMap(said).length === 0);
+  expect(cluster.copyCounts).toEqual([12, 12, 12]);
+});
+
+test("a host that was not started to join is told the option, and no flag of the command", async () => {
+  const cluster = await withCarts(3);
+  const host = await cluster.start(4, { join: false, voters: [1, 2, 3, 4] });
+  await cluster.pass(13_000);
+  const advice = [...cluster.errors, JSON.stringify(host.explain())].join();
+  expect(advice).toContain("`join: true`");
+  expect(advice).not.toMatch(/quorate member|--join/);
+});

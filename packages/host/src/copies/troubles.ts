@@ -1,4 +1,5 @@
 import type { Clock } from "@quorate/runtime";
+import { errorForHosts } from "../observe/advice.ts";
 import { groupsNamed } from "../observe/words.ts";
 
 /** Makes the error for a cause. `groups` names those that it concerns, such as `the group "orders"`. */
@@ -33,7 +34,7 @@ export class Troubles {
   tell(): void {
     for (const [cause, { names, explain }] of this.#untold) {
       this.#untold.delete(cause);
-      this.#onError(explain(groupsNamed([...names])));
+      this.#onError(errorForHosts(explain(groupsNamed([...names]))));
     }
     const now = this.#clock.now();
     for (const [cause, atMs] of this.#notedAt) {

@@ -1,6 +1,7 @@
 // What is wrong with the hosts, as far as it follows from the catalog and the links.
 import { type NodeId, none, quorum, RaftError } from "@quorate/core";
 import type { Finding, ReplicaStatus } from "@quorate/runtime";
+import { aboutEmptied, emptiedHosts } from "./advice.ts";
 import { downIn, type GroupFacts, type HostFacts, hostStatusOf, spareOf } from "./facts.ts";
 import { groupsNamed, hostsNamed } from "./words.ts";
 
@@ -9,7 +10,11 @@ const uneven = { countMin: 8, shareMin: 1 / 4 };
 
 /** The findings about hosts and placement. `catalog` is the status of this host in the catalog's group. */
 export function causesIn(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
+  const emptied = emptiedHosts(catalog);
+  // The others only seem to be down, and nobody must remove them.
+  if (emptied.includes(facts.id)) return [cameBackEmpty(facts.id)];
   return [
+    ...emptied.map(cameBackEmpty),
     ...hostsDown(facts),
     ...catalogUnavailable(facts, catalog),
     ...unclaimed(facts, catalog),
@@ -19,6 +24,22 @@ export function causesIn(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
     ...stranded(facts),
     ...unevenSpread(facts),
   ];
+}
+
+function cameBackEmpty(host: NodeId): Finding {
+  const { what, remedy } = aboutEmptied(host);
+  return {
+    code: "replica_failed",
+    severity: "error",
+    message: sentence(what),
+    remedy: sentence(remedy),
+    peers: [host],
+    subject: "empty",
+  };
+}
+
+function sentence(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
 
 function hostsDown(facts: HostFacts): Finding[] {

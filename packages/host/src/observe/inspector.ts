@@ -13,6 +13,7 @@ import type { Requests } from "../api/ports.ts";
 import type { HostStatus } from "../api/status.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { type GroupRecord, hostsOf, nameOf } from "../catalog/state.ts";
+import { emptiedHosts, findingForHosts } from "./advice.ts";
 import { causesIn } from "./causes.ts";
 import { downIn, type GroupFacts, type HostFacts, hostStatusOf, spareOf } from "./facts.ts";
 import type { Journals } from "./journals.ts";
@@ -81,11 +82,18 @@ export class Inspector implements HostInspector {
       sizes.memoryBytes += sizesOf(status).memoryBytes;
       sizes.logBytes += status.logBytes;
     }
-    const ofCatalog = unexplained(explain(own), { voters: own.voters, move: undefined }, down);
+    const ofCatalog = emptiedHosts(own).includes(facts.id)
+      ? []
+      : unexplained(explain(own), { voters: own.voters, move: undefined }, down);
     const findings = this.#host.isClosed()
       ? [endOf(own)]
       : ranked([...causesIn(facts, own), ...summedUp([...told, { findings: ofCatalog }])]);
-    return { atMs: this.#host.clock.now(), findings, copies, ...sizes };
+    return {
+      atMs: this.#host.clock.now(),
+      findings: findings.map(findingForHosts),
+      copies,
+      ...sizes,
+    };
   }
 
   isReady(isLocal: boolean): boolean {
@@ -126,7 +134,7 @@ export class Inspector implements HostInspector {
       const address = hosts.find((host) => host.id === hostOf(id))?.address ?? "";
       return { id, role, priority, address: `${address} (host ${hostOf(id)})`.trimStart() };
     });
-    const findings = explain(status);
+    const findings = explain(status).map(findingForHosts);
     return { ...journal.newsFor(question, status.id), version: "", status, findings, members };
   }
 

@@ -6,6 +6,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { nameOf } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
 import type { Troubles } from "../copies/troubles.ts";
+import { aboutEmptied, emptiedHosts } from "../observe/advice.ts";
 import { Planner } from "../placement/planner.ts";
 
 /** What the watch works with. */
@@ -98,7 +99,12 @@ export class Watch {
     if (status.leader === none && silent.length === 0) silent.push(none);
     this.#silences = new Map(silent.map((host) => [host, (this.#silences.get(host) ?? 0) + 1]));
     const long = silent.filter((host) => (this.#silences.get(host) ?? 0) >= waitTimeouts);
+    const emptied = long.length > 0 ? emptiedHosts(status) : [];
+    for (const host of emptied) {
+      troubles.note(`empty ${host}`, undefined, () => cameBackEmpty(host));
+    }
     for (const host of long) {
+      if (emptied.includes(id) || emptied.includes(host)) continue;
       troubles.note(`silent ${host}`, undefined, () => {
         const peer = status.peers.find((each) => each.id === host);
         if (host !== none) return unheard(id, host, peer?.lostReason);
@@ -133,6 +139,11 @@ function unheard(self: NodeId, host: NodeId, reason: string | undefined): RaftEr
     `host ${self} does not hear host ${host}${reason === undefined ? "" : ` (${reason})`}: start it, or ` +
       `call members.remove(${host}) if it is lost, so that its copies are made anew`,
   );
+}
+
+function cameBackEmpty(host: NodeId): RaftError {
+  const { what, remedy } = aboutEmptied(host);
+  return new RaftError("log_lost", `${what}: ${remedy}`);
 }
 
 function unadded(self: NodeId): RaftError {

@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import { type Host, openHost, type OpenHostOptions } from "@quorate/host";
+import { errorForHosts, type Host, openHost, type OpenHostOptions } from "@quorate/host";
 import { checkWanted, type Clock } from "@quorate/runtime";
 import { decodeData, encodeData } from "@quorate/typed";
 import { lockDirectory } from "../disk/directory-lock.ts";
@@ -37,7 +37,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
   const { listen = own, advertise = own, onFlightRecord = () => {} } = options;
   validateDataDir(dataDir);
   const warn = warnThrough(options.onError);
-  const troubles = new Troubles(warn);
+  const troubles = new Troubles((error) => warn(errorForHosts(error)));
   const network = new TcpNetwork({
     ...connections,
     // The links cut what groups send into pieces.
@@ -71,7 +71,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
     values: { encode: encodeData, decode: decodeData },
   }).catch(async (error: unknown) => {
     await network.close();
-    throw error;
+    throw errorForHosts(error);
   });
   warnOfWeakSync(warn);
   return host;
