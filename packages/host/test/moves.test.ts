@@ -64,8 +64,9 @@ longTest("seven hosts have five voters, also after two of them are removed", asy
   await cluster.pass(2000);
   // Three of the five that are left are a majority only if all five vote.
   for (const id of [3, 4]) cluster.kill(id);
-  await cluster.run(cluster.host(7).remove("s"));
-  expect(cluster.host(7).status().groups).toEqual([]);
+  await cluster.run(cluster.host(7).replica("new", words));
+  const { groups } = cluster.host(7).status();
+  expect(groups.map(({ name }) => name)).toEqual(["s/0", "new"]);
 });
 
 longTest("a host that returns leads again, and a transfer by the program stays", async () => {

@@ -97,7 +97,10 @@ export interface HostMembers {
   add(host: Pick<NewMember, "id" | "address">, options?: CallOptions): Promise<void>;
   /** Moves all copies off a host, and resolves once it holds none. `add` lets it take copies again. */
   drain(id: NodeId, options?: CallOptions): Promise<void>;
-  /** Drains a host, which may be down, and removes it for good. */
+  /**
+   * Drains a host, which may be down, and removes it for good. A host that does not answer must really be
+   * off: the removal of a group no longer waits for it to stop its copy.
+   */
   remove(id: NodeId, options?: CallOptions): Promise<void>;
 }
 
@@ -124,7 +127,14 @@ export interface Host {
     name: string,
     options: ShardsOptions<Query, Answer>,
   ): Promise<Shards<Query, Answer>>;
-  /** Removes a group, or shards, with their data, from all hosts. The name is free again. */
+  /**
+   * Removes a group, or shards, with their data, from all hosts. Once this has resolved, the name is free
+   * again, and the old group acknowledges no call that begins later, even on hosts that are cut off.
+   *
+   * That needs most copies of each group to have stopped. If their hosts cannot be reached in time, the call
+   * rejects with `deadline_exceeded` and names them, and the removal goes on by itself. Hosts that are lost
+   * for good are no longer waited for once they were given to `members.remove`.
+   */
   remove(name: string, options?: CallOptions): Promise<void>;
   /**
    * What this host knows of the hosts and the groups. The details of one are in the status of its replica.

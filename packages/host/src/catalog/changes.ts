@@ -1,5 +1,6 @@
 import { type NodeId, none, quorum, unreachable } from "@quorate/core";
 import { type GroupId, hostOf, nodeIdOf } from "../api/ids.ts";
+import { isRetired } from "./retirement.ts";
 import {
   type CatalogState,
   copyOn,
@@ -43,11 +44,11 @@ export type GroupChange =
 export type Change =
   | GroupChange
   | ({ readonly kind: "create" } & GroupWish)
-  /** Removes the name whose first group is `group`. */
+  /** Frees the name whose first group is `group`, and forgets its groups. */
   | { readonly kind: "remove"; readonly group: GroupId }
   | { readonly kind: "drain"; readonly host: NodeId; readonly drain: Drain | undefined };
 
-/** Applies `change`, and returns the groups whose records it has added, replaced or removed. */
+/** Applies `change`, and returns the groups that it has added, changed, retired or removed. */
 export function applyChange(state: CatalogState, change: Change): readonly GroupId[] {
   if (change.kind === "create") return create(state, change);
   if (change.kind === "remove") return remove(state, change.group);
@@ -61,8 +62,9 @@ export function applyChange(state: CatalogState, change: Change): readonly Group
   if ("generation" in change && change.generation !== group.generation) return [];
   const changed = changedGroup(state, group, change);
   if (changed === undefined) return [];
+  const wasRetired = isRetired(state, group.named);
   state.groups.set(group.id, changed);
-  return [group.id];
+  return isRetired(state, group.named) === wasRetired ? [group.id] : groupIdsOf(group.named);
 }
 
 function create(state: CatalogState, { name, count, copies, hosts }: GroupWish): GroupId[] {

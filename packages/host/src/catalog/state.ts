@@ -21,7 +21,8 @@ export interface NameRecord extends GroupWish {
  *
  *     new ──its host has created its log──► ready ──its host misses that log──► lost
  *
- * A copy takes part in its group only once it is ready, and gets a log only while it is new.
+ * A copy takes part in its group only once it is ready, and gets a log only while it is new. The copy of a
+ * retired name becomes lost when its host has closed it and deleted its log.
  */
 export interface CopyRecord {
   readonly node: NodeId;
@@ -53,7 +54,7 @@ export interface GroupRecord {
   readonly move: Move | undefined;
   /** The host that should lead. */
   readonly leader: NodeId;
-  /** The hosts that cannot run a copy, as they say themselves. */
+  /** The hosts that cannot run a copy, as they say themselves. It also holds the `retirementSignature`. */
   readonly declined: readonly NodeId[];
 }
 

@@ -4,13 +4,14 @@ import type { GroupId } from "../api/ids.ts";
 import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { transferCountMax } from "../placement/leader-return.ts";
 import { Turns } from "../placement/turns.ts";
+import { Endings } from "./endings.ts";
 import { type Definition, type GroupHost, HostedGroup } from "./hosted-group.ts";
 import { isSingle, Machines } from "./machines.ts";
 
 /** What the copies of a host work with. */
 export type CopiesHost = Omit<
   GroupHost,
-  "machines" | "turns" | "transfers" | "signal" | "waiting" | "onGone" | "isAlive"
+  "machines" | "endings" | "turns" | "transfers" | "signal" | "waiting" | "onGone" | "isAlive"
 >;
 
 /**
@@ -41,6 +42,7 @@ export class Copies {
     this.#host = {
       ...host,
       machines: new Machines(clock),
+      endings: new Endings(),
       turns: new Turns(diskWorkCountMax),
       transfers: new Turns(transferCountMax),
       signal: new StopSignal(),
@@ -102,6 +104,8 @@ export class Copies {
       else if (waitsFor === "program") this.#onUnclaimed(group, timeouts);
       else if (timeouts < waitTimeouts) continue;
       else if (waitsFor === "room") group.retry();
+      else if (waitsFor === "predecessor")
+        troubles.note("held", name, (groups) => heldBack(host, groups));
       else troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
     }
   }
@@ -164,6 +168,14 @@ function unclaimed(host: number, groups: string): RaftError {
     `host ${host} is to hold a copy of ${groups}, but its program has given no state machine: call ` +
       "host.replica or host.shards on every host, or set the option groups. Meanwhile, other hosts hold " +
       "what they can",
+  );
+}
+
+function heldBack(host: number, groups: string): RaftError {
+  return new RaftError(
+    "unavailable",
+    `host ${host} has not begun its copy of ${groups}, since a removed group of that name is still in a ` +
+      "call of its state machine there. If that call never ends, restart the host",
   );
 }
 

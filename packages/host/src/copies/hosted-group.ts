@@ -14,6 +14,7 @@ import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
 import type { CopyFailureListener } from "../api/options.ts";
 import type { HostStatus } from "../api/status.ts";
+import { isRetired } from "../catalog/retirement.ts";
 import {
   copyOn,
   type CopyRecord,
@@ -25,6 +26,7 @@ import {
 } from "../catalog/state.ts";
 import type { Turns } from "../placement/turns.ts";
 import { type Directories, directoryOf } from "./directories.ts";
+import type { Endings } from "./endings.ts";
 import type { GivenMachine, Machine, Machines } from "./machines.ts";
 import { type CopySetup, OpenCopy, type OpenCopyHost } from "./open-copy.ts";
 import type { Troubles } from "./troubles.ts";
@@ -42,6 +44,7 @@ export interface GroupHost extends OpenCopyHost {
   readonly random: Random;
   readonly directories: Directories;
   readonly machines: Machines;
+  readonly endings: Endings;
   readonly troubles: Troubles;
   /** For all work on directories. */
   readonly turns: Turns;
@@ -70,7 +73,7 @@ export class HostedGroup implements GroupPlace {
   /** Why the copy here does not run. */
   failure: Error | undefined;
   /** What it is among `waiting` for. */
-  waitsFor: "program" | "replacement" | "room" | "machine" | undefined;
+  waitsFor: "program" | "replacement" | "room" | "machine" | "predecessor" | undefined;
   readonly #host: GroupHost;
   readonly #listeners = new Set<() => void>();
   /** The copy that `#machine`, `#open` and `failure` belong to. */
@@ -81,6 +84,11 @@ export class HostedGroup implements GroupPlace {
   #isUnfit = false;
   #isDue = false;
   #working: Promise<void> | undefined;
+  /** The name that the program uses; undefined if this host has only ever seen the group's directory. */
+  #givenName: string | undefined;
+  /** Set while the work on a removed group goes on. It lets the groups that have taken over the name begin. */
+  #onEnded: (() => void) | undefined;
+  readonly #reviewAgain = (): void => void this.review();
 
   constructor(id: GroupId, host: GroupHost) {
     this.id = id;
@@ -88,9 +96,11 @@ export class HostedGroup implements GroupPlace {
     this.name = `#${id}`;
   }
 
-  /** What the catalog says; undefined once the group is removed. */
+  /** What the catalog says; undefined once the group is retired or removed. */
   get record(): GroupRecord | undefined {
-    return this.#host.catalog.state.groups.get(this.id);
+    const { state } = this.#host.catalog;
+    const record = state.groups.get(this.id);
+    return record === undefined || isRetired(state, record.named) ? undefined : record;
   }
 
   get copy(): Replica<unknown, unknown> | undefined {
@@ -134,7 +144,8 @@ export class HostedGroup implements GroupPlace {
   review(): Promise<void> {
     const { record } = this;
     this.#open?.follow(record);
-    if (record !== undefined) this.name = nameOf(record);
+    if (record === undefined) this.#onEnded ??= this.#host.endings.begin(this.#givenName);
+    else [this.name, this.#givenName] = [nameOf(record), record.named.name];
     this.isProvisional = record?.hasBegun !== true;
     const hosts = record === undefined ? [] : hostsOf(record);
     if (hosts.join() !== this.hosts.join()) {
@@ -159,20 +170,21 @@ export class HostedGroup implements GroupPlace {
       await this.#step().catch((error: unknown) => this.#onFailed(asError(error)));
     }
     this.#working = undefined;
-    const isLeft = this.record !== undefined || this.#host.directories.nodesOf(this.id).length > 0;
+    this.#onEnded?.();
+    this.#onEnded = undefined;
+    const { catalog, directories } = this.#host;
+    const isLeft = catalog.state.groups.has(this.id) || directories.nodesOf(this.id).length > 0;
     if (this.record === undefined) this.#wait(undefined);
     if (!isLeft) this.#host.onGone(this);
   }
 
   async #step(): Promise<void> {
-    const { id: host, catalog, directories, turns, signal } = this.#host;
+    const { id: host, catalog, endings, turns, signal } = this.#host;
     const { record } = this;
     const own = signal.aborted ? undefined : record && copyOn(record, host);
     if ((own?.node ?? none) !== this.#node) await this.#changeTo(own?.node ?? none);
     if (signal.aborted) return;
-    for (const node of directories.nodesOf(this.id)) {
-      if (isGone(catalog.state, this.id, node)) await turns.take(() => this.#remove(node));
-    }
+    await this.#removeUnneeded();
     if (record === undefined || this.#isDue) return;
     const hasDeclined = record.declined.includes(host);
     if (own === undefined && !hasDeclined) return;
@@ -184,16 +196,37 @@ export class HostedGroup implements GroupPlace {
     if (own === undefined || this.#open !== undefined || this.failure !== undefined) return;
     if (own.state === "lost") return this.#wait("replacement");
     if (definition === undefined) return this.#wait("program");
-    // A group that had it before may still be closing.
-    const isHeld =
-      this.#machine === undefined && this.#host.machines.isHeld(definition.stateMachine);
-    if (isHeld) return this.#wait("machine");
+    if (this.#machine === undefined) {
+      if (endings.holdsBack(record.named.name, this.#reviewAgain)) return this.#wait("predecessor");
+      // A group of another name that had the same state machine may still be closing.
+      if (this.#host.machines.isHeld(definition.stateMachine)) return this.#wait("machine");
+    }
     this.#wait(undefined);
     if (own.state === "new") await turns.take(() => this.#create(record, definition));
     else {
       await catalog.save([this.id]);
       await turns.take(() => this.#start(record, definition));
     }
+  }
+
+  /**
+   * Removes the directories of copies that are no more. If the group is retired, it then tells the catalog
+   * that the copy here is lost: without its log, it cannot come back, whatever the host knows after a crash.
+   */
+  async #removeUnneeded(): Promise<void> {
+    const { id: host, catalog, directories, turns } = this.#host;
+    const isStopped = (): boolean => this.record === undefined && this.#node === none;
+    const isRetiredHere = (): boolean => isStopped() && catalog.state.groups.has(this.id);
+    for (const node of directories.nodesOf(this.id)) {
+      // The catalog may have changed during this step. The next step then closes the copy first.
+      if (node === this.#node) continue;
+      if (!isRetiredHere() && !isGone(catalog.state, this.id, node)) continue;
+      await turns.take(() => this.#remove(node));
+    }
+    const retired = isRetiredHere() ? catalog.state.groups.get(this.id) : undefined;
+    const own = retired && copyOn(retired, host);
+    if (own?.state !== "ready" || directories.nodesOf(this.id).includes(own.node)) return;
+    void catalog.submit({ kind: "lost", group: this.id, node: own.node });
   }
 
   /** Ends the copy here. `node` is the next one. */
@@ -284,13 +317,15 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #remove(node: NodeId): Promise<void> {
-    const { id: host, directories, troubles, signal } = this.#host;
+    const { id: host, catalog, directories, troubles, signal } = this.#host;
     if (signal.aborted) return;
-    await directories.remove(this.id, node).catch((cause: unknown) => {
+    await directories.remove(this.id, node).catch(async (cause: unknown) => {
       const message =
         `host ${host} could not remove its directory ${directoryOf(this.id, node)}, which is no longer ` +
         `needed, and tries again at its next start: ${asError(cause).message}`;
       troubles.note("left", undefined, () => new RaftError("storage_failed", message, { cause }));
+      // A restart must not open this copy again, since its durable state may soon be that of a successor.
+      await catalog.save([this.id]);
     });
   }
 

@@ -12,6 +12,7 @@ import type { CopyQuestion, CopyReport, HostInspector, HostReport } from "../api
 import type { Requests } from "../api/ports.ts";
 import type { HostStatus } from "../api/status.ts";
 import type { Catalog } from "../catalog/catalog.ts";
+import { groupsInUse } from "../catalog/retirement.ts";
 import { type GroupRecord, hostsOf, nameOf } from "../catalog/state.ts";
 import { emptiedHosts, findingForHosts } from "./advice.ts";
 import { causesIn } from "./causes.ts";
@@ -103,7 +104,7 @@ export class Inspector implements HostInspector {
     const { members, confState } = this.catalog.members.list();
     const down = new Set(members.map(({ id }) => id).filter((id) => !links.isAlive(id)));
     const works = (voters: readonly NodeId[]): boolean => spareOf(voters, down) >= 0;
-    return works(confState.voters) || [...catalog.state.groups.values()].map(votersOf).some(works);
+    return works(confState.voters) || groupsInUse(catalog.state).map(votersOf).some(works);
   }
 
   followCopies(onOpen: Parameters<HostInspector["followCopies"]>[0]): void {
@@ -139,7 +140,7 @@ export class Inspector implements HostInspector {
   }
 
   #recordOf(name: string): GroupRecord | undefined {
-    return [...this.#host.catalog.state.groups.values()].find((group) => nameOf(group) === name);
+    return groupsInUse(this.#host.catalog.state).find((group) => nameOf(group) === name);
   }
 
   #facts(): HostFacts {
@@ -153,7 +154,7 @@ export class Inspector implements HostInspector {
     return {
       id,
       hosts,
-      groups: Array.from(catalog.state.groups.values(), (g) => this.#factsOf(g)),
+      groups: groupsInUse(catalog.state).map((group) => this.#factsOf(group)),
     };
   }
 

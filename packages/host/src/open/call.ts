@@ -60,15 +60,18 @@ export class HostCall {
     while (!(await catalog.catchUp(this.left))) await this.pause(electionMs / 10, noMajority);
   }
 
-  /** Changes the catalog, and resolves once that is applied here. */
-  async submit(change: Change): Promise<void> {
+  /** Changes the catalog, and resolves once all of `changes` are applied here. */
+  async submit(...changes: readonly Change[]): Promise<void> {
     let isWanted = true;
     this.checkOpen();
     this.#isTouched = true;
     await this.#wait(
       () => noMajority,
       (done) => {
-        void this.#host.catalog.submit(change, () => isWanted).then(done);
+        const { catalog } = this.#host;
+        void Promise.all(changes.map((change) => catalog.submit(change, () => isWanted))).then(
+          done,
+        );
         return () => (isWanted = false);
       },
     );

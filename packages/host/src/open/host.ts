@@ -8,6 +8,7 @@ import {
 } from "@quorate/runtime";
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
 import type { HostStatus } from "../api/status.ts";
+import { isRetired, retirementSignature } from "../catalog/retirement.ts";
 import { groupIdsOf, type GroupWish, type NameRecord } from "../catalog/state.ts";
 import type { Directories } from "../copies/directories.ts";
 import type { Definition, HostedGroup } from "../copies/hosted-group.ts";
@@ -42,7 +43,7 @@ export class RunningHost implements Host {
   #closing: Promise<void> | undefined;
 
   /** The catalog and the copies of a host that `openHost` has made, for the simulator's checkers. */
-  static partsOf(this: void, host: Host): Pick<HostParts, "catalog" | "copies"> {
+  static partsOf(this: void, host: Host): Pick<HostParts, "catalog" | "copies" | "links"> {
     assert(#parts in host, "it is a host of this package");
     return host.#parts;
   }
@@ -90,7 +91,11 @@ export class RunningHost implements Host {
     await call.catchUp();
     const named = catalog.state.names.get(name);
     if (named === undefined) return;
-    await call.submit({ kind: "remove", group: named.first });
+    const group = named.first;
+    await call.submit(
+      ...retirementSignature.map((host) => ({ kind: "decline", group, host }) as const),
+    );
+    await this.#untilFree(named, call);
     const reviews = groupIdsOf(named).map(async (id) => copies.find(id)?.review());
     await call.allowFor(Promise.all(reviews));
   }
@@ -136,6 +141,10 @@ export class RunningHost implements Host {
       const named = catalog.state.names.get(name) ?? (await this.#create(wish, definition, call));
       call.checkOpen();
       if (named === undefined) continue;
+      if (isRetired(catalog.state, named)) {
+        await this.#untilFree(named, call);
+        continue;
+      }
       checkFits(wish, named);
       copies.checkOwner(named.first, definition);
       const groups = groupIdsOf(named).map((id) => copies.define(id, definition));
@@ -165,6 +174,13 @@ export class RunningHost implements Host {
       await call.submit({ kind: "create", ...wish });
     }
     return catalog.state.names.get(wish.name);
+  }
+
+  /** Waits until the retired name `named` is free: its groups then acknowledge nothing more. */
+  async #untilFree(named: NameRecord, call: HostCall): Promise<void> {
+    const { catalog, removals } = this.#parts;
+    const isFree = (): boolean => !catalog.state.groups.has(named.first);
+    await call.until(catalog, isFree, () => removals.obstacleOf(named));
   }
 
   /** Waits for the copies here, as far as they can open now. The groups work without them. */

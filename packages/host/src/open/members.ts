@@ -2,6 +2,7 @@ import { expected, isSafe, membersOf, type NodeId, RaftError, shownForNumber } f
 import type { CallOptions, MembersView, MemberWish, NewMember } from "@quorate/runtime";
 import type { HostMembers } from "../api/host.ts";
 import { hostIdMax } from "../api/ids.ts";
+import { groupsInUse } from "../catalog/retirement.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
@@ -68,7 +69,7 @@ export class Members implements HostMembers {
   async #empty(call: HostCall, id: NodeId, drain: Drain): Promise<void> {
     const { catalog } = this.#host;
     const held = (): GroupRecord[] =>
-      [...catalog.state.groups.values()].filter((group) => copyOn(group, id) !== undefined);
+      groupsInUse(catalog.state).filter((group) => copyOn(group, id) !== undefined);
     const hosts = membersOf(catalog.replica.members.list().confState);
     const others = hosts.filter((host) => host !== id && !catalog.state.drains.has(host));
     const before = catalog.state.drains.get(id);

@@ -14,6 +14,7 @@ import { Journals } from "../observe/journals.ts";
 import { Router } from "../routing/router.ts";
 import { Definitions } from "./definitions.ts";
 import { RunningHost } from "./host.ts";
+import { Removals } from "./removals.ts";
 import { checkObject, refuse, upTo } from "./wishes.ts";
 
 /**
@@ -55,9 +56,18 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
     onCopyFailed: options.onCopyFailed,
     definitionOf: ({ name, count }) => definitions.named(name, count > 0),
   });
+  const removals = new Removals({ ...common, copies, tickMs });
   const router = new Router(links, options);
   const { onClosed } = options;
-  return new RunningHost({ ...common, copies, definitions, directories, router, onClosed });
+  return new RunningHost({
+    ...common,
+    copies,
+    removals,
+    definitions,
+    directories,
+    router,
+    onClosed,
+  });
 }
 
 function checkOptions(options: OpenHostOptions): void {

@@ -3,11 +3,13 @@ import { type Clock, explain, routinely, type Timer } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { Catalog } from "../catalog/catalog.ts";
+import { isRetired } from "../catalog/retirement.ts";
 import { nameOf } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
 import type { Troubles } from "../copies/troubles.ts";
 import { aboutEmptied, emptiedHosts } from "../observe/advice.ts";
 import { Planner } from "../placement/planner.ts";
+import type { Removals } from "./removals.ts";
 
 /** What the watch works with. */
 export interface WatchHost {
@@ -17,6 +19,7 @@ export interface WatchHost {
   readonly links: Links;
   readonly catalog: Catalog;
   readonly copies: Copies;
+  readonly removals: Removals;
   readonly troubles: Troubles;
 }
 
@@ -25,7 +28,7 @@ const overdueTimeouts = 60;
 
 /**
  * The one timer of placement on a host. Once in an election timeout, it looks at what is waiting: hosts that
- * are not heard, moves, and copies that do not run. It never looks at a group that is well.
+ * are not heard, moves, removals, and copies that do not run. It never looks at a group that is well.
  */
 export class Watch {
   readonly #host: WatchHost;
@@ -74,8 +77,9 @@ export class Watch {
   }
 
   #look(): void {
-    const { catalog, copies, troubles } = this.#host;
+    const { catalog, copies, removals, troubles } = this.#host;
     copies.onLook();
+    removals.onLook();
     this.#planner.onLook();
     if (!catalog.isCurrent) void catalog.catchUp();
     void catalog.save();
@@ -125,7 +129,8 @@ export class Watch {
     const { catalog, clock } = this.#host;
     for (const id of ids) {
       const group = catalog.state.groups.get(id);
-      if (group?.move === undefined) this.#moves.delete(id);
+      if (group?.move === undefined || isRetired(catalog.state, group.named))
+        this.#moves.delete(id);
       else if (this.#moves.get(id)?.generation !== group.generation) {
         this.#moves.set(id, { generation: group.generation, sinceMs: clock.now() });
       }

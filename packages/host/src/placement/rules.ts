@@ -1,6 +1,7 @@
 import { type NodeId, none, quorum } from "@quorate/core";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import type { GroupChange } from "../catalog/changes.ts";
+import { groupsInUse } from "../catalog/retirement.ts";
 import {
   type CatalogState,
   copyOn,
@@ -36,6 +37,7 @@ export function plan(state: CatalogState, circumstances: Circumstances): GroupCh
 class Plan {
   readonly #state: CatalogState;
   readonly #given: Circumstances;
+  readonly #groups: readonly GroupRecord[];
   /** The hosts that are not drained. */
   readonly #hosts: readonly NodeId[];
   /** What the hosts will have once all moves are done. */
@@ -49,11 +51,12 @@ class Plan {
     this.#state = state;
     this.#given = circumstances;
     this.#hosts = circumstances.hosts.filter((host) => !state.drains.has(host));
-    for (const group of state.groups.values()) this.#count(group, 1);
+    this.#groups = groupsInUse(state);
+    for (const group of this.#groups) this.#count(group, 1);
   }
 
   make(): GroupChange[] {
-    const groups = [...this.#state.groups.values()];
+    const groups = this.#groups;
     for (const group of groups) if (!group.hasBegun) this.#place(group);
     const moving = groups.filter(({ move }) => move !== undefined);
     for (const group of moving) this.#cancelIfHopeless(group);

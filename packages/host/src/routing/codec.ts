@@ -13,7 +13,7 @@ import type { ReadOptions } from "@quorate/runtime";
 import { decodeUtf8, encodeRecord, encodeUtf8, ProtoReader } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 
-const methods = ["propose", "read", "transfer", "snapshot"] as const;
+const methods = ["propose", "read", "transfer", "snapshot", "probe"] as const;
 const consistencies = ["linearizable", "lease", "local"] as const;
 const codeBytesMax = 64;
 const reasonBytesMax = 4096;

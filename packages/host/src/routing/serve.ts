@@ -61,6 +61,8 @@ async function make(
       const { index, term, bytes } = await copy.snapshot({ timeoutMs });
       return { index, payload: values.encode([term, bytes]) };
     }
+    case "probe":
+      return { index: none, payload: noBytes };
     default:
       return unreachable(method);
   }

@@ -1,0 +1,106 @@
+import { type Entry, RaftError } from "@quorate/core";
+import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
+import type { GroupLimits } from "../src/index.ts";
+import { partsOf } from "../src/open/host.ts";
+import { Cluster, Words, words } from "./cluster.ts";
+
+/** Five hosts with the group "a" on the hosts 3, 4 and 5. `old` is that group as host 4 calls it. */
+async function withGroup(limits: GroupLimits = {}) {
+  const options = { ...words, ...limits };
+  const cluster = await Cluster.start(5, { groups: () => options });
+  const old = await cluster.run(cluster.host(4).replica("a", { ...options, hosts: [3, 4, 5] }));
+  await cluster.run(old.propose("old"));
+  await cluster.pass(500);
+  return { cluster, old };
+}
+
+test("a removal waits for a majority of the copies that is cut off, and then goes on by itself", async () => {
+  const { cluster, old } = await withGroup();
+  for (const near of [1, 2, 3]) for (const far of [4, 5]) cluster.hub.cut(near, far);
+  for (const id of [1, 2]) {
+    await expect(cluster.run(cluster.host(id).remove("a", { timeoutMs: 4000 }))).rejects.toThrow(
+      'deadline_exceeded: waited 4000 ms for hosts 4, 5 to stop the group "a"',
+    );
+  }
+  const early = cluster.host(1).replica("a", { ...words, timeoutMs: 6000 });
+  await expect(cluster.run(early)).rejects.toMatchObject({ code: "unavailable" });
+  expect(cluster.errors).toContainEqual(expect.stringContaining("a removal waits for hosts 4, 5"));
+
+  const successor = cluster.host(1).replica("a", words);
+  for (const id of [4, 5]) cluster.hub.rejoin(id);
+  const fresh = await cluster.run(successor);
+  await expect(old.propose("late")).rejects.toMatchObject({ code: "removed" });
+  expect((await cluster.run(fresh.read(undefined))).answer).toEqual([]);
+});
+
+longTest("a group whose majority is lost is removed once its hosts are", async () => {
+  const { cluster } = await withGroup();
+  for (const id of [4, 5]) cluster.kill(id);
+  const host = cluster.host(1);
+  const remove = () => cluster.run(host.remove("a", { timeoutMs: 6000 }));
+  await expect(remove()).rejects.toThrow("call members.remove for each");
+  await cluster.run(host.members.remove(4));
+  await expect(remove()).rejects.toThrow("for host 5 to stop");
+  await cluster.run(host.members.remove(5));
+  await remove();
+  expect(cluster.copyCounts).toEqual([0, 0, 0]);
+});
+
+longTest("a leader that is cut off answers no lease read once its group is removed", async () => {
+  const { cluster, old } = await withGroup({ raft: { leaseReads: true } });
+  await cluster.run(old.transferLeadership(4));
+  await cluster.run(old.propose("lease"));
+  await cluster.run(old.read(undefined));
+  for (const other of [1, 2, 3, 5]) cluster.hub.cut(4, other);
+  await cluster.run(cluster.host(1).remove("a"));
+  const read = old.read(undefined, { consistency: "lease", timeoutMs: 500 });
+  await expect(cluster.run(read)).rejects.toBeInstanceOf(RaftError);
+});
+
+longTest("a removal does not wait for hosts of 0.3.0, which confirm nothing", async () => {
+  const { cluster } = await withGroup();
+  for (const id of [4, 5]) {
+    const { catalog, links } = partsOf(cluster.host(id));
+    vi.spyOn(catalog, "submit").mockReturnValue(new Promise(() => {}));
+    links.serve("route", () => Promise.reject(new RaftError("unsupported_version", "upgrade it")));
+  }
+  await cluster.run(cluster.host(1).remove("a", { timeoutMs: 5000 }));
+  expect(partsOf(cluster.host(1)).catalog.state.names.size).toBe(0);
+});
+
+test("a successor gets no state machine while the removed copy on its host still applies", async () => {
+  const cluster = await Cluster.start(3);
+  const onThird: string[] = [];
+  let endApply: (() => void) | undefined;
+  const slow = () => {
+    const machine = new Words();
+    onThird.push("made");
+    const apply = async (entries: readonly Entry[]): Promise<Uint8Array[]> => {
+      if (endApply === undefined) await new Promise<void>((resolve) => (endApply = resolve));
+      const results = machine.apply(entries);
+      onThird.push(`applied ${machine.words.join()}`);
+      return results;
+    };
+    return { apply, query: () => machine.query(), snapshots: machine.snapshots };
+  };
+  const open = (id: number) =>
+    cluster.host(id).replica("a", { stateMachine: id === 3 ? slow : words.stateMachine });
+  const [old] = await cluster.run(Promise.all([open(1), open(2), open(3)]));
+  await cluster.run(old.transferLeadership(1));
+  await cluster.run(old.propose("old"));
+  await cluster.until(() => endApply !== undefined);
+
+  await cluster.run(cluster.host(1).remove("a"));
+  const third = open(3);
+  const [fresh] = await cluster.run(Promise.all([open(1), open(2)]));
+  await cluster.run(fresh.propose("new", { timeoutMs: 20_000 }));
+  await cluster.pass(12_000);
+  expect(onThird).toEqual(["made"]);
+  expect(cluster.errors).toEqual([expect.stringContaining("host 3 has not begun its copy")]);
+
+  endApply?.();
+  await cluster.run(third);
+  await cluster.until(() => onThird.length === 4);
+  expect(onThird).toEqual(["made", "applied old", "made", "applied new"]);
+});
