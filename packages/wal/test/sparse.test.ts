@@ -167,6 +167,30 @@ test.each([
   await expect(damaged.look()).rejects.toMatchObject({ code: "corrupt" });
 });
 
+/** A log that was closed after a long batch and then `steps`, with zeros from the first of these to `end`. */
+async function zeroedAfterClose(steps: readonly Step[], end: number): Promise<Harness> {
+  const log = await newLog();
+  await log.run([long, ...steps]);
+  await log.close();
+  const disk = log.disk.afterPowerLoss(losesAll);
+  const [, name = ""] = await segmentNames(disk);
+  disk.writeFile(name, disk.readFile(name).slice().fill(0, 330_240, end));
+  return log.fork(disk);
+}
+
+test("after a clean close, a sector of zeros in the last batch is damage, and is repaired", async () => {
+  const damaged = await zeroedAfterClose([{ append: [40_000] }], 330_752);
+  await expect(damaged.look()).rejects.toThrow("was whole when the log was closed");
+  expect(await repair(damaged)).not.toBe("refused");
+  await damaged.survive();
+});
+
+test("after a clean close, zeros that leave no trace of the last batch are refused", async () => {
+  const damaged = await zeroedAfterClose([{ append: [40_000] }, short], Infinity);
+  await expect(damaged.look()).rejects.toThrow("was whole when the log was closed");
+  expect(await repair(damaged)).toBe("refused");
+});
+
 test.each([
   ["its header", 20],
   ["a stamp", 8 * 512 + 500],

@@ -15,6 +15,10 @@ export class Lifecycle {
     this.#noun = noun;
   }
 
+  get isOpen(): boolean {
+    return this.#state.kind === "open";
+  }
+
   get isClosed(): boolean {
     return this.#state.kind === "closed";
   }

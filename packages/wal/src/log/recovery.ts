@@ -2,6 +2,7 @@ import { assert, RaftError, sameBytes } from "@quorate/core";
 import { type Batch, encodeTrailer, trailerBytes } from "../segments/batch.ts";
 import { corrupt } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
+import { closedBatchOf } from "./close-mark.ts";
 import { type Covered, Replay } from "./replay.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { newSegment, noteBatch, type Segment } from "../segments/file.ts";
@@ -210,10 +211,26 @@ class Recovery implements FoundLog {
 
   /** Reads all segments, and checks what was found. Called once. */
   async read(): Promise<void> {
-    const { sequences, temporaries } = await listSegments(this.#disk);
+    // One listing serves both, so that a mark is never newer than the segments of a log that is in use.
+    const names = await this.#disk.list();
+    const listing = { list: async () => names };
+    const { sequences, temporaries } = await listSegments(listing);
     this.#temporaries = temporaries;
     for (const sequence of sequences) await this.#scan(sequence);
     await this.#check();
+    if (this.incarnation === undefined) return;
+    this.#checkClosed(await closedBatchOf(listing, this.incarnation));
+  }
+
+  /** Refuses the log if it ends before the batch `closed`, which it had when it was closed. */
+  #checkClosed(closed: number): void {
+    const expected = this.replay.nextNumber ?? 1;
+    const stop = this.#stops.find(({ read }) => read.kind === "torn") ?? this.#stops[0];
+    if (stop === undefined || expected > closed) return;
+    throw missing(
+      stop,
+      `batch ${expected} is damaged or gone, but was whole when the log was closed`,
+    );
   }
 
   /** Reads all batches of one segment. */

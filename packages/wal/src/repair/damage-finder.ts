@@ -1,5 +1,5 @@
-import { type LogIndex, RaftError } from "@quorate/core";
-import { beginsAnew } from "../segments/batch.ts";
+import { type Entry, type LogIndex, RaftError } from "@quorate/core";
+import { type BatchHeader, beginsAnew } from "../segments/batch.ts";
 import {
   type Damage,
   headerDamage,
@@ -19,6 +19,7 @@ import {
 } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
 import { gapDamage, type NextBatch } from "./gap.ts";
+import { closedBatchOf } from "../log/close-mark.ts";
 import { listSegments } from "../log/recovery.ts";
 import { Replay } from "../log/replay.ts";
 import { newSegment, type Segment } from "../segments/file.ts";
@@ -46,6 +47,11 @@ export interface DamagedLog {
   readonly members: Uint8Array;
   /** The ways to repair the first damage, the best one first. */
   readonly ways: readonly Damage[];
+  /**
+   * Reads the changes of members in all batches that are intact, before the damage and after it.
+   * @internal
+   */
+  readonly readChanges: () => Promise<readonly Entry[]>;
 }
 
 /**
@@ -103,7 +109,25 @@ class DamageFinder {
     const header = await this.#findHeader(sequences, incarnation);
     const ways = header === undefined ? await this.#findBatch() : [header];
     if (ways.length === 0) return undefined;
-    return { incarnation, members: newest?.members ?? new Uint8Array(0), ways };
+    const members = newest?.members ?? new Uint8Array(0);
+    return { incarnation, members, ways, readChanges: () => this.#readChanges() };
+  }
+
+  async #readChanges(): Promise<Entry[]> {
+    const changes: Entry[] = [];
+    for (const segment of this.#segments) {
+      await readSegment(this.#disk, segment, async (reader) => {
+        for (let offset: number | undefined = segmentHeaderBytes; offset !== undefined;) {
+          const read: BatchRead = await reader.readBatch(offset);
+          if (read.kind === "end") return;
+          if (read.kind === "batch") {
+            changes.push(...read.batch.entries.filter(({ kind }) => kind === "conf-change"));
+            offset = read.next;
+          } else offset = (await reader.findHeadAfter(read.resume, 0))?.offset;
+        }
+      });
+    }
+    return changes;
   }
 
   /** The incarnation of the log, taken from the first file with an intact header. */
@@ -224,7 +248,7 @@ class DamageFinder {
     const isTorn = read.kind === "torn" && (!isInPlace || (await this.#isLast(segment, resume)));
     const least = isInPlace ? header.number : (expected ?? 1) - 1;
     const next = await this.#findNext(segment, resume, least);
-    if (next === undefined) {
+    if (next === undefined && !(await this.#wasLastAtClose(segment, header))) {
       if (isTorn) return this.#trailer();
       // The damage may reach into the next batch, which would look torn once this one was whole.
       if (read.kind === "torn") return [];
@@ -235,6 +259,11 @@ class DamageFinder {
     // Restoring the payload bit for bit is best, unless another way needs nobody's help.
     const needsNobody = between.length > 0 && between[0]?.missing === undefined;
     return needsNobody ? between : [payload, ...between];
+  }
+
+  /** Whether the log was closed right after the batch of `header`, which therefore is not torn. */
+  async #wasLastAtClose(segment: Segment, header: BatchHeader | undefined): Promise<boolean> {
+    return header?.number === (await closedBatchOf(this.#disk, segment.header.incarnation));
   }
 
   /** Whether nothing was written after a batch that ends at `offset`. */
