@@ -1,4 +1,4 @@
-import { isDiskFull, type NodeId, RaftError } from "@quorate/core";
+import { decodeConfChange, isDiskFull, type NodeId, RaftError } from "@quorate/core";
 import {
   type Damage,
   type DamagedLog,
@@ -31,9 +31,9 @@ const repairCountMax = 64;
  * its snapshot or, failing that, from the logs of other members, if they can prove what was there. Until
  * then, the replica takes part in nothing: to the others, it appears to be down.
  *
- * Rejects as `openWal` does; with `corrupt` if nobody could help within `repairTimeoutMs`; and with
- * `aborted` if the start was aborted, in which case each damaged place is either untouched or fully
- * repaired. The network is then closed, if it was opened.
+ * Rejects as `openWal` does; with `corrupt` if nobody could help within `repairTimeoutMs`, or at once if the
+ * group has no other member; and with `aborted` if the start was aborted, in which case each damaged place is
+ * either untouched or fully repaired. The network is then closed, if it was opened.
  */
 export async function openLog<Query, Answer>(
   options: CompleteReplicaOptions<Query, Answer>,
@@ -53,6 +53,17 @@ export async function openLog<Query, Answer>(
   } finally {
     repair.unlisten();
   }
+}
+
+/** What the only member of a group is told instead of `refusal`, whose remedy needs other members. */
+function refusalOfOnlyMember(refusal: RaftError, id: NodeId): RaftError {
+  const [damage] = refusal.reason.split("; ");
+  return new RaftError(
+    "corrupt",
+    `${damage}; node ${id} is the only member of its group, so nobody can supply what was there: restore ` +
+      "this file exactly as it was last written, or restore a backup into an empty directory",
+    { cause: refusal },
+  );
 }
 
 class LogRepair<Query, Answer> {
@@ -110,6 +121,7 @@ class LogRepair<Query, Answer> {
     for (const { place, missing, mend } of ways) {
       if (missing === undefined && (await mend([]))) return { place, lent: undefined };
     }
+    if (await this.#isAlone(found)) throw refusalOfOnlyMember(refusal, this.#options.id);
     const lost = ways.find(({ missing }) => missing !== undefined);
     if (lost?.missing !== undefined) onMissing({ ...lost.missing, place: lost.place });
     const { fetcher } = (this.#asking ??= await this.#ask(found));
@@ -122,6 +134,20 @@ class LogRepair<Query, Answer> {
       `${message}; none of the other members could prove what was there (${fetcher.answers})`,
       { cause: refusal },
     );
+  }
+
+  /** Whether neither the options nor anything that can be read of the log name another member. */
+  async #isAlone({ members, readChanges }: DamagedLog): Promise<boolean> {
+    const { id, voters, addresses } = this.#options;
+    const recorded = members.length === 0 ? [] : decodeMembers(members).members;
+    // A node that has joined knows no members until it has taken a snapshot.
+    if (recorded.length === 0) return false;
+    const named = [...recorded.map((member) => member.id), ...voters, ...addresses.keys()];
+    if (named.some((other) => other !== id)) return false;
+    const changes = (await readChanges()).flatMap(
+      ({ data }) => decodeConfChange(data).change.changes,
+    );
+    return changes.every((change) => change.id === id);
   }
 
   /** The same way of repairing, but once started, it always runs to its end. */

@@ -1,0 +1,44 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Entry } from "@quorate/core";
+import { expect, test } from "vitest";
+import { startReplica } from "../src/forming/start-replica.ts";
+import { temporaryDirectory } from "./processes.ts";
+import { freeAddresses } from "./tcp-nodes.ts";
+
+const stateMachine = {
+  apply: (entries: readonly Entry[]) => entries.map(() => new Uint8Array(0)),
+  query: () => undefined,
+};
+
+/** The options of a group of one, in whose log a bit of the command "precious" has flipped. */
+async function damagedGroupOfOne() {
+  const [own = "", other = ""] = await freeAddresses(2);
+  const options = { id: 1, cluster: { 1: own }, dataDir: await temporaryDirectory(), stateMachine };
+  const replica = await startReplica(options);
+  await replica.propose("precious", { timeoutMs: 60_000 });
+  await replica.close();
+  const path = join(options.dataDir, "0000000000000001.wal");
+  const bytes = await readFile(path);
+  const offset = bytes.indexOf("precious");
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
+  await writeFile(path, bytes);
+  return { options, cluster: { 1: own, 2: other } };
+}
+
+test("the only member of a group refuses a damaged log without waiting for others", async () => {
+  const { options } = await damagedGroupOfOne();
+  await expect(startReplica({ ...options, repairTimeoutMs: 100 })).rejects.toThrow(
+    /^corrupt: .*\.wal, byte .* node 1 is the only member of its group, .* restore a backup/,
+  );
+});
+
+test("a member that waits for others to repair its log says so", async () => {
+  const { options, cluster } = await damagedGroupOfOne();
+  const told: string[] = [];
+  const onError = (error: Error): number => told.push(error.message);
+  await expect(
+    startReplica({ ...options, cluster, onError, repairTimeoutMs: 100 }),
+  ).rejects.toThrow("none of the other members could prove what was there");
+  expect(told).toEqual([expect.stringContaining("its start waits until another member supplies")]);
+});
