@@ -208,10 +208,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: '  "transferring",\n  "disk_full",\n]);',
-        replace:
-          '  "transferring",\n  "disk_full",\n' +
-          '  "leadership_lost",\n  "deadline_exceeded",\n  "stopped",\n]);',
+        find: '  "closed",\n]);',
+        replace: '  "closed",\n  "leadership_lost",\n  "deadline_exceeded",\n  "stopped",\n]);',
       },
     ],
     why: "A command whose outcome the leader could not tell is handed over once more.",
