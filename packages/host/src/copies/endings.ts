@@ -10,7 +10,7 @@ interface Ending {
  * old copy could write into it from an apply that is still running, or be opened on it after a crash.
  */
 export class Endings {
-  /** The key is undefined for directories whose group the catalog has forgotten, which may have had any name. */
+  /** The key is undefined for groups that the catalog has forgotten, which may have had any name. */
   readonly #byName = new Map<string | undefined, Ending>();
 
   /** A removed group called `name` is ending, until the returned function is called. */

@@ -86,7 +86,7 @@ export class HostedGroup implements GroupPlace {
   #working: Promise<void> | undefined;
   /** The name that the program uses; undefined if this host has only ever seen the group's directory. */
   #givenName: string | undefined;
-  /** Set while the work on a removed group goes on. It lets the groups that have taken over the name begin. */
+  /** Set while the work on a removed group goes on. It lets a new group of the same name begin. */
   #onEnded: (() => void) | undefined;
   readonly #reviewAgain = (): void => void this.review();
 
