@@ -104,9 +104,9 @@ export class Copies {
       else if (waitsFor === "program") this.#onUnclaimed(group, timeouts);
       else if (timeouts < waitTimeouts) continue;
       else if (waitsFor === "room") group.retry();
-      else if (waitsFor === "predecessor")
+      else if (waitsFor === "predecessor") {
         troubles.note("held", name, (groups) => heldBack(host, groups));
-      else troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
+      } else troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
     }
   }
 

@@ -66,8 +66,9 @@ export class Removals {
       this.#review(removal);
       const blocking = this.#blockingHosts(removal);
       for (const host of blocking) void this.#probe(host, removal);
-      if (blocking.length === 0 || clock.now() - removal.beganMs < waitTimeouts * electionMs)
+      if (blocking.length === 0 || clock.now() - removal.beganMs < waitTimeouts * electionMs) {
         continue;
+      }
       troubles.note(`removal ${blocking.join()}`, undefined, () => {
         return new RaftError(
           "unavailable",

@@ -129,9 +129,9 @@ export class Watch {
     const { catalog, clock } = this.#host;
     for (const id of ids) {
       const group = catalog.state.groups.get(id);
-      if (group?.move === undefined || isRetired(catalog.state, group.named))
+      if (group?.move === undefined || isRetired(catalog.state, group.named)) {
         this.#moves.delete(id);
-      else if (this.#moves.get(id)?.generation !== group.generation) {
+      } else if (this.#moves.get(id)?.generation !== group.generation) {
         this.#moves.set(id, { generation: group.generation, sinceMs: clock.now() });
       }
     }

@@ -57,7 +57,7 @@ export async function openLog<Query, Answer>(
 
 /** What the only member of a group is told instead of `refusal`, whose remedy needs other members. */
 function refusalOfOnlyMember(refusal: RaftError, id: NodeId): RaftError {
-  const [damage] = refusal.reason.split("; ");
+  const [damage = ""] = refusal.reason.split("; ");
   return new RaftError(
     "corrupt",
     `${damage}; node ${id} is the only member of its group, so nobody can supply what was there: restore ` +
