@@ -85,6 +85,11 @@ test("suppressionsExplained accepts one line, with a rule and a reason", () => {
   expect(suppressionsExplained({ path, text })).toEqual([]);
 });
 
+test("suppressionsExplained accepts that an error of older compilers is ignored", () => {
+  const text = "/** @ts-ignore TypeScript before 5.4 lacks it. */";
+  expect(suppressionsExplained({ path, text })).toEqual([]);
+});
+
 test("noMachinePaths refuses a path of one machine, and no other", () => {
   for (const folder of ["home", "root", "Users"]) {
     const text = `see /${folder}/ann/notes`;

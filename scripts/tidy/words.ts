@@ -97,7 +97,9 @@ export function nothingUndone(file: SourceText): readonly Finding[] {
   return matches(file, undone, "nothing-undone", (found) => `${found}: write an issue instead`);
 }
 
-const suppression = /@ts-(ignore|nocheck|expect-error)|(ox|es)lint-disable[^\n]*/;
+// No type can say that a published declaration is an error only for an older compiler.
+const suppression =
+  /@ts-(ignore(?! TypeScript before \d)|nocheck|expect-error)|(ox|es)lint-disable[^\n]*/;
 
 /** A check is disabled only for a single line, and with a reason: `… -- why this is right here`. */
 export function suppressionsExplained(file: SourceText): readonly Finding[] {

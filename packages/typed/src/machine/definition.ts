@@ -21,6 +21,18 @@ export type ErrorClass = abstract new (...args: never[]) => Error;
 /** The compiler checks the options once before it has inferred the functions: any name must pass then. */
 type NameOf<Functions> = unknown extends Functions ? string : keyof Functions & string;
 
+// oxlint-disable-next-line typescript/ban-ts-comment -- only older compilers have an error
+/** @ts-ignore TypeScript before 5.4 lacks `NoInfer`, and takes it for `any`. */
+type BuiltInNoInfer<T> = NoInfer<T>;
+
+/**
+ * `T`, at a place from which the compiler infers nothing. Only compilers without `NoInfer` get the
+ * substitute, since that loses the type of the state in a generic function.
+ */
+type NotInferred<T> = [BuiltInNoInfer<0>] extends [1]
+  ? [T][T extends unknown ? 0 : never]
+  : BuiltInNoInfer<T>;
+
 type SchemasOf<Args> = { readonly [At in keyof Args]: ArgumentSchema<Args[At]> };
 
 /** A state, and what can be done with it. */
@@ -34,13 +46,13 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
    * Functions that change the state, and may return a result. Every replica runs them, so they may depend
    * only on the state and their arguments, and cannot be `async`. One that throws changes nothing.
    */
-  readonly commands: Commands & StateFunctions<NoInfer<State>>;
+  readonly commands: Commands & StateFunctions<NotInferred<State>>;
   /**
    * Functions that answer from the state. What they change in it, say by sorting an array, is discarded.
    *
    * @default none
    */
-  readonly queries?: (Queries & StateFunctions<NoInfer<State>>) | undefined;
+  readonly queries?: (Queries & StateFunctions<NotInferred<State>>) | undefined;
   /**
    * Your classes of the errors that commands throw, so that `instanceof` works for the caller.
    *
@@ -53,7 +65,7 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
    * @default arguments only have to be plain data
    */
   readonly schemas?:
-    | NoInfer<{
+    | NotInferred<{
         readonly [Name in keyof (Commands & Queries)]?: SchemasOf<
           ArgumentsOf<(Commands & Queries)[Name]>
         >;
@@ -64,14 +76,14 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
    *
    * @default none
    */
-  readonly frees?: NoInfer<readonly NameOf<Commands>[]> | undefined;
+  readonly frees?: NotInferred<readonly NameOf<Commands>[]> | undefined;
   /**
    * The commands that give the state another shape. Once one was used, a version of the program without it
    * stops instead of misreading the state, even if it starts from a later snapshot. So they stay for good.
    *
    * @default none
    */
-  readonly migrations?: NoInfer<readonly NameOf<Commands>[]> | undefined;
+  readonly migrations?: NotInferred<readonly NameOf<Commands>[]> | undefined;
   /**
    * The newest format of Quorate's own bytes that this member agrees to. While one member holds the group
    * back, all can return to the earlier version of Quorate.
