@@ -1,7 +1,8 @@
 /**
- * For tests: a group with a clock of its own; free ports; disk, network, clock and randomness in memory;
- * suites that your own must pass.
+ * For tests: a group with a clock of its own; fake stores; free ports; disk, network, clock and randomness in
+ * memory; suites that your own must pass.
  */
+export { fakeStore } from "./fake-store.ts";
 export { type TestGroup, testGroup } from "./test-group/group.ts";
 export type { TestGroupOptions } from "./test-group/options.ts";
 export {
