@@ -1,3 +1,4 @@
+import { changelogBreaksNothing } from "./tidy/changelog.ts";
 import { noCircles } from "./tidy/circles.ts";
 import { noDeadFiles } from "./tidy/dead-files.ts";
 import { noDeprecatedImports } from "./tidy/deprecated.ts";
@@ -42,6 +43,7 @@ const treeRules: readonly TreeRule[] = [
   noDeadFiles,
   invariantNumbers,
   variablesTested,
+  changelogBreaksNothing,
   (files) => linksResolve(files),
   (files) => rowsNameFiles(files),
   (files) => roomsExist(files),

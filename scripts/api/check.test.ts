@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { changesBetween } from "./check.ts";
 import { breaksOf } from "./compatibility.ts";
 import { wronglyDeprecated } from "./deprecated.ts";
+import { exceptions } from "./exceptions.ts";
 import { exportsIn } from "./releases.ts";
 import { reportOf } from "./report.ts";
 
@@ -93,6 +94,11 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
   });
   const named = found.flatMap((line) => /^1\.0\.0: ([^:]+)/.exec(line)?.[1] ?? []);
   expect([...new Set(named)]).toEqual(cases.flatMap(([, , complaint]) => complaint ?? []));
+});
+
+test("no break is excused for the programs of 0.3.0, or of any later release", () => {
+  const versions = new Set([exceptions.grown, exceptions.breaks].flatMap((of) => Object.keys(of)));
+  expect([...versions]).toEqual(["0.1.0", "0.2.0"]);
 });
 
 test("wronglyDeprecated names what is new, and what a current declaration needs", () => {

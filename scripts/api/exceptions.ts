@@ -1,6 +1,9 @@
 import type { Exceptions } from "./compatibility.ts";
 
-/** How today's declarations may differ from those of the releases. Anything else fails `npm run check`. */
+/**
+ * How today's declarations may differ from those of the releases. Anything else fails `npm run check`.
+ * `grown` and `breaks` record where two releases contradict each other, and nothing new joins them.
+ */
 export const exceptions: Exceptions = {
   // Programs are to expect codes and kinds that they do not know.
   growing: [
