@@ -3,7 +3,7 @@
 /** @deprecated Internal to Quorate: do not use it. */
 export { assert, at, unreachable } from "./assert.ts";
 /** @deprecated Internal to Quorate: do not use it. */
-export { shown } from "./errors.ts";
+export { shown } from "./shown.ts";
 /** @deprecated Internal to Quorate: do not use it. */
 export { ascending } from "./conf-state.ts";
 /** @deprecated Internal to Quorate: do not use it. */

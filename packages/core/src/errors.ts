@@ -1,5 +1,6 @@
 import { recognizeCopies } from "./copies.ts";
 import { type NodeId, none } from "./ids.ts";
+import { limitedMessage } from "./shown.ts";
 
 /** What a failed call left behind: nothing, or an entry that may yet commit. */
 export type Outcome = "not-applied" | "unknown";
@@ -182,11 +183,6 @@ export function isErrorCode(code: string): code is ErrorCode {
   return Object.hasOwn(outcomes, code);
 }
 
-/** `value` in an error message, as a program would write it: text is in quotation marks. */
-export function shown(value: unknown): string {
-  return typeof value === "string" ? JSON.stringify(value) : String(value);
-}
-
 /** What may accompany an error. */
 export interface RaftErrorOptions {
   /** The node that leads, as far as the thrower knows. */
@@ -211,7 +207,10 @@ export class RaftError extends Error {
   readonly outcome: Outcome;
 
   constructor(code: ErrorCode, message: string, options: RaftErrorOptions = {}) {
-    super(`${code}: ${message}`, "cause" in options ? { cause: options.cause } : undefined);
+    super(
+      limitedMessage(`${code}: ${message}`),
+      "cause" in options ? { cause: options.cause } : undefined,
+    );
     this.code = code;
     this.leader = options.leader ?? none;
     this.outcome = options.outcome ?? outcomes[code];

@@ -1,4 +1,5 @@
-import { type ErrorCode, RaftError, shown } from "./errors.ts";
+import { type ErrorCode, RaftError } from "./errors.ts";
+import { shown } from "./shown.ts";
 
 // Options often come from variables of the environment, and so as strings.
 
