@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ConnectStoreOptions } from "@quorate/client";
 import { decodeText, isLoopback, UsableTls, userIn } from "@quorate/client/internal";
-import { messageOf, type NodeId } from "@quorate/core";
+import { messageOf, type NodeId, shortened } from "@quorate/core";
 import { type DiscoverOptions, discoverOptionsIn } from "@quorate/node";
 import { storeFormat } from "@quorate/store";
 import type { InstanceStoreOptions, OpenStoreOptions } from "./open-store.ts";
@@ -210,5 +210,7 @@ function formatMaxOf(here: ProcessEnvironment): number | undefined {
   if (text === undefined) return undefined;
   const format = Number(text);
   if (Number.isInteger(format) && format >= 2 && format <= storeFormat) return format;
-  throw misconfigured(`QUORATE_FORMAT_MAX must be a number from 2 to ${storeFormat}: got ${text}`);
+  throw misconfigured(
+    `QUORATE_FORMAT_MAX must be a number from 2 to ${storeFormat}: got ${shortened(text)}`,
+  );
 }

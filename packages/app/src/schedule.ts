@@ -5,7 +5,7 @@ import {
   type JobWork,
   type Store,
 } from "@quorate/coordinate";
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import { jobPlatform } from "@quorate/node";
 import { tryDefaultStore } from "./default-store.ts";
 import { isBuilding, isReloading } from "./next.ts";
@@ -67,12 +67,12 @@ const repeated = new Set<string>();
 function checkRepetition(name: string, isSame: boolean): void {
   if (!isSame) {
     const remedy = "use another name, or stop that job first";
-    throw new RaftError("invalid_argument", `job "${name}" is scheduled already: ${remedy}`);
+    throw new RaftError("invalid_argument", `job ${shown(name)} is scheduled already: ${remedy}`);
   }
   if (repeated.has(name)) return;
   repeated.add(name);
   const message =
-    `job "${name}" was scheduled again, and replaces the earlier one: ` +
+    `job ${shown(name)} was scheduled again, and replaces the earlier one: ` +
     "unless its module was reloaded, give each job a name of its own";
   onError(new RaftError("invalid_argument", message));
 }

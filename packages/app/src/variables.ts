@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { isLoopback } from "@quorate/client/internal";
-import { type NodeId, RaftError } from "@quorate/core";
+import { type NodeId, RaftError, shown } from "@quorate/core";
 import { parseAddress } from "@quorate/node";
 
 /** The variables of a process, and what its machine is called. */
@@ -30,7 +30,7 @@ export function hostIn(name: string, address: string): string {
   try {
     return parseAddress(address).host;
   } catch {
-    throw misconfigured(`QUORATE_${name} has "${address}", which must be HOST:PORT`);
+    throw misconfigured(`QUORATE_${name} has ${shown(address)}, which must be HOST:PORT`);
   }
 }
 
@@ -40,7 +40,7 @@ export function clusterOf(here: ProcessEnvironment): ReadonlyMap<NodeId, string>
   for (const [place, item] of listed(here, "CLUSTER").entries()) {
     const [, id = place + 1, address = item] = /^([1-9]\d{0,14})=(.*)$/.exec(item) ?? [];
     if (cluster.has(Number(id)) || [...cluster.values()].includes(address)) {
-      throw misconfigured(`QUORATE_CLUSTER has the id or the address of "${item}" twice`);
+      throw misconfigured(`QUORATE_CLUSTER has the id or the address of ${shown(item)} twice`);
     }
     hostIn("CLUSTER", address);
     cluster.set(Number(id), address);
@@ -57,7 +57,7 @@ export function candidatesOf(
   if (given !== undefined) {
     if (cluster.has(Number(given))) return [Number(given)];
     throw misconfigured(
-      `QUORATE_ID is "${given}", must be one of ${[...cluster.keys()].join(", ")}`,
+      `QUORATE_ID is ${shown(given)}, must be one of ${[...cluster.keys()].join(", ")}`,
     );
   }
   const hosts = [...cluster].map(([id, at]) => ({ id, host: hostIn("CLUSTER", at).toLowerCase() }));
@@ -73,7 +73,7 @@ export function candidatesOf(
   const isAmbiguous = new Set(named.map(({ host }) => host)).size > 1;
   if (own.length > 0 && !isAmbiguous) return own.map(({ id }) => id);
   throw misconfigured(
-    `cannot tell which host of QUORATE_CLUSTER is this machine, "${here.hostname}": set QUORATE_ID, ` +
+    `cannot tell which host of QUORATE_CLUSTER is this machine, ${shown(here.hostname)}: set QUORATE_ID, ` +
       "or only QUORATE_ENDPOINTS if this process is no member",
   );
 }

@@ -1,4 +1,5 @@
 import { ApiError } from "@quorate/client";
+import { limitedMessage } from "@quorate/core";
 import { version } from "@quorate/server/internal";
 import { Command, CommanderError } from "commander";
 import { CommandError, type Done, exitStatus, exitStatusOf } from "./shell/exit-status.ts";
@@ -50,6 +51,7 @@ async function createProgram(groups: readonly CommandGroup[], done: Done): Promi
     )
     .version(version)
     .exitOverride()
+    .configureOutput({ outputError: (text, write) => write(limitedMessage(text)) })
     .showHelpAfterError("(--help lists the options)")
     .addHelpText("after", generalHelp)
     .hook("preAction", (_, command) => refuseEmpty(command));

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import { isWholeScenario } from "@quorate/sim";
 import type { Origin, Run } from "./runs/run.ts";
 import { type Request, Session } from "./runs/session.ts";
@@ -23,7 +24,7 @@ async function open(origin: Origin): Promise<Run> {
       ];
       if (text !== undefined && story !== undefined) return scenarioRun(text, story.title);
       const names = stories.map(({ name }) => name).join(", ");
-      throw new RangeError(`there is no story "${origin.name}", only ${names}`);
+      throw new RangeError(`there is no story ${shown(origin.name)}, only ${names}`);
     }
     case "scenario":
       if (!isWholeScenario(origin.text)) return scenarioRun(origin.text, "A scenario");

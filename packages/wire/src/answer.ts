@@ -1,4 +1,11 @@
-import { type ErrorCode, isErrorCode, type LogIndex, type NodeId, none } from "@quorate/core";
+import {
+  type ErrorCode,
+  isErrorCode,
+  type LogIndex,
+  type NodeId,
+  none,
+  shown,
+} from "@quorate/core";
 import { errorCodeBytesMax, errorMessageBytesMax } from "./handshake.ts";
 import { malformed, ProtoReader } from "./protobuf.ts";
 import { type FieldValue, readText } from "./record.ts";
@@ -33,7 +40,7 @@ export function failureFields({ code, message, leader }: RequestFailed): FieldVa
 
 /** The failure that `answer` reports with `code`. Throws `malformed` if that is unknown. */
 export function failureOf({ requestId, message, leader }: Answer, code: string): RequestFailed {
-  if (!isErrorCode(code)) throw malformed(`the error code "${code}" is unknown`);
+  if (!isErrorCode(code)) throw malformed(`the error code ${shown(code)} is unknown`);
   return { requestId, ok: false, code, message, leader };
 }
 

@@ -4,6 +4,7 @@ import {
   isSafe,
   none,
   RaftError,
+  shown,
   type Snapshot,
   snapshotFlaw,
   type Term,
@@ -280,7 +281,7 @@ export function decodeSnapshotReceipt(payload: Uint8Array): SnapshotReceipt {
     return { streamId, received, state };
   }
   if (state !== "refused") throw malformed("a snapshot is not refused and has a code");
-  if (!isErrorCode(code)) throw malformed(`the error code "${code}" is unknown`);
+  if (!isErrorCode(code)) throw malformed(`the error code ${shown(code)} is unknown`);
   return { streamId, received, state, code, message };
 }
 

@@ -1,3 +1,5 @@
+import { shortened } from "@quorate/core";
+
 /** How much of the system a simulation runs: the consensus core alone, or whole replicas. */
 export const levels = ["core", "whole"] as const;
 
@@ -52,7 +54,9 @@ export const seedMax: number = 2 ** 48;
 export function parseSeedRange(text: string): SeedRange {
   const [, from = "", to = ""] = /^(\d{1,15})-(\d{1,15})$/.exec(text) ?? [];
   const range = { first: Number(from), last: Number(to) };
-  if (from === "" || range.last < range.first) throw new RangeError(`not a range A-B: ${text}`);
+  if (from === "" || range.last < range.first) {
+    throw new RangeError(`not a range A-B: ${shortened(text)}`);
+  }
   if (range.last > seedMax) throw new RangeError(`seeds go up to ${seedMax}`);
   return range;
 }

@@ -1,4 +1,5 @@
 import { getCiphers } from "node:tls";
+import { shown } from "@quorate/core";
 import { unusable } from "./raw-settings.ts";
 import type { Values } from "./values.ts";
 
@@ -32,7 +33,7 @@ function opensslNameOf(suite: string): string {
   const [, exchange, cipher] = suiteOfTls12.exec(suite) ?? [];
   if (cipher === undefined) {
     throw unusable(
-      `--cipher-suites: "${suite}" is unknown: give names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`,
+      `--cipher-suites: ${shown(suite)} is unknown: give names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`,
     );
   }
   const short = cipher.replace("AES_", "AES").replace("_CBC", "").replace("1305_SHA256", "1305");

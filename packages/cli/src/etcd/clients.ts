@@ -1,4 +1,5 @@
 import { isLoopback } from "@quorate/client/internal";
+import { shown } from "@quorate/core";
 import type { EtcdRetention, EtcdTlsOptions } from "@quorate/etcd";
 import { parseAddress } from "@quorate/node";
 import { operationCountMax } from "@quorate/store";
@@ -74,7 +75,7 @@ function urlsOf(values: Values, name: FlagName): string[] | undefined {
   return values.list(name)?.map((url) => {
     if (/^(https?:\/\/[^/]*:\d+|unixs?:.+)$/.test(url)) return url.replace("//:", "//0.0.0.0:");
     throw unusable(
-      `--${name}: "${url}" must be http://HOST:PORT, https://HOST:PORT or unix://PATH`,
+      `--${name}: ${shown(url)} must be http://HOST:PORT, https://HOST:PORT or unix://PATH`,
     );
   });
 }

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { Logger } from "pino";
 import type { EtcdFounder } from "@quorate/etcd";
 import { addressOfPeerUrl, memberIdOf } from "@quorate/etcd/internal";
@@ -49,7 +50,7 @@ export function peerSettingsOf(
 export function addressOf(url: string = defaultUrl, flag = "--initial-cluster"): string {
   const address = addressOfPeerUrl(url);
   if (address !== undefined) return address;
-  throw unusable(`${flag}: "${url}" must be http://HOST:PORT or https://HOST:PORT`);
+  throw unusable(`${flag}: ${shown(url)} must be http://HOST:PORT or https://HOST:PORT`);
 }
 
 /** This member among those in `--initial-cluster`. Throws `CommandError` if the flags do not fit. */
@@ -61,7 +62,7 @@ export function ownOf({
 }: PeerSettings): EtcdFounder {
   const own = named.find((member) => member.name === name);
   if (own === undefined) {
-    throw unusable(`couldn't find local name "${name}" in the initial cluster configuration`);
+    throw unusable(`couldn't find local name ${shown(name)} in the initial cluster configuration`);
   }
   // Hosts may differ: one may be a name for the other.
   const portsOf = (urls: readonly string[]): string =>
@@ -77,7 +78,7 @@ function namedIn(pairs: readonly string[], token: string): EtcdFounder[] {
   const urlsByName = new Map<string, string[]>();
   for (const pair of pairs) {
     const [, name = "", url] = /^([^=]*?)\s*=\s*(.*)$/s.exec(pair) ?? [];
-    if (url === undefined) throw unusable(`--initial-cluster: "${pair}" must be NAME=URL`);
+    if (url === undefined) throw unusable(`--initial-cluster: ${shown(pair)} must be NAME=URL`);
     addressOf(url);
     if ([...urlsByName.values()].flat().includes(url)) {
       throw unusable(`--initial-cluster has ${url} twice`);

@@ -1,3 +1,4 @@
+import { shortened, shown } from "@quorate/core";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { kindOf, presentName } from "./flags.ts";
 
@@ -24,7 +25,9 @@ export function parseFlags(argv: readonly string[]): Map<string, string> {
     const name = written === "h" ? "help" : presentName(written);
     const kind = kindOf(name);
     if (kind === undefined) {
-      throw new CommandError(`flag provided but not defined: -${written} (--help lists the flags)`);
+      throw new CommandError(
+        `flag provided but not defined: -${shortened(written)} (--help lists the flags)`,
+      );
     }
     const value = attached ?? (kind === "switch" ? "true" : left.shift());
     if (value === undefined) throw new CommandError(`flag needs an argument: -${written}`);
@@ -36,7 +39,7 @@ export function parseFlags(argv: readonly string[]): Map<string, string> {
 function notFlag(word: string): string {
   if (word === "gateway" || word === "grpc-proxy") return `there is no ${word}: use that of etcd`;
   const hint = /^(true|false)$/.test(word) ? `: write --switch=${word}` : "";
-  return `"${word}" is not a valid flag${hint}`;
+  return `${shown(word)} is not a valid flag${hint}`;
 }
 
 /** Adds the `ETCD_*` variables to `flags`. Throws `CommandError` if they do not fit together. */

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import { durationMsOf } from "@quorate/etcd/internal";
 import { CommandError } from "../shell/exit-status.ts";
 import { type FlagName, refusedFlags } from "./flags.ts";
@@ -69,5 +70,5 @@ function truthOf(name: string, text: string): boolean {
 }
 
 function invalid(name: string, text: string, wanted: string): CommandError {
-  return new CommandError(`invalid value "${text}" for flag -${name}: give ${wanted}`);
+  return new CommandError(`invalid value ${shown(text)} for flag -${name}: give ${wanted}`);
 }

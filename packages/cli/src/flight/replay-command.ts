@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import { FlightReplay, type FlightStep } from "@quorate/runtime";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
@@ -134,7 +134,7 @@ function obey(replay: FlightReplay, line: string): boolean {
   const [command = "", argument] = line.split(/\s+/);
   const count = argument === undefined ? 1 : Number(argument);
   if (!Number.isSafeInteger(count) || count < 0) {
-    print(`"${argument ?? ""}" is not a number of steps`);
+    print(`${shown(argument ?? "")} is not a number of steps`);
     return true;
   }
   switch (command) {

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { bufferOf, entryJson } from "@quorate/client/internal";
+import { shortened } from "@quorate/core";
 import { type Command, Option } from "commander";
 import { callTimeoutMs, withClient } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
@@ -161,6 +162,6 @@ async function printValue(value: Uint8Array): Promise<void> {
 
 /** Says that `key` has no value, and returns the exit status for that. */
 function notFound(key: string): number {
-  process.stderr.write(`quorate: ${key}: not found\n`);
+  process.stderr.write(`quorate: ${shortened(key)}: not found\n`);
   return exitStatus.notFound;
 }

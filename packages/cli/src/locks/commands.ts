@@ -1,5 +1,5 @@
 import type { Store, Tenure } from "@quorate/coordinate";
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import type { Command } from "commander";
 import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { withStore } from "../keys/with-store.ts";
@@ -79,8 +79,8 @@ class Wrapper {
     if (process.env[this.#variable] === this.#name) {
       // What the holder has started in the background inherits the variable, and may well wait its turn.
       process.stderr.write(
-        `quorate: this was started within "${this.#kind} ${this.#name}", which is not re-entrant: ` +
-          "if that waits for this, neither goes on\n",
+        `quorate: this was started within ${shown(`${this.#kind} ${this.#name}`)}, ` +
+          "which is not re-entrant: if that waits for this, neither goes on\n",
       );
     }
     const pass = (signal: NodeJS.Signals): void => this.#kept?.pass(signal);

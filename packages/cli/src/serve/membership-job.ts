@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ApiError, Client, type ClientCredentials } from "@quorate/client";
-import { type NodeId, RaftError } from "@quorate/core";
+import { type NodeId, RaftError, shown } from "@quorate/core";
 import type { MemberView, MemberWish } from "@quorate/runtime";
 import type { KvReplica } from "@quorate/server";
 import type { Logger } from "pino";
@@ -101,7 +101,8 @@ async function checkGroup(client: Client, clusterId: string, signal: AbortSignal
   if (theirs === clusterId) return;
   throw new ApiError(
     "wrong_identity",
-    `${endpoint} belongs to cluster "${theirs}", not to "${clusterId}": correct --join or --cluster-id`,
+    `${endpoint} belongs to cluster ${shown(theirs)}, not to ${shown(clusterId)}: ` +
+      "correct --join or --cluster-id",
   );
 }
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/core";
+import { type NodeId, shown } from "@quorate/core";
 import { type Address, formatAddress, parseAddress } from "@quorate/node";
 import type { MemberOrNew } from "@quorate/runtime";
 import { splitList } from "./options.ts";
@@ -8,7 +8,7 @@ export function parseCluster(text: string): ReadonlyMap<NodeId, Address> {
   const cluster = new Map<NodeId, Address>();
   for (const member of splitList(text)) {
     const [, id = "", rest = ""] = /^([^=]*)=(.*)$/.exec(member) ?? [];
-    if (id === "") throw new RangeError(`member is "${member}", must be id=host:port`);
+    if (id === "") throw new RangeError(`member is ${shown(member)}, must be id=host:port`);
     const node = parseNodeId(id);
     if (cluster.has(node)) throw new RangeError(`node ${node} is named twice`);
     cluster.set(node, parseAddress(rest));
@@ -25,7 +25,7 @@ export function formatCluster(cluster: ReadonlyMap<NodeId, Address>): string {
 export function parseNodeId(text: string): NodeId {
   const id = /^\d{1,16}$/.test(text) ? Number(text) : 0;
   if (id >= 1 && Number.isSafeInteger(id)) return id;
-  throw new RangeError(`id is "${text}", must be an integer of at least 1`);
+  throw new RangeError(`id is ${shown(text)}, must be an integer of at least 1`);
 }
 
 /**
@@ -34,7 +34,7 @@ export function parseNodeId(text: string): NodeId {
 export function parsePeerAddress(text: string): string {
   const address = parseAddress(text);
   if (address.port > 0) return formatAddress(address);
-  throw new RangeError(`address is "${text}", must have a port of at least 1`);
+  throw new RangeError(`address is ${shown(text)}, must have a port of at least 1`);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { ApiError, type ClientCredentials, type ClientUser } from "@quorate/client";
 import { checkToken, decodeText, loginHeader, UsableTls, userIn } from "@quorate/client/internal";
-import { messageOf, RaftError } from "@quorate/core";
+import { messageOf, RaftError, shortened } from "@quorate/core";
 import { parseTokens } from "@quorate/server/internal";
 import { type Command, Option } from "commander";
 import { CommandError } from "./exit-status.ts";
@@ -74,7 +74,7 @@ function userOf(text = ""): ClientUser | undefined {
   if (text === "") return undefined;
   const user = userIn(text, process.env["QUORATE_PASSWORD"]);
   if (user !== undefined) return user;
-  throw new CommandError(`the user ${text} needs a password: set QUORATE_PASSWORD`);
+  throw new CommandError(`the user ${shortened(text)} needs a password: set QUORATE_PASSWORD`);
 }
 
 /** The first token of a file that allows everything, or else the first one. */

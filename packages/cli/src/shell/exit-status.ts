@@ -1,4 +1,5 @@
 import type { ApiError } from "@quorate/client";
+import { limitedMessage } from "@quorate/core";
 
 /** The exit status of the process. Stable: scripts rely on it. */
 export const exitStatus = {
@@ -59,7 +60,7 @@ export class CommandError extends Error {
   readonly status: number;
 
   constructor(message: string, status: number = exitStatus.usage) {
-    super(message);
+    super(limitedMessage(message));
     this.status = status;
   }
 }

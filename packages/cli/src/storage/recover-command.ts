@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import type { LogIndex, NodeId } from "@quorate/core";
+import { type LogIndex, type NodeId, shown } from "@quorate/core";
 import {
   planRecovery,
   type RecoverOptions,
@@ -162,7 +162,7 @@ const otherPattern = /^(\d+)=(\d{1,15}\/\d{1,15}(?:,\d{1,15}\/\d{1,15})*)(,damag
 
 function parseOther(text: string): SurvivorElsewhere {
   const [, id = "", ids = "", damaged] = otherPattern.exec(text) ?? [];
-  if (id === "") throw new RangeError(`is "${text}", must be of the form 2=5/1230,5/1234`);
+  if (id === "") throw new RangeError(`is ${shown(text)}, must be of the form 2=5/1230,5/1234`);
   const trail = ids.split(",").map((entry) => {
     const [term, index] = entry.split("/");
     return { term: Number(term), index: Number(index) };

@@ -1,4 +1,10 @@
-import { type ErrorCode, type Outcome, RaftError, recognizeCopies } from "@quorate/core";
+import {
+  type ErrorCode,
+  limitedMessage,
+  type Outcome,
+  RaftError,
+  recognizeCopies,
+} from "@quorate/core";
 
 /** All error codes of the HTTP interface: those of the replica, and these. */
 export type ApiErrorCode =
@@ -78,7 +84,7 @@ export class ApiError extends Error {
   readonly #code: ApiErrorCode;
 
   constructor(code: ApiErrorCode, message: string, options: ApiErrorOptions = {}) {
-    super(message, "cause" in options ? { cause: options.cause } : undefined);
+    super(limitedMessage(message), "cause" in options ? { cause: options.cause } : undefined);
     this.code = code;
     this.#code = code;
     this.outcome = options.outcome ?? outcomeOf(code);

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { LogIndex } from "@quorate/core";
+import { type LogIndex, shown } from "@quorate/core";
 import { onceKeyBytesMax } from "@quorate/runtime";
 import type { Idempotency } from "@quorate/store";
 import { ApiError } from "./error.ts";
@@ -58,7 +58,7 @@ function placeIn(text: string): Idempotency {
     return { kind: "command", session, sequence, floor };
   }
   throw invalid(
-    `x-quorate-session is "${text}", must be SESSION.SEQUENCE or SESSION.SEQUENCE.FLOOR`,
+    `x-quorate-session is ${shown(text)}, must be SESSION.SEQUENCE or SESSION.SEQUENCE.FLOOR`,
   );
 }
 

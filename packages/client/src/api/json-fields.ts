@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
 import { ApiError } from "./error.ts";
 
@@ -123,7 +124,7 @@ export class JsonFields {
   finish(): void {
     const [name] = this.#fields.keys();
     if (name === undefined) return;
-    throw new ApiError("invalid_argument", `unknown field "${this.#path}${name}"`);
+    throw new ApiError("invalid_argument", `unknown field ${shown(this.#path + name)}`);
   }
 
   #take<T>(name: string, what: string, isRight: (value: unknown) => value is T): T | undefined {

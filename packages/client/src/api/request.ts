@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { LogIndex } from "@quorate/core";
+import { type LogIndex, shown } from "@quorate/core";
 import type { ReadOptions } from "@quorate/runtime";
 import { batchPath } from "./batch.ts";
 import { coordinationIn, type CoordinationResource } from "./coordination.ts";
@@ -192,7 +192,7 @@ export function consistencyOf(parameters: URLSearchParams): Consistency {
   if (isConsistency(consistency)) return consistency;
   throw new ApiError(
     "invalid_argument",
-    `consistency is "${consistency}", must be one of ${consistencies.join(", ")}`,
+    `consistency is ${shown(consistency)}, must be one of ${consistencies.join(", ")}`,
   );
 }
 
@@ -212,7 +212,10 @@ function numberOf(parameters: URLSearchParams, name: string): number | undefined
   if (text === null) return undefined;
   const value = /^\d{1,16}$/.test(text) ? Number(text) : -1;
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new ApiError("invalid_argument", `${name} is "${text}", must be an integer of at least 0`);
+  throw new ApiError(
+    "invalid_argument",
+    `${name} is ${shown(text)}, must be an integer of at least 0`,
+  );
 }
 
 /**
@@ -235,7 +238,9 @@ export function refuseQuery(query: string): void {
 
 function refuseParameters(parameters: URLSearchParams): void {
   const [name] = parameters.keys();
-  if (name !== undefined) throw new ApiError("invalid_argument", `unknown parameter "${name}"`);
+  if (name !== undefined) {
+    throw new ApiError("invalid_argument", `unknown parameter ${shown(name)}`);
+  }
 }
 
 /**
@@ -252,6 +257,6 @@ export function timeoutMsOf(
   if (timeoutMs >= 1 && timeoutMs <= mostMs) return timeoutMs;
   throw new ApiError(
     "invalid_argument",
-    `x-quorate-timeout-ms is "${String(text)}", must be an integer from 1 to ${mostMs}`,
+    `x-quorate-timeout-ms is ${shown(String(text))}, must be an integer from 1 to ${mostMs}`,
   );
 }

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import type { ClientConnections } from "./connections.ts";
@@ -175,7 +176,7 @@ export function parseEndpoint(text: string): URL {
   }
   throw new ApiError(
     "invalid_argument",
-    `endpoint is "${text}", must be http://host:port or https://host:port`,
+    `endpoint is ${shown(text)}, must be http://host:port or https://host:port`,
   );
 }
 

@@ -1,6 +1,6 @@
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
-import { isError } from "@quorate/core";
+import { isError, limitedMessage } from "@quorate/core";
 import { connectionFailure } from "@quorate/node";
 import { type CallOptions, whenAborted } from "@quorate/runtime";
 import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
@@ -51,7 +51,7 @@ export class ExchangeError extends Error {
   readonly sent: boolean;
 
   constructor(message: string, sent: boolean) {
-    super(message);
+    super(limitedMessage(message));
     this.sent = sent;
   }
 }

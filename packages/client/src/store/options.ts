@@ -1,5 +1,5 @@
 import type { JobTrouble } from "@quorate/coordinate";
-import { RaftError, shownForNumber } from "@quorate/core";
+import { RaftError, shown, shownForNumber } from "@quorate/core";
 import { checkCallOptions } from "@quorate/runtime";
 import type { ClientOptions } from "../calls/client.ts";
 
@@ -40,7 +40,7 @@ export function checkConnectOptions(options: ConnectStoreOptions): void {
     const type = types.get(name);
     if (type === undefined) {
       throw invalid(
-        `unknown option "${name}": there are endpoints, ${[...types.keys()].join(", ")}`,
+        `unknown option ${shown(name)}: there are endpoints, ${[...types.keys()].join(", ")}`,
       );
     }
     if (type === "number" && typeof value !== type) {

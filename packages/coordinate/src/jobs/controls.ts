@@ -10,7 +10,7 @@ import {
   prefixRange,
   Steps,
 } from "@quorate/store";
-import { jsonOf, quoted } from "../locks/json.ts";
+import { jsonOf } from "../locks/json.ts";
 import { historyWith } from "./history.ts";
 import type { JobStatus } from "./job.ts";
 import { isSameSchedule } from "./moves.ts";
@@ -103,7 +103,7 @@ export class JobControls {
       const { records, revision } = await this.#read();
       const [living] = this.#reader.livingIn(records);
       if (living !== undefined) {
-        const why = `is still scheduled by ${quoted(living.process)}: stop it there, or pause it`;
+        const why = `is still scheduled by ${shown(living.process)}: stop it there, or pause it`;
         throw this.#refusal("precondition_failed", why);
       }
       const isOld: Comparison = { ...range, target: "modRevision", is: "<", operand: revision + 1 };
@@ -184,6 +184,6 @@ export class JobControls {
   }
 
   #refusal(code: RaftError["code"], why: string): RaftError {
-    return new RaftError(code, `job ${quoted(this.#name)} ${why}`, { outcome: "not-applied" });
+    return new RaftError(code, `job ${shown(this.#name)} ${why}`, { outcome: "not-applied" });
   }
 }

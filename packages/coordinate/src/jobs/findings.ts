@@ -1,7 +1,7 @@
+import { shortened, shown } from "@quorate/core";
 import { type Finding, type FindingCode, findingCodes } from "@quorate/runtime";
 import type { SlotAfter } from "@quorate/store";
-import { quoted } from "../locks/json.ts";
-import { shortened } from "./history.ts";
+import { errorLengthMax } from "./history.ts";
 import type { JobAttempt, JobStatus } from "./job.ts";
 
 const minuteMs = 60_000;
@@ -88,11 +88,11 @@ export function findingsOf(job: Job, facts: JobFacts): Finding[] {
   const add = (code: JobFindingCode, what: string | undefined): void => {
     if (what === undefined) return;
     const { severity, remedy } = jobFindingTexts[code];
-    const message = `Job ${quoted(job.name)} ${what}.`;
+    const message = `Job ${shown(job.name)} ${what}.`;
     findings.push({ code, severity, message, remedy, subject: job.name });
   };
   if (facts.foreignKey !== undefined) {
-    add("job_damaged", `has a foreign value in the key ${quoted(facts.foreignKey)}`);
+    add("job_damaged", `has a foreign value in the key ${shown(facts.foreignKey)}`);
     return findings;
   }
   const hasWork = job.nextSlot !== undefined || job.requested.length > 0;
@@ -141,11 +141,11 @@ function failure(last: JobAttempt, ended: readonly JobAttempt[]): string {
   const count = place < 0 ? ended.length : place;
   const how = count > 1 ? `its last ${count} attempts, the latest in` : "";
   const where = ["has failed in", how, runText(last)].filter(Boolean).join(" ");
-  return `${where}: ${quoted(shortened(last.error ?? ""))}`;
+  return `${where}: ${shown(shortened(last.error ?? "", errorLengthMax))}`;
 }
 
 function runText({ slot, process }: JobAttempt): string {
-  return `the run of ${timeText(slot)} on ${quoted(shortened(process))}`;
+  return `the run of ${timeText(slot)} on ${shown(shortened(process, errorLengthMax))}`;
 }
 
 function timeText(time: number): string {

@@ -1,9 +1,11 @@
+import { shortened } from "@quorate/core";
 import type { JobAttempt } from "./job.ts";
 import { type Claim, type JobState, type PastAttempt, recordedLengthMax } from "./records.ts";
 
-/** How many attempts are kept, and how much of their errors: each write of a state carries them. */
+/** How many attempts are kept: each write of a state carries them. */
 const attemptCountMax = 10;
-const errorLengthMax = 160;
+/** How many characters of the error of an earlier attempt are kept. */
+export const errorLengthMax = 160;
 
 /**
  * The attempts of `state` that have ended, the newest first, once `ended` has too. A process of 0.2.0 keeps
@@ -58,12 +60,6 @@ function isShort(result: unknown): boolean {
 function pastOf(claim: Claim): PastAttempt {
   const { slot, attempt, process, startedAt, outcome, durationMs, error, isManual } =
     attemptOf(claim);
-  const rest = { durationMs, error: error && shortened(error), isManual };
+  const rest = { durationMs, error: error && shortened(error, errorLengthMax), isManual };
   return [slot, attempt, process, startedAt - slot, outcome, rest];
-}
-
-/** The beginning of a long error. */
-export function shortened(error: string): string {
-  if (error.length <= errorLengthMax) return error;
-  return `${error.slice(0, errorLengthMax - 1).replace(/\p{Surrogate}$/u, "")}…`;
 }

@@ -1,6 +1,6 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import type { ByteString, KeyValue, LeaseId, Revision } from "@quorate/store";
-import { parsed, quoted } from "../locks/json.ts";
+import { parsed } from "../locks/json.ts";
 import type { JobAttempt } from "./job.ts";
 
 /** With this, the keys of all jobs begin. */
@@ -120,7 +120,7 @@ export class JobRecords {
   get problem(): RaftError | undefined {
     const key = this.foreignKey;
     if (key === undefined) return undefined;
-    return new RaftError("malformed", `${quoted(key)} was not written by a job: delete it`);
+    return new RaftError("malformed", `${shown(key)} was not written by a job: delete it`);
   }
 
   put({ key, value, createRevision, modRevision }: KeyValue, seenAt: number): void {

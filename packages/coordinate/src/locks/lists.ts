@@ -1,4 +1,4 @@
-import { hasCode } from "@quorate/core";
+import { hasCode, shortened } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
   type ByteString,
@@ -153,7 +153,7 @@ function noteOf(entry: KeyValue | undefined) {
     Number.isSafeInteger(field(name)) ? Number(field(name)) : undefined;
   const by = field("by");
   return {
-    by: typeof by === "string" ? by.slice(0, processLengthMax) : undefined,
+    by: typeof by === "string" ? shortened(by, processLengthMax) : undefined,
     since: integer("since"),
     holders: integer("holders"),
     priority: integer("priority"),

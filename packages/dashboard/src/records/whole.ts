@@ -1,4 +1,4 @@
-import { none } from "@quorate/core";
+import { none, shown } from "@quorate/core";
 import {
   nameWholeFailure,
   playWhole,
@@ -66,7 +66,7 @@ async function record(
 function endOn(recorder: WholeRecorder, { failure, expect }: Result): Ending {
   const name = failure === undefined ? "holds" : nameWholeFailure(failure);
   const surprise =
-    expect === undefined || expect === name ? "" : ` The scenario expects "${expect}".`;
+    expect === undefined || expect === name ? "" : ` The scenario expects ${shown(expect)}.`;
   if (failure === undefined) {
     return { text: `The run ends, and no checker objects.${surprise}`, failure: undefined };
   }

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { Flaw, WholeService } from "@quorate/sim";
 import { editCountMax, type PlayerLocation } from "../player/player.ts";
 import { type Edit, messageActs, nodeActs, type Origin } from "../runs/run.ts";
@@ -71,7 +72,7 @@ function editsOf(text: string): readonly Edit[] {
     const act = acts.find((each) => each === name);
     if (act === undefined || Number(at) < earliest) {
       throw new RangeError(
-        `do has "${word}", which is no change, or out of order: is the link whole?`,
+        `do has ${shown(word)}, which is no change, or out of order: is the link whole?`,
       );
     }
     earliest = Number(at) + 1;
@@ -88,7 +89,7 @@ function integerOf(
   const text = parameters.get(name);
   if (text === null) return undefined;
   if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
-  throw new RangeError(`${name} is "${text}", must be an integer from ${least} to ${most}`);
+  throw new RangeError(`${name} is ${shown(text)}, must be an integer from ${least} to ${most}`);
 }
 
 function choiceOf<T extends string>(
@@ -99,5 +100,5 @@ function choiceOf<T extends string>(
   const text = parameters.get(name);
   const choice = choices.find((each) => each === text);
   if (text === null || choice !== undefined) return choice;
-  throw new RangeError(`${name} is "${text}", must be one of ${choices.join(", ")}`);
+  throw new RangeError(`${name} is ${shown(text)}, must be one of ${choices.join(", ")}`);
 }

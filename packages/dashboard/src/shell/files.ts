@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { Origin } from "../runs/run.ts";
 import { packed } from "./packing.ts";
 
@@ -44,7 +45,7 @@ function encodingOf([first, second]: Uint8Array): string {
 function seedIn(text: string): URLSearchParams | undefined {
   const lines = text.trim().split("\n");
   const valueIn = (line: string, name: string): string | undefined =>
-    new RegExp(`(?:--${name}[ =]|"${name}": ?"?)(\\w+)`).exec(line)?.[1];
+    new RegExp(`(?:--${name}[ =]|${shown(name)}: ?"?)(\\w+)`).exec(line)?.[1];
   const line = lines.findLast((each) => valueIn(each, "seed") !== undefined) ?? "";
   const seed = valueIn(line, "seed") ?? /^(?:seed )?(\d+)(?::|$)/.exec(text.trim())?.[1];
   if (seed === undefined) return undefined;

@@ -1,3 +1,5 @@
+import { limitedMessage } from "@quorate/core";
+
 /** The statuses of gRPC. */
 export const Code = {
   ok: 0,
@@ -85,7 +87,7 @@ export class EtcdError extends Error {
   readonly code: number;
 
   constructor(code: number, message: string) {
-    super(message);
+    super(limitedMessage(message));
     this.code = code;
   }
 }

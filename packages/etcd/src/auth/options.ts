@@ -1,4 +1,4 @@
-import { RaftError, shownForNumber } from "@quorate/core";
+import { RaftError, shown, shownForNumber } from "@quorate/core";
 import { durationMsOf } from "../api/duration.ts";
 import type { EtcdAuthOptions } from "../api/options.ts";
 
@@ -40,12 +40,14 @@ const names = ["sign-method", "priv-key", "pub-key", "ttl"];
 export function parseTokenKind(text: string): JwtSettings | undefined {
   const [kind = "", ...pairs] = text.split(",");
   if (kind === "simple") return undefined;
-  if (kind !== "jwt") throw invalid(`the kind of tokens is "${kind}", must be simple or jwt`);
+  if (kind !== "jwt") throw invalid(`the kind of tokens is ${shown(kind)}, must be simple or jwt`);
   const given = new Map<string, string>();
   for (const pair of pairs) {
     const [, name = "", value = ""] = /^([^=]*)=(.*)$/.exec(pair) ?? [];
     if (!names.includes(name) || given.has(name)) {
-      throw invalid(`jwt takes NAME=VALUE, once for each of ${names.join(", ")}: got "${pair}"`);
+      throw invalid(
+        `jwt takes NAME=VALUE, once for each of ${names.join(", ")}: got ${shown(pair)}`,
+      );
     }
     given.set(name, value);
   }
@@ -64,7 +66,7 @@ const ttlPattern = /^(\d{1,9}(\.\d{1,9})?(ms|s|m|h))+$/;
 function millisecondsIn(ttl: string): number {
   const ms = durationMsOf(ttl) ?? 0;
   if (ms > 0 && ttlPattern.test(ttl)) return ms;
-  throw invalid(`the ttl of jwt is "${ttl}", must be a time such as 90s or 1h30m`);
+  throw invalid(`the ttl of jwt is ${shown(ttl)}, must be a time such as 90s or 1h30m`);
 }
 
 function invalid(message: string): RaftError {

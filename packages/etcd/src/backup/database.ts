@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import {
   type AccessRules,
   type ByteString,
@@ -113,7 +113,7 @@ async function accessOf(buckets: Buckets): Promise<AccessRules> {
 /** Versions before 3.6 do not say which they are. */
 function checkVersion(version: string): void {
   if (/^(?:3\.[4-7]\..*)?$/.test(version)) return;
-  const reason = `it is from etcd ${JSON.stringify(version.slice(0, 20))}, and this program knows 3.4 to 3.7`;
+  const reason = `it is from etcd ${shown(version)}, and this program knows 3.4 to 3.7`;
   throw new RaftError("unsupported_version", `${reason}: upgrade Quorate, or downgrade etcd`);
 }
 
@@ -123,10 +123,10 @@ function checkLimits({ key, value, modRevision }: KeyVersion): void {
     key.length > keyBytesMax
       ? `has ${key.length} bytes, and the limit is ${keyBytesMax}`
       : `has a value of ${value.length} bytes, and the limit is ${storedValueBytesMax}`;
-  const name = JSON.stringify(Buffer.from(key.slice(0, 80), "latin1").toString());
+  const name = shown(Buffer.from(key, "latin1").toString());
   throw new RaftError(
     "too_large",
-    `the key ${name}${key.length > 80 ? "…" : ""} at revision ${modRevision} ${problem}: ` +
+    `the key ${name} at revision ${modRevision} ${problem}: ` +
       "delete it in etcd, put any other key, compact at the revision of that put, and save another snapshot",
   );
 }

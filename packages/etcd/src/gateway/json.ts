@@ -6,7 +6,7 @@ import {
   type Message,
   toJson,
 } from "@bufbuild/protobuf";
-import { messageOf } from "@quorate/core";
+import { messageOf, shortened } from "@quorate/core";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { Notation } from "../calls/long-answer.ts";
 import { type Answer, fieldCountMax } from "../calls/methods.ts";
@@ -85,7 +85,7 @@ export function parseRequest(schema: DescMessage, json: string): Message {
     return fromJsonString(schema, exact, { ignoreUnknownFields: true });
   } catch (error) {
     const reason = messageOf(error);
-    throw new EtcdError(Code.invalidArgument, reason.slice(0, 1024));
+    throw new EtcdError(Code.invalidArgument, shortened(reason));
   }
 }
 

@@ -1,3 +1,4 @@
+import { shortened, shown } from "@quorate/core";
 import { Code, EtcdError } from "../api/errors.ts";
 import { statusOf } from "../api/status.ts";
 import type { Calls, Client } from "../calls/calls.ts";
@@ -45,7 +46,7 @@ export function serveGrpc(
   const text =
     method === undefined
       ? unknownMethod(calls, path)
-      : `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`;
+      : `grpc: Decompressor is not installed for grpc-encoding ${shown(encoding)}`;
   stream.end(Buffer.concat([head, trailersOf(new EtcdError(Code.unimplemented, text))]));
 }
 
@@ -130,7 +131,7 @@ class GrpcCall implements ChannelListener, ResponseSink {
 }
 
 function trailersOf({ code, message }: EtcdError): Buffer {
-  const text = Buffer.from(message.slice(0, 1024))
+  const text = Buffer.from(shortened(message))
     .toString("latin1")
     .replace(
       /[^ -$&-~]|^ | $/g,

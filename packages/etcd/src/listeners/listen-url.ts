@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { lstat, rm } from "node:fs/promises";
 import { connect, type Server } from "node:net";
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import { type Address, formatAddress, parseAddress } from "@quorate/node";
 
 /** Where a listener listens. */
@@ -20,7 +20,7 @@ export function parseListenUrl(url: string): ListenUrl {
     return { scheme, isSecure, at: parseAddress(rest.replace(/\/$/, "")) };
   }
   if (/^unixs?$/.test(scheme) && rest !== "") return { scheme, isSecure, at: rest };
-  const message = `cannot listen at "${url}": give http://HOST:PORT, https://HOST:PORT or unix://PATH`;
+  const message = `cannot listen at ${shown(url)}: give http://HOST:PORT, https://HOST:PORT or unix://PATH`;
   throw new RaftError("invalid_options", message);
 }
 

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import { StopSignal } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
@@ -79,7 +79,8 @@ export class Copies {
     if (ownerId === undefined || ownerId === id || !isSingle(stateMachine)) return;
     const owner = this.#groups.get(ownerId);
     if (owner?.record === undefined && stateMachine.snapshots !== undefined) return;
-    const which = owner?.record === undefined ? "a removed group" : `the group "${owner.name}"`;
+    const which =
+      owner?.record === undefined ? "a removed group" : `the group ${shown(owner.name)}`;
     const message = `stateMachine is that of ${which}: each group needs one of its own`;
     throw new RaftError("invalid_options", message);
   }

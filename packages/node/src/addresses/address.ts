@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import { addressBytesMax } from "@quorate/wire";
 
 /** Where a node listens, or can be reached. */
@@ -18,7 +18,7 @@ export function parseAddress(text: string): Address {
   if (address === undefined) {
     throw new RaftError(
       "invalid_options",
-      `"${text}" is not an address: give HOST:PORT, or [IPV6]:PORT, with a port of at most 65535`,
+      `${shown(text)} is not an address: give HOST:PORT, or [IPV6]:PORT, with a port of at most 65535`,
     );
   }
   return address;

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, shortened } from "@quorate/core";
 import type { Discover } from "./discovery.ts";
 import type { DiscoverOptions } from "./start.ts";
 
@@ -51,5 +51,8 @@ export function discoverOptionsIn(
 }
 
 function wrong(name: string, expected: string, text: string): RaftError {
-  return new RaftError("invalid_options", `QUORATE_${name} must be ${expected}: got ${text}`);
+  return new RaftError(
+    "invalid_options",
+    `QUORATE_${name} must be ${expected}: got ${shortened(text)}`,
+  );
 }

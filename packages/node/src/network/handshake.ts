@@ -1,4 +1,4 @@
-import { isErrorCode, type NodeId, none, RaftError } from "@quorate/core";
+import { isErrorCode, type NodeId, none, RaftError, shown } from "@quorate/core";
 import { type Introduction, type PeerBook, probeBytesMin } from "@quorate/runtime";
 import {
   decodeRefusal,
@@ -84,7 +84,7 @@ export function checkHello(
   if (hello.clusterId !== own.clusterId) {
     return new RaftError(
       "wrong_identity",
-      `node ${own.id} belongs to cluster "${own.clusterId}", not to "${hello.clusterId}"`,
+      `node ${own.id} belongs to cluster ${shown(own.clusterId)}, not to ${shown(hello.clusterId)}`,
     );
   }
   if (hello.to !== own.id) {
@@ -158,7 +158,7 @@ export function readRefusal(payload: Uint8Array): RaftError {
   if (isErrorCode(code)) return new RaftError(code, message);
   return new RaftError(
     "unsupported_version",
-    `refused with the unknown code "${code}": ${message}`,
+    `refused with the unknown code ${shown(code)}: ${message}`,
   );
 }
 

@@ -1,4 +1,4 @@
-import { isSafe, type NodeId, RaftError, shownForNumber } from "@quorate/core";
+import { isSafe, type NodeId, RaftError, shown, shownForNumber } from "@quorate/core";
 import { guestCountDefault } from "@quorate/runtime";
 import { clusterIdFlaw } from "@quorate/wire";
 import { type Address, isPeerAddress, parseAddress } from "../addresses/address.ts";
@@ -182,7 +182,7 @@ export function parsePeerAddress(text: string): Address {
   const address = parseAddress(text);
   return isPeerAddress(text)
     ? address
-    : refuse(`the address of a peer needs a port: got "${text}"`);
+    : refuse(`the address of a peer needs a port: got ${shown(text)}`);
 }
 
 function validateLimits(options: TcpNetworkOptions): TcpLimits {

@@ -1,4 +1,4 @@
-import { type NodeId, RaftError, type RaftOptions, shownForNumber } from "@quorate/core";
+import { type NodeId, RaftError, type RaftOptions, shown, shownForNumber } from "@quorate/core";
 import type { StateMachine } from "@quorate/runtime";
 import type { StateMachineMaker } from "@quorate/typed";
 import { formatAddress } from "../addresses/address.ts";
@@ -22,7 +22,7 @@ export function validateCluster(
     if (!Number.isSafeInteger(id) || id < 1 || String(id) !== String(key)) {
       throw new RaftError(
         "invalid_options",
-        `cluster has the id "${String(key)}": ids must be integers of at least 1`,
+        `cluster has the id ${shown(String(key))}: ids must be integers of at least 1`,
       );
     }
     const normal = formatAddress(parsePeerAddress(address)).toLowerCase();

@@ -1,5 +1,5 @@
 import type { JobTrouble } from "@quorate/coordinate";
-import { isError, RaftError } from "@quorate/core";
+import { isError, RaftError, shown } from "@quorate/core";
 
 /** Tells the user of an error that no call can reject with; `job` if it concerns one. Never throws. */
 export type Warn = (error: unknown, job?: JobTrouble) => void;
@@ -9,7 +9,7 @@ export function printWarning(error: unknown, job?: JobTrouble): void {
   const { name, slot } = job ?? {};
   const when =
     slot === undefined ? " cannot run here for now" : `, slot ${new Date(slot).toJSON()}`;
-  const about = job === undefined ? "" : ` job ${JSON.stringify(name)}${when}:`;
+  const about = job === undefined ? "" : ` job ${shown(name)}${when}:`;
   // oxlint-disable-next-line no-console -- what is stuck must not be silent
   console.error("%s", `quorate:${about}`, ...partsOf(error));
 }

@@ -1,4 +1,4 @@
-import { membersOf, none, type NodeId, quorum, sameConfState } from "@quorate/core";
+import { membersOf, type NodeId, none, quorum, sameConfState, shown } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { meetRemedy, rosterCodes } from "./forming.ts";
 import { describeGroups, keepRemedy } from "./origin.ts";
@@ -132,7 +132,7 @@ function differentGroups(statuses: readonly GroupStatus[]): readonly GroupFindin
   if (byCluster.size < 2) return differentOrigins(statuses);
   const parts = Array.from(
     byCluster,
-    ([clusterId, members]) => `"${clusterId}" has ${nodes(idsOf(members))}`,
+    ([clusterId, members]) => `${shown(clusterId)} has ${nodes(idsOf(members))}`,
   );
   return [
     fromAll({

@@ -1,4 +1,4 @@
-import { expected, messageOf, RaftError } from "@quorate/core";
+import { expected, messageOf, RaftError, shown } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { AbortSignalLike } from "../api/replica.ts";
 import { whenAborted } from "../options/abort-signal.ts";
@@ -180,7 +180,8 @@ export class Survey {
     if (theirs === ours) return answer;
     throw new RaftError(
       "wrong_identity",
-      `that belongs to the cluster "${theirs}", not to "${ours}": give each its own name for discovery`,
+      `that belongs to the cluster ${shown(theirs)}, not to ${shown(ours)}: ` +
+        "give each its own name for discovery",
     );
   }
 

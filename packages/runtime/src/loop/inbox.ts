@@ -6,6 +6,7 @@ import {
   type NodeId,
   RaftError,
   type RaftNode,
+  shown,
   type Term,
 } from "@quorate/core";
 import {
@@ -138,7 +139,10 @@ export class Inbox {
         sender.onReceipt(from, decodeSnapshotReceipt(frame.payload));
         break;
       default:
-        throw new RaftError("unknown_message", `frames of type "${frame.type}" end at the network`);
+        throw new RaftError(
+          "unknown_message",
+          `frames of type ${shown(frame.type)} end at the network`,
+        );
     }
   }
 

@@ -6,6 +6,7 @@ import {
   quorum,
   RaftError,
   type RaftNode,
+  shown,
   type Term,
 } from "@quorate/core";
 import type { PlannedStep } from "../api/member-plan.ts";
@@ -332,7 +333,7 @@ export class MemberOperation implements CallBody {
     return new RaftError(
       "catch_up_failed",
       `${reason}, and ${catchUp.describe(look)}; it stays a learner: make sure that it is running and can ` +
-        `be reached at "${addresses.join('", "')}", then ask again`,
+        `be reached at ${addresses.map(shown).join(", ")}, then ask again`,
     );
   }
 

@@ -1,4 +1,4 @@
-import { type ConfState, type NodeId, none } from "@quorate/core";
+import { type ConfState, type NodeId, none, shortened } from "@quorate/core";
 import type { Severity } from "../api/finding.ts";
 import type { ReportedEvent } from "../api/group-update.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
@@ -20,8 +20,7 @@ export function reportedEventOf(
   if (words === undefined) return undefined;
   const [severity, rest] = words;
   const whole = `Node ${id} ${rest.replace(/\.$/, "")}.`;
-  const isLong = whole.length > eventTextLengthMax;
-  const text = isLong ? `${whole.slice(0, eventTextLengthMax - 1)}…` : whole;
+  const text = shortened(whole, eventTextLengthMax);
   return { atMs, kind: event.kind, severity, text };
 }
 

@@ -1,4 +1,4 @@
-import { isSafe, type LogIndex, none, RaftError, shownForNumber } from "@quorate/core";
+import { isSafe, type LogIndex, none, RaftError, shortened, shownForNumber } from "@quorate/core";
 import type { ReadOptions } from "../api/replica.ts";
 
 /** What the answer to a read is based on. */
@@ -39,7 +39,7 @@ export function readDemandOf(options: ReadOptions, leaseReads: boolean): ReadDem
       return { consistency: { kind: consistency, stalenessMsMax: most }, atLeast };
     }
     default:
-      return invalid(`unknown consistency: ${String(consistency satisfies never)}`);
+      return invalid(`unknown consistency: ${shortened(String(consistency satisfies never))}`);
   }
 }
 

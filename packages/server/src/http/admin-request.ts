@@ -1,6 +1,6 @@
 import { ApiError } from "@quorate/client";
 import { adminTimeoutMsMax, JsonFields } from "@quorate/client/internal";
-import { type LogIndex, type NodeId, none } from "@quorate/core";
+import { type LogIndex, type NodeId, none, shown } from "@quorate/core";
 import { isPeerAddress } from "@quorate/node";
 import type { MemberOrNew, MemberWish, NewMember } from "@quorate/runtime";
 
@@ -85,7 +85,7 @@ function decodeWish(body: JsonFields): MemberWish {
     default:
       throw new ApiError(
         "invalid_argument",
-        `kind is "${kind}", must be one of ${kinds.join(", ")}`,
+        `kind is ${shown(kind)}, must be one of ${kinds.join(", ")}`,
       );
   }
 }
@@ -103,7 +103,7 @@ const kinds: readonly MemberWish["kind"][] = [
 function roleIn(body: JsonFields): "voter" | "learner" | undefined {
   const role = body.text("as");
   if (role === undefined || role === "voter" || role === "learner") return role;
-  throw new ApiError("invalid_argument", `as is "${role}", must be voter or learner`);
+  throw new ApiError("invalid_argument", `as is ${shown(role)}, must be voter or learner`);
 }
 
 function decodeNewMember(fields: JsonFields): NewMember {
@@ -120,7 +120,7 @@ function addressIn(fields: JsonFields): string | undefined {
   if (address === undefined || address === "" || isPeerAddress(address)) return address;
   throw new ApiError(
     "invalid_argument",
-    `address is ${JSON.stringify(address)}, must be HOST:PORT or [IPV6]:PORT`,
+    `address is ${shown(address)}, must be HOST:PORT or [IPV6]:PORT`,
   );
 }
 

@@ -10,7 +10,7 @@ import {
   timeoutMsMax,
   timeoutMsOf,
 } from "@quorate/client/internal";
-import type { LogIndex } from "@quorate/core";
+import { type LogIndex, shortened } from "@quorate/core";
 import type { SnapshotArchive } from "@quorate/node";
 import {
   type AbortSignalLike,
@@ -94,7 +94,9 @@ export class Answers {
   /** The answer to a request. Fails with an `ApiError` if it is refused. */
   answer(exchange: Exchange): Answering {
     const { request, response, path, query, resource, signal } = exchange;
-    if (resource === undefined) throw new ApiError("unknown_path", `nothing is served at ${path}`);
+    if (resource === undefined) {
+      throw new ApiError("unknown_path", `nothing is served at ${shortened(path)}`);
+    }
     const allowed = resource.kind === "batch" ? ["POST"] : methods[resource.kind];
     const method = request.method ?? "";
     if (!allowed.includes(method)) return methodNotAllowed(method, allowed);

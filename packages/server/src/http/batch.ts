@@ -11,6 +11,7 @@ import {
   timeoutMsMax,
   timeoutMsOf,
 } from "@quorate/client/internal";
+import { shortened } from "@quorate/core";
 import { errorAnswer, type HttpAnswer } from "./answer.ts";
 import { eventsHead, isOpen, sendEvents } from "./event-stream.ts";
 
@@ -90,7 +91,7 @@ function answerOne(
     const allowed = "/v1/kv, /v1/transaction, /v1/increment, /v1/leases and /v1/history";
     throw new ApiError(
       "invalid_argument",
-      `a batch has no ${method} ${path}: it is for ${allowed}`,
+      `a batch has no ${shortened(method)} ${shortened(path)}: it is for ${allowed}`,
     );
   }
   const timeoutMs = timeoutMsOf(request, timeoutMsMax);

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { ApiError } from "@quorate/client";
+import { shortened } from "@quorate/core";
 import type { Revision } from "@quorate/store";
 
 /** Whether the mod revision of a key must be among `revisions`, or must not. Without a value, it is 0. */
@@ -57,7 +58,7 @@ function parseTags(name: "if-match" | "if-none-match", text: string): Condition 
   if (tags.length > tagCountMax || !tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) {
     throw new ApiError(
       "invalid_argument",
-      `${name} is ${text}, must be * or at most ${tagCountMax} entity tags in quotes, such as "7"`,
+      `${name} is ${shortened(text)}, must be * or at most ${tagCountMax} entity tags in quotes, such as "7"`,
     );
   }
   const revisions = tags.flatMap((tag) => {

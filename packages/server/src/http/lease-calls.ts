@@ -2,6 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { ApiError } from "@quorate/client";
 import { bytesJson, JsonFields, pageMax, targetOf } from "@quorate/client/internal";
+import { shortened } from "@quorate/core";
 import { type Idempotency, type LeaseId, newLeaseId, noLease } from "@quorate/store";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import { pageAnswer, pageDefault, type StoreCall, writtenAnswer } from "./store-calls.ts";
@@ -92,5 +93,8 @@ export async function listLeases({ store, query, options }: StoreCall): Promise<
 }
 
 function leaseNotFound(id: LeaseId): ApiError {
-  return new ApiError("lease_not_found", `lease ${id} is over, or never existed: create another`);
+  return new ApiError(
+    "lease_not_found",
+    `lease ${shortened(id)} is over, or never existed: create another`,
+  );
 }

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { extname } from "node:path";
 import { ApiError } from "@quorate/client";
+import { shortened } from "@quorate/core";
 import type { WholeAnswer } from "./answer.ts";
 import { encoded, type Encoding, encodingFor } from "../page/encoding.ts";
 import type { PageFiles } from "../page/files.ts";
@@ -51,7 +52,9 @@ export class HttpPage {
       throw error;
     });
     const bytes = (await this.#files).get(file);
-    if (bytes === undefined) throw new ApiError("unknown_path", `nothing is served at /${file}`);
+    if (bytes === undefined) {
+      throw new ApiError("unknown_path", `nothing is served at /${shortened(file)}`);
+    }
     const encoding = folder === "" ? encodingFor(request.headers["accept-encoding"]) : "identity";
     const { body, etag } =
       folder === "" ? await this.#variant(file, bytes, encoding) : tagged(below(folder, bytes));

@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { ApiError, type ApiErrorCode } from "@quorate/client";
 import { methodOf, type Resource } from "@quorate/client/internal";
+import { shown } from "@quorate/core";
 import { bytesOf, errorAnswer, type WholeAnswer } from "./answer.ts";
 
 /** The answer to a method that the resource does not support; `allowed` lists those that it does. */
@@ -20,7 +21,7 @@ export function refuseOtherThanJson(request: Pick<IncomingMessage, "headers">): 
   if (/^application\/json *(;|$)/i.test(type)) return;
   throw new ApiError(
     "unsupported_media_type",
-    `content-type is "${type}", must be application/json`,
+    `content-type is ${shown(type)}, must be application/json`,
   );
 }
 
@@ -35,10 +36,10 @@ export function refuseUnsupported(
   const { headers } = request;
   const { expect, "transfer-encoding": coding } = headers;
   if (expect !== undefined && !/^100-continue$/i.test(expect)) {
-    throw new ApiError("expectation_failed", `expect is "${expect}", must be 100-continue`);
+    throw new ApiError("expectation_failed", `expect is ${shown(expect)}, must be 100-continue`);
   }
   if (coding !== undefined && !/^chunked$/i.test(coding)) {
-    throw new ApiError("not_implemented", `transfer-encoding is "${coding}", must be chunked`);
+    throw new ApiError("not_implemented", `transfer-encoding is ${shown(coding)}, must be chunked`);
   }
   const isRead = methodOf(request) === "GET";
   if (!isRead && headers["content-range"] !== undefined) {

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { finished } from "node:stream/promises";
 import { ApiError } from "@quorate/client";
+import { shown } from "@quorate/core";
 
 /**
  * How much of a body is still read after the request was refused, in bytes. Reading on allows a client that
@@ -97,7 +98,10 @@ export async function closeAfterBody(
 function refusalOf(request: IncomingMessage, limits: BodyLimits): ApiError | undefined {
   const encoding = request.headers["content-encoding"] ?? "identity";
   if (encoding !== "identity") {
-    return new ApiError("invalid_argument", `content-encoding is "${encoding}", must be absent`);
+    return new ApiError(
+      "invalid_argument",
+      `content-encoding is ${shown(encoding)}, must be absent`,
+    );
   }
   const length = Number(request.headers["content-length"] ?? 0);
   return length > limits.bytesMax ? tooLarge(limits) : undefined;

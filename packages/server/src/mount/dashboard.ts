@@ -74,7 +74,7 @@ function checkOptions(options: DashboardOptions): void {
   }
   const unknown = Object.keys(options).find((name) => name !== "access" && name !== "onError");
   if (unknown !== undefined) {
-    throw invalid(`unknown option "${unknown}": there are access, onError`);
+    throw invalid(`unknown option ${shown(unknown)}: there are access, onError`);
   }
   const { access } = options;
   if (access !== undefined && typeof access !== "function") {

@@ -1,4 +1,4 @@
-import { type ConfState, isJoint, membersOf, type NodeId, none } from "@quorate/core";
+import { type ConfState, isJoint, membersOf, type NodeId, none, shortened } from "@quorate/core";
 import {
   eventTextLengthMax,
   type ReplicaEvent,
@@ -61,7 +61,7 @@ export class FormingWords {
       sentence(before.voters, now.voters, "lost a seat"),
       sentence(were, are, "left the group"),
     ].join("");
-    return text.trimEnd().slice(0, eventTextLengthMax);
+    return shortened(text.trimEnd(), eventTextLengthMax);
   }
 }
 

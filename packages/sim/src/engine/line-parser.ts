@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/core";
+import { limitedMessage, type NodeId } from "@quorate/core";
 
 /** A text that is not a valid scenario. */
 export class ScenarioError extends Error {
@@ -7,7 +7,7 @@ export class ScenarioError extends Error {
   readonly line: number;
 
   constructor(line: number, what: string) {
-    super(`line ${line}: ${what}`);
+    super(limitedMessage(`line ${line}: ${what}`));
     this.line = line;
   }
 }

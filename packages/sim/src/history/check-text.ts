@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import { checkHistory, type CheckOptions, type HistoryVerdict } from "./check-history.ts";
 import { counterModel, counterVocabulary } from "./counter.ts";
 import { HistoryError } from "./error.ts";
@@ -147,7 +148,7 @@ function modelOf(events: readonly HistoryEvent[], named: string | undefined): Mo
   if (named !== undefined) {
     const known = modelNames.find((name) => name === named);
     if (known !== undefined) return known;
-    const what = `the model is "${named}", must be one of ${modelNames.join(", ")}`;
+    const what = `the model is ${shown(named)}, must be one of ${modelNames.join(", ")}`;
     throw new HistoryError("version", 1, what);
   }
   const first = events.find(({ type }) => type === "invoke");
@@ -157,5 +158,5 @@ function modelOf(events: readonly HistoryEvent[], named: string | undefined): Mo
   if (kvVocabulary.names.includes(name)) return "kv";
   if (counterVocabulary.names.includes(name)) return "counter";
   if (listVocabulary.names.includes(name)) return "list";
-  throw new HistoryError("operation", first.line, `no model has the operation "${name}"`);
+  throw new HistoryError("operation", first.line, `no model has the operation ${shown(name)}`);
 }

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { Fields } from "./fields.ts";
 import { HistoryError } from "./error.ts";
 import { type History, HistoryRecorder } from "./history.ts";
@@ -80,7 +81,11 @@ function invoke<Input, Output>(
 ): OpenCall<Input> {
   if (!vocabulary.names.includes(name)) {
     const names = vocabulary.names.join(", ");
-    throw new HistoryError("operation", line, `operation is "${name}", must be one of ${names}`);
+    throw new HistoryError(
+      "operation",
+      line,
+      `operation is ${shown(name)}, must be one of ${names}`,
+    );
   }
   const input = vocabulary.readInput(name, fields);
   return { id: recorder.invoke(client, key, input), name, key, input };
@@ -90,7 +95,7 @@ function invoke<Input, Output>(
 function mustBeThat<Input>(call: OpenCall<Input>, { line, name, key }: HistoryEvent): void {
   const isSame = (name ?? call.name) === call.name && (key ?? call.key) === call.key;
   if (isSame) return;
-  const wanted = `${call.name} of "${call.key}"`;
+  const wanted = `${call.name} of ${shown(call.key)}`;
   throw new HistoryError(
     "no-call",
     line,

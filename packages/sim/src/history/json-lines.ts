@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import { Fields } from "./fields.ts";
 import { HistoryError } from "./error.ts";
 import { type HistoryEvent, linesOf, mustHaveRoom } from "./event.ts";
@@ -63,7 +64,7 @@ function readHead(fields: Fields): string | undefined {
 function readEvent(fields: Fields): HistoryEvent {
   const type = fields.text("type");
   if (type !== "invoke" && type !== "ok" && type !== "fail" && type !== "info") {
-    const what = `type is "${type}", must be invoke, ok, fail or info`;
+    const what = `type is ${shown(type)}, must be invoke, ok, fail or info`;
     throw new HistoryError("field", fields.line, what);
   }
   return {

@@ -1,3 +1,4 @@
+import { shortened } from "@quorate/core";
 import { mapOf, parseEdn } from "./edn.ts";
 import { Fields } from "./fields.ts";
 import { HistoryError } from "./error.ts";
@@ -67,5 +68,5 @@ function valueOf(line: number, text: string): number | null {
   if (text === "nil") return null;
   const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(value)) return value;
-  throw new HistoryError("field", line, `a value is ${text}, must be an integer or nil`);
+  throw new HistoryError("field", line, `a value is ${shortened(text)}, must be an integer or nil`);
 }

@@ -114,7 +114,7 @@ function transactionOf(
   checkFields("a transaction", given, { if: "other", then: "other", else: "other" });
   if (depth > operationCountMax) throw invalid("transactions are nested too deeply");
   for (const [name, list] of Object.entries(given)) {
-    if (!Array.isArray(list)) throw invalid(`"${name}" of a transaction must be an array`);
+    if (!Array.isArray(list)) throw invalid(`${shown(name)} of a transaction must be an array`);
   }
   return {
     kind: "transaction",

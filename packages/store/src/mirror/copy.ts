@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import type { Entries } from "../front/entries.ts";
 import { type Bytes, type ByteString, compareBytes } from "../model/bytes.ts";
 import type { KeyValue, Revision } from "../model/keys.ts";
@@ -93,7 +93,7 @@ export class Copy {
   checkSize(bytes: number): void {
     if (bytes <= this.#bytesMax) return;
     const size = `more than ${this.#bytesMax} bytes`;
-    const message = `the keys with the prefix ${JSON.stringify(this.#prefix)} take ${size}`;
+    const message = `the keys with the prefix ${shown(this.#prefix)} take ${size}`;
     throw new RaftError("too_large", `${message}: delete some, or raise bytesMax of the mirror`);
   }
 

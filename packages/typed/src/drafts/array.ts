@@ -1,3 +1,4 @@
+import { shortened } from "@quorate/core";
 import { checkLength, fieldOf } from "../values/plain.ts";
 import { type Draft, type DraftBoundary, PlainTraps, type Target, targetOf } from "./draft.ts";
 
@@ -43,7 +44,7 @@ export class ArrayDraft extends PlainTraps implements Draft, ProxyHandler<Target
     }
     const index = indexOf(key);
     if (index === undefined) {
-      throw new TypeError(`an array in the state has no field ${String(key)}`);
+      throw new TypeError(`an array in the state has no field ${shortened(String(key))}`);
     }
     if (index >= this.#length) this.#resize(index + 1);
     if (index < this.#keptCount) this.#written.set(index, this.#boundary.hold(value));

@@ -1,4 +1,4 @@
-import { type Entry, type LogIndex, RaftError } from "@quorate/core";
+import { type Entry, type LogIndex, RaftError, shortened } from "@quorate/core";
 import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { copyOf, isSame, put } from "../values/plain.ts";
 import type { StatePath, Transaction } from "../drafts/transaction.ts";
@@ -211,7 +211,7 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
   #answer({ name, args, encodesErrors }: DistantQuery): unknown {
     const run = this.#definition.queries.get(name);
     if (run === undefined) {
-      throw new RaftError("invalid_argument", `this replica has no query ${name}`);
+      throw new RaftError("invalid_argument", `this replica has no query ${shortened(name)}`);
     }
     if (encodesErrors !== true) return copyOf(run(this.#view().state, args));
     try {

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import {
   type ByteString,
   endOfKeys,
@@ -34,7 +35,7 @@ export function choiceIn<const T extends string>(
   const text = fields.text(name);
   const choice = choices.find((each) => each === text);
   if (text === undefined || choice !== undefined) return choice;
-  throw fields.invalid(name, `is "${text}", must be one of ${choices.join(", ")}`);
+  throw fields.invalid(name, `is ${shown(text)}, must be one of ${choices.join(", ")}`);
 }
 
 /** Takes `key`, or `prefix`, or `from` and `to`. Without any of them, there must be a `fallback`. */

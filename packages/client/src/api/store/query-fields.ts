@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
 import { ApiError } from "../error.ts";
 import { encodeKey } from "../key-path.ts";
@@ -34,7 +35,7 @@ export class QueryFields {
     if (text === undefined) return undefined;
     const value = /^\d{1,16}$/.test(text) ? Number(text) : -1;
     if (Number.isSafeInteger(value) && value >= least) return value;
-    throw this.invalid(name, `is "${text}", must be an integer of at least ${least}`);
+    throw this.invalid(name, `is ${shown(text)}, must be an integer of at least ${least}`);
   }
 
   /** The name alone means true. */
@@ -42,7 +43,7 @@ export class QueryFields {
     const text = this.text(name);
     if (text === undefined) return undefined;
     if (["", "true", "false"].includes(text)) return text !== "false";
-    throw this.invalid(name, `is "${text}", must be true or false`);
+    throw this.invalid(name, `is ${shown(text)}, must be true or false`);
   }
 
   /** The error for a parameter with a `problem`. */
@@ -54,14 +55,14 @@ export class QueryFields {
   finish(): void {
     if (this.#fields.size === 0) return;
     const [name = ""] = this.#fields.keys();
-    throw new ApiError("invalid_argument", `unknown parameter "${name}"`);
+    throw new ApiError("invalid_argument", `unknown parameter ${shown(name)}`);
   }
 }
 
 /** The bytes of a part of a query. `+` is a space, as forms and `URLSearchParams` write it. */
 function unescaped(text: string): ByteString {
   if (/[^\x21-\x7e]|%(?![0-9a-f]{2})/i.test(text)) {
-    throw new ApiError("invalid_argument", `"${text}" in the query must be percent-encoded`);
+    throw new ApiError("invalid_argument", `${shown(text)} in the query must be percent-encoded`);
   }
   return text
     .replaceAll("+", " ")

@@ -1,3 +1,4 @@
+import { shown } from "@quorate/core";
 import type { RawChange, Revision, WatchBatch } from "@quorate/store";
 import { ApiError, errorJson } from "../error.ts";
 import { bytesJson, entryJson } from "./result-json.ts";
@@ -24,7 +25,7 @@ export function parseEventId(id: string): WatchPosition {
   }
   throw new ApiError(
     "invalid_argument",
-    `last-event-id is "${id}", must be an id such as 7 or 8.2`,
+    `last-event-id is ${shown(id)}, must be an id such as 7 or 8.2`,
   );
 }
 

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { ApiError } from "@quorate/client";
+import { shortened } from "@quorate/core";
 import { isAtLoopback, siteNameIn } from "@quorate/node";
 
 /** The last `host` that has named no website. Most requests have the same, and the check takes long. */
@@ -14,6 +15,7 @@ export function checkHost({ headers, socket }: IncomingMessage): void {
   if (name === undefined || !isAtLoopback(socket)) return;
   throw new ApiError(
     "forbidden",
-    `without tokens, this node must be addressed as localhost or by its IP address, not as ${name}`,
+    "without tokens, this node must be addressed as localhost or by its IP address, " +
+      `not as ${shortened(name)}`,
   );
 }

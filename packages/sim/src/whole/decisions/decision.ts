@@ -1,4 +1,4 @@
-import { assert, isSafe, type NodeId } from "@quorate/core";
+import { assert, isSafe, type NodeId, shown } from "@quorate/core";
 import type { FrameFate, Link } from "../ports/network-host.ts";
 import { type Rot, rotParts } from "../ports/rot.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
@@ -135,7 +135,7 @@ export function parseDecision(line: string): Decision {
   const [head = "", ...rest] = line.split(" ");
   if (head === "frame") return parseFrame(line, rest);
   const at = /^@(\d+(?:\.\d+)?)ms$/.exec(head)?.[1];
-  if (at === undefined) throw new SyntaxError(`this is no decision: "${line}"`);
+  if (at === undefined) throw new SyntaxError(`this is no decision: ${shown(line)}`);
   const [kind = "", ...words] = rest;
   const fields = new Fields(line, words);
   return { kind: "at", at: Math.round(Number(at) * usPerMs), what: parseEvent(kind, fields) };
@@ -153,7 +153,7 @@ function parseFrame(
   if (kind === "late" || kind === "twice") {
     return { ...frame, fate: { kind, late: fields.number("late", "us") } };
   }
-  throw fields.error(`"${kind ?? ""}" befalls no frame`);
+  throw fields.error(`${shown(kind ?? "")} befalls no frame`);
 }
 
 function parseEvent(kind: string, fields: Fields): WorldEvent {
@@ -219,7 +219,7 @@ function parseEvent(kind: string, fields: Fields): WorldEvent {
       return { kind, client: fields.number("client"), node: node(), number, timeoutMs, abortMs };
     }
     default:
-      throw fields.error(`nothing is called "${kind}"`);
+      throw fields.error(`nothing is called ${shown(kind)}`);
   }
 }
 
@@ -267,7 +267,7 @@ class Fields {
     this.#line = line;
     for (const word of words) {
       const cut = word.indexOf("=");
-      if (cut < 1) throw this.error(`"${word}" is not of the form name=value`);
+      if (cut < 1) throw this.error(`${shown(word)} is not of the form name=value`);
       this.#values.set(word.slice(0, cut), word.slice(cut + 1));
     }
   }
@@ -292,13 +292,13 @@ class Fields {
       .split(",")
       .map((text) => {
         const [, from, to] = /^n(\d+)>n(\d+)$/.exec(text) ?? [];
-        if (from === undefined || to === undefined) throw this.error(`"${text}" is no link`);
+        if (from === undefined || to === undefined) throw this.error(`${shown(text)} is no link`);
         return { from: Number(from), to: Number(to) };
       });
   }
 
   error(what: string): SyntaxError {
-    return new SyntaxError(`${what}: "${this.#line}"`);
+    return new SyntaxError(`${what}: ${shown(this.#line)}`);
   }
 
   text(name: string): string {

@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/core";
+import { type NodeId, shown } from "@quorate/core";
 import { idOf, type MemberOrNew, type MembersView, type MemberWish } from "@quorate/runtime";
 
 /** The address of a simulated node. It is never used, since nodes are found by their ids. */
@@ -45,7 +45,7 @@ export function wishIn(text: string): MemberWish {
 }
 
 function unknown(text: string): SyntaxError {
-  return new SyntaxError(`nobody wishes for "${text}"`);
+  return new SyntaxError(`nobody wishes for ${shown(text)}`);
 }
 
 /** What `wish` would do to the members if it were granted completely or in part. */

@@ -93,7 +93,9 @@ async function perform(
       ({ before, state }) => before.keys.filter(matches).length > state.keys.filter(matches).length,
     ).length;
   const isOwn = ({ key, value, lease }: Key): boolean =>
-    lease !== "" && key.startsWith(stateKey) && byteStringOf(value).includes(`"${process}"`);
+    lease !== "" &&
+    key.startsWith(stateKey) &&
+    byteStringOf(value).includes(JSON.stringify(process));
   let hasFailed = false;
   const mayBeRepeated = (): boolean => hasFailed || removalCount(isOwn) > 0;
   checker.started(
