@@ -8,6 +8,7 @@ import { invariantNumbers } from "./tidy/invariants.ts";
 import { linksResolve } from "./tidy/links.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
 import { coreNeverWaits, errorsOfAnyRealm, mathByMembers } from "./tidy/purity.ts";
+import { quotesLimited } from "./tidy/quotes.ts";
 import { folderSize, roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
 import { fileSize, functionSize, lineSize } from "./tidy/size.ts";
 import {
@@ -29,6 +30,7 @@ const fileRules: readonly FileRule[] = [
   coreNeverWaits,
   mathByMembers,
   errorsOfAnyRealm,
+  quotesLimited,
   (file) => importRows(file),
   (file) => roomOrder(file),
   packageOrder,
