@@ -27,6 +27,18 @@ export const cronFields: readonly CronField[] = [
   { name: "weekday", least: 0, count: 7, names: ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] },
 ];
 
+/** In characters. An expression that lists every value of every field and 200 years has under 2000. */
+const cronLengthMax = 4096;
+
+/** Throws `invalid_argument` if `cron` is too long to be parsed, and to be stored with every heartbeat. */
+export function checkCronLength(cron: string): void {
+  if (cron.length <= cronLengthMax) return;
+  throw invalid(
+    `a cron expression may have at most ${cronLengthMax} characters, and this one has ${cron.length}: ` +
+      "use ranges and steps, such as 1-5 and */10",
+  );
+}
+
 /** What `cron` has in each of `cronFields`, and in the year; undefined unless it has five to seven parts. */
 export function partsOf(cron: string): string[] | undefined {
   const parts = cron.trim().split(/\s+/);

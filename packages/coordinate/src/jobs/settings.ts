@@ -7,7 +7,7 @@ import {
   type JobPlatform,
   type SlotAfter,
 } from "@quorate/store";
-import { daysWarning, stepWarning, withDays } from "./expression.ts";
+import { checkCronLength, daysWarning, stepWarning, withDays } from "./expression.ts";
 import type { JobOptions, JobWork } from "./job.ts";
 import { zoneWarning } from "./zones.ts";
 
@@ -75,6 +75,7 @@ export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition):
       platform.print(failure, { name, slot });
     }
   };
+  checkCronLength(given);
   const cron = withDays(given, days);
   const slotAfter = platform.slotsOf(cron, timezone);
   const warnings = [daysWarning(cron, days), stepWarning(cron), zoneWarning(timezone)];

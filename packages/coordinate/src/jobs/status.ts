@@ -11,6 +11,7 @@ import {
 } from "@quorate/store";
 import { type Folder, grouped, type NamedKeys, pageOf } from "../locks/pages.ts";
 import type { StatusPage, StatusPageOptions } from "../locks/status.ts";
+import { checkCronLength } from "./expression.ts";
 import { findingsOf } from "./findings.ts";
 import { attemptOf, attemptOfPast, historyWith } from "./history.ts";
 import type { JobStatus } from "./job.ts";
@@ -138,6 +139,7 @@ export class JobReader {
 export function slotsOf({ jobs }: StorePlatform, { cron, timezone }: Schedule): SlotAfter {
   return (time) => {
     try {
+      checkCronLength(cron);
       return jobs?.slotsOf(cron, timezone)(time);
     } catch {
       return undefined;

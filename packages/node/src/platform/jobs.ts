@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { zoneRemedy } from "@quorate/coordinate";
-import { messageOf, RaftError, shown } from "@quorate/core";
+import { messageOf, RaftError, shortened, shown } from "@quorate/core";
 import type { JobPlatform, SlotAfter } from "@quorate/store";
 import { printWarning } from "../system/warnings.ts";
 import { parseCron } from "./cron.ts";
@@ -32,7 +32,7 @@ function slotsOf(cron: string, timezone: string): SlotAfter {
     if (slot === undefined) throw new Error("there is no such day");
     return slotAfter;
   } catch (cause) {
-    const reason = isUnknownZone(timezone) ? zoneRemedy(timezone) : messageOf(cause);
+    const reason = isUnknownZone(timezone) ? zoneRemedy(timezone) : shortened(messageOf(cause));
     const message = `cannot schedule ${shown(cron)} in the time zone ${shown(timezone)}: ${reason}`;
     throw new RaftError("invalid_argument", message, { cause });
   }

@@ -1,3 +1,5 @@
+import { shortened, shown } from "@quorate/core";
+
 /** A part of a value that would come back from JSON as something else, or not at all. */
 export interface JsonLoss {
   /** Such as `a Map`. */
@@ -55,7 +57,7 @@ function lossIn(object: object, holders: object[]): JsonLoss | undefined {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Reflect.get is slower
       const found = lossAt((object as Record<string, unknown>)[key], key, holders);
       if (found === undefined) continue;
-      const step = /^[A-Z_$][\w$]*$/i.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
+      const step = /^[A-Z_$][\w$]*$/i.test(key) ? `.${shortened(key)}` : `[${shown(key)}]`;
       return { ...found, path: step + found.path };
     }
   }
