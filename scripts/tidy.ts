@@ -7,7 +7,12 @@ import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
 import { linksResolve } from "./tidy/links.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
-import { coreNeverWaits, errorsOfAnyRealm, mathByMembers } from "./tidy/purity.ts";
+import {
+  coreNeverWaits,
+  errorsOfAnyRealm,
+  machineAskedInOnePlace,
+  mathByMembers,
+} from "./tidy/purity.ts";
 import { quotesLimited } from "./tidy/quotes.ts";
 import { folderSize, roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
 import { fileSize, functionSize, lineSize } from "./tidy/size.ts";
@@ -18,7 +23,7 @@ import {
   type SourceText,
   type TreeRule,
 } from "./tidy/source.ts";
-import { variablesTested } from "./tidy/variables.ts";
+import { variablesListed, variablesTested } from "./tidy/variables.ts";
 import { houseWords, noMachinePaths, nothingUndone, suppressionsExplained } from "./tidy/words.ts";
 
 const fileRules: readonly FileRule[] = [
@@ -30,6 +35,7 @@ const fileRules: readonly FileRule[] = [
   coreNeverWaits,
   mathByMembers,
   errorsOfAnyRealm,
+  machineAskedInOnePlace,
   quotesLimited,
   (file) => importRows(file),
   (file) => roomOrder(file),
@@ -46,6 +52,7 @@ const treeRules: readonly TreeRule[] = [
   invariantNumbers,
   variablesTested,
   changelogBreaksNothing,
+  variablesListed,
   (files) => linksResolve(files),
   (files) => rowsNameFiles(files),
   (files) => roomsExist(files),

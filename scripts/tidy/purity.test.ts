@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
-import { coreNeverWaits, errorsOfAnyRealm, mathByMembers } from "./purity.ts";
+import {
+  coreNeverWaits,
+  errorsOfAnyRealm,
+  machineAskedInOnePlace,
+  mathByMembers,
+} from "./purity.ts";
 
 const path = "packages/core/src/x.ts";
 
@@ -35,4 +40,10 @@ test("errorsOfAnyRealm refuses instanceof Error in the library, but not in the c
   const text = "a instanceof RaftError;\nb instanceof Error;";
   expect(errorsOfAnyRealm({ path, text })).toMatchObject([{ line: 2 }]);
   expect(errorsOfAnyRealm({ path: "packages/cli/src/x.ts", text })).toEqual([]);
+});
+
+test("machineAskedInOnePlace refuses the functions of node:os, but not its constants", () => {
+  const findingsOf = (text: string) => machineAskedInOnePlace({ path, text });
+  expect(findingsOf('import { cpus } from "node:os";')).toMatchObject([{ line: 1 }]);
+  expect(findingsOf('import { constants } from "node:os";')).toEqual([]);
 });

@@ -49,3 +49,14 @@ export function errorsOfAnyRealm(file: SourceText): readonly Finding[] {
     return [{ path: file.path, line: at + 1, rule: "errors-of-any-realm", message }];
   });
 }
+
+/** A sandbox may make any function of `node:os` throw, so only one file calls them. */
+export function machineAskedInOnePlace(file: SourceText): readonly Finding[] {
+  const home = "packages/node/src/system/machine.ts";
+  if (!isShipped(file) || file.path === home) return [];
+  return file.text.split("\n").flatMap((text, at) => {
+    if (!text.includes('"node:os"') || text.startsWith("import { constants } ")) return [];
+    const message = `ask through ${home}, which goes on if a sandbox refuses`;
+    return [{ path: file.path, line: at + 1, rule: "machine-asked-in-one-place", message }];
+  });
+}

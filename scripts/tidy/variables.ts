@@ -1,4 +1,4 @@
-import { type Finding, isTest, type SourceText } from "./source.ts";
+import { type Finding, isShipped, isTest, type SourceText } from "./source.ts";
 
 const variable = /\bQUORATE_[A-Z_]*[A-Z]\b/g;
 
@@ -13,6 +13,23 @@ export function variablesTested(files: readonly SourceText[]): readonly Finding[
         .filter(({ name }) => !tested.has(name))
         .map(({ name, line }) => {
           return { path, line, rule: "variables-tested", message: `no test uses ${name}` };
+        }),
+    );
+}
+
+const listPath = "packages/node/src/system/variables.ts";
+
+/** Every variable that a page or the library names is in the list by which misspelt ones are recognized. */
+export function variablesListed(files: readonly SourceText[]): readonly Finding[] {
+  const list = files.find(({ path }) => path === listPath);
+  if (list === undefined) return [];
+  return files
+    .filter((file) => isShipped(file) || /^(README|docs\/.*)\.md$/.test(file.path))
+    .flatMap(({ path, text }) =>
+      namedIn(text)
+        .filter(({ name }) => !list.text.includes(JSON.stringify(name.replace("QUORATE_", ""))))
+        .map(({ name, line }) => {
+          return { path, line, rule: "variables-listed", message: `${listPath} lacks ${name}` };
         }),
     );
 }

@@ -1,9 +1,14 @@
-import { hostname, networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectStore } from "@quorate/client";
 import type { Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
-import { type DiscoverOptions, warnThrough } from "@quorate/node";
+import {
+  type DiscoverOptions,
+  hostName,
+  networkInterfaces,
+  warnOfUnknownVariables,
+  warnThrough,
+} from "@quorate/node";
 import { parseTokens } from "@quorate/server/internal";
 import { contentOf, type InstanceConfig, planOf, type StorePlan } from "./environment.ts";
 import { orTemporary } from "./instance-directory.ts";
@@ -70,13 +75,12 @@ function adopt({ onError: handler, onForming, discover, mayFound }: DefaultStore
 export function tryDefaultStore(): Promise<Store> {
   if (shared.standIn !== undefined) return Promise.resolve(shared.standIn);
   if (shared.opening !== undefined) return shared.opening;
+  warnOfUnknownVariables();
   const here = {
     variables: process.env,
-    hostname: hostname(),
-    get addresses(): string[] {
-      return Object.values(networkInterfaces()).flatMap((all = []) =>
-        all.map((one) => one.address),
-      );
+    hostname: hostName(),
+    get addresses(): string[] | undefined {
+      return networkInterfaces()?.map(({ address }) => address);
     },
   };
   const isAbsent = isBuilding() && variable(here, "ENDPOINTS") === undefined;

@@ -4,6 +4,7 @@ import { readdir, readFile, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isLoopback } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
+import { unlessRefused } from "@quorate/node";
 import type { MemberConfig } from "./environment.ts";
 import { hostIn, misconfigured, type ProcessEnvironment } from "./variables.ts";
 
@@ -23,10 +24,11 @@ export async function emptyStartWarning(
   { variables }: Pick<ProcessEnvironment, "variables">,
   { id, cluster, dataDir, join }: Options,
 ): Promise<RaftError | undefined> {
-  if (variables["CI"] || ["test", "development"].includes(variables["NODE_ENV"] ?? "")) {
+  const valueOf = (name: string): string => unlessRefused(() => variables[name]) ?? "";
+  if (valueOf("CI") || ["test", "development"].includes(valueOf("NODE_ENV"))) {
     return undefined;
   }
-  const platform = Object.entries(platforms).find(([name]) => variables[name])?.[1];
+  const platform = Object.entries(platforms).find(([name]) => valueOf(name))?.[1];
   const isLocal = [...cluster.values()].every((address) => isLoopback(hostIn("CLUSTER", address)));
   if (isLocal && platform === undefined) return undefined;
   const names = await readdir(dataDir).catch(() => []);

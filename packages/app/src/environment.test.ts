@@ -18,6 +18,7 @@ test.for([
   ["CLUSTER=app-0.peers:1,app-1.peers:1,app-10.peers:1 INSECURE=1", [2]],
   ["CLUSTER=app-0:1,4=APP-1:1,app-2:1 INSECURE=1", [4]],
   ["CLUSTER=192.0.2.1:1,192.0.2.2:1,192.0.2.3:1 INSECURE=1", [3]],
+  ["CLUSTER=192.0.2.1:1,192.0.2.2:1,192.0.2.3:1 INSECURE=true", [3]],
 ] as const)("with %s, a process on app-1 may be %j", ([line, ids]) => {
   expect(plan(line)).toMatchObject({ candidates: ids.map((id) => ({ options: { id } })) });
 });
@@ -50,6 +51,7 @@ test.for([
   ["", true],
   ["DATA_DIR=data", false],
   ["DATA_DIR_LASTS=1", false],
+  ["DATA_DIR_LASTS=true", false],
 ] as const)("whether an instance with [%s] may use a temporary directory: %s", ([line, may]) => {
   expect(plan(`DISCOVER=a:1 ${line}`)).toMatchObject({ instance: { isAnyDirectoryRight: may } });
 });
@@ -63,7 +65,7 @@ test.for([
   ["DISCOVER=a:1 SECRET=a SECRET_FILE=b", /QUORATE_SECRET or QUORATE_SECRET_FILE, not both/],
   ["DISCOVER=a:1 DATA_DIR=/data/{id}", /QUORATE_DATA_DIR has {id}/],
   ["DISCOVER=a:1 EXPECT=three", /QUORATE_EXPECT must be a number/],
-  ["DISCOVER=a:1 MAY_FOUND=no", /QUORATE_MAY_FOUND must be 0 or 1/],
+  ["DISCOVER=a:1 MAY_FOUND=no", /QUORATE_MAY_FOUND must be 1, 0, true or false/],
   ["DISCOVER=a:1 ON_LOSS=toString", /QUORATE_ON_LOSS must be stop or continue/],
   ["CLUSTER=3", /must be HOST:PORT/],
   ["CLUSTER=a:1,1=b:1", /twice/],

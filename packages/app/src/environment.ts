@@ -3,7 +3,12 @@ import { resolve } from "node:path";
 import type { ConnectStoreOptions } from "@quorate/client";
 import { decodeText, isLoopback, UsableTls, userIn } from "@quorate/client/internal";
 import { messageOf, type NodeId, shortened } from "@quorate/core";
-import { type DiscoverOptions, discoverOptionsIn } from "@quorate/node";
+import {
+  booleanOf,
+  type DiscoverOptions,
+  discoverOptionsIn,
+  type VariableName,
+} from "@quorate/node";
 import { storeFormat } from "@quorate/store";
 import type { InstanceStoreOptions, OpenStoreOptions } from "./open-store.ts";
 import {
@@ -88,12 +93,12 @@ export function contentOf(name: string, path: string | undefined): string | unde
   }
 }
 
+const pemNames = ["CA", "CERT", "KEY"] as const;
+
 function clientTlsOf(here: ProcessEnvironment): UsableTls {
-  const [ca, cert, key] = ["CA", "CERT", "KEY"].map((name) =>
-    contentOf(name, variable(here, name)),
-  );
+  const [ca, cert, key] = pemNames.map((name) => contentOf(name, variable(here, name)));
   if (!cert !== !key) throw misconfigured("QUORATE_CERT and QUORATE_KEY must be set together");
-  const [caFile, certFile, keyFile] = ["CA", "CERT", "KEY"].map(
+  const [caFile, certFile, keyFile] = pemNames.map(
     (name) => `QUORATE_${name}, ${variable(here, name) ?? ""},`,
   );
   try {
@@ -104,12 +109,12 @@ function clientTlsOf(here: ProcessEnvironment): UsableTls {
 }
 
 /** The value of `QUORATE_name`. */
-type Variables = (name: string) => string | undefined;
+type Variables = (name: VariableName) => string | undefined;
 
 const peerTlsNames = "QUORATE_PEER_TLS_CA, QUORATE_PEER_TLS_CERT and QUORATE_PEER_TLS_KEY";
 
 function peerTlsOf(own: Variables): OpenStoreOptions["tls"] {
-  const [ca, cert, key] = ["CA", "CERT", "KEY"].map((name) => own(`PEER_TLS_${name}`));
+  const [ca, cert, key] = pemNames.map((name) => own(`PEER_TLS_${name}`));
   if (ca && cert && key) return { ca: { file: ca }, cert: { file: cert }, key: { file: key } };
   if ((ca ?? cert ?? key) === undefined) return undefined;
   throw misconfigured(`${peerTlsNames} must be set together`);
@@ -129,7 +134,8 @@ function checkUnexposed(
   address: string | undefined,
   lacking: string,
 ): void {
-  if (address === undefined || isLoopback(hostIn(name, address)) || own("INSECURE") === "1") return;
+  if (address === undefined || isLoopback(hostIn(name, address))) return;
+  if (booleanOf(own("INSECURE")) === true) return;
   throw misconfigured(
     `anyone who can reach ${address} could change the store: set ${lacking}, or on a network that ` +
       "you trust QUORATE_INSECURE=1",
@@ -137,12 +143,12 @@ function checkUnexposed(
 }
 
 /** The variables that an instance has no use for, and why. */
-const notForInstances = {
-  CLUSTER: "that lists fixed members",
-  ENDPOINTS: "that makes this process a client",
-  ID: "an instance gets its id from the group",
-  JOIN: "an instance joins by itself",
-};
+const notForInstances = [
+  ["CLUSTER", "that lists fixed members"],
+  ["ENDPOINTS", "that makes this process a client"],
+  ["ID", "an instance gets its id from the group"],
+  ["JOIN", "an instance joins by itself"],
+] as const;
 
 function instanceConfigOf(
   here: ProcessEnvironment,
@@ -155,7 +161,7 @@ function instanceConfigOf(
     own("DISCOVER") ?? (isOtherKind ? undefined : hooks.discover),
   );
   if (forming === undefined) return undefined;
-  for (const [name, reason] of Object.entries(notForInstances)) {
+  for (const [name, reason] of notForInstances) {
     if (own(name) === undefined) continue;
     throw misconfigured(`set QUORATE_DISCOVER or QUORATE_${name}, not both: ${reason}`);
   }
@@ -184,8 +190,7 @@ function memberConfigOf(
   cluster: ReadonlyMap<NodeId, string>,
   id: NodeId,
 ): MemberConfig {
-  const own = (name: string): string | undefined =>
-    variable(here, name)?.replaceAll("{id}", `${id}`);
+  const own: Variables = (name) => variable(here, name)?.replaceAll("{id}", `${id}`);
   const tls = peerTlsOf(own);
   const listen = own("LISTEN");
   if (tls === undefined) checkUnexposed(own, "LISTEN", listen ?? cluster.get(id), peerTlsNames);

@@ -1,18 +1,23 @@
 // Where an instance that is configured by variables keeps its log.
 import { createHash } from "node:crypto";
 import { access, constants, lstat, mkdir } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { temporaryDirectory, userId } from "@quorate/node";
 
 /**
  * `path`, unless it cannot be made, as in the read-only working directory of a container: then a temporary
  * directory of this user that stands for it. If there is none either, the attempt to use `path` says why.
  */
-export async function orTemporary(path: string, parent: string = tmpdir()): Promise<string> {
+export async function orTemporary(
+  path: string,
+  parent: string | undefined = temporaryDirectory(),
+): Promise<string> {
   if ((await succeeds(access(path, constants.F_OK))) || (await succeeds(mkdir(path)))) return path;
   // Another process may have made it meanwhile.
   if (await succeeds(access(path, constants.F_OK))) return path;
-  const user = process.getuid?.();
+  const user = userId();
+  // Without the user's id, a directory that somebody else has prepared could not be told from our own.
+  if (parent === undefined || (user === undefined && process.platform !== "win32")) return path;
   const name = createHash("sha256")
     .update(`${user ?? ""} ${path}`)
     .digest("hex")

@@ -1,13 +1,15 @@
 // What the default store and `schedule` do differently under Next.js.
 import type { Store } from "@quorate/coordinate";
-import { guestStore } from "@quorate/node";
+import { environmentVariable, guestStore } from "@quorate/node";
 import type { RawStore } from "@quorate/store";
 import { onError } from "./shared.ts";
 import { misconfigured } from "./variables.ts";
 
 /** Whether this is the server of `next dev`, which evaluates an edited module again, but not the library. */
 export function isReloading(): boolean {
-  return process.title.startsWith("next-server") && process.env["NODE_ENV"] === "development";
+  return (
+    process.title.startsWith("next-server") && environmentVariable("NODE_ENV") === "development"
+  );
 }
 
 /**
@@ -15,7 +17,7 @@ export function isReloading(): boolean {
  * None may become a member or run a job, and the variables may be set only where the application runs.
  */
 export function isBuilding(): boolean {
-  return process.env["NEXT_PHASE"] === "phase-production-build";
+  return environmentVariable("NEXT_PHASE") === "phase-production-build";
 }
 
 /** A store that a module can keep, but whose calls reject: an empty one would put wrong data into pages. */

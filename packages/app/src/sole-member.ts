@@ -57,7 +57,8 @@ export class SoleMember {
     callCount: number = callsAtStart,
   ): Promise<RaftError | undefined> {
     const all = await this.#resolve();
-    const own = this.#here.addresses;
+    // If the system does not list them, this member is still recognized by its log.
+    const own = this.#here.addresses ?? [];
     const foreign = all.filter(({ address }) => !own.includes(address) && !this.#isLocal(address));
     // One address of each family may be that of a router, which passes connections on.
     if (foreign.some((one) => all.some((other) => other !== one && other.family === one.family))) {

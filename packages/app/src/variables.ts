@@ -1,22 +1,26 @@
 import { isIP } from "node:net";
 import { isLoopback } from "@quorate/client/internal";
 import { type NodeId, RaftError, shown } from "@quorate/core";
-import { parseAddress } from "@quorate/node";
+import { parseAddress, type VariableName } from "@quorate/node";
 
 /** The variables of a process, and what its machine is called. */
 export interface ProcessEnvironment {
   readonly variables: Readonly<Record<string, string | undefined>>;
-  readonly hostname: string;
-  readonly addresses: readonly string[];
+  /** Each is undefined if the system does not tell it. */
+  readonly hostname: string | undefined;
+  readonly addresses: readonly string[] | undefined;
 }
 
 /** The value of `QUORATE_name`; undefined if it is empty. */
-export function variable({ variables }: ProcessEnvironment, name: string): string | undefined {
+export function variable(
+  { variables }: ProcessEnvironment,
+  name: VariableName,
+): string | undefined {
   return variables[`QUORATE_${name}`]?.trim() || undefined;
 }
 
 /** The items of a variable that is a list. */
-export function listed(here: ProcessEnvironment, name: string): string[] {
+export function listed(here: ProcessEnvironment, name: VariableName): string[] {
   return variable(here, name)?.match(/[^,\s]+/g) ?? [];
 }
 
@@ -61,19 +65,23 @@ export function candidatesOf(
     );
   }
   const hosts = [...cluster].map(([id, at]) => ({ id, host: hostIn("CLUSTER", at).toLowerCase() }));
-  const name = here.hostname.toLowerCase();
+  const name = here.hostname?.toLowerCase();
   const named = hosts.filter(
     ({ host }) =>
-      isIP(host) === 0 && (`${host}.`.startsWith(`${name}.`) || name.startsWith(`${host}.`)),
+      name !== undefined &&
+      isIP(host) === 0 &&
+      (`${host}.`.startsWith(`${name}.`) || name.startsWith(`${host}.`)),
   );
   const own = hosts.filter(
-    (one) => named.includes(one) || isLoopback(one.host) || here.addresses.includes(one.host),
+    (one) =>
+      named.includes(one) || isLoopback(one.host) || here.addresses?.includes(one.host) === true,
   );
   // Both app.east and app.west may call themselves app.
   const isAmbiguous = new Set(named.map(({ host }) => host)).size > 1;
   if (own.length > 0 && !isAmbiguous) return own.map(({ id }) => id);
+  const called = here.hostname === undefined ? "whose name is not available" : shown(here.hostname);
   throw misconfigured(
-    `cannot tell which host of QUORATE_CLUSTER is this machine, ${shown(here.hostname)}: set QUORATE_ID, ` +
+    `cannot tell which host of QUORATE_CLUSTER is this machine, ${called}: set QUORATE_ID, ` +
       "or only QUORATE_ENDPOINTS if this process is no member",
   );
 }

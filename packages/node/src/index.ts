@@ -70,11 +70,24 @@ export { GuestClock, NodeClock } from "./system/clock.ts";
 export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";
+export {
+  hostName,
+  networkInterfaces,
+  temporaryDirectory,
+  unlessRefused,
+  userId,
+} from "./system/machine.ts";
 export { openFileCountMax } from "./system/open-files.ts";
 export { machineUptime } from "./system/uptime.ts";
 export { localProcesses } from "./system/local-processes.ts";
 export { heapBytesMax, storeObjectBytesMax } from "./system/process-memory.ts";
 export { NodeRandom } from "./system/random.ts";
+export {
+  booleanOf,
+  environmentVariable,
+  type VariableName,
+  warnOfUnknownVariables,
+} from "./system/variables.ts";
 export { printWarning, type Warn, warnThrough } from "./system/warnings.ts";
 export { reloadFiles, WatchedFiles, type WatchedFilesOptions } from "./system/watched-files.ts";
 export { commonNameOf } from "./tls/common-name.ts";

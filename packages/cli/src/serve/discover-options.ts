@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { type DiscoverOptions, discoverOptionsIn } from "@quorate/node";
+import { booleanOf, type DiscoverOptions, discoverOptionsIn } from "@quorate/node";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { CommandError } from "../shell/exit-status.ts";
 import { integer } from "../shell/options.ts";
@@ -103,7 +103,7 @@ function fillIn(command: Command, flag: string): void {
   try {
     const value = option.required
       ? (option.parseArg?.<unknown>(text, undefined) ?? text)
-      : text === "1";
+      : booleanOf(text) === true;
     command.setOptionValueWithSource(attribute, value, "env");
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;

@@ -1,5 +1,6 @@
 import fs from "node:fs";
 import { storageError, systemCode } from "../system/storage-error.ts";
+import { booleanOf, environmentVariable } from "../system/variables.ts";
 import { AlignedMemory, blockBytes, longBytes, shortBytes } from "./aligned-memory.ts";
 
 /** How much memory is filled in order to fill any length of a file. */
@@ -12,7 +13,7 @@ const fileSystems: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
 export function takesDirectWrites(directory: string): Promise<boolean> {
   return new Promise((done) => {
     if (process.platform !== "linux" || !(fs.constants.O_DIRECT > 0)) return done(false);
-    if (process.env["QUORATE_DIRECT_WRITES"]?.trim() === "0") return done(false);
+    if (booleanOf(environmentVariable("QUORATE_DIRECT_WRITES")) === false) return done(false);
     fs.statfs(directory, (error, stats) => done(!error && fileSystems.has(stats.type)));
   });
 }

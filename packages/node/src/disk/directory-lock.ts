@@ -29,11 +29,11 @@ import { createHash, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import fs from "node:fs/promises";
 import net from "node:net";
-import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { processWide, RaftError } from "@quorate/core";
 import { type AbortSignalLike, checkWanted } from "@quorate/runtime";
+import { temporaryDirectory, unlessRefused } from "../system/machine.ts";
 import { storageError, systemCode } from "../system/storage-error.ts";
 import { hostDirectoryOf } from "./host-directory.ts";
 
@@ -273,10 +273,13 @@ async function openShortPath(directory: string): Promise<ShortPath> {
   if (process.platform === "linux") {
     const opened = await fs.open(directory);
     const path = `/proc/self/fd/${opened.fd}`;
-    if (existsSync(path)) return { path, close: () => opened.close() };
+    if (unlessRefused(() => existsSync(path)) === true) {
+      return { path, close: () => opened.close() };
+    }
     await opened.close();
   }
-  const base = fits(join(tmpdir(), "q-123456", "d")) ? tmpdir() : "/tmp";
+  const usual = temporaryDirectory() ?? "/tmp";
+  const base = fits(join(usual, "q-123456", "d")) ? usual : "/tmp";
   const temporary = await fs.mkdtemp(join(base, "q-")).catch(() => fs.mkdtemp("/tmp/q-"));
   const path = join(temporary, "d");
   await fs.symlink(directory, path);

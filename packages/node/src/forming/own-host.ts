@@ -1,9 +1,8 @@
 import { isIPv6 } from "node:net";
-import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { type Address, parseAddress } from "../addresses/address.ts";
+import { RaftError } from "@quorate/core";
+import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
+import { type NetworkInterface, networkInterfaces } from "../system/machine.ts";
 import type { Discovery } from "./discovery.ts";
-
-type Interface = Pick<NetworkInterfaceInfo, "address" | "internal">;
 
 /**
  * The address of this machine at which others reach an instance that listens at `wildcard`: the one that
@@ -12,10 +11,10 @@ type Interface = Pick<NetworkInterfaceInfo, "address" | "internal">;
 export function ownHostAmong(
   found: readonly string[],
   wildcard: string,
-  interfaces: readonly Interface[] = ownInterfaces(),
+  interfaces: readonly NetworkInterface[] = networkInterfaces() ?? [],
 ): string {
   const hosts = found.map((address) => parseAddress(address).host.toLowerCase());
-  const rankOf = ({ address, internal }: Interface): number[] => [
+  const rankOf = ({ address, internal }: NetworkInterface): number[] => [
     Number(hosts.includes(address)),
     Math.max(0, ...hosts.map((host) => sharedPartCount(host, address))),
     Number(!internal),
@@ -37,7 +36,7 @@ export function ownHostAmong(
  */
 export async function defaultPlaces(
   discovery: Pick<Discovery, "port" | "isLoopback" | "find">,
-  interfaces: readonly Interface[] = ownInterfaces(),
+  interfaces: readonly NetworkInterface[] = networkInterfaces() ?? [],
 ): Promise<readonly Address[]> {
   // With IPv6, one socket serves both kinds of addresses.
   const all = interfaces.some(({ address }) => isIPv6(address)) ? "::" : "0.0.0.0";
@@ -54,8 +53,17 @@ export async function defaultPlaces(
   return [{ host: all, port: another === undefined ? port : 7001 }];
 }
 
-function ownInterfaces(): Interface[] {
-  return Object.values(networkInterfaces()).flatMap((all = []) => all);
+/**
+ * Throws `invalid_options` if an instance would listen at all addresses of a machine that does not list them.
+ * It could not tell the others where to reach it.
+ */
+export function checkOwnHostKnown(places: readonly Address[]): void {
+  if (!places.some(({ host }) => isWildcard(host)) || networkInterfaces() !== undefined) return;
+  throw new RaftError(
+    "invalid_options",
+    "this process may not list the addresses of its machine: set QUORATE_ADVERTISE, or the option " +
+      "advertise, to the HOST:PORT at which the others reach it",
+  );
 }
 
 function sharedPartCount(one: string, other: string): number {

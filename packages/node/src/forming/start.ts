@@ -1,4 +1,3 @@
-import { hostname } from "node:os";
 import { type ErrorCode, RaftError, shown } from "@quorate/core";
 import {
   type AbortSignalLike,
@@ -20,6 +19,7 @@ import { Troubles } from "../replica/troubles.ts";
 import { stateMachineOf, validateDataDir, validateFrameBytesMax } from "../replica/validate.ts";
 import { NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
+import { hostName } from "../system/machine.ts";
 import { NodeRandom } from "../system/random.ts";
 import { warnThrough } from "../system/warnings.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
@@ -28,7 +28,7 @@ import { type Discover, type Discovery, discoveryOf } from "./discovery.ts";
 import { folderWithLog } from "./earlier-folder.ts";
 import { TcpEndpoint } from "./endpoint.ts";
 import { LocalPool } from "./local.ts";
-import { defaultPlaces } from "./own-host.ts";
+import { checkOwnHostKnown, defaultPlaces } from "./own-host.ts";
 import { leaveAtSignals } from "./signals.ts";
 
 /** How instances find and trust one another. They need no ids, and no disks that last. */
@@ -178,7 +178,7 @@ function newInstance<Query, Answer>(
   const instance = new Instance({
     ...withinProcess(options),
     ...(home instanceof LocalPool ? localOptions(options, home) : { pool: undefined }),
-    host: options.host ?? hostname(),
+    host: options.host ?? hostName(),
     clusterId,
     stateMachine,
     disk: home.disk,
@@ -237,6 +237,7 @@ async function endpointOf(
   const pool = home instanceof LocalPool ? home : undefined;
   let places: readonly Address[] = [parseAddress(listen ?? "127.0.0.1:0")];
   if (listen === undefined && discovery !== undefined) places = await defaultPlaces(discovery);
+  if (advertise === undefined) checkOwnHostKnown(places);
   const endpoint: TcpEndpoint = new TcpEndpoint({
     clusterId,
     places,

@@ -1,4 +1,5 @@
 import { RaftError, shortened } from "@quorate/core";
+import { booleanOf, type VariableName } from "../system/variables.ts";
 import type { Discover } from "./discovery.ts";
 import type { DiscoverOptions } from "./start.ts";
 
@@ -7,12 +8,12 @@ import type { DiscoverOptions } from "./start.ts";
  * `discover`. `valueOf` takes a name without `QUORATE_`. Throws `invalid_options`.
  */
 export function discoverOptionsIn(
-  valueOf: (name: string) => string | undefined,
+  valueOf: (name: VariableName) => string | undefined,
   discover: Discover | undefined = valueOf("DISCOVER"),
 ): DiscoverOptions | undefined {
   if (discover === undefined) return undefined;
   const choice = <Value>(
-    name: string,
+    name: VariableName,
     values: Readonly<Record<string, Value>>,
   ): Value | undefined => {
     const text = valueOf(name);
@@ -21,8 +22,13 @@ export function discoverOptionsIn(
     }
     throw wrong(name, Object.keys(values).join(" or "), text);
   };
-  const flag = (name: string): boolean | undefined => choice(name, { 0: false, 1: true });
-  const number = (name: string): number | undefined => {
+  const flag = (name: VariableName): boolean | undefined => {
+    const text = valueOf(name);
+    const isOn = booleanOf(text);
+    if (text === undefined || isOn !== undefined) return isOn;
+    throw wrong(name, "1, 0, true or false", text);
+  };
+  const number = (name: VariableName): number | undefined => {
     const text = valueOf(name);
     if (text === undefined || /^\d+$/.test(text)) {
       return text === undefined ? undefined : Number(text);
@@ -50,7 +56,7 @@ export function discoverOptionsIn(
   };
 }
 
-function wrong(name: string, expected: string, text: string): RaftError {
+function wrong(name: VariableName, expected: string, text: string): RaftError {
   return new RaftError(
     "invalid_options",
     `QUORATE_${name} must be ${expected}: got ${shortened(text)}`,

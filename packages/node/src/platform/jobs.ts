@@ -1,7 +1,7 @@
-import { hostname } from "node:os";
 import { zoneRemedy } from "@quorate/coordinate";
 import { messageOf, RaftError, shortened, shown } from "@quorate/core";
 import type { JobPlatform, SlotAfter } from "@quorate/store";
+import { hostName } from "../system/machine.ts";
 import { printWarning } from "../system/warnings.ts";
 import { parseCron } from "./cron.ts";
 
@@ -13,7 +13,7 @@ let recent: readonly { cron: string; timezone: string; slots: SlotAfter }[] = []
 
 /** What jobs need of this process. */
 export function jobPlatform(): JobPlatform {
-  return { process: `${hostname()}:${process.pid}`, slotsOf, print: printWarning };
+  return { process: `${hostName() ?? "unknown"}:${process.pid}`, slotsOf, print: printWarning };
 }
 
 function slotsOf(cron: string, timezone: string): SlotAfter {

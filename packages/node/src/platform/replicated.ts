@@ -7,6 +7,7 @@ import {
 } from "@quorate/typed";
 import { NodeClock } from "../system/clock.ts";
 import { findImpurity } from "../system/impurity.ts";
+import { environmentVariable } from "../system/variables.ts";
 
 /**
  * Makes a state machine of an object and of plain functions, with its encoding, snapshots, digests and
@@ -31,7 +32,7 @@ export function replicated<State extends object, Commands, Queries = unknown>(
 ): Replicated<State, Commands, Queries> {
   const platform: Platform = {
     clock: new NodeClock(),
-    isDevelopment: process.env["NODE_ENV"] !== "production",
+    isDevelopment: environmentVariable("NODE_ENV") !== "production",
     findImpurity,
     warn: (error) => process.emitWarning(`a listener of onApplied threw ${inspect(error)}`),
     notify: (message) => process.emitWarning(message),

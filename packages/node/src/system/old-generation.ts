@@ -1,6 +1,7 @@
 import { type ResourceLimits, resourceLimits } from "node:worker_threads";
 import { isDeno } from "./host.ts";
 import { contentOf } from "./system-file.ts";
+import { environmentVariable } from "./variables.ts";
 
 const mebi = 1024 * 1024;
 
@@ -20,7 +21,7 @@ export interface HeapSettings {
 
 /** The settings of this thread, given the two sizes. */
 export function heapSettings(heapBytes: number, machineBytes: number): HeapSettings {
-  const inherited = (process.env["NODE_OPTIONS"] ?? "").replaceAll('"', "").split(/\s+/);
+  const inherited = (environmentVariable("NODE_OPTIONS") ?? "").replaceAll('"', "").split(/\s+/);
   return {
     heapBytes,
     machineBytes,
@@ -35,7 +36,7 @@ function denoFlags(): readonly string[] {
   const given = contentOf("/proc/self/cmdline")
     .split("\0")
     .flatMap((word) => /^--v8-flags=(.*)/.exec(word)?.[1] ?? []);
-  return [process.env["DENO_V8_FLAGS"] ?? "", ...given].flatMap((list) => list.split(","));
+  return [environmentVariable("DENO_V8_FLAGS") ?? "", ...given].flatMap((list) => list.split(","));
 }
 
 /**

@@ -1,3 +1,4 @@
+import { unlessRefused } from "./machine.ts";
 import { contentOf } from "./system-file.ts";
 
 /** How many files the system lets this process have open; infinite where it does not say. */
@@ -6,7 +7,7 @@ export function openFileCountMax(): number {
   const [, count] = /^Max open files\s+(\d+)/m.exec(contentOf("/proc/self/limits")) ?? [];
   if (count !== undefined) return Number(count);
   const report: { readonly userLimits?: { readonly open_files?: { readonly soft?: unknown } } } =
-    process.report.getReport();
+    unlessRefused(() => process.report.getReport()) ?? {};
   const soft = report.userLimits?.open_files?.soft;
   return typeof soft === "number" ? soft : Number.POSITIVE_INFINITY;
 }

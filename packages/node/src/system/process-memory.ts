@@ -1,9 +1,9 @@
-import os from "node:os";
 import { dirname, join } from "node:path";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { entryMemoryBytes } from "@quorate/core";
 import type { CompleteMemoryOptions } from "@quorate/runtime";
 import { isBun } from "./host.ts";
+import { containerMemoryBytes, machineMemoryBytes } from "./machine.ts";
 import { heapSettings, oldGenerationBytes } from "./old-generation.ts";
 import { contentOf } from "./system-file.ts";
 
@@ -60,7 +60,9 @@ export function limitsOfProcess(): CompleteMemoryOptions {
 }
 
 function stateBytesWithin(processBytes: number): number {
-  return Math.floor(Math.max((processBytes - baseBytes) * share, processBytes * shareMin));
+  const bytes = Math.max((processBytes - baseBytes) * share, processBytes * shareMin);
+  // The options take only integers, also where the system tells no limit.
+  return Math.min(Math.floor(bytes), Number.MAX_SAFE_INTEGER);
 }
 
 /** Whether old objects take more than `usedBytesMax`. */
@@ -83,20 +85,22 @@ export function storeObjectBytesMax(): number {
 /** How many bytes of objects this process can keep. The content of buffers is elsewhere. */
 export function heapBytesMax(): number {
   if (isBun()) return stateBytesWithin(processBytesMax());
-  const machineBytes = Math.min(os.totalmem(), process.constrainedMemory() || Infinity);
+  const machineBytes = Math.min(
+    machineMemoryBytes() ?? Infinity,
+    containerMemoryBytes() ?? Infinity,
+  );
   return oldGenerationBytes(heapSettings(getHeapStatistics().heap_size_limit, machineBytes));
 }
 
 /**
  * How many bytes of memory this process may use: what the machine has, or less if the process or its
  * container is limited. `read` returns a file of the system; empty if there is none, as on other systems
- * than Linux.
+ * than Linux. The result is `Infinity` if the system tells nothing.
  */
 export function processBytesMax(read: (path: string) => string = contentOf): number {
   const limits = [
-    os.totalmem(),
-    // The innermost group of processes, of version 1 or 2.
-    process.constrainedMemory(),
+    machineMemoryBytes() ?? Infinity,
+    containerMemoryBytes() ?? Infinity,
     ...outerGroupLimits(read),
     ...resourceLimits(read),
   ];

@@ -1,5 +1,5 @@
 import { readlinkSync } from "node:fs";
-import { hostname, tmpdir, uptime } from "node:os";
+import { hostName, secondsSinceBoot, temporaryDirectory, unlessRefused } from "./machine.ts";
 import { systemCode } from "./storage-error.ts";
 import { contentOf } from "./system-file.ts";
 
@@ -19,10 +19,11 @@ export interface ProcessTable {
 export function processTable(): ProcessTable | undefined {
   if (process.platform === "linux") return linuxTable();
   if (process.platform !== "darwin" && process.platform !== "win32") return undefined;
+  const [name, seconds, directory] = [hostName(), secondsSinceBoot(), temporaryDirectory()];
+  if (name === undefined || seconds === undefined || directory === undefined) return undefined;
   // Two processes that disagree about the minute only know less about each other.
-  const bootMinute = Math.round((Date.now() / 1000 - uptime()) / 60);
-  const scope = `${hostname()} ${bootMinute}`;
-  return { scope, directory: tmpdir(), start: 0, hasEnded: isUnused };
+  const bootMinute = Math.round((Date.now() / 1000 - seconds) / 60);
+  return { scope: `${name} ${bootMinute}`, directory, start: 0, hasEnded: isUnused };
 }
 
 /** Whether no process has the id `pid` or, if it is negative, is in that process group. */
@@ -71,9 +72,5 @@ function statOf(pid: number | "self"): { start: number; isZombie: boolean } | un
 }
 
 function targetOf(path: string): string {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return "";
-  }
+  return unlessRefused(() => readlinkSync(path)) ?? "";
 }

@@ -1,10 +1,7 @@
 import { readFileSync } from "node:fs";
+import { unlessRefused } from "./machine.ts";
 
-/** The text of a file of the system; empty if there is none. */
+/** The text of a file of the system; empty if there is none, or it may not be read. */
 export function contentOf(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
+  return unlessRefused(() => readFileSync(path, "latin1")) ?? "";
 }
