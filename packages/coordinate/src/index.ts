@@ -37,3 +37,5 @@ export type {
 } from "./locks/status.ts";
 export { type CronField, cronFields, partsOf, runsOnEither } from "./jobs/expression.ts";
 export { zoneRemedy } from "./jobs/zones.ts";
+export { holdersText } from "./locks/places.ts";
+export { warnOfUnscheduledJobs } from "./jobs/unscheduled.ts";

@@ -18,6 +18,7 @@ async function group() {
         encodeText: String,
         decodeText: String,
         newAbortController,
+        jobs: { process: `p${id}:7`, slotsOf: () => () => undefined, print() {} },
       },
       store,
     ),
@@ -117,9 +118,60 @@ test("a wait that ends says why, and lets nobody past the holder", async () => {
   await members.run(100);
   aborter.abort();
   await expect(aborted).rejects.toMatchObject({ code: "aborted", outcome: "not-applied" });
-  await expect(done(behind)).rejects.toThrow("somebody else holds");
+  await expect(done(behind)).rejects.toThrow("which is held by");
   await members.run(100);
   expect(await keyCount()).toBe(1);
+});
+
+test("a wait that times out names the holder, and not the waiter ahead", async () => {
+  const { members, a, b, c, done } = await group();
+  await done(a.lock("x"));
+  const { process, since = 0 } = at(at((await done(c.locks())).items, 0).holders, 0);
+  void b.lock("x").catch(() => {});
+  await members.run(5000);
+  const time = new Date(since).toJSON().replace(/\.\d+/, "");
+  await expect(done(c.lock("x", { timeoutMs: 500 }))).rejects.toMatchObject({
+    code: "unavailable",
+    outcome: "not-applied",
+    reason:
+      `waited 500 ms for the lock "x", which is held by "${String(process)}" since ${time}: ` +
+      "try again, or raise timeoutMs",
+  });
+  const aborter = new AbortController();
+  const waiting = c.lock("x", { signal: aborter.signal });
+  await members.run(100);
+  aborter.abort(new DOMException("late", "TimeoutError"));
+  await expect(done(waiting)).rejects.toThrow(/^aborted: .* which is held by "p\d:7" since/);
+});
+
+test("a holder of 0.2.0 is named by its lease, and a foreign one by its key", async () => {
+  const { a, b, done } = await group();
+  const { id } = await done(a.lease({ ttlMs: 60_000 }));
+  const asked = Date.UTC(2030, 0, 2).toString(36).padStart(9, "0");
+  await done(a.put(`_quorate/locks/old/${asked}-${id}-000000001`, null, { lease: id }));
+  await done(a.put("_quorate/locks/odd/key", 1));
+  await expect(done(b.lock("old", { timeoutMs: 500 }))).rejects.toThrow(
+    `held by an unnamed process with the lease ${id} since 2030-01-02T00:00:00Z`,
+  );
+  await expect(done(b.lock("odd", { timeoutMs: 500 }))).rejects.toThrow(
+    'held by the key "_quorate/locks/odd/key", which no lock has written',
+  );
+});
+
+test("a group that does not name the holder delays the calls by a tenth, and is asked once", async () => {
+  const { members, a, b, done } = await group();
+  await done(a.lock("x"));
+  const startMs = members.clock.now();
+  const waits = Promise.allSettled([1, 2, 3].map(() => b.lock("x", { timeoutMs: 1000 })));
+  await members.run(500);
+  const range = vi.spyOn(b.raw, "range").mockReturnValue(new Promise(() => {}));
+  const reason = {
+    code: "unavailable",
+    message: expect.stringContaining("somebody else holds") as string,
+  };
+  expect(await done(waits)).toMatchObject([{ reason }, { reason }, { reason }]);
+  expect(members.clock.now() - startMs).toBeLessThanOrEqual(1100);
+  expect(range.mock.calls.filter(([{ descending }]) => descending !== true)).toHaveLength(1);
 });
 
 test.each(["early", "late"])(

@@ -1,4 +1,4 @@
-import type { Store, Tenure } from "@quorate/coordinate";
+import { holdersText, type Store, type Tenure } from "@quorate/coordinate";
 import { RaftError, shown } from "@quorate/core";
 import type { Command } from "commander";
 import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
@@ -17,6 +17,8 @@ interface Settings extends ClientSettings {
 
 const endingSignals = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
 const otherSignals = ["SIGUSR1", "SIGUSR2", "SIGWINCH"] as const;
+/** After how long a wait is told, in milliseconds. */
+const quietWaitMs = 2000;
 const dayMs = 86_400_000;
 /** As in the library, to which only a time that was asked for is passed: that one outlasts a process. */
 const ttlMsDefault = { lock: 10_000, lead: 5000 };
@@ -62,6 +64,7 @@ class Wrapper {
   readonly #waiting = new AbortController();
   #kept: GuardedCommand | undefined;
   #interruption: NodeJS.Signals | undefined;
+  #waitTimer: NodeJS.Timeout | undefined;
 
   constructor(kind: "lock" | "lead", name: string, argv: readonly string[], settings: Settings) {
     this.#kind = kind;
@@ -100,12 +103,14 @@ class Wrapper {
       return await withStore(this.#settings, async (store) => {
         // A wrong address must not look like a lock that is taken.
         await store.get("_quorate/", { signal: this.#waiting.signal });
+        this.#waitTimer = setTimeout(() => void this.#tellOfWait(store), quietWaitMs);
         return this.#kind === "lock" ? this.#lock(store) : this.#lead(store);
       });
     } catch (error) {
       if (this.#interruption === undefined || error instanceof CommandError) throw error;
       return statusAfter(this.#interruption);
     } finally {
+      clearTimeout(this.#waitTimer);
       process.off("SIGHUP", hangUp);
       for (const signal of endingSignals) process.off(signal, interrupt);
       for (const signal of otherSignals) process.off(signal, pass);
@@ -125,7 +130,12 @@ class Wrapper {
           if (error instanceof RaftError && error.code === "unavailable") return tryOnce();
           throw error;
         }));
-    if (lock === undefined) throw new CommandError(`the lock ${name} is taken`, exitStatus.unmet);
+    if (lock === undefined) {
+      clearTimeout(this.#waitTimer);
+      const holder = await this.#holder(store);
+      const by = holder === undefined ? "" : `: it is held by ${holder}`;
+      throw new CommandError(`the lock ${name} is taken${by}`, exitStatus.unmet);
+    }
     // Closing the store releases it.
     const status = await this.#execute(lock);
     if (status !== undefined) return status;
@@ -145,7 +155,25 @@ class Wrapper {
     return status ?? statusAfter(this.#interruption ?? "SIGTERM");
   }
 
+  async #tellOfWait(store: Store): Promise<void> {
+    const holder = await this.#holder(store);
+    if (holder === undefined || this.#kept !== undefined) return;
+    const subject = `${this.#kind === "lock" ? "the lock" : "the lead of"} ${this.#name}`;
+    process.stderr.write(`quorate: waiting for ${subject}, which is held by ${holder}\n`);
+  }
+
+  /** Who is in the way, and since when; undefined if nobody is, or the group does not say so in time. */
+  async #holder(store: Store): Promise<string | undefined> {
+    // The outcome is known without this, so it may take only a tenth as long as other calls.
+    const timeoutMs = Math.ceil(this.#settings.timeoutMs / 10);
+    const options = { name: this.#name, timeoutMs, signal: this.#waiting.signal };
+    const listing = this.#kind === "lock" ? store.locks(options) : store.leaders(options);
+    const status = (await listing.catch(() => undefined))?.items[0];
+    return status && holdersText(status.holders, status.holderCount);
+  }
+
   async #execute({ signal, fence }: Tenure): Promise<number | undefined> {
+    clearTimeout(this.#waitTimer);
     const env = { ...process.env, QUORATE_FENCE: String(fence), [this.#variable]: this.#name };
     const { ttlMs = ttlMsDefault[this.#kind] } = this.#settings;
     this.#kept = runGuarded(this.#argv, env, signal, ttlMs);

@@ -1,6 +1,7 @@
 import { shortened, shown } from "@quorate/core";
 import { type Finding, type FindingCode, findingCodes } from "@quorate/runtime";
 import type { SlotAfter } from "@quorate/store";
+import { timeText } from "../locks/time-text.ts";
 import { errorLengthMax } from "./history.ts";
 import type { JobAttempt, JobStatus } from "./job.ts";
 
@@ -146,10 +147,4 @@ function failure(last: JobAttempt, ended: readonly JobAttempt[]): string {
 
 function runText({ slot, process }: JobAttempt): string {
   return `the run of ${timeText(slot)} on ${shown(shortened(process, errorLengthMax))}`;
-}
-
-function timeText(time: number): string {
-  // oxlint-disable-next-line no-restricted-globals -- it formats a time, and asks no clock
-  const date = new Date(time);
-  return Number.isNaN(date.getTime()) ? String(time) : date.toJSON().replace(/\.\d+Z$/, "Z");
 }

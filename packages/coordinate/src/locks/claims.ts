@@ -1,4 +1,4 @@
-import { isDiskFull, RaftError, shown } from "@quorate/core";
+import { isDiskFull, isError, RaftError, shown } from "@quorate/core";
 import { type CallOptions, checkCallOptions, type Timer } from "@quorate/runtime";
 import {
   type ByteString,
@@ -22,6 +22,10 @@ const waitingCountMax = 10_000;
 /** How long work may take to end once its signal has aborted, in ms. A closing store waits so long. */
 const windDownMs = 5000;
 
+/** A call whose time is over spends a tenth as much on naming the holder, within these bounds, in ms. */
+const lookUpMsMin = 50;
+const lookUpMsMax = 500;
+
 /** How to make a claim. */
 export interface Attempt {
   /** What is claimed, for people: `the lock "x"`. */
@@ -30,8 +34,15 @@ export interface Attempt {
   keyFor(lease: LeaseId): ByteString;
   /** Puts the key, and waits for whatever else it takes. False gives the claim up. */
   establish(claim: Claim): Promise<boolean>;
-  /** What is in the way when the time is over, to follow the subject. */
-  obstacle(): string;
+  /** What is in the way when the call gives up. */
+  obstacle(): Obstacle;
+}
+
+/** Why a claim could not be made, in words that follow its subject. */
+export interface Obstacle {
+  readonly text: string;
+  /** Asks the group for more exact words. It is called only when the time of a call is over. */
+  readonly lookUp?: () => Promise<string | undefined>;
 }
 
 /** What the locks, leaders and presences of one store share. */
@@ -108,12 +119,21 @@ export class Claims {
     }
     const wait = platform.newAbortController();
     const progress: Progress = { claim: undefined, failure: undefined };
+    let timedOut: (() => Promise<RaftError>) | undefined;
     const giveUp = (code: "unavailable" | "aborted", how: string, cause: unknown): void => {
-      const options = { outcome: "not-applied", cause } as const;
+      if (wait.signal.aborted) return;
       const { claim, failure } = progress;
       const isFull = isDiskFull(failure) && (claim?.revision ?? 0) === 0;
-      const obstacle = isFull ? `: ${failure.reason}` : attempt.obstacle();
-      wait.abort(new RaftError(code, `${how} for ${attempt.subject}${obstacle}`, options));
+      const obstacle = isFull ? { text: `: ${failure.reason}` } : attempt.obstacle();
+      const errorWith = (text: string): RaftError =>
+        new RaftError(code, `${how} for ${attempt.subject}${text}`, {
+          outcome: "not-applied",
+          cause,
+        });
+      if (obstacle.lookUp !== undefined && (code === "unavailable" || isTimeout(cause))) {
+        timedOut = () => this.#lookUp(obstacle, limitMs).then(errorWith);
+      }
+      wait.abort(errorWith(obstacle.text));
     };
     const expire = (): void =>
       giveUp("unavailable", `waited ${shown(limitMs)} ms`, progress.failure);
@@ -132,6 +152,8 @@ export class Claims {
           throw error;
         }),
       );
+    } catch (error) {
+      throw timedOut === undefined ? error : await timedOut();
     } finally {
       this.#waitingCount -= 1;
       timer.cancel();
@@ -139,6 +161,17 @@ export class Claims {
       unlisten();
       leave();
     }
+  }
+
+  /** The more exact words for an obstacle, if the group answers soon; otherwise those that it has. */
+  async #lookUp({ text, lookUp }: Obstacle, waitedMs = 0): Promise<string> {
+    let exact: string | undefined;
+    const read = async (): Promise<void> => {
+      exact = await lookUp?.();
+    };
+    const limitMs = Math.min(Math.max(Math.floor(waitedMs / 10), lookUpMsMin), lookUpMsMax);
+    await atMost(this.connection.platform.clock, limitMs, read());
+    return exact ?? text;
   }
 
   async #try(
@@ -172,6 +205,11 @@ export class Claims {
     this.warnings.onPlaced();
     return claim;
   }
+}
+
+/** Whether `reason` is that of `AbortSignal.timeout`. Any other abort ends a call at once. */
+function isTimeout(reason: unknown): boolean {
+  return isError(reason) && reason.name === "TimeoutError";
 }
 
 /** The bytes of a name, as they are in keys. */

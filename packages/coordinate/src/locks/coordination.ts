@@ -90,8 +90,8 @@ export interface Participants<Value = Untyped> extends Promise<Participant<Value
 /** Locks, leaders and presence. Each has its own names, of 1 to 256 bytes. */
 export interface Coordination {
   /**
-   * Waits for a lock, in the order of arrival. Rejects with `unavailable` when the time is over. It is not
-   * re-entrant: a second call waits for the first to release, also in the same process.
+   * Waits for a lock, in the order of arrival. Rejects with `unavailable` when the time is over, and names
+   * the holder. It is not re-entrant: a second call waits for the first to release, also in the same process.
    */
   lock(name: string, options?: LockOptions): Promise<Lock>;
 

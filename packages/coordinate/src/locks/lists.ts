@@ -1,4 +1,4 @@
-import { hasCode, shortened } from "@quorate/core";
+import { hasCode } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
   type ByteString,
@@ -12,7 +12,7 @@ import {
 import { escapedName, unescapedName } from "./claims.ts";
 import { parsed } from "./json.ts";
 import { type Folder, limitOf, type NamedKeys, oldestKeys, pageOf } from "./pages.ts";
-import { askedAtOf } from "./queues.ts";
+import { noteOf, placeOf } from "./places.ts";
 import { processKeyOf, processOf } from "./reaper.ts";
 import type {
   LeaseStatus,
@@ -26,7 +26,6 @@ import type {
 /** How many holders, waiters or members of a name are listed. */
 const placeCountMax = 20;
 const valueBytesMax = 1024;
-const processLengthMax = 300;
 /** How many calls a page makes at once. */
 const callCountMax = 50;
 
@@ -44,16 +43,14 @@ export function listQueues(
       const holdersMax = kind === "locks" ? (noteOf(entry).holders ?? 1) : 1;
       (aheadCount < holdersMax ? holders : waiters).push(entry);
     }
-    const placeOf = (entry: KeyValue): LockPlace => {
-      const { by, since = askedAtOf(entry.key.slice(prefix.length)), priority } = noteOf(entry);
-      const key = connection.platform.decodeText(entry.key);
-      const place = { process: by, since, fence: entry.createRevision, key, lease: entry.lease };
-      return kind === "leaders" ? { ...place, priority } : place;
+    const listed = (entry: KeyValue): LockPlace => {
+      const place = placeOf(connection.platform, prefix, entry);
+      return kind === "leaders" ? { ...place, priority: noteOf(entry).priority } : place;
     };
     return {
       name: nameOf(connection, folder, prefix),
-      holders: holders.slice(0, placeCountMax).map(placeOf),
-      waiters: waiters.slice(0, placeCountMax).map(placeOf),
+      holders: holders.slice(0, placeCountMax).map(listed),
+      waiters: waiters.slice(0, placeCountMax).map(listed),
       holderCount: holders.length,
       waiterCount: count - holders.length,
     };
@@ -143,21 +140,6 @@ async function processesOf(
     if (hasCode(error, "permission_denied")) return new Map();
     throw error;
   }
-}
-
-/** What a value says about its writer. A foreign one says nothing. */
-function noteOf(entry: KeyValue | undefined) {
-  const note: unknown = Object(entry && parsed(entry.value));
-  const field = (name: string): unknown => Reflect.get(Object(note), name);
-  const integer = (name: string): number | undefined =>
-    Number.isSafeInteger(field(name)) ? Number(field(name)) : undefined;
-  const by = field("by");
-  return {
-    by: typeof by === "string" ? shortened(by, processLengthMax) : undefined,
-    since: integer("since"),
-    holders: integer("holders"),
-    priority: integer("priority"),
-  };
 }
 
 async function flatMapped<From, To>(

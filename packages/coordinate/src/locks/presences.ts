@@ -58,7 +58,7 @@ export class Presences {
         await claim.put(bytes);
         return true;
       },
-      obstacle: () => ": is a majority of the group running?",
+      obstacle: () => ({ text: ": is a majority of the group running?" }),
     };
     const leaving = platform.newAbortController();
     const stay = async (first: Claim | undefined): Promise<never> => {

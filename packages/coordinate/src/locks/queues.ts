@@ -7,12 +7,14 @@ import {
   type LeaseId,
   prefixRange,
   type RangeRequest,
+  type Revision,
 } from "@quorate/store";
 import { type Claim, deletedError } from "./claim.ts";
-import type { Claims } from "./claims.ts";
+import type { Claims, Obstacle } from "./claims.ts";
 import type { Tenure } from "./coordination.ts";
 import { jsonOf } from "./json.ts";
-import { changed, persist, unlessAborted } from "./waits.ts";
+import { holdersText, placeOf } from "./places.ts";
+import { changed, partingMs, persist, unlessAborted } from "./waits.ts";
 
 /** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
 const headCount = 16;
@@ -45,6 +47,8 @@ export class Queues {
   readonly #claims: Claims;
   /** The places of this store in each queue, in order. Only the first `holders` read and watch. */
   readonly #lines = new Map<string, QueuePosition[]>();
+  /** The reads of holders that are under way. Calls that give up together share one. */
+  readonly #lookups = new Map<string, Promise<string | undefined>>();
   #serial = 0;
 
   constructor(claims: Claims) {
@@ -57,7 +61,7 @@ export class Queues {
     const keyFor = (lease: LeaseId): ByteString =>
       `${request.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
     const establish = (claim: Claim): Promise<boolean> => this.#enter(request, claim);
-    const obstacle = (): string => this.#obstacle(request);
+    const obstacle = (): Obstacle => this.#obstacle(request);
     const { subject, ttlMs } = request;
     return this.#claims.make({ subject, ttlMs, keyFor, establish, obstacle }, options);
   }
@@ -66,12 +70,43 @@ export class Queues {
     return { signal, fence: revision, key: this.#claims.connection.platform.decodeText(key) };
   }
 
-  #obstacle(request: QueueRequest): string {
-    const line = this.#lines.get(lineOf(request));
-    if (line === undefined) return ": is a majority of the group running?";
-    return line.some((place) => place.isHeld)
-      ? ", which this process holds itself: locks are not re-entrant, so release it first"
-      : ", which somebody else holds: try again, or raise timeoutMs";
+  #obstacle(request: QueueRequest): Obstacle {
+    const name = lineOf(request);
+    const line = this.#lines.get(name);
+    if (line === undefined) return { text: ": is a majority of the group running?" };
+    if (line.some((place) => place.isHeld)) {
+      return {
+        text: ", which this process holds itself: locks are not re-entrant, so release it first",
+      };
+    }
+    const remedy = "try again, or raise timeoutMs";
+    const ownRevision = at(line, 0).claim.revision;
+    const lookUp = async (): Promise<string | undefined> => {
+      const reading =
+        this.#lookups.get(name) ??
+        this.#holdersOf(request, ownRevision).finally(() => this.#lookups.delete(name));
+      this.#lookups.set(name, reading);
+      const holders = await reading;
+      return holders === undefined ? undefined : `, which is held by ${holders}: ${remedy}`;
+    };
+    return { text: `, which somebody else holds: ${remedy}`, lookUp };
+  }
+
+  /** Names the holders whose keys are older than `revision`; undefined if they have gone meanwhile. */
+  async #holdersOf(
+    { prefix, holders }: QueueRequest,
+    revision: Revision,
+  ): Promise<string | undefined> {
+    const { raw, platform } = this.#claims.connection;
+    const request: RangeRequest = {
+      createRevisionMax: revision - 1,
+      sortBy: "createRevision",
+      limit: holders,
+      ...prefixRange(prefix),
+    };
+    const { entries } = await raw.range(request, { timeoutMs: partingMs });
+    const places = entries.map((entry) => placeOf(platform, prefix, entry));
+    return places.length === 0 ? undefined : holdersText(places, places.length);
   }
 
   async #enter(request: QueueRequest, claim: Claim): Promise<boolean> {
@@ -175,12 +210,6 @@ export class Queues {
       ]);
     }
   }
-}
-
-/** When a place was asked for, given its key without the prefix of its queue; undefined for a foreign key. */
-export function askedAtOf(rest: ByteString): number | undefined {
-  const [, digits] = /^([\da-z]{9})-[\da-f]{16}-/.exec(rest) ?? [];
-  return digits === undefined ? undefined : Number.parseInt(digits, 36);
 }
 
 function lineOf({ prefix, holders }: QueueRequest): string {

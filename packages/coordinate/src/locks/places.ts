@@ -1,0 +1,62 @@
+// What the key of a holder or a waiter says about its process.
+import { shortened, shown } from "@quorate/core";
+import { type ByteString, type KeyValue, noLease, type StorePlatform } from "@quorate/store";
+import { parsed } from "./json.ts";
+import type { LockPlace } from "./status.ts";
+import { timeText } from "./time-text.ts";
+
+const processLengthMax = 300;
+/** How many holders of a semaphore a message names. */
+const namedCountMax = 3;
+
+/** What the writer of a key has said about itself. */
+interface Note {
+  readonly by: string | undefined;
+  readonly since: number | undefined;
+  readonly holders: number | undefined;
+  readonly priority: number | undefined;
+}
+
+/** The place that `entry` stands for, in the queue whose keys begin with `prefix`. */
+export function placeOf(platform: StorePlatform, prefix: ByteString, entry: KeyValue): LockPlace {
+  const { by, since = askedAtOf(entry.key.slice(prefix.length)) } = noteOf(entry);
+  const key = platform.decodeText(entry.key);
+  return { process: by, since, fence: entry.createRevision, key, lease: entry.lease };
+}
+
+/** Names the first of `holders`, of whom there are `count`, to follow "is held by". */
+export function holdersText(holders: readonly LockPlace[], count: number): string {
+  const named = holders.slice(0, namedCountMax).map(holderText);
+  const more = count > named.length ? `, and ${count - named.length} more` : "";
+  return named.join(", ") + more;
+}
+
+function holderText({ process, since, key, lease }: LockPlace): string {
+  if (since === undefined || lease === noLease) {
+    return `the key ${shown(key)}, which no lock has written`;
+  }
+  // A process of 0.2.0 does not give its name.
+  const who = process === undefined ? `an unnamed process with the lease ${lease}` : shown(process);
+  return `${who} since ${timeText(since)}`;
+}
+
+/** What a value says about its writer. A foreign one says nothing. */
+export function noteOf(entry: KeyValue | undefined): Note {
+  const note: unknown = Object(entry && parsed(entry.value));
+  const field = (name: string): unknown => Reflect.get(Object(note), name);
+  const integer = (name: string): number | undefined =>
+    Number.isSafeInteger(field(name)) ? Number(field(name)) : undefined;
+  const by = field("by");
+  return {
+    by: typeof by === "string" ? shortened(by, processLengthMax) : undefined,
+    since: integer("since"),
+    holders: integer("holders"),
+    priority: integer("priority"),
+  };
+}
+
+/** When a place was asked for, given its key without the prefix of its queue; undefined for a foreign key. */
+function askedAtOf(rest: ByteString): number | undefined {
+  const [, digits] = /^([\da-z]{9})-[\da-f]{16}-/.exec(rest) ?? [];
+  return digits === undefined ? undefined : Number.parseInt(digits, 36);
+}

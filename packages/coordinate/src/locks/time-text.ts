@@ -1,0 +1,6 @@
+/** A time of day in a message: in UTC, to the second. */
+export function timeText(time: number): string {
+  // oxlint-disable-next-line no-restricted-globals -- it formats a time, and asks no clock
+  const date = new Date(time);
+  return Number.isNaN(date.getTime()) ? String(time) : date.toJSON().replace(/\.\d+Z$/, "Z");
+}
