@@ -4,8 +4,8 @@ import {
   type DiscoverOptions,
   discovers,
   GuestClock,
-  memberProcesses,
   machineUptime,
+  memberProcesses,
   startGuest,
   startInstance,
   type StartOptions,
@@ -13,6 +13,7 @@ import {
   storeWith,
   UnfakedClock,
   warnThrough,
+  watchJobs,
 } from "@quorate/node";
 import { checkWanted, type Clock, lifeOf, type Replica } from "@quorate/runtime";
 import { GroupOverview } from "@quorate/server/internal";
@@ -156,6 +157,7 @@ export async function openStore(
       instance: lifeOf(replica),
       ...(dataDir === undefined ? {} : { processes: await memberProcesses(replica, dataDir) }),
     };
+    watchJobs(member, replica, warn, stopping.signal);
     return Object.assign(storeWith(member, parts), {
       raw: member,
       replica,

@@ -29,6 +29,7 @@ export class TestProcess {
   readonly timers: Set<Timer> = new Set();
   readonly watches: Set<RawWatch> = new Set();
   readonly store: Store;
+  readonly platform: StorePlatform;
   readonly #clock: Clock;
 
   constructor(
@@ -53,6 +54,7 @@ export class TestProcess {
       },
       ...parts,
     };
+    this.platform = platform;
     this.store = storeOn(platform, this.#over(members.leader.store));
   }
 
@@ -111,7 +113,14 @@ export class TestProcess {
   }
 }
 
-/** Processes around a group. Time 0 is shortly before they start; an expression is a period in ms. */
+/** An expression is a period in milliseconds, or `@` and a single time. */
+function slotsOf(cron: string): (time: number) => number | undefined {
+  const ms = Number(cron.replace("@", ""));
+  if (cron.startsWith("@")) return (time) => (time < ms ? ms : undefined);
+  return (time) => (Math.floor(time / ms) + 1) * ms;
+}
+
+/** Processes around a group. Time 0 is shortly before they start. */
 export interface JobWorld {
   readonly members: Members;
   readonly runs: (JobRun & { by: number; at: number })[];
@@ -150,7 +159,7 @@ export async function world(options: JobOptions = {}, work: JobWork = () => {}):
         },
         jobs: {
           process: `p${by}`,
-          slotsOf: (period) => (time) => (Math.floor(time / Number(period)) + 1) * Number(period),
+          slotsOf,
           print: (error) => void self.errors.push(String(error)),
         },
       });

@@ -109,4 +109,5 @@ export {
   type TraceHeaders,
 } from "./tracing/registered-tracer.ts";
 export { type Span, type Tracer, withTracing } from "./tracing/tracing.ts";
+export { watchJobs } from "./platform/unscheduled-jobs.ts";
 export { structured } from "./platform/structured.ts";

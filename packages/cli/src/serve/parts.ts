@@ -1,4 +1,4 @@
-import { assert, type RaftError } from "@quorate/core";
+import { assert, messageOf, type RaftError } from "@quorate/core";
 import type { EtcdServer, EtcdServerOptions } from "@quorate/etcd";
 import {
   type Address,
@@ -12,6 +12,7 @@ import {
   type StartOptions,
   storeObjectBytesMax,
   warnOfWeakSync,
+  watchJobs,
   withTracing,
 } from "@quorate/node";
 import type { Companion } from "@quorate/runtime";
@@ -173,11 +174,14 @@ export class NodeParts {
     const [store, http, etcd] = [this.#store, this.#http, this.#etcd];
     const stopFindings = logFindings(() => (http ?? replica).status(), log);
     const stopFormat = logFormat(() => store.status(), log);
+    const ended = new AbortController();
+    watchJobs(store, replica, (error) => log.warn(messageOf(error)), ended.signal);
     const where = { http: this.#httpAddress, etcd: etcd?.urls.join(","), dataDir: home.dataDir };
     log.info({ version, pid: process.pid, ...where }, `node ${replica.id} serves`);
     void etcd?.ready.then((isReady) => isReady && log.info("ready to serve client requests"));
     compileSooner();
     return runNode({ replica, store, http, etcd, log, stop, ...duties })
+      .finally(() => ended.abort())
       .finally(stopFindings)
       .finally(stopFormat);
   }

@@ -78,6 +78,7 @@ export class Participant {
   /** The revision of the state that a claim would replace, which may still go through. */
   #claimedOn: Revision | undefined;
   #hasWritten = false;
+  #isEndChecked = false;
   #failureCount = 0;
   #pausedUntil = 0;
   #unsure: Trouble | undefined;
@@ -141,6 +142,7 @@ export class Participant {
     let plan: Plan | undefined;
     if (problem === undefined) {
       this.#follow(records);
+      this.#checkEnd(records);
       if (this.#mayWrite(now)) plan = this.#plan(records, now);
     } else {
       this.onFailure({ kind: "malformed", error: problem });
@@ -205,6 +207,19 @@ export class Participant {
       this.#host.reports.onSuccess(this.#job);
     }
     if (this.#claimedOn !== revision || !this.lease.held) this.#claimedOn = undefined;
+  }
+
+  /** Says once if the expression has no slot left, unless it has had one: then the job is simply done. */
+  #checkEnd({ state }: JobRecords): void {
+    const job = this.#job;
+    if (this.#isEndChecked || state?.nextSlot !== never || this.#phase !== "active") return;
+    if (state.paused !== undefined || !isSameSchedule(state, job)) return;
+    // A clock that was ahead may have left the job without a slot, and this process will turn it back.
+    if (job.slotAfter(this.#host.platform.clock.wall()) !== undefined) return;
+    this.#isEndChecked = true;
+    const handled = [...state.spent.map(([, last]) => last), state.missedSlot ?? []].flat();
+    if (handled.some((slot) => job.slotAfter(slot - 1) === slot)) return;
+    this.#host.reports.onNoSlot(job);
   }
 
   #mayWrite(now: number): boolean {

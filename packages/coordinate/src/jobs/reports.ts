@@ -70,6 +70,15 @@ export class Reports {
     this.#platform.warn?.(new RaftError("invalid_argument", `job ${shown(name)}: ${warning}`));
   }
 
+  /** All times of `job` have passed, and it has run at none of them. */
+  onNoSlot(job: JobSettings): void {
+    const message =
+      `it will never run, since all times of ${shown(job.cron)} in ${job.timezone} have passed: ` +
+      "correct the date or the time zone, or run it now with runJob";
+    if (job.hasOnError) job.report(new RaftError("invalid_argument", message));
+    else this.warn(job, message);
+  }
+
   onAnswer(): void {
     this.#silentSince = undefined;
   }

@@ -1,0 +1,79 @@
+import { RaftError, shown } from "@quorate/core";
+import type { Timer } from "@quorate/runtime";
+import type { Connection } from "@quorate/store";
+import { timeText } from "../locks/time-text.ts";
+import type { JobStatus } from "./job.ts";
+import { JobReader } from "./status.ts";
+
+/** How often the jobs are read, in milliseconds. */
+const lookMs = 30_000;
+/** How long a slot must have been due: the default of `lateMsMax`, after which it no longer starts. */
+const overdueMs = 60_000;
+/** How many jobs one warning names. */
+const namedCountMax = 3;
+
+/**
+ * Warns of jobs whose slots pass while no process schedules them, until the result is cancelled. The work of
+ * a job is not stored, so one that was added at run time ends with its process, which cannot know that it is
+ * the last. So a member looks at its own copy of the keys, whenever `isLeader` says so.
+ *
+ * A job must be found so twice in a row, since its processes may be about to start after a stop of the whole
+ * group. It is told again only if a process has scheduled it in between.
+ */
+export function warnOfUnscheduledJobs(connection: Connection, isLeader: () => boolean): Timer {
+  const { platform } = connection;
+  let suspected = new Set<string>();
+  let told = new Set<string>();
+  let isCancelled = false;
+  const look = async (): Promise<void> => {
+    const jobs = isLeader() ? await overdueJobs(connection).catch(() => undefined) : undefined;
+    if (isCancelled) return;
+    const confirmed = jobs?.filter(({ name }) => suspected.has(name) || told.has(name)) ?? [];
+    const news = confirmed.filter(({ name }) => !told.has(name));
+    suspected = new Set(jobs?.map(({ name }) => name));
+    if (jobs !== undefined) told = new Set(confirmed.map(({ name }) => name));
+    timer = nextLook();
+    if (news.length > 0) platform.warn?.(warningOf(news));
+  };
+  const nextLook = (): Timer => {
+    const next = platform.clock.setTimer(lookMs, () => void look());
+    next.keepAlive?.(false);
+    return next;
+  };
+  let timer = nextLook();
+  return {
+    cancel() {
+      isCancelled = true;
+      timer.cancel();
+    },
+  };
+}
+
+/** The jobs without a process whose slot is overdue. */
+async function overdueJobs(connection: Connection): Promise<JobStatus[]> {
+  const latest = connection.platform.clock.wall() - overdueMs;
+  const found: JobStatus[] = [];
+  for await (const jobs of new JobReader(connection).all({
+    consistency: "local",
+    timeoutMs: lookMs,
+  })) {
+    found.push(...jobs.filter((job) => job.processes.length === 0 && dueAt(job) <= latest));
+  }
+  return found;
+}
+
+function dueAt({ nextSlot = Infinity, requested }: JobStatus): number {
+  return Math.min(nextSlot, ...requested);
+}
+
+function warningOf(jobs: readonly JobStatus[]): RaftError {
+  const named = jobs
+    .slice(0, namedCountMax)
+    .map((job) => `job ${shown(job.name)}, which was due at ${timeText(dueAt(job))}`);
+  const more = jobs.length > named.length ? `; and ${jobs.length - named.length} more` : "";
+  return new RaftError(
+    "unavailable",
+    `no process schedules ${named.join("; ")}${more}. A job runs only while a process that has called ` +
+      "schedule for it lives: schedule it at every start, or if it is retired, run quorate jobs forget NAME",
+  );
+}

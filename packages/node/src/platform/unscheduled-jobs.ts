@@ -1,0 +1,20 @@
+import { warnOfUnscheduledJobs } from "@quorate/coordinate";
+import { type AbortSignalLike, type Replica, whenAborted } from "@quorate/runtime";
+import { Connection, type StoreMember } from "@quorate/store";
+import type { Warn } from "../system/warnings.ts";
+import { storePlatform } from "./store.ts";
+
+/** Lets `member`, while it leads, warn of jobs that no process schedules, until `stopped` aborts. */
+export function watchJobs(
+  member: StoreMember,
+  replica: Pick<Replica<never, unknown>, "id" | "status">,
+  warn: Warn,
+  stopped: AbortSignalLike,
+): void {
+  if (stopped.aborted) return;
+  // Format 1 has no jobs.
+  const isLeader = (): boolean =>
+    replica.status().leader === replica.id && member.status().format.used > 1;
+  const watch = warnOfUnscheduledJobs(new Connection(member, storePlatform({ warn })), isLeader);
+  whenAborted(stopped, () => watch.cancel());
+}
