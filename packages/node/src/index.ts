@@ -90,6 +90,7 @@ export {
 } from "./system/variables.ts";
 export { printWarning, type Warn, warnThrough } from "./system/warnings.ts";
 export { reloadFiles, WatchedFiles, type WatchedFilesOptions } from "./system/watched-files.ts";
+export { certificateProblem, lacksTls } from "./tls/certificate-problem.ts";
 export { commonNameOf } from "./tls/common-name.ts";
 export {
   type PemSource,

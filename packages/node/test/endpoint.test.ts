@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import net from "node:net";
+import { messageOf } from "@quorate/core";
 import type { Receiver } from "@quorate/runtime";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { parseAddress } from "../src/addresses/address.ts";
 import { TcpEndpoint, type TcpEndpointOptions } from "../src/forming/endpoint.ts";
 import type { RefusedConnection } from "../src/network/handshake.ts";
@@ -163,5 +164,72 @@ describe("an endpoint", () => {
     });
     while (answers.length > 0) await endpoint.discover();
     expect(parseAddress(endpoint.address).host).toBe("127.0.0.1");
+  });
+});
+
+describe("instances that do not trust each other both name the cause", () => {
+  const dayMs = 86_400_000;
+
+  /** What each is told when it asks the other. */
+  function reasonsOf(a: Opened, b: Opened): Promise<string[]> {
+    const ask = (from: Opened, to: Opened): Promise<string> =>
+      from.endpoint.ask(to.endpoint.address, Uint8Array.of(7), timeoutMs).then(String, messageOf);
+    return Promise.all([ask(a, b), ask(b, a)]);
+  }
+
+  const saying = (...texts: string[]): unknown[] =>
+    texts.map((text): unknown => expect.stringContaining(text));
+
+  test.for([
+    ["has expired", -3],
+    ["is not valid yet", 3],
+  ] as const)("a certificate that %s", async ([problem, days]) => {
+    const authority = await Authority.create();
+    const { ca } = authority;
+    const good = await open({ ca, ...(await authority.node(1)) });
+    const time = Date.now() + days * dayMs;
+    const validity = { notBefore: new Date(time - dayMs), notAfter: new Date(time + dayMs) };
+    const certified = await authority.node(2, validity);
+    // An instance starts only while its certificate is valid. OpenSSL goes by the real clock.
+    const now = vi.spyOn(Date, "now").mockReturnValue(time);
+    const opening = open({ ca, ...certified });
+    now.mockRestore();
+    expect(await reasonsOf(good, await opening)).toEqual(
+      saying(`The called node's certificate ${problem}`, `The caller's certificate ${problem}`),
+    );
+  });
+
+  test("another authority", async () => {
+    const [ours, theirs] = [await Authority.create(), await Authority.create("other")];
+    const a = await open({ ca: ours.ca, ...(await ours.node(1)) });
+    const b = await open({ ca: theirs.ca + ours.ca, ...(await theirs.node(2)) });
+    expect(await reasonsOf(a, b)).toEqual(
+      saying(
+        "The called node's certificate is from an authority that the caller does not trust",
+        "The caller's certificate is from an authority that the called node does not trust",
+      ),
+    );
+  });
+
+  test("a certificate for another cluster", async () => {
+    const authority = await Authority.create();
+    const { ca } = authority;
+    const a = await open({ ca, ...(await authority.node(1)) });
+    const b = await open({
+      ca,
+      ...(await authority.node(2, { clusterId: "x" })),
+      verifyNode: false,
+    });
+    expect(await reasonsOf(a, b)).toEqual(saying("names quorate://x/2", "names quorate://x/2"));
+  });
+
+  test("another secret, or no TLS", async () => {
+    const own = await open(tlsOfSecrets(old));
+    expect(await reasonsOf(own, await open(tlsOfSecrets(next)))).toEqual(
+      saying("has another secret", "has another secret"),
+    );
+    expect(await reasonsOf(own, await open(undefined))).toEqual(
+      saying("the other side does not seem to", "the caller does not use TLS"),
+    );
   });
 });

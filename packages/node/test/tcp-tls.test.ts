@@ -84,13 +84,15 @@ test("a node without TLS and one with it refuse each other, and both are told wh
   const secure = await openNode(2, { tls: await tlsOf(2) });
   introduce(plain, secure);
   await until("both know", () => plain.refusals.length >= 2 && secure.refusals.length >= 2);
+  const remedy = "give certificates or a secret to all nodes, or to none";
+  const onlyTls = `the caller does not use TLS, but the called node accepts only TLS: ${remedy}`;
   expect(reasons(plain).sort()).toEqual([
-    "incoming unauthenticated: the other node does not accept TLS",
-    "outgoing unauthenticated: the other node accepts only TLS",
+    `incoming unauthenticated: the caller uses TLS, but the called node does not accept TLS: ${remedy}`,
+    `outgoing unauthenticated: ${onlyTls}`,
   ]);
   expect(reasons(secure).sort()).toEqual([
-    "incoming unauthenticated: the other node accepts only TLS",
-    "outgoing unauthenticated: this node uses TLS, but the other side does not seem to",
+    `incoming unauthenticated: ${onlyTls}`,
+    `outgoing unauthenticated: this node uses TLS, but the other side does not seem to: ${remedy}`,
   ]);
   expect(plain.connected.size + secure.connected.size).toBe(0);
 });
@@ -102,6 +104,7 @@ test("a node whose certificate is of another authority is refused, and both are 
   await until("both know", () => one.refusals.length >= 1 && two.refusals.length >= 1);
   for (const node of [one, two]) {
     expect(reasons(node).join()).toContain("unauthenticated: the certificate is not trusted");
+    expect(reasons(node).join()).toMatch(/is from an authority that the call.* does not trust/);
     expect(node.connected.size).toBe(0);
   }
 });

@@ -1,7 +1,7 @@
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 import { isError, limitedMessage } from "@quorate/core";
-import { connectionFailure } from "@quorate/node";
+import { certificateProblem, connectionFailure, lacksTls } from "@quorate/node";
 import { type CallOptions, whenAborted } from "@quorate/runtime";
 import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
 import { Timeout } from "./timeout.ts";
@@ -247,11 +247,15 @@ async function refusalOf(response: IncomingMessage): Promise<Reply> {
 }
 
 function describe(error: Error & { code?: string }): string {
-  if (/wrong.version.number|packet.length.too.long/i.test(`${error.code ?? ""} ${error.message}`)) {
-    return "it does not seem to use TLS";
-  }
-  if (/^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO_SELF_SIGNED)/.test(error.code ?? "")) {
-    return `its certificate is not from a trusted authority: add that authority to "ca" (${error.message})`;
+  if (lacksTls(error)) return "it does not seem to use TLS";
+  const problem = certificateProblem(error.code ?? "", {
+    name: "its certificate",
+    ofOtherAuthority: 'is not from a trusted authority: add that authority to "ca"',
+  });
+  if (problem !== undefined) return `${problem} (${error.message})`;
+  if (error.code === "ERR_TLS_CERT_ALTNAME_INVALID") {
+    const remedy = "use that name in the URL, or issue a certificate for this one";
+    return `its certificate is for another name: ${remedy} (${error.message})`;
   }
   if (error.message === "socket hang up") {
     return "it closed the connection without an answer; if it uses TLS, its URL begins with https";

@@ -15,7 +15,7 @@ import { connectionFailure, wasRefused } from "../addresses/connection-failure.t
 import { dial } from "../network/dial.ts";
 import { readRefusal } from "../network/handshake.ts";
 import { systemCode } from "../system/storage-error.ts";
-import { type PeerTls, tlsFailure } from "../tls/peers.ts";
+import type { PeerTls } from "../tls/peers.ts";
 
 /** The longest frame of a question or an answer, in bytes. */
 export const questionFrameBytesMax: number = instanceMessageBytesMax + 1024;
@@ -55,7 +55,8 @@ export function ask(
   };
   sockets.add(socket);
   socket.once(tls === undefined ? "connect" : "secureConnect", () => {
-    if (tls?.problemOf(socket) !== undefined) return end(distrusted());
+    const problem = tls?.problemOf(socket);
+    if (problem !== undefined) return end(problem);
     const call = encodeCall({ requestId: 1, method: methods.askInstance, payload, timeoutMs });
     socket.write(Buffer.concat(encodeFrame("call", call)));
   });
@@ -110,7 +111,10 @@ function resultOf({ type, payload }: Frame): Uint8Array | RaftError {
     const result = decodeCallResult(payload);
     return result.ok ? result.result : new RaftError(result.code, result.message);
   }
-  if (readRefusal(payload).code === "unauthenticated") return distrusted();
+  const { code, reason } = readRefusal(payload);
+  if (code === "unauthenticated") {
+    return new RaftError(code, `it refuses this instance, since ${reason}`);
+  }
   return new RaftError(
     "wrong_identity",
     "that is a fixed member of a group, which lets no instance in",
@@ -118,13 +122,8 @@ function resultOf({ type, payload }: Frame): Uint8Array | RaftError {
 }
 
 function failureOf(error: Error, tls: PeerTls | undefined): RaftError {
-  if (tls !== undefined && tlsFailure(error) !== undefined) return distrusted(error);
+  const failure = tls?.failureOf(error, "called node");
+  if (failure !== undefined) return failure;
   const isAbsent = wasRefused(error) || systemCode(error) === "ENOTFOUND";
   return new RaftError(isAbsent ? "unavailable" : "deadline_exceeded", connectionFailure(error));
-}
-
-function distrusted(cause?: Error): RaftError {
-  const reason =
-    "what answers there has another secret, or none: give all instances the same QUORATE_SECRET";
-  return new RaftError("unauthenticated", reason, { cause });
 }

@@ -17,7 +17,7 @@ import {
 } from "./handshake.ts";
 import { newCheck } from "./link-check.ts";
 import type { LinkEvents, LinkSettings } from "./link-events.ts";
-import { type PeerTls, tlsFailure } from "../tls/peers.ts";
+import type { PeerTls } from "../tls/peers.ts";
 import { type Lane, SendQueue } from "./send-queue.ts";
 import type { TcpLimits } from "./options.ts";
 import type { Pulse } from "./pulse.ts";
@@ -271,7 +271,7 @@ export class OutgoingLink {
       }
     });
     socket.on("error", (error: Error) => {
-      const failure = tls === undefined ? undefined : tlsFailure(error);
+      const failure = tls?.failureOf(error, "called node");
       reason = failure?.message ?? connectionFailure(error);
       isRefused = wasRefused(error);
       if (failure !== undefined && this.#state.kind === "greeting") this.#refused(failure);

@@ -3,7 +3,7 @@ import type tls from "node:tls";
 import { none, type RaftError } from "@quorate/core";
 import { formatAddress } from "../addresses/address.ts";
 import { refusalFrame, type RefusedConnection } from "./handshake.ts";
-import { beginsTls, type PeerTls, tlsFailure, unauthenticated } from "../tls/peers.ts";
+import { beginsTls, type PeerTls, sameTlsRemedy, unauthenticated } from "../tls/peers.ts";
 import type { TcpLimits } from "./options.ts";
 
 /** What `PendingHandshakes` needs to know. */
@@ -51,7 +51,7 @@ export class PendingHandshakes {
     this.#server = options.tls?.createServer(options.limits.handshakeTimeoutMs);
     this.#server?.on("secureConnection", (socket) => this.#onSecure(socket));
     this.#server?.on("tlsClientError", (error, socket) => {
-      const failure = tlsFailure(error);
+      const failure = options.tls?.failureOf(error, "caller");
       if (failure !== undefined) this.#report(addressOf(socket), failure);
     });
   }
@@ -85,8 +85,12 @@ export class PendingHandshakes {
     raw.pause();
     raw.unshift(bytes);
     if (beginsTls(bytes) !== (this.#server !== undefined)) {
-      const message = this.#server === undefined ? "does not accept TLS" : "accepts only TLS";
-      this.#refuse(place, unauthenticated(`the other node ${message}`));
+      // Both sides report these words, so they name each by its part in the call.
+      const mismatch =
+        this.#server === undefined
+          ? "the caller uses TLS, but the called node does not accept TLS"
+          : "the caller does not use TLS, but the called node accepts only TLS";
+      this.#refuse(place, unauthenticated(`${mismatch}: ${sameTlsRemedy}`));
     } else if (this.#server !== undefined) this.#server.emit("connection", raw);
     else this.#welcome(place);
   }

@@ -3,6 +3,7 @@ import tls from "node:tls";
 import { isOn, type NodeId, none, RaftError } from "@quorate/core";
 import type { UsedCertificate } from "@quorate/runtime";
 import type { Address } from "../addresses/address.ts";
+import { certificateProblem, lacksTls } from "./certificate-problem.ts";
 import {
   type AllowedNames,
   isNamed,
@@ -45,6 +46,13 @@ export interface PeerTlsOptions extends TlsSource {
    * @default 1000
    */
   readonly checkMs?: number | undefined;
+
+  /**
+   * Whether the certificates were derived from a secret, so that another authority means another secret.
+   *
+   * @internal
+   */
+  readonly isOfSecret?: boolean | undefined;
 }
 
 /** The identity of this node, and whether certificates must name it. An instance has the id `none`. */
@@ -59,6 +67,7 @@ export class PeerTls {
   readonly #credentials: TlsCredentials;
   readonly #names: Names;
   readonly #allowed: AllowedNames;
+  readonly #isOfSecret: boolean;
 
   /** Throws `invalid_options` if the credentials are unusable, or do not name this node. */
   constructor(options: PeerTlsOptions, own: { readonly id: NodeId; readonly clusterId: string }) {
@@ -67,6 +76,7 @@ export class PeerTls {
     if (ca === undefined) throw new RaftError("invalid_options", "tls of peers needs a ca");
     this.#names = { ...own, verifyNode };
     this.#allowed = options;
+    this.#isOfSecret = options.isOfSecret === true;
     const check = (certificate: Certificate): void => {
       const problem = this.#nameProblem(certificate, own.id);
       if (problem !== undefined) throw new RaftError("invalid_options", problem);
@@ -126,12 +136,44 @@ export class PeerTls {
       return unauthenticated("the other side presented no certificate");
     }
     if (!socket.authorized) {
-      return unauthenticated(
-        `the certificate is not trusted: ${String(socket.authorizationError)}`,
+      // A call that this node makes ends before it gets here, so the other side is the caller.
+      const code = String(socket.authorizationError);
+      return (
+        this.#distrust(code, "caller") ?? unauthenticated(`the certificate is not trusted: ${code}`)
       );
     }
     const problem = whyNotAllowed(certificate, this.#allowed) ?? this.#nameProblem(certificate, id);
     return problem === undefined ? undefined : unauthenticated(problem);
+  }
+
+  /** The TLS failure that `error` describes; undefined if the connection was merely lost. */
+  failureOf(error: Error, other: Side): RaftError | undefined {
+    if (lacksTls(error)) {
+      return unauthenticated(
+        `this node uses TLS, but the other side does not seem to: ${sameTlsRemedy}`,
+      );
+    }
+    const code = systemCode(error);
+    if (code.startsWith("ERR_SSL_") || code.startsWith("ERR_TLS_") || code === "EPROTO") {
+      return unauthenticated(`the TLS handshake failed: ${error.message}`);
+    }
+    return this.#distrust(code, other);
+  }
+
+  /** The caller is sent these words too, so they name each side by its part in the call. */
+  #distrust(code: string, other: Side): RaftError | undefined {
+    const own: Side = other === "caller" ? "called node" : "caller";
+    const ofOtherAuthority = this.#isOfSecret
+      ? "shows that it has another secret, or certificates in place of one: give all instances the same " +
+        "QUORATE_SECRET"
+      : `is from an authority that the ${own} does not trust: add that authority to the ca of all nodes, ` +
+        "or replace the certificate";
+    const problem = certificateProblem(code, {
+      name: `The ${other}'s certificate`,
+      ofOtherAuthority,
+    });
+    if (problem === undefined) return undefined;
+    return unauthenticated(`the certificate is not trusted: ${code}. ${problem}`);
   }
 
   #nameProblem(certificate: Certificate, id: NodeId | undefined): string | undefined {
@@ -149,6 +191,12 @@ export class PeerTls {
     return `the certificate must name ${name} to speak for node ${id}, but names ${whose}`;
   }
 }
+
+/** An end of a connection. */
+type Side = "caller" | "called node";
+
+/** What to do if only one end of a connection uses TLS. */
+export const sameTlsRemedy = "give certificates or a secret to all nodes, or to none";
 
 interface Certificate {
   readonly subjectAltName: string | undefined;
@@ -173,36 +221,3 @@ export function beginsTls(bytes: Uint8Array): boolean {
 export function unauthenticated(message: string): RaftError {
   return new RaftError("unauthenticated", message);
 }
-
-/** The TLS failure that `error` describes; undefined if the connection was merely lost. */
-export function tlsFailure(error: Error): RaftError | undefined {
-  const code = systemCode(error);
-  if (/wrong.version.number|packet.length.too.long/i.test(`${code} ${error.message}`)) {
-    return unauthenticated("this node uses TLS, but the other side does not seem to");
-  }
-  if (code.startsWith("ERR_SSL_") || code.startsWith("ERR_TLS_") || code === "EPROTO") {
-    return unauthenticated(`the TLS handshake failed: ${error.message}`);
-  }
-  return certificateCodes.has(code)
-    ? unauthenticated(`the certificate is not trusted: ${error.message}`)
-    : undefined;
-}
-
-/** The codes that Node.js uses for problems with certificates. */
-const certificateCodes: ReadonlySet<string> = new Set([
-  "CERT_CHAIN_TOO_LONG",
-  "CERT_HAS_EXPIRED",
-  "CERT_NOT_YET_VALID",
-  "CERT_REJECTED",
-  "CERT_REVOKED",
-  "CERT_SIGNATURE_FAILURE",
-  "CERT_UNTRUSTED",
-  "DEPTH_ZERO_SELF_SIGNED_CERT",
-  "INVALID_CA",
-  "INVALID_PURPOSE",
-  "PATH_LENGTH_EXCEEDED",
-  "SELF_SIGNED_CERT_IN_CHAIN",
-  "UNABLE_TO_GET_ISSUER_CERT",
-  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
-  "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
-]);

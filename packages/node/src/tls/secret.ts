@@ -34,6 +34,7 @@ export function tlsOfSecrets(source: SecretSource): PeerTlsOptions {
     cert: newCertificate({ name: "instance.quorate.invalid", key }, signer, "peer"),
     key: key.export({ type: "pkcs8", format: "pem" }).toString(),
     verifyNode: false,
+    isOfSecret: true,
   };
 }
 

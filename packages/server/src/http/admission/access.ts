@@ -3,7 +3,7 @@ import { TLSSocket } from "node:tls";
 import { ApiError } from "@quorate/client";
 import { decodeText, onlyReads } from "@quorate/client/internal";
 import type { RaftError } from "@quorate/core";
-import { WatchedFiles } from "@quorate/node";
+import { certificateProblem, WatchedFiles } from "@quorate/node";
 import { checkHost } from "./host.ts";
 import { parseTokens, TokenSet } from "./tokens.ts";
 
@@ -54,7 +54,7 @@ export class HttpAccess {
     if (this.#needsCertificate && !(socket instanceof TLSSocket && socket.authorized)) {
       const isGiven = socket instanceof TLSSocket && socket.getPeerX509Certificate() !== undefined;
       const reason = isGiven
-        ? `this node does not accept the one that was presented (${String(socket.authorizationError)})`
+        ? whyDistrusted(String(socket.authorizationError))
         : "none was presented";
       // Not 401, which asks for a token (RFC 9110, 15.5.2).
       const status = 403;
@@ -87,4 +87,13 @@ export function readingOnly(): ApiError {
 
 function tokenOf({ headers }: IncomingMessage): string | undefined {
   return /^Bearer +(\S+) *$/i.exec(headers.authorization ?? "")?.[1];
+}
+
+/** Why a client's certificate has failed its check with the error `code` of Node.js. */
+function whyDistrusted(code: string): string {
+  const ofOtherAuthority =
+    "is from an authority that this node does not trust for clients: use another";
+  const problem = certificateProblem(code, { name: "It", ofOtherAuthority });
+  const refusal = `this node does not accept the one that was presented (${code})`;
+  return problem === undefined ? refusal : `${refusal}. ${problem}`;
 }
