@@ -13,8 +13,7 @@ export function systemCode(error: unknown): string {
 export function storageError(doing: string, cause: unknown): RaftError {
   const code = systemCode(cause);
   const full = code === "ENOSPC" || code === "EDQUOT" || isUnnamedQuotaError(cause);
-  const remedy = code === "EMFILE" ? ". Raise the limit on open files (ulimit -n)" : "";
-  const message = `cannot ${doing}: ${messageOf(cause)}${remedy}`;
+  const message = `cannot ${doing}: ${explained(cause)}`;
   return new RaftError(full ? "disk_full" : "storage_failed", message, { cause });
 }
 
@@ -23,7 +22,23 @@ export function storageError(doing: string, cause: unknown): RaftError {
  * dropped the pages that it could not write, and freeing space does not bring them back.
  */
 export function syncError(path: string, cause: unknown): RaftError {
-  return new RaftError("storage_failed", `cannot sync ${path}: ${messageOf(cause)}`, { cause });
+  return new RaftError("storage_failed", `cannot sync ${path}: ${explained(cause)}`, { cause });
+}
+
+const remedies: ReadonlyMap<string, string> = new Map([
+  ["EMFILE", "Raise the limit on open files (ulimit -n)"],
+  [
+    "ERR_ACCESS_DENIED",
+    "A member must sync its files, which the permission model of Node.js forbids: run it without that " +
+      "model, or make this process a client with connectStore or QUORATE_ENDPOINTS",
+  ],
+]);
+
+/** The message of `error`, with its remedy if one is known. */
+function explained(error: unknown): string {
+  const remedy = remedies.get(systemCode(error));
+  const message = messageOf(error);
+  return remedy === undefined ? message : `${message.replace(/\.$/, "")}. ${remedy}`;
 }
 
 /** Node.js has no name for `EDQUOT`, only its number. Deno has that only in its message. */
