@@ -20,10 +20,13 @@ function run(url: string, line: string, script?: string) {
   onTestFinished(() => void child.kill("SIGKILL"));
   const lines: string[] = [];
   child.stdout.on("data", (data) => void lines.push(...String(data).trim().split("\n")));
+  const errors: string[] = [];
+  child.stderr.on("data", (data) => void errors.push(String(data)));
   const status = once(child, "close").then(() => child.exitCode);
   return {
     child,
     lines,
+    errors,
     status,
     printed: (count = 1) => until("output", () => lines.length >= count),
   };
@@ -44,6 +47,23 @@ test("lock passes on input, signals and the exit status, and keeps others out me
   expect([await holder.status, holder.lines]).toEqual([42, ["hello"]]);
   expect(await run(url, "lead x -- ./no-such-command").status).toBe(127);
   expect(await store.count()).toBe(0);
+});
+
+longTest("lock and lead say who keeps them waiting", async () => {
+  const { url } = await served();
+  const store = await connected([url]);
+  await store.lock("x");
+  await run(url, "lead x", "echo leads; sleep 100").printed();
+  const refused = run(url, "lock x --wait-ms 0 --timeout-ms 600000", "true");
+  expect(await refused.status).toBe(6);
+  expect(refused.errors.join("")).toMatch(`:${process.pid}" since 2`);
+  const waiters = ["lock", "lead"].map((kind) => run(url, `${kind} x --timeout-ms 600000`, "true"));
+  for (const { errors } of waiters) {
+    await until("it says so", () => errors.join("").endsWith("\n"));
+    expect(errors.join("")).toMatch(
+      new RegExp(`^quorate: waiting for the l.* x, which is held by ".*:\\d+" since 2.*Z\n$`),
+    );
+  }
 });
 
 test("lock ends the command and its children when the lock is lost", async () => {
