@@ -16,13 +16,15 @@ interface Made {
   readonly earlier: Made | undefined;
 }
 
+/** All framers share this, since a host has thousands, and each would keep a buffer while it is idle. */
+const memory = new FrameMemory();
+
 /**
  * Makes `raft` frames, with the bytes of `encodeFrame("raft", encodeBatch(messages))` in fewer chunks. A
  * leader mostly sends the same append to all followers: it is encoded and summed once, and the frames of the
  * others share its bytes. So the framer keeps appends and their frames, until `forget` is called.
  */
 export class BatchFramer {
-  readonly #memory = new FrameMemory();
   readonly #runs: Runs | undefined;
   #latest: Made | undefined;
 
@@ -39,7 +41,7 @@ export class BatchFramer {
     const append = messages.length === 1 ? messages[0] : undefined;
     if (append?.kind !== "append-entries") return this.#newFrame(messages);
     for (let made = this.#latest; made !== undefined; made = made.earlier) {
-      if (isAlike(made.append, append)) return readdressed(made.frame, append.to, this.#memory);
+      if (isAlike(made.append, append)) return readdressed(made.frame, append.to, memory);
     }
     const frame = this.#newFrame(messages);
     this.#latest = { append, frame, earlier: this.#latest };
@@ -52,7 +54,7 @@ export class BatchFramer {
   }
 
   #newFrame(messages: readonly Message[]): Uint8Array[] {
-    const chunks = writeBatch(messages, frameHeaderBytes, pieceBytesMin, this.#memory, this.#runs);
+    const chunks = writeBatch(messages, frameHeaderBytes, pieceBytesMin, memory, this.#runs);
     return sealFrame("raft", chunks);
   }
 }

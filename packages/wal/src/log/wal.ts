@@ -31,7 +31,6 @@ import { KeptFiles } from "../segments/kept.ts";
 import { nextLength, type SegmentLengths } from "../segments/lengths.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
 import { offsetAfter, stamp, writtenBytes } from "../segments/sectors.ts";
-import { sectorBytes } from "../segments/segment.ts";
 
 /** Batches up to this length share one buffer; longer ones get one of their own. */
 const sharedBufferBytesMax = 1024 * 1024;
@@ -391,7 +390,7 @@ export class Wal {
   #bufferOf(length: number): Uint8Array {
     if (length > sharedBufferBytesMax) return new Uint8Array(length);
     if (length > this.#buffer.length) {
-      const doubled = Math.max(length, 2 * this.#buffer.length, 8 * sectorBytes);
+      const doubled = Math.max(length, 2 * this.#buffer.length);
       this.#buffer = new Uint8Array(Math.min(doubled, sharedBufferBytesMax));
     }
     return this.#buffer.subarray(0, length);

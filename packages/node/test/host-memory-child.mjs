@@ -1,0 +1,40 @@
+// Three hosts in one process. Prints how many bytes a copy of an idle group of typed state keeps.
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { replicated, startHost } from "quorate";
+
+const { cluster, directory } = JSON.parse(process.argv[2]);
+const groupCount = 60;
+const patience = { timeoutMs: 240_000 };
+const cart = replicated({
+  initial: () => ({ items: new Map() }),
+  commands: { add: ({ items }, user, item) => void items.set(user, item) },
+  queries: { size: ({ items }) => items.size },
+});
+// No election may add entries to the logs, however slow the machine is.
+const options = { cluster, tickMs: 1000 };
+const hosts = await Promise.all(
+  [1, 2, 3].map((id) => startHost({ id, dataDir: join(directory, `${id}`), ...options })),
+);
+
+/** Adds groups, writes to each, and resolves with the memory in use once every copy has applied that. */
+async function memoryWith(name) {
+  const wish = { count: groupCount, stateMachine: cart, ...patience };
+  const shards = await Promise.all(hosts.map((host) => host.shards(name, wish)));
+  await Promise.all(shards[0].all.map((group) => cart.on(group, patience).add("ada", "apple")));
+  await Promise.all(
+    shards.flatMap(({ all }) => all).map((group) => cart.on(group, patience).size()),
+  );
+  // Buffers are freed some time after the collection that finds them dead, and at the latest by the next.
+  for (let round = 0; round < 3; round++) {
+    globalThis.gc();
+    await delay(0);
+  }
+  return process.memoryUsage();
+}
+
+// The first groups also load and compile the code.
+const [before, after] = [await memoryWith("first"), await memoryWith("second")];
+const each = (part) => Math.round((after[part] - before[part]) / (groupCount * hosts.length));
+console.log(JSON.stringify({ heapBytes: each("heapUsed"), bufferBytes: each("arrayBuffers") }));
+await Promise.all(hosts.map((host) => host.close()));
