@@ -20,18 +20,25 @@ export interface HostSystem {
 }
 
 /** Quorate, with its default options. */
-export const product: HostSystem = {
-  name: "Quorate",
-  launcher: (groups) => (id, cluster, dataDir) => {
+export const product: HostSystem = { name: "Quorate", launcher: launcherOf(false) };
+
+/** The same with typed state in every group. */
+export const typedProduct: HostSystem = {
+  name: "Quorate, typed state",
+  launcher: launcherOf(true),
+};
+
+function launcherOf(isTyped: boolean): HostSystem["launcher"] {
+  return (groups) => (id, cluster, dataDir) => {
     const child = fork(program);
-    child.send({ id, cluster, dataDir, groups } satisfies HostConfig);
+    child.send({ id, cluster, dataDir, groups, isTyped } satisfies HostConfig);
     return {
       child,
       send: (command) => child.send(command),
       onReply: (listener) => child.on("message", listener),
     };
-  },
-};
+  };
+}
 
 /** Calls `work` with three hosts whose groups have all taken a write. They and their files are gone after. */
 export async function withHosts<T>(

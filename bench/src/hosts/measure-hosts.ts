@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "../figure.ts";
 import { buildPeers, chosenOf, goProgram, type PeerChoice } from "../peers/peer-builds.ts";
 import {
@@ -7,8 +8,9 @@ import {
   reasonOf,
 } from "../peers/peer-figures.ts";
 import { peerLauncher } from "../peers/spawn-peer.ts";
+import { residentBytesOf } from "../process-memory.ts";
 import { Samples } from "../samples.ts";
-import { type HostSystem, product, withHosts } from "./hosts.ts";
+import { type HostSystem, product, typedProduct, withHosts } from "./hosts.ts";
 import { type Idle, killAndStart, type Outage, watchIdle, writeRate } from "./trials.ts";
 
 const dragonboat = { name: "dragonboat 4.0.0-20250723", build: goProgram("whole-dragonboat") };
@@ -49,6 +51,7 @@ export async function measureHosts(
   const run = { dir, isQuick, log, missing: [...missing] };
   const shared = peersWith("Pebble", ["--pebble"]);
   const figures = await measureMany(run, shared);
+  figures.push(...(await measureTyped(run)));
   for (const groups of busyGroups) {
     figures.push(...(await measureBusy(run, [...shared, ...peersWith("Tan", [])], groups)));
   }
@@ -90,6 +93,27 @@ async function measureMany(run: Run, peers: readonly HostSystem[]): Promise<Figu
     outage("start of a host until all serve", ({ startSeconds }) => startSeconds),
     outage("kill -9 of a host until all serve", ({ killSeconds }) => killSeconds),
   ];
+}
+
+/**
+ * The memory of hosts whose groups have typed state, and have each taken a command. V8 may keep the garbage of
+ * that work for 100 s, so this looks twice.
+ */
+async function measureTyped({ dir, isQuick, log }: Run): Promise<Figure[]> {
+  log(`${manyGroups} groups: ${typedProduct.name}`);
+  return withHosts(typedProduct, manyGroups, dir, async (hosts) => {
+    const figures: Figure[] = [];
+    let idleSeconds = 0;
+    for (const seconds of isQuick ? [6] : [20, 120]) {
+      await delay((seconds - idleSeconds) * 1000);
+      idleSeconds = seconds;
+      const results = new Results<number>();
+      results.add(product, ...hosts.ids.map((id) => residentBytesOf(hosts.pidOf(id)) / 1e6));
+      const name = `1,000 groups of typed state, idle for ${seconds} s, a host's memory`;
+      figures.push(results.figure({ group: "growth", name, unit: "MB", better: "less" }, Number));
+    }
+    return figures;
+  });
 }
 
 async function measureBusy(
