@@ -11,7 +11,11 @@ import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { Notation } from "../calls/long-answer.ts";
 import { type Answer, fieldCountMax } from "../calls/methods.ts";
 
-const [quote, backslash, open, close, comma] = [0x22, 0x5c, 0x7b, 0x7d, 0x2c];
+const quote = 0x22;
+const backslash = 0x5c;
+const open = 0x7b;
+const close = 0x7d;
+const comma = 0x2c;
 
 /** Cuts a body into the objects that follow one another in it. */
 export class ObjectReader {

@@ -13,7 +13,9 @@ export type CertificateUse = "plain" | "authority" | "peer";
 const ecdsaWithSha256 = hex("06082a8648ce3d040302");
 const ed25519 = hex("06032b6570");
 const commonName = hex("0603550403");
-const [basicConstraints, keyUsage, subjectAltName] = ["0603551d13", "0603551d0f", "0603551d11"];
+const basicConstraints = "0603551d13";
+const keyUsage = "0603551d0f";
+const subjectAltName = "0603551d11";
 const critical = hex("0101ff");
 
 /** A certificate without an end, as in RFC 5280, 4.1, in PEM. Node.js cannot make one. */

@@ -58,8 +58,7 @@ const methods = new Map<string | symbol, Method>(
       return overlay.get(key);
     },
   }),
-);
-methods.set(Symbol.iterator, (overlay, face) =>
+).set(Symbol.iterator, (overlay, face) =>
   lasting(face instanceof Map ? entries(overlay) : overlay.keys()),
 );
 
