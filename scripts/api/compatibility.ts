@@ -4,7 +4,8 @@ import type { ESTree } from "rolldown/utils";
 import { runTool } from "../child.ts";
 import { root } from "../tree.ts";
 import { exportsIn } from "./releases.ts";
-import { childrenOf, type Edit, edited, idOf, parseDeclarations, referencesIn } from "./syntax.ts";
+import { type Edit, edited } from "../bundle/edits.ts";
+import { childrenOf, idOf, parseDeclarations, referencesIn } from "./syntax.ts";
 
 // A program of a release names types, and gets today's. So each released declaration is compared with
 // today's after the published names in it have been led to today's as well. A change then shows once, at the

@@ -1,5 +1,6 @@
 import { type ESTree, parseSync } from "rolldown/utils";
-import { type Edit, edited, idOf, parseDeclarations, referencesIn } from "./syntax.ts";
+import { type Edit, edited } from "../bundle/edits.ts";
+import { idOf, parseDeclarations, referencesIn } from "./syntax.ts";
 
 /** The text of a file of the bundle, by its name. */
 export type ReadFile = (name: string) => string;

@@ -1,30 +1,11 @@
 import { type ESTree, parseSync } from "rolldown/utils";
 
-/** Text that takes the place of a range of other text. */
-export interface Edit {
-  readonly start: number;
-  readonly end: number;
-  readonly text: string;
-}
-
 /** A file of declarations, parsed. Throws if it has a syntax error. */
 export function parseDeclarations(text: string): ReturnType<typeof parseSync> {
   const parsed = parseSync("interface.d.ts", text);
   const [error] = parsed.errors;
   if (error !== undefined) throw new Error(error.codeframe ?? error.message);
   return parsed;
-}
-
-/** The range of `text` that `node` covers, with those of `edits` that are within it. */
-export function edited(text: string, node: ESTree.Span, edits: readonly Edit[]): string {
-  let result = "";
-  let at = node.start;
-  for (const edit of edits.toSorted((a, b) => a.start - b.start)) {
-    if (edit.start < at || edit.end > node.end) continue;
-    result += text.slice(at, edit.start) + edit.text;
-    at = edit.end;
-  }
-  return result + text.slice(at, node.end);
 }
 
 /** The name that a statement declares, if it does. */

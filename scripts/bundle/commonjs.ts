@@ -1,16 +1,11 @@
 import { isBuiltin } from "node:module";
 import { compileFunction } from "node:vm";
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";
+import { type Edit, edited } from "./edits.ts";
 
 // The bundler can write CommonJS too, but then each use of another chunk's name goes through a getter. Here
 // such a name is a constant. That is the same program as long as no chunk changes a name that it exports, and
 // no two chunks import each other.
-
-interface Edit {
-  readonly start: number;
-  readonly end: number;
-  readonly text: string;
-}
 
 /**
  * A chunk of the bundle as CommonJS, with the same lines. Throws if it has what CommonJS cannot say, or
@@ -34,12 +29,7 @@ export function asCommonJs(code: string): string {
       replace(node, `(${required("node:url")}).pathToFileURL(__filename).href`);
     },
   }).visit(program);
-  let [result, at] = ['"use strict";', 0];
-  for (const { start, end, text } of edits) {
-    result += code.slice(at, start) + text;
-    at = end;
-  }
-  result += code.slice(at) + exportsOf(program);
+  const result = `"use strict";${edited(code, { start: 0, end: code.length }, edits)}${exportsOf(program)}`;
   compileFunction(result, ["exports", "require", "module", "__filename", "__dirname"]);
   return result;
 }
