@@ -3,7 +3,7 @@ import type { CodeSplittingOptions } from "rolldown";
 // Left alone, the bundler makes a file for each set of importers, and each file takes a block of a disk.
 
 /** Code that is mostly loaded together. */
-export const codeChunks: CodeSplittingOptions = chunksOf({
+export const commonJsChunks: CodeSplittingOptions = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
   errors: /packages\/core\/src\/(errors|given)\./,
   core: /packages\/core\/src\//,
@@ -27,6 +27,8 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   address: /node\/src\/addresses\/address\./,
   "node-store": /node\/src\/platform\/(store|jobs)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/)/,
+  // What both a host and the overview of a single group need.
+  load: /packages\/runtime\/src\/observe\//,
   // Loaded when `startHost` is called.
   host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host))/,
   // The main entry point needs these, and must not load HTTP for them.
@@ -45,6 +47,13 @@ export const codeChunks: CodeSplittingOptions = chunksOf({
   "sim-options": /cli\/src\/(sim|flight)\/(commands|check-settings|record-command)\./,
   "node-commands": /cli\/src\/(storage\/|dashboard\/|serve\/secret-command)/,
   server: /packages\/server\/src\/index\./,
+});
+
+/** In the ES modules, each library stands apart, so that a bundler can leave it out as a whole. */
+export const moduleChunks: CodeSplittingOptions = chunksOf({
+  croner: /node_modules\/croner\//,
+  protobuf: /node_modules\/@bufbuild\//,
+  "prom-client": /node_modules\/prom-client\//,
 });
 
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */

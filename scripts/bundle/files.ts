@@ -1,17 +1,20 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { builtinModules } from "node:module";
+import { join, relative } from "node:path";
 import type { BuildOptions, Plugin, PreRenderedChunk } from "rolldown";
+import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { licensePlugin } from "rolldown-license-plugin";
 import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
 import { bundle } from "./bundler.ts";
-import { codeChunks, typeChunks } from "./chunks.ts";
+import { commonJsChunks, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, refuseCycles } from "./commonjs.ts";
 import { minified, withoutBlanks } from "./compact.ts";
 import { deprecatedIn, withDeprecations } from "./deprecations.ts";
 import { builtTexts, embed, type Embedded } from "./embedded.ts";
 import { asInFirstRelease } from "./first-release.ts";
 import { noticesOf, withNotices } from "./notices.ts";
+import { withPureDeclarations, withStaticImports } from "./shakeable.ts";
 import { aliasOf, programs, stemOf, subpaths } from "./subpaths.ts";
 
 /** A path from the root of the repository, and what the file there contains. */
@@ -21,12 +24,16 @@ const sources = Object.fromEntries(subpaths.map((subpath) => [stemOf(subpath), s
 
 /** All files that users get and that nobody writes by hand. Rejects at any warning of the bundler. */
 export async function builtFiles(): Promise<readonly BuiltFile[]> {
-  const bundled = await Promise.all([builtTexts().then(code), declarations()]);
+  const texts = builtTexts();
+  const bundled = await Promise.all([texts.then(commonJs), texts.then(modules), declarations()]);
   return [...bundled.flat(), ...forwardingFiles()];
 }
 
-/** One module for each subpath, and chunks that they share: so there is one `RaftError` for all. */
-function code(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
+/**
+ * The code that Node.js, Bun, Deno and Jest run, with the command. It has one module for each subpath, and
+ * chunks that they share: so there is one `RaftError` for all.
+ */
+function commonJs(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
   return filesOf({
     input: { ...sources, ...programs },
     plugins: [
@@ -36,16 +43,58 @@ function code(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
       requireAnywhere(),
       compact(),
       withoutFacades(),
-      bothForms(),
+      toCommonJs(),
     ],
     output: {
       comments: false,
       minifyInternalExports: false,
       entryFileNames: "[name].cjs",
-      chunkFileNames: chunkName,
-      codeSplitting: codeChunks,
+      chunkFileNames: (chunk) => `${chunkName(chunk)}.cjs`,
+      codeSplitting: commonJsChunks,
     },
   });
+}
+
+/** The library once more, as ES modules for bundlers and browsers. */
+function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
+  return filesOf({
+    input: sources,
+    plugins: [
+      withoutUnused(),
+      embed(texts),
+      // A `require` that `createRequire` has made would not survive webpack.
+      esmExternalRequirePlugin({ external: [...builtinModules] }),
+      compact(),
+      shakeable(),
+    ],
+    output: {
+      comments: false,
+      minifyInternalExports: false,
+      // It would turn an unused declaration into a statement, which cannot be marked as pure.
+      minify: false,
+      entryFileNames: "[name].js",
+      chunkFileNames: (chunk) => `${chunkName(chunk)}.js`,
+      codeSplitting: moduleChunks,
+    },
+  });
+}
+
+/** Prepares our own code for the bundlers of applications. A library is taken whole or not at all. */
+function shakeable(): Plugin {
+  return {
+    name: "shakeable",
+    transform: {
+      filter: { id: /\.ts$/, code: "import(" },
+      handler: (text) => withStaticImports(text),
+    },
+    generateBundle(_, files) {
+      for (const file of Object.values(files)) {
+        if (file.type !== "chunk") continue;
+        const isLibrary = file.moduleIds.some((id) => relative(root, id).includes("node_modules"));
+        if (!isLibrary) file.code = withPureDeclarations(file.code);
+      }
+    },
+  };
 }
 
 /** Empties what prom-client loads for features that we do not use. OpenTelemetry is only for exemplars. */
@@ -65,9 +114,9 @@ function withoutUnused(): Plugin {
 
 /** A chunk with most of a package would be called after its folder, `src`. */
 function chunkName({ name, moduleIds }: PreRenderedChunk): string {
-  if (name === "packed-page") return "[name].cjs";
+  if (name === "packed-page") return "[name]";
   const [, owner] = /(\w+)[\\/]src[\\/](?!.*packages)/.exec(moduleIds.at(-1) ?? "") ?? [];
-  return `${name === "src" ? (owner ?? name) : name}-[hash].cjs`;
+  return `${name === "src" ? (owner ?? name) : name}-[hash]`;
 }
 
 /**
@@ -120,10 +169,10 @@ function withoutFacades(): Plugin {
   };
 }
 
-/** Writes each chunk as CommonJS, and for each subpath an ES module that exports the same. */
-function bothForms(): Plugin {
+/** Writes each chunk as CommonJS, and the files that lead from one form of a subpath to the other. */
+function toCommonJs(): Plugin {
   return {
-    name: "both-forms",
+    name: "to-commonjs",
     generateBundle(_, files) {
       const chunks = Object.values(files).filter((file) => file.type === "chunk");
       refuseCycles(new Map(chunks.map(({ fileName, imports }) => [fileName, imports])));
@@ -131,7 +180,7 @@ function bothForms(): Plugin {
         chunk.code = asCommonJs(chunk.code);
         if (!chunk.isEntry || !(chunk.name in sources)) continue;
         const source = `export { ${chunk.exports.join(", ")} } from "./${chunk.fileName}";\n`;
-        this.emitFile({ type: "asset", fileName: `${chunk.name}.js`, source });
+        this.emitFile({ type: "asset", fileName: `${chunk.name}.mjs`, source });
         if (chunk.name !== "index") continue;
         this.emitFile({ type: "asset", fileName: "edge.js", source: forEdge(chunk.exports) });
       }
@@ -222,7 +271,7 @@ async function filesOf(options: BuildOptions): Promise<readonly BuiltFile[]> {
   ]);
 }
 
-/** The files that lead the compiler and the names `@quorate/…` to the bundle. */
+/** The files that lead the compiler, a bundler's `require` and the names `@quorate/…` to the bundle. */
 function forwardingFiles(): readonly BuiltFile[] {
   return subpaths.flatMap((subpath): readonly BuiltFile[] => {
     const stem = stemOf(subpath);
@@ -231,6 +280,8 @@ function forwardingFiles(): readonly BuiltFile[] {
     const replaced = asInFirstRelease[specifier];
     return [
       [`dist/${stem}.d.ts`, `export * from "./${stem}.cjs";\n`],
+      // A plain object, as in Node.js: code that TypeScript has compiled may take it as a default import.
+      [`dist/${stem}.bundled.cjs`, `module.exports = { ...require("./${stem}.js") };\n`],
       [`${path}.js`, all + (replaced?.code ?? "")],
       [`${path}.d.ts`, all + (replaced?.types ?? "")],
     ];

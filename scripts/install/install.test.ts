@@ -5,9 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { subpaths } from "../bundle/subpaths.ts";
+import { bundle } from "../bundle/bundler.ts";
+import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf } from "../child.ts";
 import { newProject, pack } from "./project.ts";
+import { programOf, sizeLimits } from "./sizes.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "quorate install "));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
@@ -54,13 +56,13 @@ describe("a project that installs the tarball of quorate", () => {
     expect(await node(folder, "node_modules/quorate/bin/quorate.js", "--version")).toMatch(/^\d/);
   });
 
-  test("gets one package of less than 5.1 MB, counted in blocks of a disk", () => {
+  test("gets one package of less than 8.8 MB, counted in blocks of a disk", () => {
     const names = readdirSync(join(folder, "node_modules"));
     expect(names.filter((name) => !name.startsWith("."))).toEqual(["quorate"]);
     const blocks = readdirSync(installed, { recursive: true, encoding: "utf8" }).map((path) =>
       Math.ceil(statSync(join(installed, path)).size / 4096),
     );
-    expect(4096 * blocks.reduce((sum, count) => sum + count)).toBeLessThan(5_100_000);
+    expect(4096 * blocks.reduce((sum, count) => sum + count)).toBeLessThan(8_800_000);
   });
 
   test("gets the licences of what is bundled, also of what that depends on", () => {
@@ -84,6 +86,55 @@ describe("a project that installs the tarball of quorate", () => {
       });`;
     const flag = "--no-experimental-require-module";
     expect(await node(folder, flag, "--eval", program)).toBe(`${subpaths.length}\n`);
+  });
+
+  test("has each entry also as ES modules, whose errors are those of the other form", async () => {
+    const stems = subpaths.map((each) => [specifierOf(each), stemOf(each)]);
+    const program = `
+      import assert from "node:assert/strict";
+      import { createRequire } from "node:module";
+      const require = createRequire(process.cwd() + "/");
+      const errors = new Set();
+      for (const [specifier, stem] of ${JSON.stringify(stems)}) {
+        const one = require(specifier);
+        const other = await import("./node_modules/quorate/dist/" + stem + ".js");
+        assert.deepEqual(Object.keys(other), Object.keys(one).sort());
+        for (const [name, value] of Object.entries(one)) {
+          if (!(value?.prototype instanceof Error)) continue;
+          assert.notEqual(other[name], value);
+          assert.equal(other[name].name, name);
+          assert(Object.create(value.prototype) instanceof other[name], name);
+          assert(Object.create(other[name].prototype) instanceof value, name);
+          errors.add(name);
+        }
+      }
+      console.log(errors.has("RaftError"), errors.has("SimFailure"));`;
+    expect(await node(folder, "--input-type=module", "--eval", program)).toBe("true true\n");
+  });
+
+  test("can replace a function of what it has required, as mocks do", async () => {
+    const program = 'const all = require("quorate"); all.schedule = () => 1; all.schedule()';
+    expect(await node(folder, "--print", program)).toBe("1\n");
+  });
+
+  test.for(sizeLimits)("bundles $name of $specifier in under $bytesMax bytes", async (limit) => {
+    const input = join(folder, `${limit.name}.mjs`);
+    writeFileSync(input, programOf(limit));
+    const output = await bundle({
+      input,
+      resolve: { conditionNames: ["module", "node", "default"] },
+      output: { minify: true },
+    });
+    expect(output).toHaveLength(1);
+    expect(output[0].code.length).toBeLessThan(limit.bytesMax);
+  });
+
+  test("loads the code of hosts only when one is started", () => {
+    const dist = join(installed, "dist");
+    const chunk = readdirSync(dist).find((name) => /^host-.*\.cjs$/.test(name)) ?? "";
+    const hasHosts = (name: string): boolean =>
+      loadedWith(dist, name).some((text) => text.includes("RunningHost"));
+    expect([chunk, "index.cjs", "testing.cjs"].filter(hasHosts)).toEqual([chunk]);
   });
 
   test("gets connectStore without loading HTTP until it is called", async () => {
@@ -110,7 +161,7 @@ describe("a project that installs the tarball of quorate", () => {
 
   test("loads no replica for a client of the store", () => {
     const dist = join(installed, "dist");
-    const chunk = readdirSync(dist).find((name) => name.startsWith("store-client-")) ?? "";
+    const chunk = readdirSync(dist).find((name) => /^store-client-.*\.cjs$/.test(name)) ?? "";
     const hasReplica = (name: string): boolean =>
       loadedWith(dist, name).some((text) => text.includes("ReplicaLoop"));
     expect([chunk, "clients.cjs", "index.cjs"].filter(hasReplica)).toEqual(["index.cjs"]);

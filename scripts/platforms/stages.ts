@@ -2,14 +2,13 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { chromium } from "playwright-core";
 import { build } from "rolldown";
 import { run } from "../child.ts";
-import { chromiumOptions } from "../chromium.ts";
 import { newProject, tarballs } from "../install/project.ts";
+import { sizeLimits } from "../install/sizes.ts";
 import { runStages, type Stage, type Tally, totalOf, type Verdict, verdictOn } from "../stage.ts";
 import { root } from "../tree.ts";
-import { browserScript } from "./browser.ts";
+import { linesInBrowser } from "./browser.ts";
 import { bun, offline, ownRuntime, type Runtime, runtimes } from "./runtimes.ts";
 import { tryBundlers } from "./tools/bundlers.ts";
 import { tryNest } from "./tools/nest.ts";
@@ -19,6 +18,9 @@ import { anywhere, trials } from "./trials.ts";
 const here = join(root, "scripts/platforms");
 const timeoutMs = 180_000;
 
+/** Webpack and Rollup take seconds for each program. */
+const sampleOfLimits = sizeLimits.filter(({ specifier }) => /^quorate(\/core)?$/.test(specifier));
+
 const next15 = "next@15.5.31";
 
 /** Each installs the package outside the repository, and tries it in one place where it should work. */
@@ -27,7 +29,7 @@ export const platforms: readonly Stage[] = [
   tool("next-16-build", (folder) => tryNextBuild(folder, {})),
   tool("next-15-dev", (folder) => tryNextDev(folder, { version: next15 })),
   tool("nest", tryNest),
-  tool("bundlers", tryBundlers),
+  tool("bundlers", (folder) => tryBundlers(folder, sampleOfLimits)),
   tool("next-16-dev", (folder) => tryNextDev(folder, {})),
   ...runtimes.map((runtime) =>
     stage(runtime.name, packed, (folder) => tryRuntime(runtime, folder)),
@@ -51,6 +53,7 @@ export const morePlatforms: readonly Stage[] = [
   tool("next-15-dev-turbopack", (folder) => tryNextDev(folder, turbopack)),
   tool("next-16-build-webpack", (folder) => tryNextBuild(folder, webpack)),
   tool("next-16-dev-webpack", (folder) => tryNextDev(folder, webpack)),
+  tool("every-size", (folder) => tryBundlers(folder, sizeLimits)),
   tool("jest-29", (folder) => tryNest(folder, "jest@29.7.0")),
 ];
 
@@ -124,16 +127,6 @@ async function tryRuntime(runtime: Runtime, folder: string): Promise<Verdict> {
 
 async function tryBrowser(folder: string): Promise<Verdict> {
   await addPrograms(folder);
-  const content = await browserScript(folder);
-  const browser = await chromium.launch(await chromiumOptions());
-  try {
-    const page = await browser.newPage();
-    const [said] = await Promise.all([
-      page.waitForEvent("console", { timeout: timeoutMs }),
-      page.addScriptTag({ content }),
-    ]);
-    return verdictOn(said.text() === anywhere.line ? [] : [`${anywhere.file}: ${said.text()}`]);
-  } finally {
-    await browser.close();
-  }
+  const wrong = (await linesInBrowser(folder, timeoutMs)).filter((line) => line !== anywhere.line);
+  return verdictOn(wrong.map((line) => `${anywhere.file}: ${line}`));
 }

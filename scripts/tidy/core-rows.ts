@@ -13,7 +13,8 @@ export interface Row {
  * above, and what must happen after any of them is done by their parent, `raft-node.ts`.
  */
 export const coreRows: readonly Row[] = [
-  { name: "ground", files: ["ids.ts", "assert.ts", "bytes.ts", "copies.ts", "shown.ts"] },
+  { name: "ground", files: ["ids.ts", "bytes.ts", "copies.ts", "shown.ts"] },
+  { name: "assertions", files: ["assert.ts"] },
   {
     name: "values",
     files: ["errors.ts", "entry.ts", "hard-state.ts", "inflights.ts", "random.ts", "quorum.ts"],

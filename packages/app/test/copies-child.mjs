@@ -1,13 +1,16 @@
-// Uses the copies of the bundle in the two folders that are its arguments. Prints what it has found, as JSON.
+// Uses the copies of the bundle in the two folders that are its arguments: the CommonJS of the first, and the
+// ES modules of the second. Prints what it has found, as JSON.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 
-const load = async (folder) => {
-  const entries = ["index", "client", "etcd"].map((name) => join(folder, "dist", `${name}.js`));
+const load = async (folder, extension) => {
+  const entries = ["index", "client", "server", "etcd", "testing"].map((name) =>
+    join(folder, "dist", name + extension),
+  );
   return Object.assign({}, ...(await Promise.all(entries.map((at) => import(pathToFileURL(at))))));
 };
-const [a, b] = [await load(process.argv[2]), await load(process.argv[3])];
+const [a, b] = [await load(process.argv[2], ".mjs"), await load(process.argv[3], ".js")];
 const failure = (call) => call.then(String, (error) => error);
 const found = { isTwo: a.RaftError !== b.RaftError };
 
@@ -52,7 +55,21 @@ found.kinds = [...errors, new Error("other"), null].map((error) =>
 );
 found.isMutual = new b.RaftError("busy", "") instanceof a.RaftError;
 await (await b.createEtcdServer({ store, listen: "127.0.0.1:0" })).close();
+const server = b.createHttpServer(store.replica, { store: store.raw });
+const [port] = await a.freePorts(1);
+await server.listen("127.0.0.1", port);
+const client = await a.connectStore({ endpoints: [`http://127.0.0.1:${port}`] });
+found.served = (await client.get("key", { timeoutMs: 60_000 })).value;
+await client.close();
+await server.close();
 await store.close();
+
+const group = await a.testGroup();
+group.useAsDefault();
+found.hourlyRuns = 0;
+b.schedule("0 * * * *", "hourly", () => void found.hourlyRuns++);
+await group.advance("3h");
+await group.close();
 
 const counter = a.replicated({
   initial: () => ({ count: 0 }),

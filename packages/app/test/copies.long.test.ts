@@ -30,6 +30,8 @@ test("two copies of the library share their store, jobs, errors and definitions"
     locked,
     kinds: [[0], [0, 1], [2], [0, 3], [], []],
     isMutual: true,
+    served: 2,
+    hourlyRuns: 3,
     count: 1,
   });
   expect(stderr).toBe("");

@@ -33,7 +33,7 @@ test("a key whose time ran out while its store was closed is gone for the first 
 test("a key is gone on time although its process was killed right after the put", async () => {
   const dataDir = await directory();
   const script = `
-    import { openStore } from ${JSON.stringify(new URL("../../../dist/index.js", import.meta.url))};
+    import { openStore } from ${JSON.stringify(new URL("../../../dist/index.mjs", import.meta.url))};
     const store = await openStore({ dataDir: process.argv[1] });
     await store.put("brief", 1, { ttlMs: 1900, timeoutMs: 60000 });
     process.kill(process.pid, "SIGKILL");`;

@@ -47,7 +47,7 @@ async function serve() {
   if (has("job")) schedule("* * * * * *", "report", () => say("ran"));
   const store = await opening;
   if (has("copy")) {
-    const { openStore } = await import(pathToFileURL("dist/index.js").href);
+    const { openStore } = await import(pathToFileURL("dist/index.mjs").href);
     const onForming = ({ kind }) => say(`the copy has ${kind}`);
     await openStore({ discover: "local", dataDir: "of-the-copy", onForming, onError: () => {} });
   }

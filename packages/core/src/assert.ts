@@ -1,5 +1,11 @@
+import { recognizeCopies } from "./copies.ts";
+
 /** A broken invariant: a defect in this library, never bad input or bad luck. Stop the node. */
 export class AssertionError extends Error {
+  static {
+    recognizeCopies(this, "AssertionError");
+  }
+
   override readonly name = "AssertionError";
 }
 

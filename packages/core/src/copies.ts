@@ -2,14 +2,18 @@
 // development server has loaded it again. They find each other under names that are for ever.
 
 /**
- * The one value of `name` in this process, which the first copy to ask makes. Its shape may only gain
- * optional fields.
+ * The one value of `name` in this process, which is what `make` gave the first copy to ask. Its shape may
+ * only gain optional fields.
  */
 export function processWide<Value extends object>(name: string, make: () => Value): Value {
+  return firstOffered(name, make());
+}
+
+function firstOffered<Value extends object>(name: string, offered: Value): Value {
   const key = Symbol.for(`quorate.${name}`);
   // oxlint-disable-next-line no-restricted-globals -- all that copies have in common
   const global: Partial<Record<symbol, Value>> & object = globalThis;
-  const value = global[key] ?? make();
+  const value = global[key] ?? offered;
   Reflect.defineProperty(global, key, { value });
   return value;
 }
@@ -23,7 +27,8 @@ type Class = abstract new (...args: never[]) => object;
 export function recognizeCopies(type: Class, name: string): void {
   const mark = Symbol.for(`quorate.${name}`);
   Object.defineProperty(type.prototype, mark, { value: true });
-  const first = processWide(name, () => type);
+  // The minifier of webpack 5.114 turns `processWide(name, () => type)` into code that returns `name`.
+  const first = firstOffered(name, type);
   if (first === type) return;
   for (const each of [first, type]) {
     if (Object.hasOwn(each, Symbol.hasInstance)) continue;

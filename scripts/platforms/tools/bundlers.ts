@@ -1,28 +1,78 @@
 import assert from "node:assert/strict";
-import { copyFileSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
+import { programOf, type SizeLimit } from "../../install/sizes.ts";
 import { addPackages } from "./packages.ts";
 import { node, programs } from "./project.ts";
 
-/** Bundles an application in `folder` with webpack and esbuild, and runs it where nothing is installed. */
-export async function tryBundlers(folder: string): Promise<void> {
-  await addPackages(folder, ["esbuild@0.28.2", "webpack@5.114.3"]);
-  for (const name of ["bundle.mjs", "bundled.mjs"]) {
+const bundlers = [
+  "esbuild@0.28.2",
+  "webpack@5.114.3",
+  "rollup@4.67.4",
+  "@rollup/plugin-node-resolve@16.1.0",
+  "@rollup/plugin-commonjs@29.1.2",
+];
+
+/**
+ * Bundles an application and the programs of `limits` in `folder` with esbuild, webpack and Rollup, and
+ * runs them where nothing is installed.
+ */
+export async function tryBundlers(folder: string, limits: readonly SizeLimit[]): Promise<void> {
+  await addPackages(folder, bundlers);
+  for (const name of ["bundle.mjs", "bundled.mjs", "required.cjs"]) {
     copyFileSync(join(programs, name), join(folder, name));
+  }
+  mkdirSync(join(folder, "small"));
+  for (const [at, limit] of limits.entries()) {
+    writeFileSync(join(folder, `small/${at}.mjs`), programOf(limit));
   }
   const alone = mkdtempSync(`${folder}alone`);
   try {
     assert.equal(await node(folder, "bundle.mjs", alone), "", "a bundler warns");
-    const files = readdirSync(alone).filter((name) => /\.[cm]js$/.test(name));
-    assert.deepEqual(files.toSorted(), ["esbuild.cjs", "esbuild.mjs", "webpack.cjs"]);
-    for (const file of files) {
-      assert.match(
-        await node(alone, file),
-        /^ran, page 200, worker 200, user 200, client 1$/m,
-        file,
-      );
-    }
+    await checkApplication(join(alone, "app"));
+    await checkSizes(alone, limits);
   } finally {
     rmSync(alone, { recursive: true, force: true });
   }
+}
+
+async function checkApplication(folder: string): Promise<void> {
+  const files = scriptsIn(folder);
+  assert.deepEqual(files, ["esbuild.cjs", "esbuild.mjs", "rollup.mjs", "webpack.cjs"]);
+  for (const file of files) {
+    assert.match(
+      await node(folder, file),
+      /^ran, page 200, worker 200, user 200, client 1$/m,
+      file,
+    );
+  }
+}
+
+async function checkSizes(parent: string, limits: readonly SizeLimit[]): Promise<void> {
+  const tooLarge: string[] = [];
+  for (const [at, { specifier, name, bytesMax }] of limits.entries()) {
+    const folder = join(parent, `${at}.mjs`);
+    const files = scriptsIn(folder);
+    assert.deepEqual(files, ["esbuild.mjs", "rollup.mjs", "webpack.cjs"]);
+    for (const file of files) {
+      assert.match(await node(folder, file), /^(function|number)\n$/);
+      const { size } = statSync(join(folder, file));
+      if (size >= bytesMax) tooLarge.push(`${name} of ${specifier} has ${size} bytes in ${file}`);
+    }
+  }
+  assert.deepEqual(tooLarge, []);
+}
+
+function scriptsIn(folder: string): readonly string[] {
+  return readdirSync(folder)
+    .filter((name) => /\.[cm]js$/.test(name))
+    .toSorted();
 }

@@ -1,13 +1,14 @@
-import type {
-  Entry,
-  EntryId,
-  LogIndex,
-  Message,
-  NodeId,
-  Ready,
-  Snapshot,
-  Status,
-  Term,
+import {
+  type Entry,
+  type EntryId,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type Ready,
+  recognizeCopies,
+  type Snapshot,
+  type Status,
+  type Term,
 } from "@quorate/core";
 
 /** The number of an invariant, as `docs/internals/invariants.md` lists them. */
@@ -43,6 +44,10 @@ export type InvariantNumber =
 
 /** Something happened that must never happen. */
 export class Violation extends Error {
+  static {
+    recognizeCopies(this, "Violation");
+  }
+
   override readonly name = "Violation";
   /** Which invariant was violated; "contract" stands for a node's promises to its host. */
   readonly invariant: InvariantNumber | "contract";

@@ -1,7 +1,11 @@
-import { limitedMessage, type NodeId } from "@quorate/core";
+import { limitedMessage, type NodeId, recognizeCopies } from "@quorate/core";
 
 /** A text that is not a valid scenario. */
 export class ScenarioError extends Error {
+  static {
+    recognizeCopies(this, "ScenarioError");
+  }
+
   override readonly name = "ScenarioError";
   /** The line, counted from 1. */
   readonly line: number;

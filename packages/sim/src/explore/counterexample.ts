@@ -1,8 +1,13 @@
+import { recognizeCopies } from "@quorate/core";
 import type { Violation } from "../checking/checker.ts";
 import { type Bound, describeBound } from "./bound.ts";
 
 /** A schedule that violates an invariant, and no longer does if any single step is left out. */
 export class Counterexample extends Error {
+  static {
+    recognizeCopies(this, "Counterexample");
+  }
+
   override readonly name = "Counterexample";
   /** What the last step violates. */
   readonly violation: Violation;

@@ -1,4 +1,4 @@
-import { isSafe, RaftError } from "@quorate/core";
+import { isSafe, RaftError, recognizeCopies } from "@quorate/core";
 import type { App } from "./apps/app.ts";
 import type { CallRecord } from "./apps/call.ts";
 import type { Committed } from "./checkers/one-log.ts";
@@ -74,6 +74,10 @@ export interface AppReport {
 
 /** A run went wrong. The message has the error, the smallest scenario found, and how to repeat it. */
 export class AppFailure extends Error {
+  static {
+    recognizeCopies(this, "AppFailure");
+  }
+
   override readonly name = "AppFailure";
   /** Undefined if a scenario failed. */
   readonly seed: number | undefined;

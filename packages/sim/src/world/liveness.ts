@@ -6,6 +6,7 @@ import {
   membersOf,
   none,
   quorum,
+  recognizeCopies,
   type Status,
   type Term,
 } from "@quorate/core";
@@ -28,6 +29,10 @@ export type Stall =
 
 /** A cluster without faults did not make progress in time. */
 export class LivenessFailure extends Error {
+  static {
+    recognizeCopies(this, "LivenessFailure");
+  }
+
   override readonly name = "LivenessFailure";
   readonly stall: Stall;
 

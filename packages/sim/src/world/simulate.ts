@@ -1,4 +1,4 @@
-import { isError, type RaftOptions } from "@quorate/core";
+import { isError, type RaftOptions, recognizeCopies } from "@quorate/core";
 import type { CoverageKind } from "../plan/coverage.ts";
 import { demandLiveness, drawHealing } from "./liveness.ts";
 import type { Observer } from "../checking/checker.ts";
@@ -19,6 +19,10 @@ export interface SimReport {
 
 /** A run went wrong. The message gives the seed, the error, what led to it, and how to repeat the run. */
 export class SimFailure extends Error {
+  static {
+    recognizeCopies(this, "SimFailure");
+  }
+
   override readonly name = "SimFailure";
   readonly seed: number;
 

@@ -1,27 +1,49 @@
-// Bundles bundled.mjs into the folder that is its argument, with the least options. Prints only warnings.
+// Bundles programs into the folder that is its argument, with the least options. Prints only warnings.
+import { readdirSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { build } from "esbuild";
+import commonjs from "@rollup/plugin-commonjs";
+import { nodeResolve } from "@rollup/plugin-node-resolve";
+import { build, transform } from "esbuild";
+import { rollup } from "rollup";
 import webpack from "webpack";
 
 const [, , path] = process.argv;
-const common = {
-  entryPoints: ["bundled.mjs"],
-  bundle: true,
-  platform: "node",
-  logLevel: "warning",
-};
-await build({ ...common, outfile: join(path, "esbuild.cjs") });
-await build({ ...common, format: "esm", minify: true, outfile: join(path, "esbuild.mjs") });
 
-const stats = await promisify(webpack)({
-  entry: "./bundled.mjs",
-  target: "node",
-  mode: "production",
-  // It would take longer than all else here.
-  optimization: { minimize: false },
-  output: { path, filename: "webpack.cjs" },
-});
-process.stdout.write(
-  stats.toString("errors-warnings").replace(/^webpack compiled successfully$/, ""),
-);
+function withEsbuild(input, file, options) {
+  const common = { bundle: true, platform: "node", logLevel: "warning" };
+  return build({ ...common, ...options, entryPoints: [input], outfile: join(path, file) });
+}
+
+async function withWebpack(entry, filename) {
+  const stats = await promisify(webpack)({
+    entry,
+    target: "node",
+    mode: "production",
+    output: { path, filename },
+  });
+  process.stdout.write(
+    stats.toString("errors-warnings").replace(/^webpack compiled successfully$/, ""),
+  );
+}
+
+async function withRollup(input, file, plugins) {
+  const bundle = await rollup({ input, plugins, external: (id) => isBuiltin(id) });
+  await bundle.write({ file: join(path, file) });
+}
+
+// A whole application.
+await withEsbuild("bundled.mjs", "app/esbuild.cjs");
+await withEsbuild("bundled.mjs", "app/esbuild.mjs", { format: "esm", minify: true });
+await withWebpack("./bundled.mjs", "app/webpack.cjs");
+await withRollup("bundled.mjs", "app/rollup.mjs", [nodeResolve(), commonjs()]);
+
+// Programs that use one name. Rollup has no minifier, and gets no plugin for CommonJS.
+const minifier = { renderChunk: (code) => transform(code, { minify: true, format: "esm" }) };
+for (const name of readdirSync("small")) {
+  const input = `./small/${name}`;
+  await withEsbuild(input, `${name}/esbuild.mjs`, { format: "esm", minify: true });
+  await withWebpack(input, `${name}/webpack.cjs`);
+  await withRollup(input, `${name}/rollup.mjs`, [nodeResolve(), minifier]);
+}

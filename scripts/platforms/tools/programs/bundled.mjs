@@ -2,6 +2,7 @@
 import { connectStore, defaultStore, registeredTracer, schedule } from "quorate";
 import { createEtcdServer } from "quorate/etcd";
 import { freePorts } from "quorate/testing";
+import { required } from "./required.cjs";
 
 async function statusOf(url, body) {
   const response = await fetch(url, body && { method: "POST", body: JSON.stringify(body) });
@@ -10,6 +11,7 @@ async function statusOf(url, body) {
 }
 
 async function main() {
+  if (required.schedule !== schedule) throw new Error("require and import give two copies");
   const [port] = await freePorts(1);
   const origin = `http://127.0.0.1:${port}`;
   process.env.QUORATE_DISCOVER = "local";

@@ -1,4 +1,12 @@
-import { assert, at, type Entry, type LogIndex, type NodeId, type Term } from "@quorate/core";
+import {
+  assert,
+  at,
+  type Entry,
+  type LogIndex,
+  type NodeId,
+  recognizeCopies,
+  type Term,
+} from "@quorate/core";
 import {
   type CommandRegistry,
   type MemorySnapshots,
@@ -30,6 +38,10 @@ interface PositionTracker {
 
 /** The service behaves incorrectly, because of its state machine and not because of the replication. */
 export class AppDefect extends Error {
+  static {
+    recognizeCopies(this, "AppDefect");
+  }
+
   override readonly name = "AppDefect";
 }
 

@@ -1,0 +1,34 @@
+/** How large a minified bundle may be whose program uses one name of an entry. */
+export interface SizeLimit {
+  readonly specifier: string;
+  readonly name: string;
+  readonly bytesMax: number;
+}
+
+/** A small function of each entry that has one, and otherwise its smallest export. */
+export const sizeLimits: readonly SizeLimit[] = [
+  { specifier: "quorate", name: "findingKey", bytesMax: 431 },
+  { specifier: "quorate", name: "connectStore", bytesMax: 300_000 },
+  { specifier: "quorate/core", name: "isMember", bytesMax: 431 },
+  { specifier: "quorate/core", name: "RaftNode", bytesMax: 80_000 },
+  { specifier: "quorate/client", name: "ApiError", bytesMax: 6000 },
+  { specifier: "quorate/client", name: "connectStore", bytesMax: 300_000 },
+  { specifier: "quorate/server", name: "keyBytesMax", bytesMax: 431 },
+  { specifier: "quorate/server", name: "connectStore", bytesMax: 300_000 },
+  { specifier: "quorate/etcd", name: "importEtcd", bytesMax: 200_000 },
+  { specifier: "quorate/sim", name: "isWholeScenario", bytesMax: 431 },
+  { specifier: "quorate/testing", name: "SeededRandom", bytesMax: 431 },
+  { specifier: "quorate/wire", name: "encodedEntryBytes", bytesMax: 1500 },
+  { specifier: "quorate/wal", name: "markDiverged", bytesMax: 431 },
+  { specifier: "quorate/runtime", name: "findingKey", bytesMax: 431 },
+  { specifier: "quorate/clients", name: "isSignal", bytesMax: 431 },
+  { specifier: "quorate/wal/testing", name: "parseFileName", bytesMax: 431 },
+  { specifier: "quorate/runtime/clients", name: "isSignal", bytesMax: 431 },
+  { specifier: "quorate/runtime/testing", name: "SeededRandom", bytesMax: 431 },
+  { specifier: "quorate/server/testing", name: "splitTarget", bytesMax: 431 },
+];
+
+/** The program whose bundle `limit` is about. It prints the type of the name. */
+export function programOf({ specifier, name }: SizeLimit): string {
+  return `import { ${name} } from "${specifier}";\nconsole.log(typeof (globalThis.kept = ${name}));\n`;
+}
