@@ -96,8 +96,8 @@ async function measureMany(run: Run, peers: readonly HostSystem[]): Promise<Figu
 }
 
 /**
- * The memory of hosts whose groups have typed state, and have each taken a command. V8 may keep the garbage of
- * that work for 100 s, so this looks twice.
+ * The memory of hosts whose groups have typed state, and have each taken a command. V8 may keep the garbage
+ * of that work for 100 s, so this looks twice.
  */
 async function measureTyped({ dir, isQuick, log }: Run): Promise<Figure[]> {
   log(`${manyGroups} groups: ${typedProduct.name}`);

@@ -41,7 +41,7 @@ export class BatchFramer {
     const append = messages.length === 1 ? messages[0] : undefined;
     if (append?.kind !== "append-entries") return this.#newFrame(messages);
     for (let made = this.#latest; made !== undefined; made = made.earlier) {
-      if (isAlike(made.append, append)) return readdressed(made.frame, append.to, memory);
+      if (isAlike(made.append, append)) return readdressed(made.frame, append.to);
     }
     const frame = this.#newFrame(messages);
     this.#latest = { append, frame, earlier: this.#latest };
@@ -76,7 +76,7 @@ function isAlike(one: AppendEntries, other: AppendEntries): boolean {
 }
 
 /** `frame`, which carries one message, with `to` as the receiver of that. */
-function readdressed(frame: readonly Uint8Array[], to: NodeId, memory: FrameMemory): Uint8Array[] {
+function readdressed(frame: readonly Uint8Array[], to: NodeId): Uint8Array[] {
   const first = at(frame, 0);
   // The message follows its tag and its length.
   let lengthEnd = frameHeaderBytes + 1;

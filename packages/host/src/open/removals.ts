@@ -1,4 +1,4 @@
-import { hasCode, type NodeId, RaftError } from "@quorate/core";
+import { hasCode, type NodeId, RaftError, shown } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import type { Requests } from "../api/ports.ts";
@@ -50,9 +50,9 @@ export class Removals {
   obstacleOf(named: NameRecord): string {
     const removal = this.#pending.get(named.first);
     const hosts = removal === undefined ? [] : this.#blockingHosts(removal);
-    if (hosts.length === 0) return `the hosts to finish removing the group "${named.name}"`;
+    if (hosts.length === 0) return `the hosts to finish removing the group ${shown(named.name)}`;
     return (
-      `${hosts.length === 1 ? "host" : "hosts"} ${hosts.join(", ")} to stop the group "${named.name}", ` +
+      `${hosts.length === 1 ? "host" : "hosts"} ${hosts.join(", ")} to stop the group ${shown(named.name)}, ` +
       "whose name stays taken until most of its copies have stopped. The removal goes on by itself: " +
       "start or reconnect a host that is down, and restart one whose state machine hangs. If hosts are " +
       "lost for good, make sure that they are off, and call members.remove for each"
