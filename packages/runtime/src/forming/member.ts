@@ -19,9 +19,6 @@ export interface MemberHost extends Pick<ReporterHost, "about" | "onReceipt"> {
   readonly onBroken: (error: unknown) => void;
 }
 
-/** The longest step of time that counts as being without a leader, in milliseconds. The rest was a pause. */
-const stepMsMax = 2000;
-
 /** An instance's life under one id: it reports to the leader, and runs the autopilot while it is that. */
 export class Member<Query, Answer> {
   readonly replica: Replica<Query, Answer>;
@@ -97,7 +94,7 @@ export class Member<Query, Answer> {
 
   /** Whether it has run without a leader for some seconds. A pause of its own does not make it so. */
   get isStranded(): boolean {
-    return this.#isStopped || this.#leaderlessMs > stepMsMax;
+    return this.#isStopped || this.#leaderlessMs > times.step;
   }
 
   /** Whether it votes, as far as it knows. */
@@ -146,7 +143,7 @@ export class Member<Query, Answer> {
   /** Counts the time without a leader. Called every second or sooner. */
   count(): void {
     const now = this.#host.clock.now();
-    if (!this.isInTouch) this.#leaderlessMs += Math.min(now - this.#countedAt, stepMsMax);
+    if (!this.isInTouch) this.#leaderlessMs += Math.min(now - this.#countedAt, times.step);
     this.#countedAt = now;
   }
 

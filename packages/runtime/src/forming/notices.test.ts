@@ -17,3 +17,24 @@ test("the time without a leader in one group does not count against the next", (
   notices.onWait(waitFor("stranded", 5000, "the new group has no leader"));
   expect(codes).toEqual(["log_lost"]);
 });
+
+test("a pause of the process does not count as waiting", () => {
+  const clock = new ManualClock();
+  const reasons: string[] = [];
+  const notices = new Notices(
+    clock,
+    ({ reason }) => reasons.push(reason),
+    () => {},
+  );
+  const wait = waitFor("electing", 10_000, "there is no leader");
+  notices.onWait(wait);
+  // A development server blocks its event loop while it compiles.
+  clock.advance(60_000);
+  notices.onWait(wait);
+  expect(reasons).toEqual([]);
+  for (let second = 0; second < 10; second++) {
+    clock.advance(1000);
+    notices.onWait(wait);
+  }
+  expect(reasons).toEqual(["there is no leader"]);
+});

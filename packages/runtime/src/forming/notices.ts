@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import type { FormingEvent, FormingStatus } from "../api/forming.ts";
 import type { Clock } from "../api/ports.ts";
 import { shortOrigin } from "../explain/words.ts";
+import { times } from "./rules/limits.ts";
 import type { Wait } from "./rules/view.ts";
 
 /** How long all must be well before a cause is warned of again, in milliseconds. */
@@ -21,8 +22,8 @@ export class Notices {
   readonly #clock: Clock;
   readonly #warn: (error: RaftError) => void;
   readonly #onForming: (event: FormingEvent) => void;
-  /** When each cause came up, and whether it was warned of. Causes are few. */
-  readonly #causes = new Map<string, { readonly since: number; seenAt: number; isTold: boolean }>();
+  /** How long each cause has lasted, when it was last seen, and whether it was warned of. Causes are few. */
+  readonly #causes = new Map<string, { lastedMs: number; seenAt: number; isTold: boolean }>();
   #wait: Wait | undefined;
   #pairs: readonly string[] = [];
 
@@ -50,10 +51,11 @@ export class Notices {
       }
     }
     if (wait === undefined) return;
-    const cause = this.#causes.get(wait.cause) ?? { since: now, seenAt: now, isTold: false };
+    const cause = this.#causes.get(wait.cause) ?? { lastedMs: 0, seenAt: now, isTold: false };
     this.#causes.set(wait.cause, cause);
+    cause.lastedMs += Math.min(now - cause.seenAt, times.step);
     cause.seenAt = now;
-    if (cause.isTold || now - cause.since < wait.usualMs) return;
+    if (cause.isTold || cause.lastedMs < wait.usualMs) return;
     cause.isTold = true;
     this.#warn(new RaftError(wait.code, wait.reason));
   }

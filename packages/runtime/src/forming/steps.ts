@@ -136,7 +136,8 @@ export class Steps<Query, Reply> {
       stepOfMember({ ...own.card, member: standing }, settings.lossWaitMs, view);
     if (step.kind === "exchange") return this.#exchange();
     if (step.kind === "stay") return usual;
-    if (step.kind === "wait") return step;
+    // After a pause of its process, a leader has had no answer to its own report, but needs no election.
+    if (step.kind === "wait") return step.cause === "electing" && member.isLeader ? usual : step;
     if (step.kind === "join") return this.#join(step);
     await this.#exclusively(async () => {
       await replicas.replace();

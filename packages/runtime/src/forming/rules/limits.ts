@@ -25,6 +25,8 @@ export const times = {
   report: 2000,
   /** How long without an answer from a leader until a member looks for its group. */
   stranded: 5000,
+  /** How much of the time between two looks counts as waiting. During the rest, the process did not run. */
+  step: 2000,
   /** How long a member that starts waits for the cards of the others, before it opens its log. */
   returning: 1000,
   /** How long a member with a folder from a pool is without a leader until it gives that back. */
