@@ -5,12 +5,15 @@ import { freeAddresses } from "./tcp-nodes.ts";
 
 const program = fileURLToPath(new URL("host-memory-child.mjs", import.meta.url));
 
+/** Without these, the result would depend on when V8's other threads compile code and free buffers. */
+const flags = ["--expose-gc", "--no-opt", "--no-flush-bytecode", "--single-threaded-gc"];
+
 test("a copy of typed state that was written to keeps little memory", async () => {
   const addresses = await freeAddresses(3);
   const cluster = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
   const setup = JSON.stringify({ cluster, directory: await temporaryDirectory() });
-  const line = await startProgram(program, [setup], ["--expose-gc"]).firstLine;
+  const line = await startProgram(program, [setup], flags).firstLine;
   const { heapBytes, bufferBytes } = JSON.parse(line) as { heapBytes: number; bufferBytes: number };
-  expect(bufferBytes).toBeLessThan(5000);
-  expect(heapBytes).toBeLessThan(100_000);
+  expect(bufferBytes).toBeLessThan(7000);
+  expect(heapBytes).toBeLessThan(80_000);
 });

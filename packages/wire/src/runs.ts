@@ -127,7 +127,7 @@ export function recordsAround(entries: readonly Entry[]): Uint8Array[] | undefin
 }
 
 /** The least and the most bytes that records share a buffer of. Each is twice as long as the one before. */
-const sharedBytesMin = 1024;
+const sharedBytesMin = 256;
 const sharedBytesMax = 64 * 1024;
 /** Records of up to this many bytes share a buffer. */
 const recordBytesMax = sharedBytesMax / 8 + 64;

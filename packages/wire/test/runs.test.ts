@@ -121,7 +121,7 @@ test("short commands share buffers, which begin small and stay short", () => {
   const sizes = [...new Set(all.map(({ data }) => data.buffer))].map(
     (one) => one.byteLength / 1024,
   );
-  expect(sizes).toEqual([1, 2, 4, 8, 16, 32, 64, 64, 64]);
+  expect(sizes).toEqual([0.25, 0.5, 1, 2, 4, 8, 16, 32, 64, 64, 64]);
 });
 
 test("runs hold on to a limited amount of memory", () => {

@@ -2,7 +2,7 @@ import { joinChunks } from "@quorate/core";
 import { malformed } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import type { CardBatch } from "./bundle.ts";
-import { type Card, decodeCards, encodeCard } from "./card.ts";
+import { type Card, decodeCards, encodeCard, sharingWith } from "./card.ts";
 
 /** A batch takes no more cards once it has this many bytes. */
 const batchBytesMax = 32 * 1024;
@@ -68,7 +68,7 @@ export class CardExchange {
     this.#receivedCount = number;
     for (const [group, card] of changes) {
       if (card === undefined) this.#theirs.delete(group);
-      else this.#theirs.set(group, card);
+      else this.#theirs.set(group, sharingWith(this.#theirs.get(group), card));
     }
     if (this.#theirs.size > cardCountMax) throw malformed(`over ${cardCountMax} groups are shown`);
     return changes.map(([group]) => group);

@@ -1,5 +1,5 @@
 // What a copy tells the copy on another host about itself. See `FORMAT.md`.
-import { type NodeId, none } from "@quorate/core";
+import { type NodeId, none, sameBytes } from "@quorate/core";
 import type { IdlePoint } from "@quorate/runtime";
 import {
   encodeOrigin,
@@ -81,6 +81,27 @@ export function decodeCards(batch: Uint8Array): CardChange[] {
     else reader.skipUnknown(tag, 1);
   }
   return changes;
+}
+
+/**
+ * `card`, with the objects of the `earlier` one for the parts that are equal. A card changes whenever its
+ * group wakes or comes to rest. Without this, a host would keep each part twice, and leave the parts of every
+ * card behind as garbage that has lived too long to be collected soon.
+ */
+export function sharingWith(earlier: Card | undefined, card: Card): Card {
+  if (earlier === undefined) return card;
+  const { incarnation, origin, wanted } = earlier;
+  const hasSameOrigin =
+    origin !== undefined &&
+    card.origin !== undefined &&
+    sameBytes(origin.id, card.origin.id) &&
+    origin.founders.join() === card.origin.founders.join();
+  return {
+    ...card,
+    incarnation: sameBytes(incarnation, card.incarnation) ? incarnation : card.incarnation,
+    origin: hasSameOrigin ? origin : card.origin,
+    wanted: wanted.join() === card.wanted.join() ? wanted : card.wanted,
+  };
 }
 
 function readCard(reader: ProtoReader): CardChange {

@@ -197,7 +197,7 @@ export class RunningHost implements Host {
   #handleOf<Query, Answer>(group: HostedGroup): Replica<Query, Answer> {
     let handle = this.#handles.get(group);
     if (handle === undefined || handle.status().state === "closed") {
-      handle = this.#parts.router.replicaOf(group, { ...group.definition?.limits, host: this.id });
+      handle = this.#parts.router.replicaOf(group, { host: this.id, ...group.definition?.limits });
       this.#handles.set(group, handle);
     }
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its state machine has these types

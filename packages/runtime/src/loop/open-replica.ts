@@ -86,7 +86,7 @@ async function open<Query, Answer>(
   let loop: ReplicaLoop<Query, Answer> | undefined;
   try {
     const counted = new CountedNetwork(network);
-    const opened = { ...(await begin(complete, wal)), network: counted };
+    const opened = { network: counted, ...(await begin(complete, wal)) };
     checkWanted(signal);
     disk.release();
     loop = new ReplicaLoop({ ...complete, network: counted }, opened, wal.storage.entries);

@@ -391,11 +391,11 @@ export class ReplicaParts<Query, Answer> {
     const registry = registryOf(stateMachine);
     if (registry === undefined) return undefined;
     return new CommandGate(registry, {
-      ...this.#callsHost(),
       tickMs,
       propose: (command, reply) =>
         this.proposals.submit(command, callTimeoutMs, undefined, reply, reply),
       onChanged: () => this.proposals.retry(),
+      ...this.#callsHost(),
     });
   }
 

@@ -116,7 +116,7 @@ export class Survey {
     const code = result.ok ? undefined : result.code;
     if (name !== undefined) peer.probed?.set(name, code !== "invalid_argument");
     else if (result.ok) {
-      peer.answer = { ...decodeAbilities(result.result), isPartial: false };
+      peer.answer = { isPartial: false, ...decodeAbilities(result.result) };
     } else if (peer.probed === undefined && (code === "unknown_message" || code === "not_leader")) {
       peer.probed = new Map();
       this.#ask(from, peer);
