@@ -190,6 +190,29 @@ test("a job is overdue while a slot waits, and after a missed one until it runs"
   expect(await codes()).toEqual([]);
 });
 
+test.for([
+  ["the next slot", [7000]],
+  ["a slot of next year", [year + 2000, year + 7000]],
+] as const)(
+  "a job is not overdue for %s, once a clock that skipped it is right",
+  async ([, jumps]) => {
+    const { start, until, seconds, codes } = await operated({ lateMsMax: 1000, catchUp: false });
+    const only = start(0, "5000");
+    await until(0.5);
+    for (const [count, aheadMs] of jumps.entries()) {
+      only.aheadMs = aheadMs;
+      await until(1.5 + count);
+      expect(await codes()).toEqual(["job_overdue"]);
+    }
+    only.aheadMs = 0;
+    await until(4.5);
+    expect(await codes()).toEqual([]);
+    await until(5.5);
+    expect(seconds()).toEqual([5]);
+    expect(await codes()).toEqual([]);
+  },
+);
+
 test("foreign values are a finding of their job, and hide no other", async () => {
   const { start, until, store, call } = await operated();
   start();

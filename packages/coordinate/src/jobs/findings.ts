@@ -130,8 +130,9 @@ function stuckRun({ running, recent }: Job, { time, timeoutMs, slotAfter }: JobF
 function lateSlot(job: Job, { time, missedSlot }: JobFacts): string | undefined {
   const due = Math.min(job.nextSlot ?? Infinity, ...job.requested);
   if (time - due > overdueMs) return `has yet to start its slot of ${timeText(due)}`;
-  if (missedSlot === undefined) return undefined;
-  const hasRunSince = [...job.running, ...job.recent].some(({ slot }) => slot > missedSlot);
+  // A clock that was ahead may have skipped a slot to which the job has been turned back since.
+  if (missedSlot === undefined || missedSlot >= (job.nextSlot ?? Infinity)) return undefined;
+  const hasRunSince = [...job.running, ...job.recent].some(({ slot }) => slot >= missedSlot);
   return hasRunSince
     ? undefined
     : `has missed its slot of ${timeText(missedSlot)}, and not run since`;
