@@ -3,8 +3,8 @@ import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { Cluster } from "./cluster.ts";
 
-test("a way on which large packets get lost is told, even without a leader", async () => {
-  const cluster = new Cluster(3);
+test("a way on which large packets get lost is told while it is in use, even without a leader", async () => {
+  const cluster = new Cluster(5);
   const inner = cluster.hub.network(1);
   const network: Network = {
     open: (receiver, incarnation) => inner.open(receiver, incarnation),
@@ -14,13 +14,17 @@ test("a way on which large packets get lost is told, even without a leader", asy
     setRemoved: (ids) => inner.setRemoved(ids),
     close: () => inner.close(),
   };
-  await cluster.start(1, new MemoryDisk(), { network });
-  const [one] = cluster.members;
-  if (one === undefined) return expect.unreachable();
-  const lost = explain(one.replica.status()).find(({ code }) => code === "packets_lost");
+  const { replica } = await cluster.start(1, new MemoryDisk(), { network });
+  await cluster.start(3);
+  const finding = () => explain(replica.status()).find(({ code }) => code === "packets_lost");
+  await cluster.until(() => replica.status().connected.includes(3));
+  const lost = finding();
   expect([lost?.severity, lost?.peers]).toEqual(["warning", [3]]);
   expect(lost?.message).toContain("Large packets from node 1 do not seem to reach node 3.");
   expect(lost?.remedy).toContain("Check the MTU of every network on the way from node 1 to node 3");
+  cluster.hub.isolate(3);
+  await cluster.until(() => !replica.status().connected.includes(3));
+  expect(finding()).toBeUndefined();
   await cluster.close();
 });
 

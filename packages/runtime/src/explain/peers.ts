@@ -91,7 +91,10 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
 
 /** Problems on the way to other members, whether or not there is a leader. */
 export function explainLinks({ id, peers }: ReplicaStatus): readonly Finding[] {
-  const narrow = peers.filter(({ isNarrow }) => isNarrow === true).map((contact) => contact.id);
+  // A network remembers a narrow way beyond the connection, but nothing is known of a peer that is away.
+  const narrow = peers
+    .filter(({ connected, isNarrow }) => connected && isNarrow === true)
+    .map((contact) => contact.id);
   if (narrow.length === 0) return [];
   const others = nodes(narrow);
   return [
