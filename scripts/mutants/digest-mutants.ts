@@ -99,7 +99,7 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: digests,
-        find: "    if (this.#own.length > 0) this.#tell([peer]);\n",
+        find: "    if (this.#own.length > 0 || this.#wasRestored) this.#tell([peer]);\n",
         replace: "    if (this.#own.length < 0) this.#tell([peer]);\n",
       },
     ],

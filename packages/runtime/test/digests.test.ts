@@ -1,11 +1,22 @@
+import { explain } from "@quorate/runtime";
 import { crc32c } from "@quorate/wire";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
-import { Cluster, type Member } from "./cluster.ts";
-import { bytesOf, Journal } from "./journal.ts";
+import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
+import { bytesOf, Journal, textOf } from "./journal.ts";
 
 /** A journal that says what it holds. It may be made to hold what no command put there. */
 class DigestedJournal extends Journal {
+  readonly snapshots = {
+    kind: "memory" as const,
+    save: () => [bytesOf(JSON.stringify(this.commands))],
+    restore: async (chunks: AsyncIterable<Uint8Array>) => {
+      let text = "";
+      for await (const chunk of chunks) text += textOf(chunk);
+      this.commands.splice(0, Infinity, ...(JSON.parse(text) as string[]));
+    },
+  };
+
   digest(): Uint8Array {
     const bytes = new Uint8Array(4);
     new DataView(bytes.buffer).setUint32(0, crc32c(bytesOf(this.commands.join("\n"))));
@@ -16,11 +27,14 @@ class DigestedJournal extends Journal {
 const digestEveryCount = 8;
 
 /** A group of so many, led, whose states are compared at every eighth index. */
-async function newGroup(size: number): Promise<{
+async function newGroup(
+  size: number,
+  options: ClusterOptions = {},
+): Promise<{
   readonly cluster: Cluster;
   readonly machineOf: (member: Member) => DigestedJournal;
 }> {
-  const cluster = new Cluster(size, { digestEveryCount });
+  const cluster = new Cluster(size, { digestEveryCount, ...options });
   const machines = new Map<number, DigestedJournal>();
   for (const id of cluster.voters) {
     const stateMachine = new DigestedJournal();
@@ -112,6 +126,45 @@ test("of two voters that differ both go on, and both say so", async () => {
     });
     expect(divergedIn(member)).toContainEqual(expect.objectContaining({ wrong: [] }));
   }
+  await cluster.close();
+});
+
+test("a difference is no longer reported once a snapshot has replaced the state", async () => {
+  const { cluster, machineOf } = await newGroup(5, {
+    digestEveryCount: 32,
+    snapshotTailBytes: 0,
+    snapshotKeepBytesMax: 0,
+  });
+  const { hub, leader } = cluster;
+  const [wrong, witness, ...spares] = cluster.followers;
+  if (wrong === undefined || witness === undefined) throw new Error("there are followers");
+  const reports = ({ replica }: Member): boolean =>
+    explain(replica.status()).some(({ code }) => code === "states_differ");
+  /** Lets `members` return when the log no longer has what they lack. */
+  const restore = async (members: readonly Member[]): Promise<void> => {
+    await cluster.write(leader, "x");
+    const index = leader.replica.status().appliedIndex;
+    await cluster.run(3000);
+    const snapshot = new Watched(leader.replica.snapshot());
+    await cluster.until(() => snapshot.code === "resolved");
+    for (const { id } of members) hub.join(id, leader.id);
+    await cluster.until(() => members.every((one) => one.replica.status().appliedIndex >= index));
+    await cluster.run(300);
+  };
+  // Without the digests of the spares, no majority can stop the replica that is wrong.
+  for (const { id } of spares) hub.isolate(id);
+  machineOf(wrong).commands.push("what nobody wrote");
+  while (leader.replica.status().appliedIndex < 32) await cluster.write(leader, "x");
+  await restore(spares);
+  expect([leader, witness].map(reports)).toEqual([true, true]);
+
+  hub.isolate(wrong.id);
+  await restore([wrong]);
+  expect(machineOf(wrong).commands).toEqual(machineOf(leader).commands);
+  expect([leader, witness].map(reports)).toEqual([false, true]);
+  hub.join(wrong.id, witness.id);
+  await cluster.run(300);
+  expect(reports(witness)).toBe(false);
   await cluster.close();
 });
 

@@ -97,6 +97,8 @@ export class Digests {
   readonly #reported = new Map<LogIndex, string>();
   /** Settles when the disk is marked, or marking it has failed; never rejects. */
   #marking: Promise<void> = Promise.resolve();
+  /** Whether a snapshot has replaced the state, so that others may hold digests of an earlier one. */
+  #wasRestored = false;
   #isStopped = false;
 
   constructor(options: DigestsOptions, host: DigestsHost) {
@@ -141,10 +143,16 @@ export class Digests {
     this.#host.interrupt({ run: () => this.#take(index, term), onStopped: () => {} });
   }
 
-  /** The state was replaced with another one, of which there is no digest yet. */
+  /**
+   * The state was replaced with another one, of which there is no digest yet. The others are sent the empty
+   * list, or they would go on reporting a difference from a state that no longer exists.
+   */
   onRestored(): void {
     this.#own = [];
     this.#reported.clear();
+    if (this.#everyCount === 0) return;
+    this.#wasRestored = true;
+    this.#tell(this.#others());
   }
 
   /** `from` sent its digests. Throws `malformed`. Ignored if it is not a member. */
@@ -160,7 +168,7 @@ export class Digests {
 
   /** A connection to `peer` was made. It may have missed earlier digests. */
   onConnected(peer: NodeId): void {
-    if (this.#own.length > 0) this.#tell([peer]);
+    if (this.#own.length > 0 || this.#wasRestored) this.#tell([peer]);
   }
 
   /** Stops comparing. Resolves when nothing is left running. */
