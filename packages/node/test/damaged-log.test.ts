@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Entry } from "@quorate/core";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -11,18 +11,23 @@ const stateMachine = {
   query: () => undefined,
 };
 
-/** The options of a group of one, in whose log a bit of the command "precious" has flipped. */
+/** Flips a bit of the command "precious" in the log. */
+async function damage(dataDir: string): Promise<void> {
+  const path = join(dataDir, "0000000000000001.wal");
+  const bytes = await readFile(path);
+  const offset = bytes.indexOf("precious");
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
+  await writeFile(path, bytes);
+}
+
+/** The options of a group of one whose log is damaged. */
 async function damagedGroupOfOne() {
   const [own = "", other = ""] = await freeAddresses(2);
   const options = { id: 1, cluster: { 1: own }, dataDir: await temporaryDirectory(), stateMachine };
   const replica = await startReplica(options);
   await replica.propose("precious", { timeoutMs: 60_000 });
   await replica.close();
-  const path = join(options.dataDir, "0000000000000001.wal");
-  const bytes = await readFile(path);
-  const offset = bytes.indexOf("precious");
-  bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
-  await writeFile(path, bytes);
+  await damage(options.dataDir);
   return { options, cluster: { 1: own, 2: other } };
 }
 
@@ -41,4 +46,29 @@ test("a member that waits for others to repair its log says so", async () => {
     startReplica({ ...options, cluster, onError, repairTimeoutMs: 100 }),
   ).rejects.toThrow("none of the other members could prove what was there");
   expect(told).toEqual([expect.stringContaining("its start waits until another member supplies")]);
+});
+
+test("a group that began with one member and grew repairs the log of that member", async () => {
+  const [own = "", other = ""] = await freeAddresses(2);
+  const common = { stateMachine, onError: () => {} };
+  const deadline = { timeoutMs: 60_000 };
+  const options = { id: 1, cluster: { 1: own }, dataDir: await temporaryDirectory(), ...common };
+  const founder = await startReplica(options);
+  await founder.propose("precious", deadline);
+  const joiner = await startReplica({
+    id: 2,
+    cluster: { 1: own, 2: other },
+    join: true,
+    dataDir: await temporaryDirectory(),
+    ...common,
+  });
+  onTestFinished(() => joiner.close());
+  await founder.members.add({ id: 2, address: other }, deadline);
+  await founder.close();
+  await damage(options.dataDir);
+  // Neither the options nor a snapshot name node 2: only the changes in the log do.
+  const lenders: unknown[] = [];
+  const again = await startReplica({ ...options, onMended: ({ lent }) => lenders.push(lent?.by) });
+  await again.close();
+  expect(lenders).toEqual([2]);
 });
