@@ -10,6 +10,7 @@ export { isPromiseLike } from "./api/state-machine.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noMemory } from "./calls/memory-guard.ts";
 export { instancesOf, type NextLoss, nextLoss, type SeatedInstance } from "./explain/loss.ts";
+export { repairWarning } from "./explain/repair.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
 export { overdueMs } from "./explain/words.ts";

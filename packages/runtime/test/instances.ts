@@ -164,6 +164,8 @@ export class Instances extends VirtualTime {
     let peers: readonly Peer[] = [];
     return {
       setOrigin: (origin) => {
+        // After the repair of a log, the replica tells it again.
+        if (below !== undefined) return;
         const hub = this.#hubs.get(hexOf(origin.id)) ?? new LoopbackHub(this.clock);
         this.#hubs.set(hexOf(origin.id), hub);
         this.#nodes.set(address, { hub, id });

@@ -313,6 +313,7 @@ export class HostedGroup implements GroupPlace {
       stateMachine: this.#machine,
       disk,
       random,
+      onMissing: limits.onMissing ?? troubles.onMissingOf(this.name, this.id, this.#node),
     };
   }
 

@@ -1,6 +1,9 @@
-import type { Clock } from "@quorate/runtime";
+import type { NodeId } from "@quorate/core";
+import { type Clock, type Missing, repairWarning } from "@quorate/runtime";
+import { type GroupId, hostOf } from "../api/ids.ts";
 import { errorForHosts } from "../observe/advice.ts";
 import { groupsNamed } from "../observe/words.ts";
+import { directoryOf } from "./directories.ts";
 
 /** Makes the error for a cause. `groups` names those that it concerns, such as `the group "orders"`. */
 export type Explanation = (groups: string) => Error;
@@ -28,6 +31,16 @@ export class Troubles {
     if (!this.#notedAt.has(cause)) this.#untold.set(cause, { names: new Set(), explain });
     this.#notedAt.set(cause, this.#clock.now());
     if (name !== undefined) this.#untold.get(cause)?.names.add(name);
+  }
+
+  /** The `onMissing` of the copy `node` of a group. Each damaged place is a cause of its own. */
+  onMissingOf(name: string, group: GroupId, node: NodeId): (missing: Missing) => void {
+    return (missing) => {
+      const place = `${directoryOf(group, node)}/${missing.place}`;
+      this.note(`repair ${place}`, name, (groups) =>
+        repairWarning(`${groups} on host ${hostOf(node)}`, { ...missing, place }),
+      );
+    };
   }
 
   /** Tells what is new since the last call. */

@@ -1,5 +1,11 @@
 import { hasCode, type NodeId, RaftError } from "@quorate/core";
-import { checkWanted, openReplica, type Replica, validateWithoutNetwork } from "@quorate/runtime";
+import {
+  checkWanted,
+  openReplica,
+  repairWarning,
+  type Replica,
+  validateWithoutNetwork,
+} from "@quorate/runtime";
 import type { Host } from "../api/host.ts";
 import { hostIdMax } from "../api/ids.ts";
 import type { OpenHostOptions } from "../api/options.ts";
@@ -41,7 +47,11 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
   validateWithoutNetwork(setup);
   const definitions = new Definitions(options, setup);
   const links = openLinks({ id, network, clock, random, tickMs, electionTimeoutTicks });
-  const replica = await openReplica({ ...setup, network: links.catalogNetwork });
+  const replica = await openReplica({
+    ...setup,
+    network: links.catalogNetwork,
+    onMissing: (missing) => onError(repairWarning(`the catalog on host ${id}`, missing)),
+  });
   await replayed(replica, options);
 
   const catalog = new Catalog(replica, machine, { clock, electionMs });

@@ -6,10 +6,10 @@ import {
   checkWanted,
   type CompleteMemoryOptions,
   type Disk,
-  type Missing,
   openReplica,
   type ReadOptions,
   registryOf,
+  repairWarning,
   type Replica,
   type ReplicaEvent,
   type ReplicaMembers,
@@ -94,7 +94,7 @@ async function start<Query, Answer>(
   const mayEnd = isGuest && addresses.size === 1;
   const replica = await openInDirectory(dataDir, onFlightRecord, {
     ...rest,
-    onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(id, missing))),
+    onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(`node ${id}`, missing))),
     stateMachine,
     voters: rest.join === true ? [] : [...addresses.keys()],
     addresses: rest.join === true ? new Map() : addresses,
@@ -220,13 +220,4 @@ class LockedReplica<Query, Answer> implements Replica<Query, Answer> {
       await this.#lock.release();
     }
   }
-}
-
-/** Says why the start does not go on, to a program that has no `onMissing` of its own. */
-function repairWarning(id: number, { place, first, last }: Missing): RaftError {
-  return new RaftError(
-    "corrupt",
-    `the log of node ${id} is damaged (${place}), and its start waits until another member supplies the ` +
-      `entries ${first} to ${last}: see that the other members run, and replace this disk afterwards`,
-  );
 }

@@ -1,7 +1,9 @@
 import { assert, type NodeId } from "@quorate/core";
 import type { LibraryCompanion } from "../api/companion.ts";
+import type { Missing } from "../api/repair.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 import { noCompanion } from "../calls/companion-link.ts";
+import { repairWarning } from "../explain/repair.ts";
 import { openInstanceReplica } from "../loop/open-replica.ts";
 import type { ReplicaFacade } from "./facade.ts";
 import { Member, type MemberHost } from "./member.ts";
@@ -35,7 +37,7 @@ export class Replicas<Query, Answer> {
 
   /** Starts the replica of the log on the disk. Rejects as `openReplica` does. */
   async open(id: NodeId): Promise<Member<Query, Answer>> {
-    const { endpoint, stateMachine } = this.#options;
+    const { endpoint, stateMachine, onMissing, warn } = this.#options;
     if (this.#blank === undefined) this.#blank = await saved(stateMachine);
     else await restore(stateMachine, this.#blank);
     let member: Member<Query, Answer> | undefined;
@@ -50,6 +52,7 @@ export class Replicas<Query, Answer> {
       network,
       leadsAlone: true,
       companion: this.#companion(),
+      onMissing: onMissing ?? ((missing: Missing) => warn(repairWarning(`node ${id}`, missing))),
     };
     await openInstanceReplica(options, {
       start: (link) => {

@@ -191,7 +191,7 @@ export interface ReplicaOptions<Query, Answer>
    * Called when entries are missing from the log, before other members are asked for them, which can take up
    * to `repairTimeoutMs`. `onMended` follows once they are restored. Must not throw.
    *
-   * @default `startReplica` tells its `onError`; `openReplica` tells nobody
+   * @default `startReplica` and hosts tell their `onError`; `openReplica` tells nobody
    */
   readonly onMissing?: (missing: Missing) => void;
 

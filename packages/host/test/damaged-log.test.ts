@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import { turnBitOf } from "../../runtime/test/rot.ts";
+import { Cluster, found, words } from "./cluster.ts";
+
+/** Three hosts with a group. Host 3 is down, and a bit of `text` has flipped in one of its directories. */
+async function damagedHost(directory: "catalog" | "copy", text: string): Promise<Cluster> {
+  const cluster = await Cluster.start(3);
+  const replica = await cluster.onAll((host) => host.replica("orders", words));
+  await cluster.run(replica.propose("precious"));
+  // Damage in the last batch could be taken for a write that was torn.
+  await cluster.onAll((host) => host.replica("later", words));
+  await cluster.run(replica.propose("more"));
+  await cluster.pass(2000);
+  cluster.kill(3);
+  const name = directory === "copy" ? found(cluster.directoriesOf(3)[0]) : directory;
+  await turnBitOf(found(cluster.disksOf(3).directories.get(name)), text);
+  return cluster;
+}
+
+test.for([
+  ["copy", "precious", /^3 corrupt: the log of the group "orders" on host 3 is damaged \(group-/],
+  ["catalog", "orders", /^3 corrupt: the log of the catalog on host 3 is damaged \(/],
+] as const)("a host says once that its %s waits for a repair", async ([directory, text, told]) => {
+  const cluster = await damagedHost(directory, text);
+  const host = await cluster.start(3, { groups: () => words });
+  const replica = await cluster.run(host.replica("orders", words));
+  await cluster.pass(5000);
+  const { answer } = await cluster.run(replica.read(undefined, { consistency: "local" }));
+  expect(answer).toEqual(["precious", "more"]);
+  expect(cluster.errors).toEqual([expect.stringMatching(told)]);
+  expect(cluster.errors[0]).toContain("its start waits until another member supplies");
+});
+
+test("a copy with an onMissing of its own tells only that", async () => {
+  const cluster = await damagedHost("copy", "precious");
+  const places: string[] = [];
+  const limits = { onMissing: ({ place }: { place: string }) => void places.push(place) };
+  await cluster.start(3, { groups: () => words, limits });
+  await cluster.pass(5000);
+  expect(places).toHaveLength(1);
+  expect(cluster.errors).toEqual([]);
+});
