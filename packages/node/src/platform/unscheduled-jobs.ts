@@ -1,6 +1,7 @@
 import { warnOfUnscheduledJobs } from "@quorate/coordinate";
 import { type AbortSignalLike, type Replica, whenAborted } from "@quorate/runtime";
 import { Connection, type StoreMember } from "@quorate/store";
+import { GuestClock } from "../system/clock.ts";
 import type { Warn } from "../system/warnings.ts";
 import { storePlatform } from "./store.ts";
 
@@ -15,6 +16,8 @@ export function watchJobs(
   // Format 1 has no jobs.
   const isLeader = (): boolean =>
     replica.status().leader === replica.id && member.status().format.used > 1;
-  const watch = warnOfUnscheduledJobs(new Connection(member, storePlatform({ warn })), isLeader);
+  // Only the timers of this clock can let the process end.
+  const platform = storePlatform({ warn, clock: new GuestClock() });
+  const watch = warnOfUnscheduledJobs(new Connection(member, platform), isLeader);
   whenAborted(stopped, () => watch.cancel());
 }

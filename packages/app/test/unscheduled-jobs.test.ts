@@ -1,0 +1,22 @@
+import { expect, onTestFinished, test } from "vitest";
+import { hastenLooksAtJobs, unscheduledJob } from "../../node/test/unscheduled-job.ts";
+import { until } from "../../node/test/until.ts";
+import { openStore } from "../src/open-store.ts";
+import { startNode } from "./node-process.ts";
+
+test("a store tells its onError of a job that no process schedules", async () => {
+  hastenLooksAtJobs();
+  const told: string[] = [];
+  const onError = (error: Error): number => told.push(error.message);
+  const store = await openStore({ inMemory: true, callTimeoutMs: 600_000, onError });
+  onTestFinished(() => store.close());
+  await store.as("text").put(unscheduledJob.key, unscheduledJob.value);
+  await until("it is told", () => told.length > 0);
+  expect(told).toEqual([expect.stringContaining('no process schedules job "report"')]);
+});
+
+test("looking at the jobs keeps no program alive", async () => {
+  const script = `import { openStore } from "quorate"; await openStore({ inMemory: true });`;
+  const program = startNode(["--input-type=module", "--eval", script], {});
+  expect([await program.closed, program.output]).toEqual([[0, null], ""]);
+});
