@@ -54,10 +54,10 @@ longTest("lock and lead say who keeps them waiting", async () => {
   const store = await connected([url]);
   await store.lock("x");
   await run(url, "lead x", "echo leads; sleep 100").printed();
-  const refused = run(url, "lock x --wait-ms 0 --timeout-ms 600000", "true");
+  const refused = run(url, "lock x --wait-ms 0 --timeout-ms 60000", "true");
   expect(await refused.status).toBe(6);
   expect(refused.errors.join("")).toMatch(`:${process.pid}" since 2`);
-  const waiters = ["lock", "lead"].map((kind) => run(url, `${kind} x --timeout-ms 600000`, "true"));
+  const waiters = ["lock", "lead"].map((kind) => run(url, `${kind} x --timeout-ms 60000`, "true"));
   for (const { errors } of waiters) {
     await until("it says so", () => errors.join("").endsWith("\n"));
     expect(errors.join("")).toMatch(
