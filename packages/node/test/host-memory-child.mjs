@@ -11,8 +11,9 @@ const cart = replicated({
   commands: { add: ({ items }, user, item) => void items.set(user, item) },
   queries: { size: ({ items }) => items.size },
 });
-// No election may add entries to the logs, however slow the machine is.
-const options = { cluster, tickMs: 1000 };
+// No election may add entries to the logs, however slow the machine is. Nor may a warning about
+// its slowness take the place of the result.
+const options = { cluster, tickMs: 1000, onError: () => {} };
 const hosts = await Promise.all(
   [1, 2, 3].map((id) => startHost({ id, dataDir: join(directory, `${id}`), ...options })),
 );
