@@ -5,7 +5,7 @@ import type { CodeSplittingOptions } from "rolldown";
 /** Code that is mostly loaded together. */
 export const commonJsChunks: CodeSplittingOptions = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
-  errors: /packages\/core\/src\/(errors|given)\./,
+  errors: /packages\/core\/src\/(errors|given|shown)\./,
   core: /packages\/core\/src\//,
   // The simulator of the core alone.
   "sim-stage":
@@ -23,7 +23,8 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
     /packages\/(store\/src\/(model\/|front\/|mirror\/|group\/(activities|waiters))|coordinate\/src\/)/,
   store: /packages\/(store|typed)\/src\//,
   // What a client needs of the adapters.
-  "node-clients": /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|common-name))/,
+  "node-clients":
+    /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|common-name|certificate-problem)|system\/variables\.)/,
   address: /node\/src\/addresses\/address\./,
   "node-store": /node\/src\/platform\/(store|jobs)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/)/,

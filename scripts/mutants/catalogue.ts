@@ -18,6 +18,7 @@ import { memberMutants } from "./member-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { progressMutants } from "./progress-mutants.ts";
 import { recyclingMutants } from "./recycling-mutants.ts";
+import { doubtMutants } from "./doubt-mutants.ts";
 import { repairMutants } from "./repair-mutants.ts";
 import { spotMutants, stuckMutants } from "./replica-mutants.ts";
 import { commitMutants } from "./replication-mutants.ts";
@@ -51,6 +52,7 @@ export const catalogue: readonly Mutant[] = [
   ...restartMutants,
   ...logMutants,
   ...recyclingMutants,
+  ...doubtMutants,
   ...repairMutants,
   ...snapshotMutants,
   ...compactionMutants,

@@ -14,8 +14,8 @@ export const recyclingMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/segments/sectors.ts",
-        find: "isStale = isEarlierFill(header, last) || ",
-        replace: "isStale = ",
+        find: "isStale = isEarlierFill(header, last);",
+        replace: "isStale = false;",
       },
     ],
     why: "What an earlier segment left in a file is read, and looks like damage.",
@@ -78,8 +78,8 @@ export const recyclingMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/segments/sectors.ts",
-        find: "(header.isSparse && last.every(isZero))",
-        replace: "last.every(isZero)",
+        find: "header.isSparse && offset",
+        replace: "offset",
       },
     ],
     why: "In a file that was filled, a sector of zeros makes an acknowledged batch look torn.",

@@ -287,7 +287,7 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "mayVoteFor(state, message.from) && isUpToDate(message.last, state.log.last);",
+        find: "mayVoteFor(state, message.from) && isFitToLead(state, message.last);",
         replace: "mayVoteFor(state, message.from);",
       },
     ],

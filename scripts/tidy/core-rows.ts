@@ -29,6 +29,7 @@ export const coreRows: readonly Row[] = [
   { name: "input and output", files: ["options.ts", "ready.ts"] },
   { name: "parts of the state", files: ["complete-options.ts", "outbox.ts"] },
   { name: "state", files: ["state.ts"] },
+  { name: "what may be lost", files: ["doubt.ts"] },
   {
     name: "on the state",
     files: ["roles.ts", "status.ts", "copy-state.ts", "fingerprint.ts", "validate-message.ts"],

@@ -1,3 +1,4 @@
+import { doubtedEntry, noteOtherLog } from "./doubt.ts";
 import { type EntryId, idOf, isUpToDate } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import { mustSync } from "./hard-state.ts";
@@ -65,15 +66,13 @@ export function campaign(state: RaftState): void {
     return;
   }
   becomePreCandidate(state);
+  const { id: from, term, outbox } = state;
   const last = idOf(state.log.last);
+  // The request shows that this node has left all earlier terms, which a crash must not undo.
+  const isTermDurable = state.persistedHardState.term === term;
+  const messages = isTermDurable ? outbox.messages : outbox.messagesAfterPersist;
   for (const to of otherVoters(state)) {
-    state.outbox.messages.push({
-      kind: "pre-vote",
-      from: state.id,
-      to,
-      term: state.term + 1,
-      last,
-    });
+    messages.push({ kind: "pre-vote", from, to, term: term + 1, last });
   }
   tallyPreVotes(state);
 }
@@ -169,7 +168,8 @@ export function forgetLeader(state: RaftState): NodeId {
  * much to the deposed leader of its own term, whose log has other entries there.
  */
 export function onPreVote(state: RaftState, message: PreVote): void {
-  const granted = message.term > state.term && isUpToDate(message.last, state.log.last);
+  noteOtherLog(state, message.from, message.term - 1, message.last);
+  const granted = message.term > state.term && isFitToLead(state, message.last);
   state.outbox.messages.push({
     kind: "pre-vote-response",
     from: state.id,
@@ -186,7 +186,8 @@ export function onPreVote(state: RaftState, message: PreVote): void {
 
 /** Votes at most once in a term, and only for a log at least as up-to-date as its own (§5.2, §5.4.1). */
 export function onRequestVote(state: RaftState, message: RequestVote): void {
-  const granted = mayVoteFor(state, message.from) && isUpToDate(message.last, state.log.last);
+  noteOtherLog(state, message.from, message.term, message.last);
+  const granted = mayVoteFor(state, message.from) && isFitToLead(state, message.last);
   const response: RequestVoteResponse = {
     kind: "request-vote-response",
     from: state.id,
@@ -201,6 +202,11 @@ export function onRequestVote(state: RaftState, message: RequestVote): void {
   }
   voteFor(state, message.from);
   state.outbox.messagesAfterPersist.push(response);
+}
+
+/** Whether a log that ends with `last` has all that this node has, or may have lost (§5.4.1). */
+function isFitToLead(state: RaftState, last: EntryId): boolean {
+  return isUpToDate(last, doubtedEntry(state) ?? state.log.last);
 }
 
 /**
@@ -273,6 +279,8 @@ export function onRequestVoteResponse(state: RaftState, message: RequestVoteResp
   if (!message.granted) learnCommitted(state, message.committed);
   answerRefusal(state, message);
   if (state.role.kind !== "candidate") return;
+  // A voter grants its vote only if it has no entry beyond this log.
+  if (message.granted) noteOtherLog(state, message.from, message.term, idOf(state.log.last));
   recordVote(state.role.votes, message);
   tallyVotes(state);
   learnUnlessWon(state, "candidate", message.committed);
@@ -305,7 +313,10 @@ function tallyPreVotes(state: RaftState): void {
 function tallyVotes(state: RaftState): void {
   if (state.role.kind !== "candidate") return;
   const { votes } = state.role;
-  const result = voteResult(state.voters, (id) => votes.get(id));
+  // A candidate that may have lost entries counts its own vote only if it would grant it to this log.
+  const mayCountOwn = isFitToLead(state, state.log.last);
+  const counted = (id: NodeId) => (id !== state.id || mayCountOwn ? votes.get(id) : undefined);
+  const result = voteResult(state.voters, counted);
   if (result === "won") becomeLeader(state);
   else if (result === "lost") becomeFollower(state, state.term, none);
 }

@@ -63,7 +63,7 @@ export function fingerprintOf(
   return [
     `${name(id)} ${confText(state.confState, name)} ${state.confIndex}`,
     `${snapshotText(state.snapshot, name)} ${snapshotText(state.restoring, name)}`,
-    `${term} ${name(vote)} ${roleText(state, state.role, options)}`,
+    `${term} ${name(vote)} ${roleText(state, state.role, options)}${doubtText(state, name)}`,
     `${pair(log.base)} ${entriesText(log.slice(log.firstIndex, log.lastIndex), data)}`,
     `${log.handedIndex} ${log.persistedIndex}`,
     `${state.commitIndex} ${state.applyingIndex} ${state.appliedIndex}`,
@@ -76,6 +76,12 @@ export function fingerprintOf(
     readsText(outbox.reads),
     options.timeless === true ? "" : timeText(state),
   ].join("|");
+}
+
+function doubtText({ doubt }: RaftState, name: (id: NodeId) => NodeId): string {
+  if (doubt === undefined) return "";
+  const logs = Array.from(doubt.otherLogs, ([id, last]) => `${name(id)}:${pair(last)}`);
+  return ` ${pair(doubt.last)} ${logs.toSorted().join(",")}`;
 }
 
 /** One message as a line that leaves nothing out, so that only equal messages have equal lines. */

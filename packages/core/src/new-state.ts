@@ -1,7 +1,7 @@
 import { completeOptions } from "./complete-options.ts";
 import { confStateAfter } from "./conf-codec.ts";
 import { type ConfState, confStateOf, emptyConfState } from "./conf-state.ts";
-import { type Entry, type EntryId, origin } from "./entry.ts";
+import { type Entry, type EntryId, isUpToDate, origin } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import { checkFlag, shownForNumber } from "./given.ts";
 import { isSafe, type NodeId, none, termMax } from "./ids.ts";
@@ -9,7 +9,7 @@ import { Log } from "./log.ts";
 import type { RaftOptions } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { SeededRandom } from "./random.ts";
-import { resetElectionTimer } from "./roles.ts";
+import { becomeFollower, resetElectionTimer } from "./roles.ts";
 import { joiningSnapshot, type Snapshot, snapshotFlaw } from "./snapshot.ts";
 import { configure, type RaftState } from "./state.ts";
 import { emptyStorage, type Storage } from "./storage.ts";
@@ -54,6 +54,7 @@ export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOpti
     term: hardState.term,
     vote: hardState.vote,
     role: { kind: "follower", leader: none, reads: new Map() },
+    doubt: undefined,
     // What was applied was committed, even if the disk does not say so.
     commitIndex: Math.max(hardState.commitIndex, appliedIndex),
     applyingIndex: appliedIndex,
@@ -71,8 +72,19 @@ export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOpti
     nextReadId: random.uint32() * 2 ** 20 + 1,
   };
   configureFromLog(state, [id, ...peers]);
+  if (storage.doubted !== undefined) beginInDoubt(state, storage.doubted);
   resetElectionTimer(state);
   return state;
+}
+
+/**
+ * Leaves the term of a write that may be lost. The node may have voted in that term, and its leader may take
+ * the lost entries for replicated here, so it would never send them again.
+ */
+function beginInDoubt(state: RaftState, last: EntryId): void {
+  if (isUpToDate(state.log.last, last)) return;
+  state.doubt = { last, otherLogs: new Map() };
+  becomeFollower(state, Math.max(state.term, Math.min(last.term + 1, termMax)), none);
 }
 
 /** What the node starts from. One that joins has no configuration until it is told. */

@@ -1,6 +1,6 @@
 import type { CompleteOptions } from "./complete-options.ts";
 import { type ConfState, membersOf, votersOf } from "./conf-state.ts";
-import type { Entry } from "./entry.ts";
+import type { Entry, EntryId } from "./entry.ts";
 import type { HardState } from "./hard-state.ts";
 import { type LogIndex, type NodeId, none, type ReadId, type Term, type Ticks } from "./ids.ts";
 import type { Log } from "./log.ts";
@@ -121,6 +121,14 @@ export interface ReadRequest {
   readonly context?: Uint8Array;
 }
 
+/** What a node may have lost, and what it has learned about that since. It is never changed. @internal */
+export interface Doubt {
+  /** See `Storage.doubted`. */
+  readonly last: EntryId;
+  /** Where the logs of other members ended, at most, when they last asked for a vote or gave one. */
+  readonly otherLogs: ReadonlyMap<NodeId, EntryId>;
+}
+
 /**
  * The whole state of a node. It changes only through calls on `RaftNode`; only `roles.ts` writes
  * `term`, `vote` and `role`.
@@ -152,6 +160,8 @@ export interface RaftState {
   term: Term;
   vote: NodeId;
   role: Role;
+  /** Undefined unless the node started from a log that may have lost its last write. @internal */
+  doubt?: Doubt | undefined;
 
   commitIndex: LogIndex;
   /** The last entry handed out for applying. */

@@ -1,5 +1,6 @@
 import type { ConfState } from "./conf-state.ts";
-import type { EntryId } from "./entry.ts";
+import { doubtedEntry } from "./doubt.ts";
+import { type EntryId, idOf } from "./entry.ts";
 import { type LogIndex, type NodeId, none, type Term, type Ticks } from "./ids.ts";
 import { isPaused } from "./progress.ts";
 import { allVoters, isVoter } from "./quorum.ts";
@@ -60,6 +61,12 @@ export interface Status {
   readonly electionTimeoutTicks: Ticks;
   /** For how many more ticks this node grants no vote, because of lease reads (thesis §6.4.1). */
   readonly leasePromiseTicks: Ticks;
+  /**
+   * The entry that a candidate must have for this node's vote, while the node may have lost entries.
+   *
+   * @internal
+   */
+  readonly doubted?: EntryId;
   /** Whether a committed configuration change is not applied here yet. If so, this node may not campaign. */
   readonly hasUnappliedChange: boolean;
   /** Bytes of entries that this leader has not committed; 0 if it does not lead. */
@@ -80,6 +87,7 @@ export interface Status {
 export function statusOf(state: RaftState): Status {
   const { log, role } = state;
   const isLeader = role.kind === "leader";
+  const doubted = doubtedEntry(state);
   return {
     id: state.id,
     role: role.kind,
@@ -98,6 +106,7 @@ export function statusOf(state: RaftState): Status {
     electionElapsedTicks: state.electionElapsedTicks,
     electionTimeoutTicks: state.electionTimeoutTicks,
     leasePromiseTicks: leasePromiseTicksOf(state),
+    ...(doubted === undefined ? {} : { doubted: idOf(doubted) }),
     hasUnappliedChange: log.hasChange(state.appliedIndex, state.commitIndex),
     uncommittedBytes: isLeader ? role.uncommittedBytes : 0,
     pendingReadCount: pendingReadCountOf(state),

@@ -23,6 +23,14 @@ export interface Storage {
    * modifies them.
    */
   readonly entries: readonly Entry[];
+  /**
+   * How far the log may have reached, if its last write was dropped and the disk cannot tell whether that
+   * write had been acknowledged. The term is that of the write's hard state. The node starts in a later
+   * term, and votes as if it still had those entries, until it has caught up or knows that nobody has them.
+   *
+   * @internal
+   */
+  readonly doubted?: EntryId;
 }
 
 /** The storage of a node that has never run. */

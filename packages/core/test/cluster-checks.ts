@@ -36,6 +36,14 @@ export class ClusterChecks {
   /** What each leader knew at the last look. */
   readonly #before = new Map<NodeId, Status>();
 
+  /** What disks held before they lost a write. A leader may still count on it. */
+  readonly #lost = new Map<NodeId, Storage[]>();
+
+  /** The disk of `node` has lost the last write of `held`. */
+  lost(node: NodeId, held: Storage): void {
+    this.#lost.set(node, [...(this.#lost.get(node) ?? []), held]);
+  }
+
   /** A node starts for the first time. */
   began(status: Status): void {
     this.#founding.set(status.id, status.confState);
@@ -96,7 +104,9 @@ export class ClusterChecks {
     const entry = entries.find(({ index }) => index === commitIndex);
     if (entry === undefined || before?.role !== "leader") return;
     // A change that was applied in between may have made the majorities smaller, or larger.
-    const decided = [before.confState, confState].some((each) => isDurable(entry, each, disks));
+    const hasHeld = (node: NodeId): boolean =>
+      [disks.get(node), ...(this.#lost.get(node) ?? [])].some((each) => holds(each, entry));
+    const decided = [before.confState, confState].some((each) => isDurable(each, hasHeld));
     if (!decided) {
       const text = `${describeEntry(entry)} by ${describeConfState(confState)}`;
       throw new Error(`I10: node ${id} committed ${text}, which is not on their disks`);
@@ -127,14 +137,13 @@ function checkOneChange(whose: string, entries: readonly Entry[], commitIndex: L
   throw new Error(`I16: ${whose} has changes at ${open.map(({ index }) => index).join(" and ")}`);
 }
 
-/** Whether `entry` is on the disks of both majorities. */
+/** Whether both majorities have had an entry on their disks. */
 function isDurable(
-  entry: Entry,
   { voters, votersOutgoing }: ConfState,
-  disks: ReadonlyMap<NodeId, Storage>,
+  hasHeld: (node: NodeId) => boolean,
 ): boolean {
   return [voters, votersOutgoing].every((majority) => {
-    const holders = majority.filter((id) => holds(disks.get(id), entry));
+    const holders = majority.filter((id) => hasHeld(id));
     return majority.length === 0 || holders.length >= quorum(majority.length);
   });
 }

@@ -14,6 +14,7 @@ import {
   type Status,
   type Storage,
 } from "../src/index.ts";
+import { isUpToDate } from "../src/entry.ts";
 
 /** What a host needs from the world around it. */
 export interface World {
@@ -43,6 +44,8 @@ export class Host {
   storage: Storage;
   /** What would survive a power failure: `storage` as of the last data sync. */
   #synced: Storage;
+  /** What was durable before the last data sync; undefined if the log has been rewritten since. */
+  #syncedBefore: Storage | undefined;
   /** Whether Readys are performed only by hand. */
   isManual = false;
   /** Accepted and not persisted, oldest first. */
@@ -87,6 +90,33 @@ export class Host {
     this.storage = this.#synced;
   }
 
+  /** A power failure in the middle of the next write, which the disk cannot tell from damage. */
+  tearNextWrite(): void {
+    const [next] = this.#writing;
+    const torn = next === undefined || next.snapshot !== undefined ? undefined : next;
+    const reach = torn && write(this.storage, torn);
+    this.losePower();
+    if (reach !== undefined) this.#doubt(reach);
+  }
+
+  /** A crash after which the last synced write looks torn. Returns what the disk held, if it lost any. */
+  loseLastWrite(): Storage | undefined {
+    const [before, held] = [this.#syncedBefore, this.#synced];
+    this.losePower();
+    if (before === undefined || before.snapshot !== held.snapshot) return undefined;
+    this.storage = before;
+    this.#doubt(held);
+    return held;
+  }
+
+  #doubt({ hardState: { term }, base, entries }: Storage): void {
+    const reach = { term, index: base.index + entries.length };
+    const { doubted = reach } = this.storage;
+    this.storage = { ...this.storage, doubted: isUpToDate(doubted, reach) ? doubted : reach };
+    this.#synced = this.storage;
+    this.#syncedBefore = undefined;
+  }
+
   restart(): void {
     this.crash();
     if (this.#received !== undefined) this.storage = complete(this.storage, this.#received);
@@ -119,7 +149,10 @@ export class Host {
     const written = this.#writing.filter((ready) => ready.number <= number);
     this.#writing = this.#writing.filter((ready) => ready.number > number);
     for (const ready of written) this.storage = write(this.storage, ready);
-    if (written.some((ready) => ready.mustSync)) this.#synced = this.storage;
+    if (written.some((ready) => ready.mustSync)) {
+      this.#syncedBefore = this.#synced;
+      this.#synced = this.storage;
+    }
     for (const ready of written) this.#world.send(ready.messagesAfterPersist);
     this.node.persisted(number);
     this.#world.look(this);
@@ -209,6 +242,7 @@ function write(storage: Storage, { snapshot, hardState, entries }: Ready): Stora
     snapshot === undefined ? storage : { base: snapshot, entries: [] as Entry[] };
   const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;
   return {
+    ...storage,
     hardState: hardState ?? storage.hardState,
     snapshot: snapshot ?? storage.snapshot,
     base: { term: base.term, index: base.index },
@@ -226,5 +260,5 @@ function complete(storage: Storage, snapshot: Snapshot): Storage {
   const newest = { ...(isNewer ? { term, vote: none } : hardState), commitIndex };
   const held = entries[index - base.index - 1];
   if (held?.term === term) return { ...storage, hardState: newest, snapshot };
-  return { hardState: newest, snapshot, base: { term, index }, entries: [] };
+  return { ...storage, hardState: newest, snapshot, base: { term, index }, entries: [] };
 }

@@ -23,26 +23,36 @@ function expectCalm(cluster: RandomCluster): void {
 }
 
 /** One run, which throws if anything is wrong; returns what happened in it. */
-function run(seed: number): ReadonlySet<string> {
+function run(seed: number, hasDoubts: boolean): ReadonlySet<string> {
   const variant = variants[seed % variants.length];
   const cluster = new RandomCluster(seed, { ...limits, electionTimeoutTicks: 8, ...variant });
-  for (let step = 0; step < 2_000; step++) cluster.step();
-  cluster.throwAwayTheRetired();
+  for (let step = 1; step <= 2_000; step++) {
+    cluster.step();
+    if (hasDoubts && step % 25 === 0) cluster.crashInDoubt(1 + (seed % 3));
+  }
+  // A node in doubt may have to hear from all that it takes for voters.
+  if (!hasDoubts) cluster.throwAwayTheRetired();
   expectCalm(cluster);
   cluster.leader?.node.propose(new Uint8Array(1));
   expectCalm(cluster);
   return cluster.seen;
 }
 
-test("a cluster whose members come and go keeps its promises, and converges in the end", () => {
+/** Runs the first `count` seeds, and returns what happened in any of them. */
+function runAll(count: number, hasDoubts: boolean): ReadonlySet<string> {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= seedCount; seed++) {
+  for (let seed = 1; seed <= count; seed++) {
     try {
-      for (const each of run(seed)) seen.add(each);
+      for (const each of run(seed, hasDoubts)) seen.add(each);
     } catch (error) {
       throw new Error(`seed ${seed}: ${String(error)}`, { cause: error });
     }
   }
+  return seen;
+}
+
+test("a cluster whose members come and go keeps its promises, and converges in the end", () => {
+  const seen = runAll(seedCount, false);
   // The runs do reach what they are meant to exercise.
   const wanted = [
     ...["install-snapshot", "timeout-now", "append-entries-rejection", "read-index-response"],
@@ -51,4 +61,8 @@ test("a cluster whose members come and go keeps its promises, and converges in t
     ...["newer-term", "removed", "asked", "thrown away"],
   ];
   expect(sampled(wanted, 1).filter((each) => !seen.has(each))).toEqual([]);
+});
+
+test("the same holds if crashes leave writes in doubt, and one disk has lost some that it had synced", () => {
+  expect(runAll(5 * seedCount, true)).toContain("doubted");
 });

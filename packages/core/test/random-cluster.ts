@@ -94,6 +94,17 @@ export class RandomCluster {
     this.#look(host);
   }
 
+  /** A crash that leaves a write in doubt. On the disk of `rotten`, that write had been acknowledged. */
+  crashInDoubt(rotten: NodeId): void {
+    const host = this.#pick(this.hosts);
+    // A node that knows no voters yet cannot hear from them all, and so waits for a leader.
+    if (host?.isUp !== true || host.node.confState.voters.length === 0) return;
+    // A single voter commits by itself, and then nobody else has what it loses.
+    const mayLose = host.id === rotten && !this.seen.has("single voter");
+    const held = mayLose ? host.loseLastWrite() : host.tearNextWrite();
+    if (held !== undefined) this.#checks.lost(host.id, held);
+  }
+
   /** Throws away excluded leaders that have stepped down: if nothing was changed since, none is needed. */
   throwAwayTheRetired(): void {
     const running = this.hosts.filter(({ isUp }) => isUp);
@@ -254,6 +265,8 @@ export class RandomCluster {
     const status = node.status();
     if (status.stepDownReason !== undefined) this.seen.add(status.stepDownReason);
     if (status.confState.votersOutgoing.length > 0) this.seen.add("joint");
+    if (status.confState.voters.length === 1) this.seen.add("single voter");
+    if (status.doubted !== undefined) this.seen.add("doubted");
     if (isMember(status.confState, 4)) this.seen.add("joined");
     const entries = node.entries(status.firstIndex, node.lastIndex);
     const disks = this.hosts.map(({ id, storage }) => [id, storage] as const);

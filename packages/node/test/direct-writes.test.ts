@@ -277,7 +277,7 @@ test("a log whose files are used again holds all its entries", async () => {
   const create = vi.spyOn(disk, "create");
   for (const length of [30_000, 30_000, 7]) await append(wal, length);
   await Promise.all([wal.close(), snapshots.close()]);
-  expect(create).not.toHaveBeenCalled();
+  expect(create.mock.calls).toEqual([[expect.stringMatching(/^closed-/)]]);
   const opened = await openWal(disk, options);
   expect(opened.storage.entries.slice(-3).map(({ data }) => data.length)).toEqual([
     30_000, 30_000, 7,

@@ -11,6 +11,7 @@ import {
   keepsAll,
   losesAll,
   newRandom,
+  removeCloseMark,
   segmentNames,
   type Step,
   walOptions,
@@ -226,8 +227,19 @@ function filledFrom(bytes: Uint8Array, cut: number): Uint8Array {
   return bytes.map((byte, offset) => (offset < cut ? byte : (fill[offset % 16] ?? 0)));
 }
 
+test.each<[string, (bytes: Uint8Array) => Uint8Array]>([
+  ["is cut off", (bytes) => bytes.slice(0, 1100)],
+  ["was lost by the disk", (bytes) => filledFrom(bytes, 1024)],
+])("after a clean close, a last batch that %s is not taken for a torn one", async (_, change) => {
+  const harness = await logOf([{ append: [100], term: 1 }]);
+  const [name = ""] = await segmentNames(harness.disk);
+  harness.disk.writeFile(name, change(harness.disk.readFile(name)));
+  await expect(harness.open()).rejects.toThrow("was whole when the log was closed");
+});
+
 test("a log cut anywhere in its last file holds every batch before the cut", async () => {
   const harness = await logOf([...history, { append: [100] }, { append: [20, 20] }]);
+  await removeCloseMark(harness.disk);
   const name = lastWithBatch(harness.disk, await segmentNames(harness.disk));
   const bytes = harness.disk.readFile(name);
   let lastIndex = 0;

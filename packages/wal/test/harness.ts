@@ -22,6 +22,7 @@ import {
   type WalOptions,
 } from "../src/index.ts";
 import type { MemoryDisk, UnsyncedPart } from "../src/testing.ts";
+import { removeMarks } from "../src/log/marks.ts";
 
 /** What a test does with a log. */
 export type Step =
@@ -78,6 +79,17 @@ export const keepsAll = (): boolean => true;
 /** The names of all segments on `disk`, in order. */
 export async function segmentNames(disk: MemoryDisk): Promise<readonly string[]> {
   return (await disk.list()).filter((name) => name.endsWith(".wal")).toSorted();
+}
+
+/** The sorted names of all files, except the mark that a clean close leaves. */
+export async function namesWithoutMark(disk: MemoryDisk): Promise<readonly string[]> {
+  return (await disk.list()).filter((name) => !name.startsWith("closed-")).toSorted();
+}
+
+/** Makes the disk of a log that was closed like that of one which was killed after its last write. */
+export async function removeCloseMark(disk: MemoryDisk): Promise<void> {
+  await removeMarks(disk, "closed");
+  await disk.syncDirectory();
 }
 
 /** A small generator of random numbers in `[0, 1)`, the same for the same seed. */

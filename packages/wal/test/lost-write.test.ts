@@ -4,7 +4,15 @@ import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { openWal } from "../src/index.ts";
 import { sectorBytes, segmentHeaderBytes, segmentName } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import { entryAt, Harness, type Model, segmentNames, type Step, walOptions } from "./harness.ts";
+import {
+  entryAt,
+  Harness,
+  type Model,
+  removeCloseMark,
+  segmentNames,
+  type Step,
+  walOptions,
+} from "./harness.ts";
 import { repair } from "./repairing.ts";
 import { withoutStamps, withStamps } from "./stamps.ts";
 
@@ -182,6 +190,7 @@ async function lostBeforeTorn(sectorsLeft: readonly number[]): Promise<Harness> 
   const { log, written } = await writeAll([{ append: [300], term: 1 }, { append: [300] }]);
   const [first, second] = written;
   if (first === undefined || second === undefined) throw new Error("there are two batches");
+  await removeCloseMark(log.disk);
   await log.open();
   log.disk.intercept = ({ kind }) => (kind === "sync" ? "kill-before" : undefined);
   await expect(log.run([{ append: [860] }])).rejects.toThrow("the process was killed");

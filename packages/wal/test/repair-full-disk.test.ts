@@ -2,6 +2,7 @@ import { newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
 import { findDamage, openWal } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
+import { namesWithoutMark } from "./harness.ts";
 
 const options = {
   identity: { clusterId: "test", nodeId: 3 },
@@ -35,7 +36,7 @@ test("a log on a full disk is repaired in the room of the reserve, which is made
   expect(way?.missing).toEqual({ first: 1, last: 2, lastTerm: 1 });
   expect(await way?.mend(entries.slice(0, 2))).toBe(true);
   const left = disk.afterPowerLoss(() => false);
-  expect((await left.list()).filter((name) => !name.endsWith(".wal"))).toEqual([]);
+  expect((await namesWithoutMark(left)).filter((name) => !name.endsWith(".wal"))).toEqual([]);
   const { storage, reserve, wal } = await openWal(left, { ...options, reserveBytes: 8192 });
   expect(storage.entries).toEqual(entries);
   expect(reserve.isWhole).toBe(true);

@@ -2,7 +2,15 @@ import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import type { SnapshotStore, StoredSnapshot } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import { contentOf, Harness, losesAll, type Step, snapshotAt, storeSnapshot } from "./harness.ts";
+import {
+  contentOf,
+  Harness,
+  losesAll,
+  namesWithoutMark,
+  snapshotAt,
+  type Step,
+  storeSnapshot,
+} from "./harness.ts";
 
 const history: readonly Step[] = [
   { append: [500, 300], term: 1 },
@@ -123,7 +131,7 @@ test("many snapshots in a row, some given up, leave the newest one alone", async
     await log.close();
     await log.open();
   }
-  const names = (await log.disk.list()).filter((name) => !name.endsWith(".wal"));
+  const names = (await namesWithoutMark(log.disk)).filter((name) => !name.endsWith(".wal"));
   expect(names).toHaveLength(1);
   expect(log.snapshots.bytes).toBe(log.disk.readFile(names[0] ?? "").length);
   // Two segments more than the entries, and two snapshots for a moment.

@@ -167,6 +167,74 @@ test.each([
   await expect(damaged.look()).rejects.toMatchObject({ code: "corrupt" });
 });
 
+test("zeros in the first page of a sparse file are damage, since that page was filled", async () => {
+  const log = await newLog();
+  await log.run([long]);
+  const damaged = await changed(log, 2, (bytes) => bytes.slice().fill(0, 2048, 2560));
+  await expect(damaged.look()).rejects.toMatchObject({ code: "corrupt" });
+});
+
+test("zeros in a stamp harm no batch if the content before them was written", async () => {
+  const log = await newLog();
+  await log.run([long]);
+  const damaged = await changed(log, 2, (bytes) => bytes.slice().fill(0, 100_848, 100_864));
+  await damaged.survive();
+});
+
+/** The log after a kill, with `change` to a last batch that has the entries 4 and 5, in term 1. */
+async function crashedWith(change: (bytes: Uint8Array) => Uint8Array): Promise<Harness> {
+  const log = await newLog();
+  await log.run([long]);
+  const { durable } = log;
+  await log.run([{ append: [20_000, 20_000] }]);
+  const crashed = await changed(log, 2, (bytes) => change(bytes.slice()));
+  crashed.durable = durable;
+  crashed.pending = durable;
+  return crashed;
+}
+
+test.each<[string, (bytes: Uint8Array) => Uint8Array]>([
+  ["has a sector of zeros", (bytes) => bytes.fill(0, 330_240, 330_752)],
+  ["ends in zeros", (bytes) => bytes.fill(0, 330_240)],
+  ["is cut off by the end of the file", (bytes) => bytes.subarray(0, 330_240)],
+])("after a crash, a last batch that %s is dropped, but doubted", async (_, change) => {
+  const { storage } = await (await crashedWith(change)).look();
+  expect([storage.entries.length, storage.doubted]).toEqual([3, { term: 1, index: 5 }]);
+});
+
+test("a last batch that has fill in the place of its head is torn beyond doubt", async () => {
+  const log = await newLog();
+  await log.run([long]);
+  await log.wal.prepare();
+  const [, name = ""] = await segmentNames(log.disk);
+  const before = log.disk.readFile(name).slice();
+  await log.run([{ append: [40_000] }]);
+  const torn = await changed(log, 2, (bytes) => {
+    const head = bytes.findIndex((byte, offset) => byte !== before[offset]);
+    const lost = bytes.slice().fill(0, 330_240);
+    lost.set(before.subarray(head, head - (head % 512) + 512), head);
+    return lost;
+  });
+  const { storage } = await torn.look();
+  expect([storage.entries.length, storage.doubted]).toEqual([3, undefined]);
+});
+
+test("a doubt outlasts the torn batch and power failures, until the log has got that far", async () => {
+  let log = await crashedWith((bytes) => bytes.fill(0, 330_240));
+  const restart = async (): Promise<unknown> => {
+    log = log.fork(log.disk.afterPowerLoss(losesAll));
+    const { storage } = await log.fork(log.disk.afterKill()).look();
+    await log.open();
+    return storage.doubted;
+  };
+  await log.open();
+  await log.run([short]);
+  expect(await restart()).toEqual({ term: 1, index: 5 });
+  await log.run([short]);
+  expect(await restart()).toBeUndefined();
+  expect((await log.disk.list()).join()).not.toContain("doubted");
+});
+
 /** A log that was closed after a long batch and then `steps`, with zeros from the first of these to `end`. */
 async function zeroedAfterClose(steps: readonly Step[], end: number): Promise<Harness> {
   const log = await newLog();

@@ -52,8 +52,9 @@ export class Removals {
     const hosts = removal === undefined ? [] : this.#blockingHosts(removal);
     if (hosts.length === 0) return `the hosts to finish removing the group ${shown(named.name)}`;
     return (
-      `${hosts.length === 1 ? "host" : "hosts"} ${hosts.join(", ")} to stop the group ${shown(named.name)}, ` +
-      "whose name stays taken until most of its copies have stopped. The removal goes on by itself: " +
+      `${hosts.length === 1 ? "host" : "hosts"} ${hosts.join(", ")} to stop the group ` +
+      `${shown(named.name)}, whose name stays taken until most of its copies have stopped. ` +
+      "The removal goes on by itself: " +
       "start or reconnect a host that is down, and restart one whose state machine hangs. If hosts are " +
       "lost for good, make sure that they are off, and call members.remove for each"
     );

@@ -132,6 +132,7 @@ function barsOf(status: ReplicaStatus): readonly Finding[] {
       index: appliedIndex + 1,
     });
   }
+  if (status.doubted !== undefined) bars.push(inDoubt(status));
   if (leasePromiseTicks > 0) {
     bars.push({
       code: "lease_promised",
@@ -143,4 +144,24 @@ function barsOf(status: ReplicaStatus): readonly Finding[] {
     });
   }
   return bars;
+}
+
+function inDoubt(status: ReplicaStatus): Finding {
+  const { id, last, confState } = status;
+  const others = votersIn(confState).filter((voter) => voter !== id);
+  const away = others.filter((voter) => contactOf(status, voter)?.connected !== true);
+  return {
+    code: "votes_withheld",
+    severity: "warning",
+    message:
+      `Node ${id} crashed, and cannot tell whether it had acknowledged the write after entry ` +
+      `${last.index}, which is incomplete. It votes only for a node that has this write, unless all ` +
+      "other voters show that they lack it.",
+    remedy:
+      away.length === 0
+        ? "All voters are connected, so this ends by itself within a few election timeouts."
+        : `Start ${nodes(away)}, or fix the connection. If that is impossible, use quorate recover, ` +
+          "which may lose that write.",
+    peers: away,
+  };
 }

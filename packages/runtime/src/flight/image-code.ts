@@ -29,6 +29,8 @@ const reasons: readonly (StepDownReason | undefined)[] = [
   "removed",
   "asked",
 ];
+/** Added to the number of the reason if a doubt follows. Images without one are the same in all versions. */
+const doubtFlag = 16;
 
 /**
  * Writes all of `image`, starting with the index from which its log is described; only the lengths of
@@ -50,11 +52,31 @@ export function writeImage(stream: FlightWriter, image: NodeImage): void {
   }
   writeOutbox(stream, image);
   for (const value of numbersOf(image)) stream.number(value);
-  stream.number(reasons.indexOf(image.stepDownReason));
+  writeReasonAndDoubt(stream, image);
   writeHardState(stream, image.handedHardState);
   writeHardState(stream, image.persistedHardState);
   writeRole(stream, image.role);
   writeHandover(stream, image.handover);
+}
+
+function writeReasonAndDoubt(stream: FlightWriter, { stepDownReason, doubt }: NodeImage): void {
+  stream.number(reasons.indexOf(stepDownReason) + (doubt === undefined ? 0 : doubtFlag));
+  if (doubt === undefined) return;
+  writeId(stream, doubt.last);
+  stream.number(doubt.otherLogs.size);
+  for (const [id, last] of doubt.otherLogs) {
+    stream.number(id);
+    writeId(stream, last);
+  }
+}
+
+function readReasonAndDoubt(stream: FlightReader): Pick<NodeImage, "stepDownReason" | "doubt"> {
+  const number = stream.number();
+  const stepDownReason = reasons[number % doubtFlag];
+  if (number < doubtFlag) return { stepDownReason, doubt: undefined };
+  const last = stream.id();
+  const otherLogs = new Map(stream.list(() => [stream.number(), stream.id()] as const));
+  return { stepDownReason, doubt: { last, otherLogs } };
 }
 
 /** The numeric fields, in the order in which they are written. */
@@ -117,7 +139,7 @@ export function readImage(stream: FlightReader, older: OlderEntries): NodeImage 
   if (numbers.commitIndex > log.base.index + log.entries.length) {
     throw malformed("more is committed than is in the log");
   }
-  const stepDownReason = reasons[stream.number()];
+  const { stepDownReason, doubt } = readReasonAndDoubt(stream);
   const handedHardState = readHardState(stream);
   const persistedHardState = readHardState(stream);
   const role = readRole(stream, options.inflight);
@@ -134,6 +156,7 @@ export function readImage(stream: FlightReader, older: OlderEntries): NodeImage 
     outbox,
     ...numbers,
     stepDownReason,
+    doubt,
     handedHardState,
     persistedHardState,
     role,

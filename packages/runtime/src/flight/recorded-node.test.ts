@@ -1,4 +1,4 @@
-import { assert, AssertionError, RaftNode } from "@quorate/core";
+import { assert, AssertionError, emptyStorage, RaftNode } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
 import { decodeFlight, encodeFlight } from "./file.ts";
 import { FlightReplay } from "./replay.ts";
@@ -228,4 +228,14 @@ test("a replay that differs from the record says where, and goes on", () => {
   );
   second.goTo(second.stepCount);
   expect(second.verdict).toMatchObject({ kind: "differs", step: 3 });
+});
+
+test("a record keeps what a node may have lost, and what it has learned about that", () => {
+  const storage = { ...emptyStorage, doubted: { term: 1, index: 3 } };
+  const node = new RecordedNode(1, [2, 3], { storage }, 65_536);
+  node.step({ kind: "pre-vote", from: 2, to: 1, term: 3, last: { term: 1, index: 2 } });
+  const replay = new FlightReplay(node.flightRecord());
+  replay.goTo(replay.stepCount);
+  expect(replay.verdict).toEqual({ kind: "same" });
+  expect(replay.fingerprint()).toContain(" 1/3 2:1/2");
 });

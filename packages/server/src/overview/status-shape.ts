@@ -191,6 +191,7 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   electionElapsedTicks: figure,
   electionTimeoutTicks: figure,
   leasePromiseTicks: figure,
+  doubted: optional(objectOf({ term: whole, index: whole })),
   hasUnappliedChange: flag,
   uncommittedBytes: figure,
   pendingReadCount: whole,

@@ -11,6 +11,7 @@ import { fileName } from "../files/name.ts";
 import { MemoryDisk } from "../testing/memory-disk.ts";
 import { openWal, type OpenedWal } from "./open.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
+import { namesWithoutMark } from "../../test/harness.ts";
 
 const options = {
   identity: { clusterId: "test", nodeId: 1 },
@@ -260,8 +261,8 @@ test("openWal removes unfinished snapshots without reading them", async () => {
   disk.writeFile(`${fileName("snap", 2)}.tmp`, new Uint8Array(10));
   disk.writeFile(`${fileName("snap", 9)}.tmp`, disk.readFile(firstSnapshot));
   const { snapshots } = await reopen(disk);
-  const left = await disk.afterPowerLoss(losesAll).list();
-  expect(left.toSorted()).toEqual([firstSnapshot, firstSegment]);
+  const left = await namesWithoutMark(disk.afterPowerLoss(losesAll));
+  expect(left).toEqual([firstSnapshot, firstSegment]);
   expect(snapshots.newest?.snapshot.index).toBe(1);
 });
 

@@ -168,9 +168,10 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
   const { hardState } = wal;
   const { entries, entriesBase: base } =
     reset === undefined ? log.replay : { entries: nothing, entriesBase: wal.base };
+  const doubt = log.doubted && { doubted: log.doubted };
   return {
     wal,
-    storage: { hardState, snapshot: newest?.snapshot, base, entries },
+    storage: { hardState, snapshot: newest?.snapshot, base, entries, ...doubt },
     snapshots,
     reserve,
     members: newest?.members ?? new Uint8Array(0),

@@ -1,8 +1,9 @@
-import { assert, RaftError, sameBytes } from "@quorate/core";
+import { assert, type EntryId, RaftError, sameBytes } from "@quorate/core";
 import { type Batch, encodeTrailer, trailerBytes } from "../segments/batch.ts";
 import { corrupt } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
-import { closedBatchOf } from "./close-mark.ts";
+import { doubtsAmong, openDoubt, reachOfTorn } from "./doubt.ts";
+import { closedBatchAmong, removeMarks, setMark } from "./marks.ts";
 import { type Covered, Replay } from "./replay.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { newSegment, noteBatch, type Segment } from "../segments/file.ts";
@@ -38,6 +39,8 @@ export interface FoundLog {
   readonly replay: Replay;
   /** Where a write was cut short, if one was: what is there does not count. */
   readonly torn: readonly TornPlace[];
+  /** See `Storage.doubted`. @internal */
+  readonly doubted: EntryId | undefined;
   /**
    * On the disk that was read, removes unfinished files and segments without batches, and syncs the rest. If
    * there is no room even for that, `reserve` lends some.
@@ -187,6 +190,8 @@ class Recovery implements FoundLog {
   /** How the segments end, from the last one with batches on; earlier ends no longer matter. */
   #stops: Stop[] = [];
   #lastBatch: LastBatch | undefined;
+  /** How far the log may once have reached, according to its marks and to its torn batches. */
+  readonly #doubts: EntryId[] = [];
 
   constructor(disk: ReadableDisk, { identity, keepsEntries = true, covered, watcher }: LogReading) {
     this.#disk = disk;
@@ -209,17 +214,26 @@ class Recovery implements FoundLog {
     });
   }
 
+  get doubted(): EntryId | undefined {
+    return openDoubt(this.#doubts, this.replay.shape.last);
+  }
+
   /** Reads all segments, and checks what was found. Called once. */
   async read(): Promise<void> {
     // One listing serves both, so that a mark is never newer than the segments of a log that is in use.
     const names = await this.#disk.list();
-    const listing = { list: async () => names };
-    const { sequences, temporaries } = await listSegments(listing);
+    const { sequences, temporaries } = await listSegments({ list: async () => names });
     this.#temporaries = temporaries;
     for (const sequence of sequences) await this.#scan(sequence);
     await this.#check();
     if (this.incarnation === undefined) return;
-    this.#checkClosed(await closedBatchOf(listing, this.incarnation));
+    this.#checkClosed(closedBatchAmong(names, this.incarnation));
+    this.#doubts.push(...doubtsAmong(names, this.incarnation));
+    for (const { segment, read } of this.#stops) {
+      if (read.kind !== "torn") continue;
+      const reach = await reachOfTorn(this.#disk, segment, read, this.replay.hardState.term);
+      if (reach !== undefined) this.#doubts.push(reach);
+    }
   }
 
   /** Refuses the log if it ends before the batch `closed`, which it had when it was closed. */
@@ -311,6 +325,8 @@ class Recovery implements FoundLog {
 
   async repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog> {
     for (const name of this.#temporaries) await disk.remove(name);
+    // This comes before any torn batch is removed, since nothing else remembers the doubt then.
+    await reserve.lend(() => this.#keepDoubt(disk));
     const segments = this.#segments.filter((segment) => segment.lowest !== undefined);
     const last = segments.at(-1);
     if (last !== undefined) await this.#repairLast(disk, last, reserve);
@@ -327,6 +343,13 @@ class Recovery implements FoundLog {
       // The torn first segment of a new log is replaced, not removed: it alone knows the incarnation.
     }
     return { segments, spare };
+  }
+
+  async #keepDoubt(disk: Disk): Promise<void> {
+    const { doubted, incarnation } = this;
+    if (this.#doubts.length === 0 || incarnation === undefined) return;
+    if (doubted === undefined) await removeMarks(disk, "doubted");
+    else await setMark(disk, "doubted", incarnation, [doubted.term, doubted.index]);
   }
 
   /**

@@ -10,6 +10,7 @@ import { expect, test } from "vitest";
 import { MemoryDisk } from "../testing/memory-disk.ts";
 import { openWal, type OpenedWal } from "./open.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
+import { namesWithoutMark } from "../../test/harness.ts";
 
 const identity = { clusterId: "test", nodeId: 1 };
 const incarnation = Uint8Array.from({ length: 16 }, (_, i) => i + 1);
@@ -128,7 +129,7 @@ test("Wal.append continues after a restart where it stopped, in the same segment
   await wal.close();
   const { wal: again } = await reopen(disk);
   await again.append({ entries: entries(1, 3, 3), hardState: undefined });
-  expect(await disk.list()).toEqual(["0000000000000001.wal"]);
+  expect(await namesWithoutMark(disk)).toEqual(["0000000000000001.wal"]);
   expect(ids((await reopen(disk.afterPowerLoss(nothing))).storage.entries)).toBe("1/1 1/2 1/3");
 });
 
@@ -345,7 +346,7 @@ test("Wal.close waits for a segment that is being created", async () => {
   const before = disk.operationCount;
   await new Promise((resolve) => setImmediate(resolve));
   expect(disk.operationCount).toBe(before);
-  expect((await disk.list()).toSorted()).toEqual(["0000000000000001.wal", "0000000000000002.wal"]);
+  expect(await namesWithoutMark(disk)).toEqual(["0000000000000001.wal", "0000000000000002.wal"]);
 });
 
 test("openWal keeps the incarnation of the log's creation", async () => {

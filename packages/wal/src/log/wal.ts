@@ -11,7 +11,7 @@ import {
 import { type Batch, batchBytesIn, encodeBatch } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { Append, AppendOptions } from "./append.ts";
-import { markClosed } from "./close-mark.ts";
+import { setMark } from "./marks.ts";
 import type { WalParts } from "./parts.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
 import { contradiction, type LogShape } from "./shape.ts";
@@ -243,17 +243,16 @@ export class Wal {
       !this.#isAppending && !this.#isCompacting,
       "the log is closed after the last call has settled",
     );
-    // Only in a sparse file can damage look like a write that was cut short.
-    const needsMark = this.#lifecycle.isOpen && this.#segments.at(-1)?.header.isSparse === true;
+    const lastNumber = this.#lifecycle.isOpen ? this.#nextNumber - 1 : 0;
     this.#lifecycle.close();
     const file = this.#file;
     this.#file = undefined;
     await Promise.all([file?.close(), this.#next.close()]);
     // What cannot be removed now is removed at the next start.
     await this.#kept.drop().catch(() => false);
-    if (!needsMark) return;
+    if (lastNumber === 0) return;
     // A disk that cannot take the mark leaves the log as a crash would, which loses nothing.
-    await markClosed(this.#disk, this.#incarnation, this.#nextNumber - 1).catch(() => {});
+    await setMark(this.#disk, "closed", this.#incarnation, [lastNumber]).catch(() => {});
   }
 
   async #compact(index: LogIndex, mayKeep: boolean): Promise<EntryId> {

@@ -19,7 +19,7 @@ import {
 } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
 import { gapDamage, type NextBatch } from "./gap.ts";
-import { closedBatchOf } from "../log/close-mark.ts";
+import { closedBatchAmong } from "../log/marks.ts";
 import { listSegments } from "../log/recovery.ts";
 import { Replay } from "../log/replay.ts";
 import { newSegment, type Segment } from "../segments/file.ts";
@@ -263,7 +263,7 @@ class DamageFinder {
 
   /** Whether the log was closed right after the batch of `header`, which therefore is not torn. */
   async #wasLastAtClose(segment: Segment, header: BatchHeader | undefined): Promise<boolean> {
-    return header?.number === (await closedBatchOf(this.#disk, segment.header.incarnation));
+    return header?.number === closedBatchAmong(await this.#disk.list(), segment.header.incarnation);
   }
 
   /** Whether nothing was written after a batch that ends at `offset`. */

@@ -7,6 +7,7 @@ import { makeFile } from "../files/new-file.ts";
 import { writtenBytes } from "./sectors.ts";
 import {
   encodeSegmentHeader,
+  pageBytes,
   sectorBytes,
   segmentHeaderBytes,
   segmentName,
@@ -87,8 +88,6 @@ function forget(segment: Segment, base: EntryId): void {
 
 /** How much is filled and synced at once, so that appends to the current segment do not wait long. */
 const fillChunkBytes = 4 * 1024 * 1024;
-/** A file that fills itself does so from the first page after the header on. */
-const pageBytes = 4096;
 /** Up to this length, that is not worth a second sync. */
 const atOnceBytesMax = 64 * 1024;
 

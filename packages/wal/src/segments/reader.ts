@@ -209,7 +209,7 @@ export class SegmentReader {
       const from = offset - (offset % sectorBytes);
       const to = roundUp(this.#after(offset, Math.max(wanted, windowBytes)), sectorBytes);
       const bytes = await this.#file.read(from, Math.min(to, this.size) - from);
-      this.#window = unstamp(this.#header, bytes);
+      this.#window = unstamp(this.#header, from, bytes);
       this.#windowPosition = positionOf(this.#header, from);
     }
     const start = position - this.#windowPosition;

@@ -1,7 +1,13 @@
 // Where the bytes of batches lie in a segment. Layout: FORMAT.md, "Sectors".
 import { sameBytes, viewOf } from "@quorate/core";
 import { repeatInto, roundUp } from "../files/bytes.ts";
-import { alignmentBytes, isEarlierFill, sectorBytes, type SegmentHeader } from "./segment.ts";
+import {
+  alignmentBytes,
+  isEarlierFill,
+  pageBytes,
+  sectorBytes,
+  type SegmentHeader,
+} from "./segment.ts";
 
 /** How much of a sector is for batches: all but its stamp, which version 3 does not have. */
 export function sectorContentBytes({ version }: Pick<SegmentHeader, "version">): number {
@@ -60,11 +66,11 @@ export function stamp(
 }
 
 /**
- * The content of `bytes`, which were read from the start of a sector on, in their own memory. A sector with
- * the stamp of an earlier segment, or with none in a sparse file, was never written in this segment: whatever
- * it holds, its content is fill.
+ * The content of `bytes`, which were read from the sector at `offset` on, in their own memory. A sector with
+ * the stamp of an earlier segment, or in the hole of a sparse file, was never written in this segment:
+ * whatever it holds, its content is fill.
  */
-export function unstamp(header: SegmentHeader, bytes: Uint8Array): Uint8Array {
+export function unstamp(header: SegmentHeader, offset: number, bytes: Uint8Array): Uint8Array {
   const content = sectorContentBytes(header);
   if (content === sectorBytes) return bytes;
   const unwritten = new Uint8Array(content);
@@ -72,7 +78,9 @@ export function unstamp(header: SegmentHeader, bytes: Uint8Array): Uint8Array {
   const isStale = newStaleTest(header, bytes);
   for (let start = 0, target = 0; start < bytes.length; start += sectorBytes, target += content) {
     const hasStamp = start + sectorBytes <= bytes.length;
-    if (hasStamp && isStale(start + content)) bytes.set(unwritten, target);
+    const mayBeHole = header.isSparse && offset + start >= pageBytes;
+    const isHole = mayBeHole && hasStamp && endsInZeros(bytes, start + sectorBytes);
+    if (isHole || (hasStamp && isStale(start + content))) bytes.set(unwritten, target);
     else bytes.copyWithin(target, start, start + content);
   }
   return bytes.subarray(0, positionOf(header, bytes.length));
@@ -97,13 +105,15 @@ function newStaleTest(header: SegmentHeader, bytes: Uint8Array): (offset: number
     for (let word = 0; word < alignmentBytes; word += 4) {
       if (view.getInt32(offset + word) === lastView.getInt32(word)) continue;
       last.set(bytes.subarray(offset, offset + alignmentBytes));
-      isStale = isEarlierFill(header, last) || (header.isSparse && last.every(isZero));
+      isStale = isEarlierFill(header, last);
       break;
     }
     return isStale;
   };
 }
 
-function isZero(byte: number): boolean {
-  return byte === 0;
+/** Whether the stamp before `end` is zeros, and the byte before it too: otherwise all content was written. */
+function endsInZeros(bytes: Uint8Array, end: number): boolean {
+  for (let at = end - alignmentBytes - 1; at < end; at++) if (bytes[at] !== 0) return false;
+  return true;
 }
