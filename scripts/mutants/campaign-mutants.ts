@@ -137,12 +137,12 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  const granted = message.term > state.term && isFitToLead(state, message.last);\n",
+        find: "  const granted = message.term > state.term && isUpToDate(message.last, state.log.last);\n",
         replace:
           "  const { kind } = state.role;\n" +
           '  const idle = kind === "follower" && leaderOf(state) === none;\n' +
           "  const isNewer = idle && message.term > state.term;\n" +
-          "  const granted = isNewer && isFitToLead(state, message.last);\n",
+          "  const granted = isNewer && isUpToDate(message.last, state.log.last);\n",
       },
     ],
     why: "A node that remembers a leader, or asks itself, refuses every pre-vote, the old leader's too.",

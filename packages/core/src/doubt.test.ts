@@ -45,27 +45,28 @@ test("a node in doubt leaves the term of the lost write, and so deposes a leader
   expect(node.ready().messages).toMatchObject([{ kind: "heartbeat-response", term: 2 }]);
 });
 
-test.each(["pre-vote", "request-vote"] as const)(
-  "a node in doubt grants a %s only to a log that has what it may have lost",
-  (kind) => {
-    const node = nodeInDoubt();
-    expect(grants(node, kind, 2, 3, { term: 1, index: 2 })).toBe(false);
-    expect(grants(node, kind, 2, 3, doubted)).toBe(true);
-  },
-);
+test("a node in doubt votes only for a log that has what it may have lost", () => {
+  const node = nodeInDoubt();
+  expect(grants(node, "request-vote", 2, 3, { term: 1, index: 2 })).toBe(false);
+  expect(grants(node, "request-vote", 2, 3, doubted)).toBe(true);
+});
+
+test("a node in doubt lets an election begin, in which voters that never campaign show their logs", () => {
+  expect(grants(nodeInDoubt(), "pre-vote", 2, 3, kept)).toBe(true);
+});
 
 test("once all other voters have shown their logs, the best of these is good enough", () => {
   const node = nodeInDoubt();
   const best = { term: 1, index: 2 };
-  expect(grants(node, "pre-vote", 2, 3, best)).toBe(false);
-  expect(grants(node, "pre-vote", 3, 3, kept)).toBe(false);
-  expect(grants(node, "pre-vote", 2, 3, best)).toBe(true);
+  expect(grants(node, "request-vote", 2, 3, best)).toBe(false);
+  expect(grants(node, "request-vote", 3, 3, kept)).toBe(false);
+  expect(grants(node, "request-vote", 2, 3, best)).toBe(true);
 });
 
 test("a log that is shown in the term of the lost write does not count, since it may still grow", () => {
   const node = nodeInDoubt();
   grants(node, "pre-vote", 3, 2, kept);
-  expect(grants(node, "pre-vote", 2, 3, kept)).toBe(false);
+  expect(grants(node, "request-vote", 2, 3, kept)).toBe(false);
 });
 
 test("a node in doubt does not count its own vote until all other voters have given theirs", () => {

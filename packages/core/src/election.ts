@@ -169,7 +169,8 @@ export function forgetLeader(state: RaftState): NodeId {
  */
 export function onPreVote(state: RaftState, message: PreVote): void {
   noteOtherLog(state, message.from, message.term - 1, message.last);
-  const granted = message.term > state.term && isFitToLead(state, message.last);
+  // A doubt does not count here: voters that never campaign can show their logs only in a real election.
+  const granted = message.term > state.term && isUpToDate(message.last, state.log.last);
   state.outbox.messages.push({
     kind: "pre-vote-response",
     from: state.id,

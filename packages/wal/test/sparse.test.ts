@@ -202,6 +202,19 @@ test.each<[string, (bytes: Uint8Array) => Uint8Array]>([
   expect([storage.entries.length, storage.doubted]).toEqual([3, { term: 1, index: 5 }]);
 });
 
+test("a last batch stays doubted if earlier damage is repaired first", async () => {
+  const log = await crashedWith((bytes) => flipped(bytes.fill(0, 330_240), 8 * 100_000));
+  expect(await repair(log)).not.toBe("refused");
+  expect((await log.look()).storage.doubted).toEqual({ term: 1, index: 5 });
+});
+
+test("a file that ends within the head of its last batch leaves all of that batch in doubt", async () => {
+  const log = await crashedWith((bytes) =>
+    bytes.subarray(0, Buffer.from(bytes).lastIndexOf("BTCH") + 16),
+  );
+  expect((await log.look()).storage.doubted).toEqual({ term: 2, index: Number.MAX_SAFE_INTEGER });
+});
+
 test("a last batch that has fill in the place of its head is torn beyond doubt", async () => {
   const log = await newLog();
   await log.run([long]);

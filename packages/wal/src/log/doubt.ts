@@ -1,9 +1,13 @@
 // A last batch that may have been acknowledged, although it looks torn. See FORMAT.md, "A doubted batch".
-import { type EntryId, isUpToDate, type Term } from "@quorate/core";
-import type { ReadableDisk } from "../files/disk.ts";
+import { type EntryId, isUpToDate, none, type Term } from "@quorate/core";
+import type { Disk, ReadableDisk } from "../files/disk.ts";
 import type { Segment } from "../segments/file.ts";
-import { type BatchRead, readSegment } from "../segments/reader.ts";
-import { marksAmong } from "./marks.ts";
+import { type BatchRead, type FoundHead, readSegment } from "../segments/reader.ts";
+import { marksAmong, setMark } from "./marks.ts";
+import { lendReserve } from "../files/reserve.ts";
+import { batchHeaderBytes } from "../segments/batch.ts";
+import { offsetAfter } from "../segments/sectors.ts";
+import { segmentHeaderBytes } from "../segments/segment.ts";
 
 /**
  * How far the log may have reached with the torn batch `read`, if damage explains that batch as well as
@@ -15,11 +19,32 @@ export async function reachOfTorn(
   { offset, resume, header }: BatchRead & { readonly kind: "torn" },
   term: Term,
 ): Promise<EntryId | undefined> {
-  const isCutOff = header !== undefined && resume > segment.size;
+  const end = header === undefined ? offsetAfter(segment.header, offset, batchHeaderBytes) : resume;
+  const isCutOff = end > segment.size;
   if (!isCutOff && !(await isTornOnlyByZeros(disk, segment, offset))) return undefined;
   // Without its head, the batch may have had any number of entries, and may have begun the next term.
   if (header === undefined) return { term: term + 1, index: Number.MAX_SAFE_INTEGER };
   return { term: header.hardState.term, index: header.prev.index + header.entryCount };
+}
+
+/**
+ * Leaves a mark if the last batch of `segment` is to be doubted. This is for a repair of earlier damage, which
+ * is about to rewrite the segment without the zeros that show it.
+ */
+export async function keepDoubtOf(disk: Disk, segment: Segment): Promise<void> {
+  const read = await readSegment(disk, segment, async (reader) => {
+    let last: FoundHead | undefined;
+    for (let next = await reader.findHeadAfter(segmentHeaderBytes, 0); next !== undefined;) {
+      last = next;
+      next = await reader.findHeadAfter(last.offset, last.header.number);
+    }
+    return last && (await reader.readBatch(last.offset));
+  });
+  const reach = read?.kind === "torn" ? await reachOfTorn(disk, segment, read, none) : undefined;
+  if (reach === undefined) return;
+  const { incarnation } = segment.header;
+  const { term, index } = openDoubt(doubtsAmong(await disk.list(), incarnation), reach) ?? reach;
+  await lendReserve(disk, () => setMark(disk, "doubted", incarnation, [term, index]));
 }
 
 /** What the marks among the files `names` have kept of earlier doubts about the log of `incarnation`. */

@@ -14,6 +14,7 @@ import {
   segmentName,
 } from "../segments/segment.ts";
 import { withFile } from "../files/with-file.ts";
+import { keepDoubtOf } from "../log/doubt.ts";
 
 /** A part of a segment that is rewritten: new bytes without stamps, or `[from, to)` of the old file. */
 export type SegmentPart = Uint8Array | { readonly from: number; readonly to: number };
@@ -30,6 +31,7 @@ export async function rewriteSegment(
   segment: Segment,
   parts: readonly SegmentPart[],
 ): Promise<void> {
+  await keepDoubtOf(disk, segment);
   const { name, header } = segment;
   await replaceFile(disk, name, async (old, file) => {
     await file.write(0, [encodeSegmentHeader(header)]);
