@@ -5,7 +5,7 @@ import type { CodeSplittingOptions } from "rolldown";
 /** Code that is mostly loaded together. */
 export const commonJsChunks: CodeSplittingOptions = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
-  errors: /packages\/core\/src\/(errors|given|shown)\./,
+  errors: /packages\/core\/src\/(errors|given|shown|assert)\./,
   core: /packages\/core\/src\//,
   // The simulator of the core alone.
   "sim-stage":
@@ -22,9 +22,10 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
   "store-front":
     /packages\/(store\/src\/(model\/|front\/|mirror\/|group\/(activities|waiters))|coordinate\/src\/)/,
   store: /packages\/(store|typed)\/src\//,
-  // What a client needs of the adapters.
+  // What a server of HTTP needs of the adapters, and then what a client needs.
+  "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,
   "node-clients":
-    /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|common-name|certificate-problem)|system\/variables\.)/,
+    /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|certificate-problem)|system\/variables\.)/,
   address: /node\/src\/addresses\/address\./,
   "node-store": /node\/src\/platform\/(store|jobs)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/)/,

@@ -157,7 +157,7 @@ export async function openStore(
       instance: lifeOf(replica),
       ...(dataDir === undefined ? {} : { processes: await memberProcesses(replica, dataDir) }),
     };
-    watchJobs(member, replica, warn, stopping.signal);
+    watchJobs(member, replica, warn, stopping.signal, clock);
     return Object.assign(storeWith(member, parts), {
       raw: member,
       replica,

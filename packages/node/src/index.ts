@@ -70,13 +70,8 @@ export { GuestClock, NodeClock } from "./system/clock.ts";
 export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";
-export {
-  hostName,
-  networkInterfaces,
-  temporaryDirectory,
-  unlessRefused,
-  userId,
-} from "./system/machine.ts";
+export { hostName, networkInterfaces, temporaryDirectory, userId } from "./system/machine.ts";
+export { unlessRefused } from "./system/unless-refused.ts";
 export { openFileCountMax } from "./system/open-files.ts";
 export { machineUptime } from "./system/uptime.ts";
 export { localProcesses } from "./system/local-processes.ts";

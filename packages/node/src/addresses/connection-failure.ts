@@ -1,5 +1,5 @@
 import { isError } from "@quorate/core";
-import { systemCode } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /**
  * Why a connection failed. If a name stands for several addresses, the error has a cause for each of them,

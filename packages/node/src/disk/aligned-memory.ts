@@ -1,5 +1,6 @@
 import fs from "node:fs";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /** The unit of direct writes: a page of the cache, which a write through the cache rewrites whole as well. */
 export const blockBytes = 4096;

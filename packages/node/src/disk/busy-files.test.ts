@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { despiteReaders, isRemoved } from "./busy-files.ts";
 
 const refusal = (code: string): Error => Object.assign(new Error(code), { code });

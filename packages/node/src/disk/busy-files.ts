@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isError } from "@quorate/core";
-import { systemCode } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /** The pauses between attempts, in milliseconds: 2.55 s in all. */
 const pausesMs = [10, 20, 40, 80, 160, 320, 640, 1280];

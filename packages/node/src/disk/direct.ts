@@ -1,5 +1,6 @@
 import fs from "node:fs";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { booleanOf, environmentVariable } from "../system/variables.ts";
 import { AlignedMemory, blockBytes, longBytes, shortBytes } from "./aligned-memory.ts";
 

@@ -33,8 +33,10 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { processWide, RaftError } from "@quorate/core";
 import { type AbortSignalLike, checkWanted } from "@quorate/runtime";
-import { temporaryDirectory, unlessRefused } from "../system/machine.ts";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { temporaryDirectory } from "../system/machine.ts";
+import { unlessRefused } from "../system/unless-refused.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { hostDirectoryOf } from "./host-directory.ts";
 
 /** A directory that only this process uses until `release`, or until the process ends in any way. */

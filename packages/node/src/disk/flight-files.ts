@@ -2,7 +2,8 @@ import fs from "node:fs/promises";
 import { join } from "node:path";
 import { asError, type ErrorCode, RaftError } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /** How many flight records a data directory keeps; the oldest are removed. */
 export const flightFileCountMax = 8;

@@ -4,7 +4,8 @@ import { basename, dirname, join, resolve } from "node:path";
 import { RaftError } from "@quorate/core";
 import { despiteReaders } from "./busy-files.ts";
 import { openNodeDisk } from "./disk.ts";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /** The temporary name under which `makeInPlace` creates a directory; a crash leaves it behind. */
 const unfinished = /^\.making-[0-9a-f]{8}$/;

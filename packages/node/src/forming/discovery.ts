@@ -2,7 +2,7 @@ import { promises as dns } from "node:dns";
 import { isIP } from "node:net";
 import { messageOf, RaftError, shown } from "@quorate/core";
 import { type Address, formatAddress, isPeerAddress, parseAddress } from "../addresses/address.ts";
-import { systemCode } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /**
  * Where instances find one another: a function that returns addresses, or any of these, in a list or with

@@ -17,7 +17,8 @@ import {
 } from "@quorate/runtime";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { newSecret } from "../tls/secret.ts";
 import {
   addressesIn,

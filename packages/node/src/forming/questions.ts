@@ -14,7 +14,7 @@ import { isPeerAddress, parseAddress } from "../addresses/address.ts";
 import { connectionFailure, wasRefused } from "../addresses/connection-failure.ts";
 import { dial } from "../network/dial.ts";
 import { readRefusal } from "../network/handshake.ts";
-import { systemCode } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import type { PeerTls } from "../tls/peers.ts";
 
 /** The longest frame of a question or an answer, in bytes. */

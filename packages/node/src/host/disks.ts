@@ -8,7 +8,8 @@ import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
 import { GuestClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { BusyDisks, GroupDisk } from "./group-disk.ts";
 import { isLocal } from "./local-directory.ts";
 

@@ -2,7 +2,7 @@ import net from "node:net";
 import { none, RaftError } from "@quorate/core";
 import { type Frame, FrameReader } from "@quorate/wire";
 import { type Address, formatAddress } from "../addresses/address.ts";
-import { systemCode } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { socketOptions } from "../tls/peers.ts";
 import { refusalFrame } from "./handshake.ts";
 import {

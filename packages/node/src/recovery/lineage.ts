@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
 import { clusterIdFlaw } from "@quorate/wire";
 import type { NodeDisk } from "../disk/disk.ts";
-import { storageError, systemCode } from "../system/storage-error.ts";
+import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /**
  * The groups that a data directory descends from. A group that has lost its majority continues under a new

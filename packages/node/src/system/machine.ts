@@ -1,18 +1,10 @@
 // What the operating system tells about this machine. A sandbox may refuse any of these questions: a filter
 // of system calls, Android, or the permissions of Deno. So each answer may be undefined.
 import os from "node:os";
+import { unlessRefused } from "./unless-refused.ts";
 
 /** An address of this machine. */
 export type NetworkInterface = Pick<os.NetworkInterfaceInfo, "address" | "internal">;
-
-/** The result of `ask`; undefined if it throws. */
-export function unlessRefused<Answer>(ask: () => Answer): Answer | undefined {
-  try {
-    return ask();
-  } catch {
-    return undefined;
-  }
-}
 
 /** The name of this machine. */
 export function hostName(): string | undefined {

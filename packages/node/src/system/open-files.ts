@@ -1,4 +1,4 @@
-import { unlessRefused } from "./machine.ts";
+import { unlessRefused } from "./unless-refused.ts";
 import { contentOf } from "./system-file.ts";
 
 /** How many files the system lets this process have open; infinite where it does not say. */

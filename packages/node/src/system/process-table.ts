@@ -1,6 +1,7 @@
 import { readlinkSync } from "node:fs";
-import { hostName, secondsSinceBoot, temporaryDirectory, unlessRefused } from "./machine.ts";
-import { systemCode } from "./storage-error.ts";
+import { hostName, secondsSinceBoot, temporaryDirectory } from "./machine.ts";
+import { unlessRefused } from "./unless-refused.ts";
+import { systemCode } from "./system-code.ts";
 import { contentOf } from "./system-file.ts";
 
 /** The processes that this one can see. */

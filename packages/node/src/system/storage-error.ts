@@ -1,10 +1,6 @@
 import { constants } from "node:os";
 import { isError, messageOf, RaftError } from "@quorate/core";
-
-/** The code of an error of the operating system, such as `ENOENT`; empty for any other error. */
-export function systemCode(error: unknown): string {
-  return isError(error) && "code" in error && typeof error.code === "string" ? error.code : "";
-}
+import { systemCode } from "./system-code.ts";
 
 /**
  * Translates a failed file operation: `disk_full` if there is no space left or a quota is exceeded, which

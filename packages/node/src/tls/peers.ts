@@ -12,7 +12,7 @@ import {
   urisOf,
   whyNotAllowed,
 } from "./peer-certificate.ts";
-import { systemCode } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { type TlsChange, TlsCredentials, type TlsSource } from "./credentials.ts";
 
 /** How to secure the connections between nodes. Both sides present a certificate issued by `ca`. */

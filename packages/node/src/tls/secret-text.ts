@@ -1,7 +1,7 @@
 // Reads secrets as people save and pass them. No message quotes what was given: it may be the secret.
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import { RaftError } from "@quorate/core";
-import { systemCode } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 
 /** One secret or two: in a list, in a text with a comma or white space between them, or in such a file. */
 export type SecretSource = string | readonly string[] | { readonly file: string };
