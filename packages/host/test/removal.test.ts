@@ -49,6 +49,8 @@ longTest("a group whose majority is lost is removed once its hosts are", async (
 
 longTest("a leader that is cut off answers no lease read once its group is removed", async () => {
   const { cluster, old } = await withGroup({ raft: { leaseReads: true } });
+  // A host without a copy need not be told that the group has leases.
+  await cluster.run(cluster.host(1).replica("a", words));
   await cluster.run(old.transferLeadership(4));
   await cluster.run(old.propose("lease"));
   await cluster.run(old.read(undefined));

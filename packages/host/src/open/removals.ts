@@ -4,13 +4,14 @@ import { type GroupId, hostOf } from "../api/ids.ts";
 import type { Requests } from "../api/ports.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { hasLostMajority, isRetired } from "../catalog/retirement.ts";
-import { type CopyRecord, groupIdsOf, type NameRecord } from "../catalog/state.ts";
+import { copyOn, type CopyRecord, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
 import type { Troubles } from "../copies/troubles.ts";
 import { encodeRouted } from "../routing/codec.ts";
 
 /** What removals work with. */
 export interface RemovalsDeps {
+  readonly id: NodeId;
   readonly clock: Clock;
   readonly tickMs: number;
   readonly electionMs: number;
@@ -139,16 +140,15 @@ export class Removals {
 
   /** How long the name stays taken after its groups have stopped committing, in milliseconds. */
   #graceMs(removal: Removal): number {
-    const { catalog, copies, electionMs, tickMs } = this.#deps;
+    const { id: host, catalog, copies, electionMs, tickMs } = this.#deps;
     // A host that is being removed may only seem silent, since this host has just started.
     if (this.#majoritiesLeft(removal).length > 0) return 2 * electionMs;
-    const ids = groupIdsOf(removal.named);
-    const isAnyLeft = ids.some((id) =>
-      catalog.state.groups.get(id)?.copies.some(({ state }) => state === "ready"),
-    );
-    if (!isAnyLeft) return 0;
-    // A copy that has not stopped may lead, and answer reads until its lease has run out.
-    const limits = ids.map((id) => copies.find(id)?.definition?.limits).find(Boolean);
+    const groups = groupIdsOf(removal.named).flatMap((id) => catalog.state.groups.get(id) ?? []);
+    if (!groups.some((group) => group.copies.some(({ state }) => state === "ready"))) return 0;
+    // A copy that has not stopped may lead, and answer reads until its lease has run out. Only the hosts
+    // of the copies must agree on the options of leases, so those of any other host prove nothing.
+    const own = groups.filter((group) => copyOn(group, host) !== undefined);
+    const limits = own.map(({ id }) => copies.find(id)?.definition?.limits).find(Boolean);
     if (limits === undefined) return waitTimeouts * electionMs;
     const { leaseReads = false, electionTimeoutTicks } = limits.raft ?? {};
     if (!leaseReads) return 0;
