@@ -1,9 +1,10 @@
 import { type Entry, RaftError } from "@quorate/core";
+import type { StateMachine } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import type { GroupLimits } from "../src/index.ts";
 import { partsOf } from "../src/open/host.ts";
-import { Cluster, Words, words } from "./cluster.ts";
+import { Cluster, found, Words, words } from "./cluster.ts";
 
 /** Five hosts with the group "a" on the hosts 3, 4 and 5. `old` is that group as host 4 calls it. */
 async function withGroup(limits: GroupLimits = {}) {
@@ -60,6 +61,28 @@ longTest("a leader that is cut off answers no lease read once its group is remov
   await expect(cluster.run(read)).rejects.toBeInstanceOf(RaftError);
 });
 
+longTest("a removal does not wait for copies to give up the repair of their logs", async () => {
+  const cluster = await Cluster.start(3, { groups: () => words });
+  const old = await cluster.run(cluster.host(2).replica("a", { ...words, hosts: [2, 3] }));
+  for (const word of ["first", "damaged", "last"]) await cluster.run(old.propose(word));
+  await cluster.pass(500);
+  for (const id of [2, 3]) cluster.kill(id);
+  for (const id of [2, 3]) {
+    const disk = found(cluster.disksOf(id).directories.get(found(cluster.directoriesOf(id)[0])));
+    const file = await disk.open(found((await disk.list()).find((name) => name.endsWith(".wal"))));
+    const bytes = Buffer.from(await file.read(0, await file.size()));
+    await file.write(bytes.indexOf("damaged"), [new Uint8Array(1)]);
+    await file.close();
+    await cluster.start(id);
+  }
+  await cluster.pass(3000);
+  expect(cluster.host(2).status().groups).toMatchObject([{ state: "opening" }]);
+
+  await cluster.run(cluster.host(1).remove("a", { timeoutMs: 5000 }));
+  await cluster.pass(1000);
+  expect([cluster.copyCounts, cluster.errors]).toEqual([[0, 0, 0], []]);
+});
+
 longTest("a removal does not wait for hosts of 0.3.0, which confirm nothing", async () => {
   const { cluster } = await withGroup();
   for (const id of [4, 5]) {
@@ -105,4 +128,27 @@ test("a successor gets no state machine while the removed copy on its host still
   await cluster.run(third);
   await cluster.until(() => onThird.length === 4);
   expect(onThird).toEqual(["made", "applied old", "made", "applied new"]);
+});
+
+test("a state machine that fails while its removed copy closes is emptied for the successor", async () => {
+  const cluster = await Cluster.start(3);
+  const machine = new Words();
+  const open = () =>
+    cluster.onAll((host) => host.replica("a", host.id === 1 ? { stateMachine: machine } : words));
+  const old = await open();
+  await cluster.run(old.transferLeadership(1));
+  await cluster.run(old.propose("old"));
+  let fail: ((error: Error) => void) | undefined;
+  const failing = new Promise<never>((_, reject) => (fail = reject));
+  const apply = vi.spyOn<StateMachine<undefined, string[]>, "apply">(machine, "apply");
+  apply.mockReturnValueOnce(failing);
+  void Promise.allSettled([old.propose("fails")]);
+  await cluster.until(() => apply.mock.calls.length > 0);
+
+  // The leader is still handing over when its state machine fails.
+  old.subscribe(({ kind }) => kind === "removed" && fail?.(new Error("on purpose")));
+  await cluster.run(cluster.host(1).remove("a"));
+  const fresh = await open();
+  await cluster.run(fresh.propose("new"));
+  expect(machine.words).toEqual(["new"]);
 });

@@ -6,7 +6,7 @@ import {
   registryOf,
   type Replica,
   type ReplicaEvent,
-  type StopSignal,
+  StopSignal,
 } from "@quorate/runtime";
 import { clusterIdBytesMax, decodeUtf8, encodeUtf8 } from "@quorate/wire";
 import type { GroupPlace } from "../api/groups.ts";
@@ -80,6 +80,8 @@ export class HostedGroup implements GroupPlace {
   #node: NodeId = none;
   #machine: Machine | undefined;
   #open: OpenCopy | undefined;
+  /** Set while the copy is being opened, which can take long if its log has to be repaired. */
+  #opening: StopSignal | undefined;
   /** Whether a copy has failed before it could join, as any other would. */
   #isUnfit = false;
   #isDue = false;
@@ -125,6 +127,12 @@ export class HostedGroup implements GroupPlace {
     return !isBlocked && this.state === "opening";
   }
 
+  /** The copy that should be on this host now. */
+  get #own(): CopyRecord | undefined {
+    const { id: host, signal } = this.#host;
+    return signal.aborted ? undefined : this.record && copyOn(this.record, host);
+  }
+
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -144,6 +152,7 @@ export class HostedGroup implements GroupPlace {
   review(): Promise<void> {
     const { record } = this;
     this.#open?.follow(record);
+    if (this.#own?.node !== this.#node) this.#opening?.abort();
     if (record === undefined) this.#onEnded ??= this.#host.endings.begin(this.#givenName);
     else [this.name, this.#givenName] = [nameOf(record), record.named.name];
     this.isProvisional = record?.hasBegun !== true;
@@ -167,7 +176,11 @@ export class HostedGroup implements GroupPlace {
   async #work(): Promise<void> {
     while (this.#isDue) {
       this.#isDue = false;
-      await this.#step().catch((error: unknown) => this.#onFailed(asError(error)));
+      await this.#step().catch((error: unknown) => {
+        if (this.#open === undefined) this.#release(false);
+        if (this.#opening?.aborted !== true) this.#onFailed(asError(error));
+      });
+      this.#opening = undefined;
     }
     this.#working = undefined;
     this.#onEnded?.();
@@ -181,7 +194,7 @@ export class HostedGroup implements GroupPlace {
   async #step(): Promise<void> {
     const { id: host, catalog, endings, turns, signal } = this.#host;
     const { record } = this;
-    const own = signal.aborted ? undefined : record && copyOn(record, host);
+    const own = this.#own;
     if ((own?.node ?? none) !== this.#node) await this.#changeTo(own?.node ?? none);
     if (signal.aborted) return;
     await this.#removeUnneeded();
@@ -260,8 +273,9 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #start(record: GroupRecord, definition: Definition): Promise<void> {
-    const { id: host, catalog, directories, troubles, signal } = this.#host;
-    if (signal.aborted || !this.#is("ready")) return;
+    const { id: host, catalog, directories, troubles } = this.#host;
+    if (this.#host.signal.aborted || !this.#is("ready")) return;
+    const signal = (this.#opening = new StopSignal());
     const node = this.#node;
     const disk = await directories.find(this.id, node);
     if (disk === undefined) {
@@ -350,7 +364,6 @@ export class HostedGroup implements GroupPlace {
     if (signal.aborted) return;
     const node = this.#node;
     this.failure = error;
-    if (this.#open === undefined) this.#release(false);
     const mayPass = isDiskFull(error) && this.#open === undefined;
     this.#wait(mayPass ? "room" : undefined);
     // A copy that has voted stays, with its directory, for somebody to look at.
