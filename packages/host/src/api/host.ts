@@ -129,7 +129,8 @@ export interface Host {
   ): Promise<Shards<Query, Answer>>;
   /**
    * Removes a group, or shards, with their data, from all hosts. Once this has resolved, the name is free
-   * again, and the old group acknowledges no call that begins later, even on hosts that are cut off.
+   * again, and the old group acknowledges no call that begins later, even on hosts that are cut off. Only
+   * `local` reads, which may always be stale, are still answered by a host that has not heard of the removal.
    *
    * That needs most copies of each group to have stopped. If their hosts cannot be reached in time, the call
    * rejects with `deadline_exceeded` and names them, and the removal goes on by itself. Hosts that are lost

@@ -3,7 +3,7 @@ import type { Clock, Disk, Network, Random } from "@quorate/runtime";
 
 /** The disks of a host: a directory for each log. Calls fail like those of a `Disk`. */
 export interface Disks {
-  /** The names of all directories. */
+  /** The names of all directories. One that is missing at the start does not come back after a crash. */
   list(): Promise<readonly string[]>;
   /** Opens a directory, and creates it durably if it is missing. */
   open(name: string): Promise<Disk>;
