@@ -1,6 +1,11 @@
 import { assert, type NodeId } from "@quorate/core";
-import { decodeBundle, type GroupId, type Host, partsOf } from "@quorate/host";
-import type { StateMachine } from "@quorate/runtime";
+import {
+  decodeBundle,
+  type GroupId,
+  type Host,
+  type NewGroupMachine,
+  partsOf,
+} from "@quorate/host";
 import type { Frame } from "@quorate/wire";
 import type { KvQuery } from "../apps/kv-app.ts";
 import { FrameChecker } from "../checkers/frame-checker.ts";
@@ -17,6 +22,7 @@ import type { FaultWorld } from "../world/perform-fault.ts";
 import { HostComputer, type HostComputerWorld } from "./computer.ts";
 import type { HostsCoverageKind } from "./context.ts";
 import { Group } from "./group.ts";
+import { OverlapCoverage } from "./overlap-coverage.ts";
 import type { ClusterPlan, Wish } from "./plan.ts";
 import { Troubles } from "./troubles.ts";
 
@@ -36,12 +42,14 @@ export class Cluster
   readonly wishes: Map<string, Wish>;
   /** All groups that there have been. */
   readonly groups: Map<GroupId, Group> = new Map();
+  readonly givenUp: Set<NodeId> = new Set();
   readonly troubles: Troubles = new Troubles(this);
   /** Draws the fate of a frame. Undefined while there are no faults. */
   drawFate: (() => FrameFate | undefined) | undefined;
   /** When a copy last told another host something new about itself. */
   cardMs = 0;
   readonly #catalogFrames = new FrameChecker();
+  readonly #overlaps: OverlapCoverage = new OverlapCoverage(this);
   #healedCount = 0;
 
   constructor(clusterPlan: ClusterPlan, writer: Writer) {
@@ -125,8 +133,11 @@ export class Cluster
 
   // Called by its parts.
 
-  newMachine(group: GroupId, life: Life): StateMachine<KvQuery, number> {
-    return this.troubles.afflicted(this.group(group).newMachine(life), group, life);
+  machinesOf(name: string, life: Life): NewGroupMachine<KvQuery, number> {
+    return (shard, { group, isNew }) =>
+      this.host(life.node).machines.make({ name, shard, group, isNew }, life, (store) =>
+        this.troubles.afflicted(this.group(group).newMachine(life, store), group, life),
+      );
   }
 
   mayFail(host: NodeId, code: string): boolean {
@@ -160,11 +171,12 @@ export class Cluster
   }
 
   override worked(life: Life): void {
-    const { host } = this.host(life.node);
+    const { host, machines } = this.host(life.node);
     if (host === undefined) return;
     const { catalog, copies } = partsOf(host);
     for (const { id, named } of catalog.state.groups.values()) this.group(id).name = named.name;
     for (const group of this.groups.values()) group.found(life, copies.find(group.id)?.copy);
+    this.#overlaps.look(host, machines.busyGroups);
   }
 
   #sent({ from, to }: Link, frame: Frame): void {

@@ -12,6 +12,7 @@ import { addressOf } from "../plan/wish-text.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import { Directories, TimedDisks } from "./directories.ts";
+import { Machines } from "./machines.ts";
 import { Program, type ProgramWorld } from "./program.ts";
 
 /** What a computer with a host needs of its cluster. */
@@ -61,6 +62,7 @@ const values: ValueBytes = {
 /** A computer on which a host runs, with the program that uses it. */
 export class HostComputer extends Computer {
   readonly directories: Directories;
+  readonly machines: Machines;
   work: Work = { ...noWork };
   /** Whether it stays down, whatever would start it. */
   isHeldDown = false;
@@ -73,6 +75,7 @@ export class HostComputer extends Computer {
     super(id, world);
     this.#world = world;
     this.directories = new Directories(world.plan.copiesOnWrite === 1);
+    this.machines = new Machines(id, world);
   }
 
   get process(): Running | undefined {
@@ -140,7 +143,7 @@ export class HostComputer extends Computer {
       tickMs: plan.tickMs,
       limits: { ...limitsOf(plan), flightRecorderBytes: 0 },
       groups: world.clusterPlan.knowsAllNames
-        ? () => ({ stateMachine: (_, { group }) => world.newMachine(group, life) })
+        ? (name) => ({ stateMachine: world.machinesOf(name, life) })
         : undefined,
       onError: (error) => life.isAlive && this.#onError(process, error),
       network: world.network.network(life),
@@ -159,9 +162,10 @@ export class HostComputer extends Computer {
     if (process === undefined) return;
     const { plan } = this.#world;
     this.#end(process, how === "kill" ? plan.connectMs : plan.deadConnectionMs);
-    const { takesEffect, leftOf } = this.crashed(how, survivePerMille);
-    process.disks.finish(takesEffect);
-    this.directories.end(leftOf);
+    const crash = this.crashed(how, survivePerMille);
+    process.disks.finish(crash.takesEffect);
+    this.directories.end(crash.leftOf);
+    this.machines.crash(how, crash);
   }
 
   close(done: () => void): void {
@@ -180,8 +184,14 @@ export class HostComputer extends Computer {
     };
     process.isClosing = true;
     process.host.close().then(
-      // The calls that closing has rejected need a moment to settle.
-      () => timeline.add(1, "call", closed, process.life),
+      () => {
+        const [busy] = process.life.isAlive ? this.machines.busyGroups : [];
+        if (busy !== undefined) {
+          this.#blame(`closed during a call of the state machine of group ${busy}`);
+        }
+        // The calls that closing has rejected need a moment to settle.
+        timeline.add(1, "call", closed, process.life);
+      },
       (error: unknown) => this.#blame(`does not close: ${String(error)}`),
     );
   }

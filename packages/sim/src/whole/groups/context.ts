@@ -3,11 +3,21 @@ import type { Computer } from "../hosts/computer.ts";
 import type { ComputerWorld } from "../hosts/world.ts";
 import type { WholeCoverageKind } from "../plan/coverage.ts";
 import { faultNames } from "../plan/plan.ts";
-import { type ClusterPlan, hostOperationNames, troubleNames } from "./plan.ts";
+import { type ClusterPlan, hostOperationNames, overlapNames, troubleNames } from "./plan.ts";
 
 const eventKinds = [
   "call-without-copy",
   "call-to-removed-group",
+  "call-to-copy-after-removal",
+  "removal-beside-open-copy",
+  "removal-waits-for-working-group",
+  "apply-stalled",
+  "successor-waits-for-call",
+  "returning-copy-waits-for-call",
+  "machine-made-again",
+  "machine-made-for-successor",
+  "durable-state-kept",
+  "durable-state-emptied",
   "idle-leader-replaced",
   "idle-beside-trouble",
   "copy-moved",
@@ -34,18 +44,26 @@ const sharedKinds: readonly WholeCoverageKind[] = [
   "session-command-applied",
   "session-once-replayed",
   "snapshot-restored",
+  "slow-machine",
+  "durable-machine",
 ];
 
 /** One of `hostsCoverageKinds`, or another that whole replicas count. */
 export type HostsCoverageKind =
   | WholeCoverageKind
-  | (typeof troubleNames | typeof hostOperationNames | typeof eventKinds)[number];
+  | (
+      | typeof troubleNames
+      | typeof hostOperationNames
+      | typeof overlapNames
+      | typeof eventKinds
+    )[number];
 
 /** Everything that must have occurred in a range of runs of hosts, or the range proves little. */
 export const hostsCoverageKinds: readonly HostsCoverageKind[] = [
   ...sharedKinds,
   ...troubleNames,
   ...hostOperationNames,
+  ...overlapNames,
   ...eventKinds,
 ];
 
@@ -54,6 +72,8 @@ export interface ClusterContext extends ComputerWorld {
   readonly clusterPlan: ClusterPlan;
   /** The hosts that have run at some time, and may run again. */
   readonly born: readonly NodeId[];
+  /** The hosts that were given to `members.remove`, whether or not that has resolved. */
+  readonly givenUp: ReadonlySet<NodeId>;
   /** In milliseconds. */
   readonly now: () => number;
   host(node: NodeId): Computer;

@@ -91,13 +91,15 @@ export class TimedDisks implements Disks {
     for (const disk of this.#all) disk.finish(takesEffect);
   }
 
-  list(): Promise<readonly string[]> {
+  /** Like the real disks, this makes the names durable that an earlier process has left unsynced. */
+  async list(): Promise<readonly string[]> {
+    await this.#directories.root.syncDirectory();
     return this.#root.list();
   }
 
   async open(name: string): Promise<Disk> {
     this.#checkUnused(name, "opened");
-    if (!(await this.list()).includes(name)) {
+    if (!(await this.#root.list()).includes(name)) {
       this.#directories.empty(name);
       await (await this.#root.create(name)).close();
     }
@@ -109,7 +111,7 @@ export class TimedDisks implements Disks {
 
   async remove(name: string): Promise<void> {
     this.#checkUnused(name, "removed");
-    if ((await this.list()).includes(name)) await this.#root.remove(name);
+    if ((await this.#root.list()).includes(name)) await this.#root.remove(name);
     await this.#root.syncDirectory();
   }
 

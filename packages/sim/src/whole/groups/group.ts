@@ -8,7 +8,7 @@ import { checkKvHistory, kvApp, type KvQuery } from "../apps/kv-app.ts";
 import { OneLog } from "../checkers/one-log.ts";
 import { checkCalls } from "../checkers/verdict.ts";
 import type { CallTargets } from "../faults/call-nemesis.ts";
-import { DurableStore } from "../hosts/durable-store.ts";
+import type { DurableStore } from "../hosts/durable-store.ts";
 import { asPlanned } from "../hosts/planned-machine.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
@@ -17,8 +17,10 @@ import type { Life } from "../ports/timeline.ts";
 import { type Callee, type CallRequest, Callers } from "../world/callers.ts";
 import { describeCall, describeEvent } from "../world/describe.ts";
 import { countEnding, countEvent } from "../world/events.ts";
+import { probeClient, probeNumberWhere } from "../world/probe-call.ts";
 import type { ClusterContext } from "./context.ts";
 import { GroupChecker } from "./group-checker.ts";
+import { RemovalChecker } from "./removal-checker.ts";
 
 /** A copy of a group, as its host has it open. */
 export type Copy = Replica<unknown, unknown>;
@@ -53,6 +55,10 @@ export class Group implements CallTargets<KvQuery, number> {
   readonly #world: ClusterContext;
   readonly #handles = new Map<NodeId, Held<Replica<KvQuery, number>>>();
   readonly #copies = new Map<NodeId, Held<Copy>>();
+  /** The hosts on which a copy has ever been open. */
+  readonly #openedOn = new Set<NodeId>();
+  /** Set once a call of `remove` has resolved for it. */
+  #removal: RemovalChecker | undefined;
 
   constructor(id: GroupId, world: ClusterContext) {
     const { plan, timeline, coverage } = world;
@@ -82,6 +88,11 @@ export class Group implements CallTargets<KvQuery, number> {
     return [...this.#copies.values()].flatMap(({ life, value }) => (life.isAlive ? [value] : []));
   }
 
+  /** Whether a call of `remove` has resolved for it. */
+  get isRemoved(): boolean {
+    return this.#removal !== undefined;
+  }
+
   /** The hosts whose copies consider themselves leaders. */
   get leaders(): readonly NodeId[] {
     const statuses = this.copies.map((copy) => copy.status());
@@ -101,11 +112,11 @@ export class Group implements CallTargets<KvQuery, number> {
   }
 
   /** A state machine for a copy, which the checkers watch. */
-  newMachine(life: Life): StateMachine<KvQuery, number> {
+  newMachine(life: Life, store: DurableStore): StateMachine<KvQuery, number> {
     const machine = this.log.machine(life.node, (entries) => {
       this.#world.applied(life.node, entries.length);
     });
-    return asPlanned(this.#world, machine, life, new DurableStore());
+    return asPlanned(this.#world, machine, life, store);
   }
 
   call(request: CallRequest): GroupCall {
@@ -113,7 +124,41 @@ export class Group implements CallTargets<KvQuery, number> {
     const hasCopy = this.copies.some(({ id }) => hostOf(id) === request.node);
     if (state === "removed") this.#world.count("call-to-removed-group");
     else if (state !== undefined && !hasCopy) this.#world.count("call-without-copy");
-    return this.callers.make(request);
+    const record = this.callers.make(request);
+    this.#removal?.begun(record);
+    if (this.#removal !== undefined && hasCopy) this.#world.count("call-to-copy-after-removal");
+    return record;
+  }
+
+  /** A call of `remove` has just resolved. Every host that has not heard of that is called at once. */
+  removed(): void {
+    if (this.#removal !== undefined) return;
+    this.#tell(() => "is removed");
+    this.#removal = new RemovalChecker(this.id, this.#world.givenUp);
+    for (const { id } of this.copies) this.#removal.open(hostOf(id));
+    if (this.copies.length > 0) this.#world.count("removal-beside-open-copy");
+    this.callAtOnce(
+      this.born.filter((node) => this.host(node).replica?.status().state === "running"),
+    );
+  }
+
+  /** Makes a write, a linearizable read and a lease read at each of `hosts`. */
+  callAtOnce(hosts: readonly NodeId[]): void {
+    for (const kind of ["write", "linearizable", "lease"]) {
+      const number = probeNumberWhere(
+        { app: this.app, seed: this.plan.seed },
+        (call) => kind === (call.kind === "write" ? call.kind : call.consistency),
+      );
+      if (number === undefined) continue;
+      for (const node of hosts) {
+        this.call({ client: probeClient, node, number, timeoutMs: 0, abortMs: 0 });
+      }
+    }
+  }
+
+  /** Whether `host` has had a copy open at any time. */
+  hasOpenedOn(host: NodeId): boolean {
+    return this.#openedOn.has(host);
   }
 
   /** A process has `copy` open now, or none. */
@@ -124,6 +169,8 @@ export class Group implements CallTargets<KvQuery, number> {
       return;
     }
     this.#copies.set(life.node, { life, value: copy });
+    this.#openedOn.add(life.node);
+    this.#removal?.open(life.node);
     this.#tell(() => `n${copy.id} opens`);
     this.#check(() => this.checker.started(copy.status()));
     copy.subscribe((event) => life.isAlive && this.#onEvent(copy, event));
@@ -170,6 +217,7 @@ export class Group implements CallTargets<KvQuery, number> {
   #callEnded(record: GroupCall): void {
     this.#tell(() => describeCall(record));
     countEnding(this.coverage, record);
+    this.#check(() => this.#removal?.ended(record));
     this.onCallEnded(record);
   }
 

@@ -1,4 +1,4 @@
-import { type NodeId, RaftError } from "@quorate/core";
+import { type NodeId, quorum, RaftError } from "@quorate/core";
 import { hostOf, partsOf } from "@quorate/host";
 import { Draw } from "../../engine/draw.ts";
 import type { KvQuery } from "../apps/kv-app.ts";
@@ -8,13 +8,14 @@ import { CallNemesis } from "../faults/call-nemesis.ts";
 import type { Chooser } from "../faults/chooser.ts";
 import { drawFate } from "../faults/draw-fate.ts";
 import { FaultNemesis } from "../faults/fault-nemesis.ts";
+import { between } from "../faults/partition.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import { isFault, performFault } from "../world/perform-fault.ts";
 import { probeClient } from "../world/probe-call.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Group } from "./group.ts";
 import type { HostOperator } from "./operator.ts";
-import type { Episode, TroubleName } from "./plan.ts";
+import type { Episode, OverlapName, TroubleName } from "./plan.ts";
 
 /** What draws the calls to one group, and the faults that are aimed at its leader. */
 interface Aimed {
@@ -44,7 +45,7 @@ export class HostsNemesis {
     const cluster = this.#cluster;
     const draw = this.#draw;
     const { rates } = cluster.clusterPlan;
-    const { hasFaults, trouble, calledCount } = episode;
+    const { hasFaults, trouble, calledCount, overlap } = episode;
     const lengthMs = episode.timeouts * cluster.electionMs;
     const sometime = (choose: () => void): void => this.#after(draw.below(lengthMs * 700), choose);
     this.#episode = episode;
@@ -58,6 +59,9 @@ export class HostsNemesis {
         if (kind === "leadership-transferred") this.#transferAny();
         else this.#operator.begin(kind);
       });
+    }
+    if (overlap !== undefined) {
+      this.#after(draw.below(lengthMs * 300), () => this.#beginOverlap(overlap));
     }
     await cluster.pass(lengthMs);
     this.#episode = undefined;
@@ -102,7 +106,62 @@ export class HostsNemesis {
     cluster.troubles.begin({ name: possible, group: group.id, node }, draw);
     if (isLost) this.#operator.removeLost(hostOf(node));
     // Only a command makes a state machine fail or hang.
-    if (!name.startsWith("machine")) return;
+    if (name.startsWith("machine")) this.#writeEverywhere(group);
+  }
+
+  /** Begins an operation that ends copies, and a fault that keeps some of these from ending. */
+  #beginOverlap(name: OverlapName): void {
+    const cluster = this.#cluster;
+    const draw = this.#draw;
+    if (this.#groups.length === 0) return;
+    const group = draw.pick(this.#groups);
+    const forMs = draw.pick([4, 12, 24]) * cluster.electionMs;
+    if (name === "group-replaced-in-partition") {
+      this.#operator.replace(name, group.name, this.#cutOff(group, forMs));
+      return;
+    }
+    const host = hostOf(draw.pick(group.copies).id);
+    cluster.tell(() => `the applies on host ${host} stall for ${forMs} ms`);
+    cluster.host(host).machines.stall(forMs);
+    if (name === "host-refilled-during-apply") {
+      // Any of the groups may be the one that returns.
+      for (const each of this.#groups) this.#writeEverywhere(each);
+      this.#duringApply(group, host, () => this.#operator.refill(name, host));
+    } else this.#duringApply(group, host, () => this.#operator.replace(name, group.name, [host]));
+  }
+
+  /** Writes to `group` until its state machine on `host` is in a call, and then does `act`. */
+  #duringApply(group: Group, host: NodeId, act: () => void): void {
+    const cluster = this.#cluster;
+    this.#writeEverywhere(group);
+    this.#after(1 + this.#draw.below(cluster.electionMs * usPerMs), () => {
+      if (cluster.host(host).machines.busyGroups.includes(group.id)) act();
+      else this.#duringApply(group, host, act);
+    });
+  }
+
+  /** Cuts off the leader of `group`, alone or with a majority of the copies. Returns those hosts. */
+  #cutOff(group: Group, forMs: number): NodeId[] {
+    const { copies, leaders } = group;
+    const draw = this.#draw;
+    const holders = draw.some(copies, copies.length).map(({ id }) => hostOf(id));
+    const count = draw.pick([1, quorum(holders.length)]);
+    const far = [...new Set([...leaders, ...holders])].slice(0, count);
+    const near = this.#cluster.computers.flatMap(({ id }) => (far.includes(id) ? [] : [id]));
+    this.#perform(group, { kind: "cut", links: between(far, near), forMs });
+    this.#callOnAndOn(group, far);
+    return far;
+  }
+
+  /** Calls `group` at each of `hosts` about twice in an election timeout, however the calls end. */
+  #callOnAndOn(group: Group, hosts: readonly NodeId[]): void {
+    const { electionMs } = this.#cluster;
+    const { calls } = this.#aimAt(group);
+    for (const host of hosts) calls.callOnce(host, 0, () => true);
+    this.#after(1 + this.#draw.below(electionMs * usPerMs), () => this.#callOnAndOn(group, hosts));
+  }
+
+  #writeEverywhere(group: Group): void {
     const { calls } = this.#aimAt(group);
     for (const host of group.born) calls.callOnce(host, 0, ({ kind }) => kind === "write");
   }

@@ -7,7 +7,7 @@ import { refusalDefect } from "../checkers/settlement.ts";
 import { addressOf } from "../plan/wish-text.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import type { Cluster } from "./cluster.ts";
-import type { HostOperationName } from "./plan.ts";
+import type { HostOperationName, OverlapName } from "./plan.ts";
 
 /** How many hosts the operator leaves to take copies, at least. */
 const hostCountMin = 3;
@@ -54,6 +54,24 @@ export class HostOperator {
     else this.#queue("hosts", kind, () => this.#emptyHost(kind));
   }
 
+  /** Removes `name` through a host that is not among `avoided`, and creates it again at once. */
+  replace(kind: OverlapName, name: string, avoided: readonly NodeId[] = []): void {
+    this.#queue("names", kind, async () => {
+      const wish = this.#cluster.wishes.get(name);
+      if (wish === undefined) return;
+      await this.#removeName(name, avoided);
+      this.#cluster.want({ ...wish, hosts: undefined });
+    });
+  }
+
+  /** Drains the host `id` and adds it again at once, so that copies leave it and return. */
+  refill(kind: OverlapName, id: NodeId): void {
+    this.#queue("hosts", kind, async () => {
+      await this.#emptyHost("host-drained", id);
+      if (this.#drained.has(id)) await this.#addHost(id);
+    });
+  }
+
   /** Whether all groups can do without `host`, from now on. If so, it takes no more copies. */
   mayLose(host: NodeId): boolean {
     const hasFew = this.#cluster.clusterPlan.wishes.some(({ copies }) => copies < hostCountMin);
@@ -70,23 +88,27 @@ export class HostOperator {
     this.#queue("names", "group-removed", () => this.#removeName(name));
   }
 
-  async #removeName(name: string): Promise<void> {
+  async #removeName(name: string, avoided: readonly NodeId[] = []): Promise<void> {
     this.#cluster.wishes.delete(name);
     this.removedNames.add(name);
-    await this.#persist(`remove ${name}`, async (host, options) => {
+    const remove = async (host: Host, options: CallOptions): Promise<void> => {
+      const groups = [...this.#cluster.groups.values()].filter((group) => group.name === name);
       const { names } = partsOf(host).catalog.state;
       const before = names.get(name)?.first;
       await host.remove(name, options);
+      for (const group of groups) group.removed();
       if (before === undefined || partsOf(host).catalog.state.names.get(name)?.first !== before) {
         return;
       }
       throw new Violation("contract", `the group ${name} is removed, and still there`);
-    });
+    };
+    await this.#persist(`remove ${name}`, remove, avoided);
   }
 
-  async #addHost(): Promise<void> {
+  async #addHost(wanted?: NodeId): Promise<void> {
     const spare = this.#cluster.computers.find(({ hasRun }) => !hasRun)?.id;
-    const [id = spare] = this.#drained;
+    const [drained] = this.#drained;
+    const id = wanted ?? drained ?? spare;
     if (id === undefined) return;
     this.#drained.delete(id);
     this.#cluster.host(id).start();
@@ -95,13 +117,13 @@ export class HostOperator {
     this.#takers.add(id);
   }
 
-  async #emptyHost(kind: "host-drained" | "host-removed"): Promise<void> {
+  async #emptyHost(kind: "host-drained" | "host-removed", wanted?: NodeId): Promise<void> {
     const copyCounts = this.#cluster.clusterPlan.wishes.map(({ copies }) => copies);
     const neededCount = Math.max(hostCountMin, ...(kind === "host-drained" ? copyCounts : []));
     if (this.#takers.size <= hostCountMin) await this.#addHost();
     if (this.#takers.size <= neededCount) return;
-    const id = this.#draw.pick([...this.#takers]);
-    this.#takers.delete(id);
+    const id = wanted ?? this.#draw.pick([...this.#takers]);
+    if (!this.#takers.delete(id)) return;
     if (kind === "host-removed") {
       await this.#removeHost(id);
       return;
@@ -112,6 +134,7 @@ export class HostOperator {
 
   /** Whoever is told that a host is removed may switch it off. */
   async #removeHost(id: NodeId): Promise<void> {
+    this.#cluster.givenUp.add(id);
     await this.#persist(`remove host ${id}`, (host, options) => host.members.remove(id, options));
     const computer = this.#cluster.host(id);
     await this.#sleep(this.#draw.pick([0, 2]) * this.#cluster.electionMs);
@@ -119,13 +142,17 @@ export class HostOperator {
     computer.crash("power", 0);
   }
 
-  #queue(subject: "names" | "hosts", kind: HostOperationName, work: () => Promise<void>): void {
+  #queue(
+    subject: "names" | "hosts",
+    kind: HostOperationName | OverlapName,
+    work: () => Promise<void>,
+  ): void {
     const done = this.#last[subject].then(work);
     this.#last[subject] = done.catch(() => {});
     this.#track(kind, done);
   }
 
-  #track(kind: HostOperationName, done: Promise<void>): void {
+  #track(kind: HostOperationName | OverlapName, done: Promise<void>): void {
     const name = `${kind} (${++this.#begunCount})`;
     this.pending.add(name);
     done.then(
@@ -140,12 +167,14 @@ export class HostOperator {
   async #persist(
     what: string,
     call: (host: Host, options: CallOptions) => Promise<void>,
+    avoided: readonly NodeId[] = [],
   ): Promise<void> {
     const cluster = this.#cluster;
     for (; ; await this.#sleep(cluster.plan.tickMs)) {
       const hosts = cluster.running.filter(({ id }) => this.#takers.has(id));
       if (hosts.length === 0) continue;
-      const host = this.#draw.pick(hosts);
+      const preferred = hosts.filter(({ id }) => !avoided.includes(id));
+      const host = this.#draw.pick(preferred.length > 0 ? preferred : hosts);
       const computer = cluster.host(host.id);
       const { life } = computer;
       const timeoutMs = 10 * cluster.electionMs;

@@ -48,6 +48,16 @@ export const hostOperationNames = [
 /** One of those. */
 export type HostOperationName = (typeof hostOperationNames)[number];
 
+/** An operation that is begun together with the fault that makes an old copy outlast it. */
+export const overlapNames = [
+  "group-replaced-in-partition",
+  "group-replaced-during-apply",
+  "host-refilled-during-apply",
+] as const;
+
+/** One of those. */
+export type OverlapName = (typeof overlapNames)[number];
+
 /** A time with faults, and the calm before it. Times are in election timeouts. */
 export interface Episode {
   readonly idleTimeouts: number;
@@ -58,6 +68,7 @@ export interface Episode {
   readonly calledCount: number;
   readonly trouble: TroubleName | undefined;
   readonly operations: readonly HostOperationName[];
+  readonly overlap: OverlapName | undefined;
 }
 
 /** What all runs of hosts have: computers and links as for whole replicas, and a program. */
@@ -88,7 +99,11 @@ export function calmClusterPlan(wishes: readonly Wish[], given: Partial<WholePla
 export function drawHostsPlan(seed: number): HostsPlan {
   const draw = new Draw(seed, 60);
   const drawn = drawWholePlan(seed);
-  const nodes = draw.pick([3, 3, 3, 4, 4, 4, 5, 6]);
+  const overlapDraw = new Draw(seed, 69);
+  const overlaps = [drawOverlap(overlapDraw), drawOverlap(overlapDraw)];
+  // With fewer than five hosts, two that are cut off leave the catalog without a majority.
+  const needsFive = overlaps[0] === "group-replaced-in-partition" && overlapDraw.chance(600);
+  const nodes = Math.max(needsFive ? 5 : 3, draw.pick([3, 3, 3, 4, 4, 4, 5, 6]));
   const whole: WholePlan = {
     ...drawn,
     nodes,
@@ -99,7 +114,6 @@ export function drawHostsPlan(seed: number): HostsPlan {
     snapshotChunkBytes: Math.max(64, drawn.snapshotChunkBytes),
     snapshotWindowBytes: Math.max(64, drawn.snapshotWindowBytes),
     snapshotBytesPerSecond: drawn.snapshotBytesPerSecond === 0 ? 0 : 10_000,
-    durableMachine: 0,
     diskBytes: 0,
   };
   const ids = Array.from({ length: nodes }, (_, offset) => offset + 1);
@@ -121,8 +135,21 @@ export function drawHostsPlan(seed: number): HostsPlan {
     wishes,
     knowsAllNames: draw.chance(300),
     beginsCalm,
-    episodes: Array.from({ length: draw.between(1, 2) }, () => drawEpisode(draw)),
+    episodes: overlaps
+      .slice(0, draw.between(1, 2))
+      .map((overlap) => withOverlap(drawEpisode(draw), overlap, overlapDraw)),
   };
+}
+
+function drawOverlap(draw: Draw): OverlapName | undefined {
+  return draw.chance(500) ? draw.pick([...overlapNames, "group-replaced-in-partition"]) : undefined;
+}
+
+/** Half of these episodes have no other faults, which tend to delay the operation until it is harmless. */
+function withOverlap(episode: Episode, overlap: OverlapName | undefined, draw: Draw): Episode {
+  if (overlap === undefined) return episode;
+  const calm = draw.chance(500) && { hasFaults: false, trouble: undefined };
+  return { ...episode, ...calm, timeouts: 16, overlap };
 }
 
 function drawEpisode(draw: Draw): Episode {
@@ -133,5 +160,6 @@ function drawEpisode(draw: Draw): Episode {
     calledCount: draw.pick([0, 1, 1, 2]),
     trouble: draw.chance(750) ? draw.pick(troubleNames) : undefined,
     operations: draw.some(hostOperationNames, draw.pick([0, 1, 2, 3])),
+    overlap: undefined,
   };
 }

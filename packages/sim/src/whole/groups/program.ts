@@ -1,6 +1,6 @@
 import { hasCode } from "@quorate/core";
 import { type GroupId, type Host, type NewGroupMachine, partsOf } from "@quorate/host";
-import type { Clock, Replica, StateMachine } from "@quorate/runtime";
+import type { Clock, Replica } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import type { KvQuery } from "../apps/kv-app.ts";
 import { electionMsOf } from "../plan/plan.ts";
@@ -14,8 +14,8 @@ export interface ProgramWorld extends ClusterContext {
   /** What the program asks for now, by name. */
   readonly wishes: ReadonlyMap<string, Wish>;
   group(id: GroupId): Group;
-  /** The state machine for a copy in a process. */
-  newMachine(group: GroupId, life: Life): StateMachine<KvQuery, number>;
+  /** What makes the state machines of the groups called `name` in a process. */
+  machinesOf(name: string, life: Life): NewGroupMachine<KvQuery, number>;
 }
 
 /** The program in one process. It asks for every group that is wanted, until it has it. */
@@ -24,7 +24,6 @@ export class Program {
   readonly #host: Host;
   readonly #life: Life;
   readonly #clock: Clock;
-  readonly #stateMachine: NewGroupMachine<KvQuery, number>;
   /** The names that it has, or is asking for. */
   readonly #names = new Set<string>();
   #askingCount = 0;
@@ -34,7 +33,6 @@ export class Program {
     this.#host = host;
     this.#life = life;
     this.#clock = clock;
-    this.#stateMachine = (_, { group }) => world.newMachine(group, life);
     this.review();
   }
 
@@ -57,7 +55,7 @@ export class Program {
 
   async #claim({ name, count, copies, hosts }: Wish): Promise<void> {
     const timeoutMs = 10 * electionMsOf(this.#world.plan);
-    const options = { stateMachine: this.#stateMachine, copies, timeoutMs };
+    const options = { stateMachine: this.#world.machinesOf(name, this.#life), copies, timeoutMs };
     const handles: readonly Replica<KvQuery, number>[] =
       count === 0
         ? [await this.#host.replica(name, { ...options, hosts })]

@@ -1,6 +1,6 @@
 import { hasCode, type NodeId } from "@quorate/core";
 import { directoryOf, type GroupId, hostOf, partsOf } from "@quorate/host";
-import type { StateMachine } from "@quorate/runtime";
+import { decodeSessionCommand, type StateMachine } from "@quorate/runtime";
 import type { Draw } from "../../engine/draw.ts";
 import { between } from "../faults/partition.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
@@ -8,6 +8,7 @@ import { rotParts, turnBits } from "../ports/rot.ts";
 import type { Life } from "../ports/timeline.ts";
 import type { HostComputer } from "./computer.ts";
 import type { ClusterContext } from "./context.ts";
+import type { Group } from "./group.ts";
 import type { TroubleName } from "./plan.ts";
 
 /** What a trouble can affect. */
@@ -15,6 +16,7 @@ export interface TroubleWorld extends ClusterContext {
   readonly network: FrameNetwork;
   readonly computers: readonly HostComputer[];
   host(node: NodeId): HostComputer;
+  group(id: GroupId): Group;
 }
 
 /** What is wrong with the copy `node` of a group, or with its whole host. */
@@ -119,7 +121,19 @@ export class Troubles {
   isAfflicted(group: GroupId, host: NodeId): boolean {
     const trouble = this.#current;
     const isThere = trouble?.group === group && hostOf(trouble.node) === host;
-    return this.isAway(host) || (isThere && trouble.name !== "directory-lost");
+    if (isThere && trouble.name !== "directory-lost") return true;
+    return this.isAway(host) || this.#isHeldBack(group, host);
+  }
+
+  /** Whether `group` cannot begin on `host`, since a removed group of its name hangs there. */
+  #isHeldBack(group: GroupId, host: NodeId): boolean {
+    const world = this.#world;
+    const trouble = this.#current;
+    if (trouble?.name !== "machine-hangs" || hostOf(trouble.node) !== host) return false;
+    const old = world.group(trouble.group);
+    const isSuccessor =
+      old.isRemoved && !world.group(group).isRemoved && world.group(group).name === old.name;
+    return isSuccessor && world.host(host).machines.busyGroups.includes(old.id);
   }
 
   /** Whether the log of this copy may have been damaged. */
@@ -147,7 +161,11 @@ export class Troubles {
       ...machine,
       apply: (entries) => {
         const name = this.isAfflicted(group, life.node) ? this.#current?.name : undefined;
-        if (name === "machine-fails") throw new Error("this state machine fails on purpose");
+        if (name === "machine-fails") {
+          // A replica skips the opening of a session if the state machine fails without having decoded it.
+          for (const { data } of entries) decodeSessionCommand(data);
+          throw new Error("this state machine fails on purpose");
+        }
         if (name !== "machine-hangs") return machine.apply(entries);
         const over = new Promise<void>((resolve) => {
           this.#hanging.push(() => timeline.add(0, "apply", resolve, life));
