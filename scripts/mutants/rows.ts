@@ -225,6 +225,8 @@ const hosts: readonly Row[] = [
   row("H4", "a frame of an earlier run is taken for a new one"),
   row("H5", "a copy begins anew after its directory was lost"),
   row("H6", "a call that goes to another host takes effect twice"),
+  row("H7", "a removed group goes on acknowledging calls"),
+  row("H8", "two state machines of one name and shard overlap on a host"),
 ];
 
 /** The rows about one part of the system. */

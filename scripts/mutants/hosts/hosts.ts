@@ -5,6 +5,11 @@ const scenarios = {
   tests: ["packages/sim/src/whole/groups/scenarios.test.ts"],
 } as const;
 
+const overlaps = {
+  level: "unit",
+  tests: ["packages/sim/src/whole/groups/overlaps.test.ts"],
+} as const;
+
 function patch(name: string, find: string, replace: string): Patch {
   return { file: `packages/host/src/${name}.ts`, find, replace };
 }
@@ -99,5 +104,56 @@ export const hostMutants: readonly Mutant[] = [
     ...scenarios,
     patches: [patch("links/session", " || this.#arrived[slot] === number", "")],
     why: "A request that the network repeats is handled twice.",
+  },
+  {
+    id: "H7-removed-at-once",
+    rows: ["H7"],
+    property: "DUR",
+    ...overlaps,
+    patches: [patch("open/removals", "hasLostMajority(group, running) ? [] : [running]", "[]")],
+    why: "A removal waits for no copy to delete its log, so a majority that is cut off goes on committing.",
+  },
+  {
+    id: "H7-one-copy-is-enough",
+    rows: ["H7"],
+    property: "DUR",
+    ...overlaps,
+    patches: [patch("catalog/retirement", ">= quorum(voters.length)", ">= 1")],
+    why: "A name is freed when the first copy has stopped, while the other two go on committing.",
+  },
+  {
+    id: "H7-stopped-with-its-log",
+    rows: ["H7"],
+    property: "DUR",
+    ...overlaps,
+    patches: [
+      patch("copies/hosted-group", "!isRetiredHere() && !isGone(", "!isGone("),
+      patch("copies/hosted-group", " || directories.nodesOf(this.id).includes(own.node)", ""),
+    ],
+    why: "A copy counts as stopped with its log, and runs again if its host restarts with an old catalog.",
+  },
+  {
+    id: "H7-lease-outlasts-removal",
+    rows: ["H7"],
+    property: "LIN",
+    ...overlaps,
+    patches: [patch("open/removals", "if (!leaseReads) return 0;", "return 0;")],
+    why: "A leader that is cut off answers lease reads from the old state after its group was removed.",
+  },
+  {
+    id: "H8-successor-at-once",
+    rows: ["H8"],
+    property: "SMS",
+    ...overlaps,
+    patches: [patch("copies/endings", "return ending !== undefined;", "return false;")],
+    why: "A new group gets its state machine while the removed one still writes into their durable state.",
+  },
+  {
+    id: "H8-end-not-awaited",
+    rows: ["H8"],
+    property: "SMS",
+    ...overlaps,
+    patches: [patch("copies/hosted-group", "await open.close();", "void open.close();")],
+    why: "A host takes a copy for ended while its state machine is still in a call, and begins the next one.",
   },
 ];
