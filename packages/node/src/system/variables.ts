@@ -1,5 +1,5 @@
 // The variables of the environment: their names, how they are read, and which ones are misspelt.
-import { at, processWide, shortened } from "@quorate/core";
+import { processWide, shortened } from "@quorate/core";
 import { unlessRefused } from "./unless-refused.ts";
 
 /** Every variable that a user can set, without `QUORATE_`. A house rule keeps the list complete. */
@@ -110,7 +110,7 @@ function isInjected(name: string, variables: Variables): boolean {
 /** The setting that has the greatest share of its characters, and of those of `name`, in common with it. */
 function nearestTo(name: string): VariableName {
   const shares = settings.map((one) => commonLength(name, one) / (name.length + one.length));
-  return at(settings, shares.indexOf(Math.max(...shares)));
+  return settings[shares.indexOf(Math.max(...shares))] ?? "";
 }
 
 /** The length of the longest sequence of characters that both texts contain in the same order. */
@@ -119,10 +119,10 @@ function commonLength(one: string, other: string): number {
   for (const character of one) {
     const row = [0];
     for (let column = 0; column < other.length; column++) {
-      const matched = at(above, column) + Number(character === other[column]);
-      row.push(Math.max(matched, at(above, column + 1), at(row, column)));
+      const matched = (above[column] ?? 0) + Number(character === other[column]);
+      row.push(Math.max(matched, above[column + 1] ?? 0, row[column] ?? 0));
     }
     above = row;
   }
-  return at(above, other.length);
+  return above[other.length] ?? 0;
 }
