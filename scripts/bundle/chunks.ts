@@ -25,7 +25,7 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
   // What a server of HTTP needs of the adapters, and then what a client needs.
   "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,
   "node-clients":
-    /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|certificate-problem)|system\/variables\.)/,
+    /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|certificate-problem)|system\/variables)/,
   address: /node\/src\/addresses\/address\./,
   "node-store": /node\/src\/platform\/(store|jobs)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/)/,

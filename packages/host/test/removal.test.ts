@@ -77,7 +77,7 @@ longTest("a removal does not wait for copies to give up the repair of their logs
   }
   await cluster.pass(3000);
   expect(cluster.host(2).status().groups).toMatchObject([{ state: "opening" }]);
-  const waits = expect.stringContaining("its start waits");
+  const waits: unknown = expect.stringContaining("its start waits");
   expect(cluster.errors.splice(0)).toEqual([waits, waits]);
 
   await cluster.run(cluster.host(1).remove("a", { timeoutMs: 5000 }));

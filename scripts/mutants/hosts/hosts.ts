@@ -7,7 +7,7 @@ const scenarios = {
 
 const overlaps = {
   level: "unit",
-  tests: ["packages/sim/src/whole/groups/overlaps.test.ts"],
+  tests: ["packages/sim/src/whole/groups/overlaps.long.test.ts"],
 } as const;
 
 function patch(name: string, find: string, replace: string): Patch {

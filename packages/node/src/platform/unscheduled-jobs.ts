@@ -6,8 +6,8 @@ import type { Warn } from "../system/warnings.ts";
 import { storePlatform } from "./store.ts";
 
 /**
- * Lets `member`, while it leads, warn of jobs that no process schedules, until `stopped` aborts. The timers of
- * `clock` must be able to let the process end.
+ * Lets `member`, while it leads, warn of jobs that no process schedules, until `stopped` aborts. The
+ * timers of `clock` must be able to let the process end.
  */
 export function watchJobs(
   member: StoreMember,

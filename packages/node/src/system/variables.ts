@@ -108,7 +108,7 @@ function isInjected(name: string, variables: Variables): boolean {
 }
 
 /** The setting that has the greatest share of its characters, and of those of `name`, in common with it. */
-function nearestTo(name: string): VariableName {
+function nearestTo(name: string): string {
   const shares = settings.map((one) => commonLength(name, one) / (name.length + one.length));
   return settings[shares.indexOf(Math.max(...shares))] ?? "";
 }

@@ -28,8 +28,8 @@ export async function reachOfTorn(
 }
 
 /**
- * Leaves a mark if the last batch of `segment` is to be doubted. This is for a repair of earlier damage, which
- * is about to rewrite the segment without the zeros that show it.
+ * Leaves a mark if the last batch of `segment` is to be doubted. This is for a repair of earlier damage,
+ * which is about to rewrite the segment without the zeros that show it.
  */
 export async function keepDoubtOf(disk: Disk, segment: Segment): Promise<void> {
   const read = await readSegment(disk, segment, async (reader) => {

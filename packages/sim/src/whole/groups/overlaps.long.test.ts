@@ -1,8 +1,7 @@
 // Situations in which an old copy outlasts its removal. The checkers of the cluster watch them.
 import type { NodeId } from "@quorate/core";
 import { hostOf, partsOf } from "@quorate/host";
-import { expect } from "vitest";
-import { longTest } from "../../../../../scripts/suite/effort.ts";
+import { expect, test } from "vitest";
 import { between } from "../faults/partition.ts";
 import type { WholePlan } from "../plan/plan.ts";
 import { Cluster } from "./cluster.ts";
@@ -30,7 +29,7 @@ async function withGroup(nodes: number, given: Partial<WholePlan> = {}, wish: Pa
   return { cluster, operator, group, leader, follower: followers[0] ?? 0, cutOff };
 }
 
-longTest("a group works on where its majority is cut off, and its removal waits", async () => {
+test("a group works on where its majority is cut off, and its removal waits", async () => {
   const { cluster, operator, group, leader, follower, cutOff } = await withGroup(5);
   cutOff([leader, follower]);
   operator.replace("group-replaced-in-partition", "a", [leader, follower]);
@@ -42,7 +41,7 @@ longTest("a group works on where its majority is cut off, and its removal waits"
   expect(cluster.counts.get("removal-waits-for-working-group")).toBe(1);
 });
 
-longTest("a leader that is cut off has no lease left when its group is removed", async () => {
+test("a leader that is cut off has no lease left when its group is removed", async () => {
   const given = { leaseReads: 1, checkQuorum: 1, electionTimeoutTicks: 30 };
   const { cluster, operator, group, leader, cutOff } = await withGroup(3, given);
   group.callAtOnce([leader]);
@@ -53,7 +52,7 @@ longTest("a leader that is cut off has no lease left when its group is removed",
   expect(cluster.counts.get("call-to-copy-after-removal")).toBe(3);
 });
 
-longTest("a removed group stays silent if its hosts restart with an old catalog", async () => {
+test("a removed group stays silent if its hosts restart with an old catalog", async () => {
   const { cluster, operator, group } = await withGroup(5, {}, { hosts: [3, 4, 5] });
   const far = [4, 5];
   const isRetiredOn = (id: NodeId): boolean | undefined => {
@@ -81,7 +80,7 @@ longTest("a removed group stays silent if its hosts restart with an old catalog"
   expect([group.isRemoved, far.map(isRetiredOn), group.copies]).toEqual([true, [false, false], []]);
 });
 
-longTest("a successor waits for the slow apply of the removed copy on its host", async () => {
+test("a successor waits for the slow apply of the removed copy on its host", async () => {
   const { cluster, operator, group, leader, follower } = await withGroup(3);
   cluster.host(follower).machines.stall(8000);
   await demandService(cluster, group, [leader]);
