@@ -280,8 +280,11 @@ function forwardingFiles(): readonly BuiltFile[] {
     const replaced = asInFirstRelease[specifier];
     return [
       [`dist/${stem}.d.ts`, `export * from "./${stem}.cjs";\n`],
-      // A plain object, as in Node.js: code that TypeScript has compiled may take it as a default import.
-      [`dist/${stem}.bundled.cjs`, `module.exports = { ...require("./${stem}.js") };\n`],
+      // Code that TypeScript has compiled to CommonJS may take the whole module as a default import.
+      [
+        `dist/${stem}.bundled.js`,
+        `export * from "./${stem}.js";\nexport * as default from "./${stem}.js";\n`,
+      ],
       [`${path}.js`, all + (replaced?.code ?? "")],
       [`${path}.d.ts`, all + (replaced?.types ?? "")],
     ];
