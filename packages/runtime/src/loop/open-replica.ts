@@ -95,7 +95,7 @@ async function open<Query, Answer>(
     return loop;
   } catch (error) {
     if (loop === undefined) {
-      await Promise.allSettled([wal.wal.close(), wal.snapshots.close(), network.close()]);
+      await Promise.allSettled([wal.wal.abandon(), wal.snapshots.close(), network.close()]);
     } else await loop.close();
     // The state machine may have thrown another error when its chunks ended because of the abort.
     checkWanted(signal);

@@ -161,7 +161,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
     await snapshots.prune();
     await reserve.restore();
   } catch (error) {
-    await Promise.allSettled([wal.close(), snapshots.close()]);
+    await Promise.allSettled([wal.abandon(), snapshots.close()]);
     throw error;
   }
   const { newest } = snapshots;

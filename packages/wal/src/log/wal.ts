@@ -237,13 +237,22 @@ export class Wal {
   }
 
   /** Closes all files. The log takes no more calls; closing again does nothing. */
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    return this.#close(true);
+  }
+
+  /** Like `close`, for a start that has failed: it leaves no close mark, and so changes nothing. @internal */
+  abandon(): Promise<void> {
+    return this.#close(false);
+  }
+
+  async #close(leavesMark: boolean): Promise<void> {
     if (this.#lifecycle.isClosed) return;
     assert(
       !this.#isAppending && !this.#isCompacting,
       "the log is closed after the last call has settled",
     );
-    const lastNumber = this.#lifecycle.isOpen ? this.#nextNumber - 1 : 0;
+    const lastNumber = leavesMark && this.#lifecycle.isOpen ? this.#nextNumber - 1 : 0;
     this.#lifecycle.close();
     const file = this.#file;
     this.#file = undefined;
