@@ -37,7 +37,7 @@ let own: string | undefined;
 
 /** Packs all that is published: once, for this process and for those that it starts afterwards. */
 export async function tarballs(): Promise<Tarballs> {
-  const folder = process.env["QUORATE_TARBALLS"] ?? (await (packing ??= packAll()));
+  const folder = process.env["PACKED_TARBALLS"] ?? (await (packing ??= packAll()));
   const names = readdirSync(folder);
   return {
     quorate: join(folder, names.find((name) => /^quorate-\d/.test(name)) ?? ""),
@@ -48,7 +48,7 @@ export async function tarballs(): Promise<Tarballs> {
 /** Removes what this thread has packed. A process does so by itself when it ends. */
 export function removeTarballs(): void {
   if (own !== undefined) rmSync(own, { recursive: true, force: true });
-  if (own === process.env["QUORATE_TARBALLS"]) delete process.env["QUORATE_TARBALLS"];
+  if (own === process.env["PACKED_TARBALLS"]) delete process.env["PACKED_TARBALLS"];
   [own, packing] = [undefined, undefined];
 }
 
@@ -57,7 +57,7 @@ async function packAll(): Promise<string> {
   own = folder;
   process.once("exit", removeTarballs);
   await pack([".", ...aliasFolders], folder);
-  process.env["QUORATE_TARBALLS"] = folder;
+  process.env["PACKED_TARBALLS"] = folder;
   return folder;
 }
 
