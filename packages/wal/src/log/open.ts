@@ -127,7 +127,7 @@ const segmentBytesMax = 1024 * 1024 * 1024;
  * Rejects with `corrupt` (bytes that were durable are damaged or gone; the message names file,
  * offset and remedy), `diverged` (see `markDiverged`), `wrong_identity`, `unsupported_version`,
  * `invalid_options`, or what the disk rejects with. Nothing has been cut or removed then, except
- * what was never durable or no longer counts.
+ * a torn last write, and what no longer counts.
  *
  * The content of snapshots is not read here; it is verified when it is.
  */

@@ -48,7 +48,7 @@ export interface FoundLog {
   repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog>;
 }
 
-/** What was cut short by a crash: never durable, and never acknowledged. */
+/** What a crash has cut short. It was never acknowledged, unless damage has made it look like that. */
 export interface TornPlace {
   /** The file. */
   readonly name: string;

@@ -236,7 +236,10 @@ export class Wal {
     return await this.#next.prepare();
   }
 
-  /** Closes all files. The log takes no more calls; closing again does nothing. */
+  /**
+   * Closes all files, and leaves a mark by which a reader knows that the last batch was whole. The log takes
+   * no more calls; closing again does nothing.
+   */
   close(): Promise<void> {
     return this.#close(true);
   }

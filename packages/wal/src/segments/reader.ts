@@ -31,7 +31,7 @@ export type BatchRead =
   /** Nothing was written from here to the end of the segment. */
   | { readonly kind: "end"; readonly offset: number }
   /**
-   * Part of this was never written: a write cut short by a crash, so never acknowledged. Cut at
+   * Part of this reads as unwritten, as after a crash (`doubt.ts` has the exceptions). Cut at
    * `offset`, unless something from `resume` on shows that more was written later. `header` is set
    * if the batch's head is intact; the batch then ends at `resume`.
    */
