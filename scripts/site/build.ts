@@ -41,6 +41,7 @@ const look: TypeDocOptions = {
   highlightLanguages: [
     "ts",
     "sh",
+    "html",
     "json",
     "jsonl",
     "yaml",
