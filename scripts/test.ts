@@ -28,8 +28,11 @@ async function main(args: readonly string[]): Promise<number> {
 async function run({ stages, quick, long }: Choice): Promise<Tally> {
   // Tests run what this stage makes.
   const makers = stages.filter(({ name }) => name === "build");
-  const longs = stages.filter((stage) => longChecks.includes(stage));
-  const others = stages.filter((stage) => !makers.includes(stage) && !longs.includes(stage));
+  // The platforms fill all processors by themselves. Beside the tests with real processes, each of them took
+  // up to twenty times as long, and so did those tests.
+  const last = stages.filter(({ name }) => name === "platforms");
+  const longs = stages.filter((stage) => longChecks.includes(stage) && !last.includes(stage));
+  const others = stages.filter((stage) => !makers.includes(stage) && !longChecks.includes(stage));
   const { whole, partly } = longTestFiles(long, readTree);
   const quickTests = testStages("", quick, {});
   const longTests = testStages("long ", [...whole, ...partly], {
@@ -39,7 +42,8 @@ async function run({ stages, quick, long }: Choice): Promise<Tally> {
   return totalOf([
     await runStages(makers, console.log),
     await runInTwoLanes([...quickTests.real, ...quickTests.pure, ...others]),
-    await runInTwoLanes([...longTests.real, ...longs, ...longTests.pure]),
+    await runInTwoLanes([...longTests.real, ...longTests.pure, ...longs]),
+    await runStages(last, console.log),
   ]);
 }
 
