@@ -5,7 +5,7 @@ import {
   decodeReceipt,
   decodeReport,
   encodeInstanceMessage as encode,
-} from "@quorate/runtime";
+} from "@quorate/forming";
 import { type Target, target } from "./target.ts";
 
 const origin = "0123456789ab019b5c3f2a0051da7ed0";

@@ -13,9 +13,8 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/node/src/recovery/lineage.ts readText": "finds the file; `parseLineage` reads it",
   "packages/node/src/system/watched-files.ts readBounded": "finds files; `parseTokens` reads them",
   "packages/runtime/src/explain/node.ts readReason": "explains a status",
-  "packages/runtime/src/forming/folder.ts readState":
-    "finds the file; `decodeFolderState` reads it",
-  "packages/runtime/src/forming/logs.ts readLogOwner": "asks `inspectLog`, which reads the files",
+  "packages/forming/src/folder.ts readState": "finds the file; `decodeFolderState` reads it",
+  "packages/forming/src/logs.ts readLogOwner": "asks `inspectLog`, which reads the files",
   "packages/runtime/src/options/read.ts readDemandOf": "checks options",
   "packages/server/src/http/request-body.ts readBody":
     "reads a stream; the live ports are attacked",

@@ -17,7 +17,7 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
     /\/(abort-signal|sequence-window|network\/names|model\/(keys|limits)|api\/(duration|version))\./,
   "runtime-clients":
     /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/call-deadline)\./,
-  runtime: /packages\/runtime\/src\/index\./,
+  runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":
     /packages\/(store\/src\/(model\/|front\/|mirror\/|group\/(activities|waiters))|coordinate\/src\/)/,
@@ -61,7 +61,7 @@ export const moduleChunks: CodeSplittingOptions = chunksOf({
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */
 export const typeChunks: CodeSplittingOptions = chunksOf({
   "core.d": /packages\/core\/src\//,
-  "runtime.d": /packages\/(wire|wal|runtime)\/src\//,
+  "runtime.d": /packages\/(wire|wal|runtime|forming)\/src\//,
   "client.d": /packages\/client\/src\/calls\/client\./,
   "node.d": /packages\/(typed|host|store|coordinate|node)\/src\/|packages\/app\/src\/open-store\./,
 });

@@ -11,6 +11,7 @@ const names = [
   "runtime",
   "typed",
   "host",
+  "forming",
   "store",
   "coordinate",
   "sim",

@@ -13,6 +13,7 @@ const places: readonly (readonly [folder: string, project: Project])[] = [
   ["packages/sim", "pure"],
   ["packages/dashboard/src", "pure"],
   ["packages/runtime", "pure"],
+  ["packages/forming", "pure"],
   ["packages/wal", "pure"],
   ["packages/wire", "pure"],
   ["packages/typed", "pure"],

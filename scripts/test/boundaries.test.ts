@@ -18,6 +18,7 @@ test("every pure package is probed, with what it must not and with what it may d
     "runtime",
     "typed",
     "host",
+    "forming",
     "store",
     "coordinate",
     "sim",

@@ -27,12 +27,11 @@ export const floorPlan: FloorPlan = {
     "explain/",
     "start/",
     "loop/",
-    "forming/rules/",
-    "forming/",
     "testing/",
   ],
   typed: ["values/", "drafts/", "machine/"],
   host: ["api/", "links/", "routing/", "catalog/", "placement/", "observe/", "copies/", "open/"],
+  forming: ["rules/", "./"],
   store: [
     "model/",
     "tree/",

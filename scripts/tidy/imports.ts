@@ -11,7 +11,13 @@ import {
   type SourceText,
   walk,
 } from "./source.ts";
-import { packageNamed, packageNames, packageOf, type PackageRule } from "./workspace.ts";
+import {
+  packageNamed,
+  packageNames,
+  packageOf,
+  type PackageRule,
+  packageRules,
+} from "./workspace.ts";
 
 /** A place where a file refers to another. */
 export interface Import {
@@ -116,7 +122,11 @@ export function packageOrder(file: SourceText): readonly Finding[] {
 function helpsTestsAbove(rule: PackageRule, path: string): boolean {
   if (path === "scripts/suite/effort.ts") return true;
   const other = packageOf(path);
-  if (other === undefined || !rule.mayImport.includes(other.name)) return false;
+  if (other === undefined || packageRules.indexOf(other) >= packageRules.indexOf(rule)) {
+    return false;
+  }
+  // Any state machine can run in a group that forms itself, without importing that package.
+  if (!rule.mayImport.includes(other.name) && other.name !== "@quorate/forming") return false;
   return path.startsWith(`${other.folder}/test/`);
 }
 

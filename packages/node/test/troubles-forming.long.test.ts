@@ -1,7 +1,7 @@
 import type { StateMachine } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
-import { Instances } from "../../runtime/test/instances.ts";
+import { Instances } from "../../forming/test/instances.ts";
 import { Troubles } from "../src/replica/troubles.ts";
 
 const stateMachine: StateMachine<undefined, undefined> = {

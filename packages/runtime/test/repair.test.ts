@@ -2,7 +2,6 @@ import type { Mended } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { type Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
-import { replicaOf, World } from "./forming-world.ts";
 import { followerOf, lastSegment, overwriteBatchOf, turnBitOf, written } from "./rot.ts";
 
 /** Starts a node whose log must be repaired, which takes time. */
@@ -83,21 +82,4 @@ test("a log that nobody can repair is refused when time is up, and nothing is le
   );
   expect((await lastSegment(memory)).bytes).toEqual(before);
   await cluster.close();
-});
-
-test("an instance of a group that forms itself says once that it waits for a repair", async () => {
-  const world = new World();
-  const [first, , last] = await world.joined(3);
-  if (last === undefined) throw new Error("there are three");
-  await world.write(first, "precious");
-  await world.write(first, " and more");
-  await world.run(1000);
-  const { id } = replicaOf(last);
-  const disk = world.kill(last);
-  await turnBitOf(disk, "precious");
-  const [again] = await world.joined(1, { address: last.address, disk });
-  expect(await world.read(again)).toBe("precious and more");
-  expect(again?.warnings.map(({ message }) => message)).toEqual([
-    expect.stringMatching(`^corrupt: the log of node ${id} is damaged .* its start waits until`),
-  ]);
 });

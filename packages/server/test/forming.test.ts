@@ -1,7 +1,7 @@
 import type { GroupUpdate, StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { Instances } from "../../runtime/test/instances.ts";
+import { Instances } from "../../forming/test/instances.ts";
 import { NodeMetrics } from "../src/metrics/node.ts";
 import { Cursors } from "../src/overview/group-view.ts";
 import { GroupOverview } from "../src/overview/overview.ts";

@@ -1,5 +1,5 @@
 import { assert, at } from "@quorate/core";
-import { type Chosen, Instances, type Started } from "../../runtime/test/instances.ts";
+import { type Chosen, Instances, type Started } from "../../forming/test/instances.ts";
 import type { KvAnswer, KvQuery } from "../src/machine/machine.ts";
 import { StoreMember } from "../src/member/member.ts";
 import type { StoreMemberOptions } from "../src/member/options.ts";

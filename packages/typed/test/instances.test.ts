@@ -2,7 +2,7 @@ import { at } from "@quorate/core";
 import { registryOf } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { Instances } from "../../runtime/test/instances.ts";
+import { Instances } from "../../forming/test/instances.ts";
 import { type Formats, ownFormats } from "../src/machine/format.ts";
 import { replicatedWith } from "../src/machine/replicated.ts";
 import { nextFormats } from "./next-format.ts";

@@ -5,7 +5,7 @@ export function scenarios(subject: string): Pick<TestedMutant, "level" | "tests"
   return { level: "unit", tests: [`packages/sim/src/whole/forming/${subject}.test.ts`] };
 }
 
-/** A change to a file of the room `forming/`. */
+/** A change to a file of the package `forming`. */
 export function patch(name: string, find: string, replace: string): Patch {
-  return { file: `packages/runtime/src/forming/${name}.ts`, find, replace };
+  return { file: `packages/forming/src/${name}.ts`, find, replace };
 }

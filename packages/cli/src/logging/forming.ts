@@ -1,5 +1,6 @@
 import { RaftError } from "@quorate/core";
-import { type FormingEvent, formingWarningOf } from "@quorate/runtime";
+import { formingWarningOf } from "@quorate/forming";
+import type { FormingEvent } from "@quorate/runtime";
 import type { Logger } from "pino";
 
 /** What to say of the events that are no cause for concern. */

@@ -9,7 +9,7 @@ import {
   type SurvivorElsewhere,
   verifyDataDir,
 } from "@quorate/node";
-import { instanceFileName } from "@quorate/runtime";
+import { instanceFileName } from "@quorate/forming";
 import { type Command, Option } from "commander";
 import { parseNodeId, parsePeerAddress } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";

@@ -3,7 +3,7 @@
 import { readdir } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { RaftError } from "@quorate/core";
-import { instanceFileName } from "@quorate/runtime";
+import { instanceFileName } from "@quorate/forming";
 
 /** The name of that folder. */
 export const hostFolderName = "host-logs";

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { at, type NodeId, none, RaftError } from "@quorate/core";
-import { type Endpoint, formingTimes, instanceCountMax, type Network } from "@quorate/runtime";
+import { type Endpoint, formingTimes, instanceCountMax } from "@quorate/forming";
+import type { Network } from "@quorate/runtime";
 import { type Address, formatAddress, isWildcard } from "../addresses/address.ts";
 import { newLookup } from "../addresses/name-lookup.ts";
 import type { RefusedConnection } from "../network/handshake.ts";

@@ -2,7 +2,7 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf, RaftError } from "@quorate/core";
-import { InstanceFolder } from "@quorate/runtime";
+import { InstanceFolder } from "@quorate/forming";
 import { parseFileName } from "@quorate/wal";
 import { type DirectoryHolder, findHolder, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk } from "../disk/disk.ts";

@@ -7,14 +7,8 @@ import { appendFile, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, RaftError } from "@quorate/core";
-import {
-  type AbortSignalLike,
-  checkWanted,
-  type Disk,
-  type FolderPool,
-  instanceCountMax,
-  InstanceFolder,
-} from "@quorate/runtime";
+import { type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/forming";
+import { type AbortSignalLike, checkWanted, type Disk } from "@quorate/runtime";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { storageError } from "../system/storage-error.ts";

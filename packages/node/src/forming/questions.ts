@@ -1,7 +1,8 @@
 // One question to an instance takes one connection, which begins with a `call` frame instead of a hello.
 import type { LookupFunction, Socket } from "node:net";
 import { RaftError } from "@quorate/core";
-import { encodeReply, formingTimes, instanceMessageBytesMax, methods } from "@quorate/runtime";
+import { formingTimes, instanceMessageBytesMax } from "@quorate/forming";
+import { encodeReply, methods } from "@quorate/runtime";
 import {
   decodeCall,
   decodeCallResult,

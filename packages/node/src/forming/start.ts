@@ -1,10 +1,10 @@
 import { type ErrorCode, RaftError, shown } from "@quorate/core";
+import { Instance } from "@quorate/forming";
 import {
   type AbortSignalLike,
   checkWanted,
   type Disk,
   type FormingOptions,
-  Instance,
   registryOf,
 } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";

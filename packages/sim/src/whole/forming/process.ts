@@ -1,9 +1,9 @@
 import { storeOn } from "@quorate/coordinate";
 import { type RaftError, SeededRandom } from "@quorate/core";
+import { Instance } from "@quorate/forming";
 import {
   type FormingEvent,
   type FormingOptions,
-  Instance,
   lifeOf,
   type Replica,
   type ReplicaStatus,

@@ -1,5 +1,6 @@
 import { type NodeId, RaftError } from "@quorate/core";
-import { type Endpoint, formingTimes, type Network } from "@quorate/runtime";
+import { type Endpoint, formingTimes } from "@quorate/forming";
+import type { Network } from "@quorate/runtime";
 import type { Life } from "../../ports/timeline.ts";
 import type { Dns } from "./dns.ts";
 import { AddressNetwork, type NetworkOwner, type NetworkWorld } from "./network.ts";

@@ -1,0 +1,102 @@
+import { expected, type NodeId, RaftError } from "@quorate/core";
+import type { MembersView, ReplicaMembers } from "@quorate/runtime";
+import { instanceCountMax } from "./rules/limits.ts";
+import type { SeenMember } from "./rules/seats.ts";
+
+type Reply = (result: NodeId | RaftError) => void;
+
+/** The highest id that a group has given out. The newest of the removed ones are always remembered. */
+export function lastIdOf({ members, removed }: MembersView): NodeId {
+  return Math.max(...members.map(({ id }) => id), ...removed);
+}
+
+/**
+ * The instances that wait at a leader to become learners. Each gets the next id, and hears of it only once
+ * that is committed, so no two ever hear the same. If the answer is lost, the id is never used.
+ */
+export class Admissions {
+  readonly #waiting = new Map<string, Reply>();
+
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0;
+  }
+
+  /** Resolves with the id of the instance at `address`, or with the reason why it has none. */
+  enter(address: string): Promise<NodeId | RaftError> {
+    if (this.#waiting.size >= instanceCountMax) return Promise.resolve(full());
+    return new Promise((reply) => {
+      this.#waiting.get(address)?.(new RaftError("unavailable", "it has asked again"));
+      this.#waiting.set(address, reply);
+    });
+  }
+
+  /** Sends all away. */
+  refuse(error: RaftError): void {
+    for (const reply of this.#waiting.values()) reply(error);
+    this.#waiting.clear();
+  }
+
+  /** Adds all that wait, in one change, and answers them. */
+  async admit(
+    members: ReplicaMembers,
+    seen: readonly SeenMember[],
+    timeoutMs: number,
+  ): Promise<void> {
+    const view = members.list();
+    const joiners = new Map<string, Reply>();
+    let count = view.members.length;
+    for (const [address, reply] of this.#waiting) {
+      const holder = view.members.find((member) => member.address === address);
+      if (seen.some(({ id, isHeard }) => id === holder?.id && isHeard)) reply(taken(address));
+      else if (holder?.role !== "learner" && ++count > instanceCountMax) reply(full());
+      else joiners.set(address, reply);
+    }
+    this.#waiting.clear();
+    if (joiners.size === 0) return;
+    const firstId = await add(members, [...joiners.keys()], timeoutMs).catch(expected);
+    for (const [place, reply] of [...joiners.values()].entries()) {
+      reply(firstId instanceof RaftError ? firstId : firstId + place);
+    }
+  }
+}
+
+/** Returns the first of the new ids. A silent member loses its address, and a learner its place with it. */
+async function add(
+  members: ReplicaMembers,
+  addresses: readonly string[],
+  timeoutMs: number,
+): Promise<NodeId> {
+  for (const { id, role, address } of members.list().members) {
+    if (role === "learner" || !addresses.includes(address)) continue;
+    await members.update({ id, address: "" }, { timeoutMs });
+  }
+  const view = members.list();
+  const firstId = lastIdOf(view) + 1;
+  const staying = view.members.filter(
+    ({ role, address }) => role === "learner" && !addresses.includes(address),
+  );
+  const learners = [
+    ...staying.map(({ id }) => id),
+    ...addresses.map((address, place) => ({ id: firstId + place, address })),
+  ];
+  await members.set(
+    { voters: view.confState.voters, learners },
+    { ifIndex: view.index, timeoutMs },
+  );
+  return firstId;
+}
+
+function full(): RaftError {
+  return new RaftError(
+    "quota_exceeded",
+    `the group has ${instanceCountMax} members, and takes no more: run at most ${instanceCountMax / 2} ` +
+      "instances as members, and let the rest be their clients, with QUORATE_ENDPOINTS",
+  );
+}
+
+function taken(address: string): RaftError {
+  return new RaftError(
+    "invalid_options",
+    `a running member is at ${address} too: give each instance an address at which the others reach it`,
+  );
+}

@@ -1,0 +1,210 @@
+import { expected, isJoint, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
+import {
+  CallDeadline,
+  type Clock,
+  delay,
+  type InnerHost,
+  type InstanceView,
+  isLarge,
+  type ReplicaStatus,
+  Sleeper,
+} from "@quorate/runtime";
+import { crc32c } from "@quorate/wire";
+import { Admissions, lastIdOf } from "./admissions.ts";
+import { Health, instanceViewOf } from "./health.ts";
+import { encodeMessage, type Receipt, type Report, type Roster } from "./messages.ts";
+import { times } from "./rules/limits.ts";
+import { mayGo, planSeats, type SeenMember } from "./rules/seats.ts";
+
+/** What the autopilot works with. */
+export interface AutopilotHost extends Pick<
+  InnerHost<never, unknown>,
+  "replica" | "node" | "isUnfit" | "prepareSnapshot"
+> {
+  readonly clock: Clock;
+  /** The origin of another group that is in sight. */
+  otherOrigin(): string | undefined;
+}
+
+/** How often the leader looks at its members, while all are well, and at many such, in milliseconds. */
+const turnMs = 250;
+const calmMs = 1000;
+const largeMs = 2000;
+/** How long it waits for more leavers after the first, and for the first reports of its term. */
+const gatherMs = 30;
+const firstReportsMs = 300;
+/** How long a change may take, in election timeouts. Whoever it promotes has caught up already. */
+const changeTimeouts = 3;
+/** How long a joiner waits for a snapshot to be taken for it, in milliseconds. */
+const snapshotMs = 1000;
+
+/**
+ * Keeps the members of a group as `planSeats` wants them, for one term of its leader: it lets instances in,
+ * moves seats, and tells leavers when they may go. All that lasts is in the log; the rest is what members
+ * report, which they repeat to every new leader.
+ */
+export class Autopilot {
+  readonly term: Term;
+  readonly #host: AutopilotHost;
+  readonly #sleeper: Sleeper;
+  readonly #health = new Health((id) => this.#host.isUnfit(id));
+  readonly #admissions = new Admissions();
+  /** Once this entry is applied, so is all that earlier leaders have committed. */
+  readonly #startIndex: LogIndex;
+  readonly #startedAt: number;
+  /** The leavers that may go, and the reports of others that wait for the end of a turn. */
+  readonly #released = new Map<NodeId, { isTold: boolean }>();
+  readonly #held = new Map<NodeId, () => void>();
+  #roster: Roster;
+  #checksum: number;
+  #isCalm = false;
+
+  /** `roster` is the last word of the leader before. It stands until this one knows better. */
+  constructor(host: AutopilotHost, roster: Roster) {
+    this.#host = host;
+    this.#roster = roster;
+    this.#checksum = crc32c(encodeMessage(roster));
+    this.#sleeper = new Sleeper(host.clock);
+    this.term = host.node.term;
+    this.#startIndex = host.replica.status().last.index;
+    this.#startedAt = host.clock.now();
+  }
+
+  get roster(): Roster {
+    return this.#roster;
+  }
+
+  /** Whether all members have been well for a while, and none is leaving. */
+  get isCalm(): boolean {
+    return this.#isCalm;
+  }
+
+  /** Resolves once it is stopped. */
+  async run(): Promise<void> {
+    const { clock, node } = this.#host;
+    while (this.#sleeper.isRunning) {
+      const isUnderWay = await this.#turn().catch(expected);
+      this.#answerHeld();
+      const idleMs = isLarge(node.confState) ? largeMs : calmMs;
+      const pauseMs = isUnderWay === true ? 10 : this.#isCalm ? idleMs : turnMs;
+      const asleepAt = clock.now();
+      await this.#sleeper.sleep(pauseMs);
+      if (clock.now() - asleepAt > pauseMs + 1000) this.#health.restart(clock.now());
+      if (this.#held.size > 0) await delay(clock, gatherMs);
+    }
+  }
+
+  stop(): void {
+    this.#sleeper.stop();
+    this.#admissions.refuse(notLeading());
+    this.#answerHeld();
+  }
+
+  /** Resolves with the id of the instance at `address`: `knownId` if that is still a member, or a new one. */
+  async admit(address: string, knownId: NodeId | undefined): Promise<NodeId | RaftError> {
+    const view = this.#host.replica.members.list();
+    if (!this.#sleeper.isRunning) return notLeading();
+    if (knownId !== undefined && view.members.some(({ id }) => id === knownId)) return knownId;
+    // Only a later leader can have given out that id.
+    if (knownId !== undefined && knownId > lastIdOf(view)) return notLeading();
+    this.#sleeper.wake();
+    const admitted = this.#admissions.enter(address);
+    // Once it has its id, it connects, and is sent whatever there is.
+    const deadline = new CallDeadline(this.#host.clock, {}, snapshotMs);
+    await deadline.wait("a snapshot", this.#host.prepareSnapshot()).catch(expected);
+    return admitted;
+  }
+
+  /** Answers a member. Rejects with `unavailable` until this leader knows what is committed. */
+  async onReport(report: Report): Promise<Receipt> {
+    const { clock, node } = this.#host;
+    const { id, isLeaving } = report;
+    this.#health.onReport(report, clock.now());
+    const asksAgain = this.#released.get(id)?.isTold === true && !report.mayGo;
+    if (!isLeaving || asksAgain) this.#released.delete(id);
+    if (isLeaving && !this.#released.has(id) && this.#sleeper.isRunning) {
+      this.#held.get(id)?.();
+      const turn = new Promise<void>((resolve) => void this.#held.set(id, resolve));
+      this.#sleeper.wake();
+      await turn;
+      // The others must hear of it before the leader goes.
+      if (id === node.id) await delay(clock, gatherMs);
+    }
+    const { commitIndex } = node;
+    if (commitIndex < this.#startIndex) throw notLeading();
+    const roster = report.checksum === this.#checksum ? undefined : this.#roster;
+    const release = this.#released.get(id);
+    if (release !== undefined) release.isTold = true;
+    return { commitIndex, mayGo: release !== undefined, checksum: this.#checksum, roster };
+  }
+
+  /** Makes at most one change. Returns whether there will be more to do in a moment. */
+  async #turn(): Promise<boolean> {
+    const { replica, clock } = this.#host;
+    const status = replica.status();
+    const now = clock.now();
+    if (status.strain.loopLateMs > status.electionTimeoutMs) this.#health.restart(now);
+    const members = this.#health.observe(status, now);
+    this.#publish(members);
+    this.#isCalm = members.every(
+      ({ healthyMs = 0, isLeaving }) => healthyMs > times.proven && !isLeaving,
+    );
+    if (!this.#mayDecide(status, members)) return now - this.#startedAt < firstReportsMs;
+    const seats = planSeats(members);
+    const leavers = members.filter(
+      (member) =>
+        member.isLeaving && !this.#released.has(member.id) && mayGo(member, seats, members),
+    );
+    const timeoutMs = changeTimeouts * status.electionTimeoutMs;
+    if (leavers.length === 0 && !this.#admissions.isEmpty) {
+      await this.#admissions.admit(replica.members, members, timeoutMs);
+      return true;
+    }
+    const { voters, learners } = status.confState;
+    const isSame =
+      seats.voters.join() === voters.join() && seats.learners.join() === learners.join();
+    if (isSame && leavers.length === 0) return false;
+    // Even if it changes nothing, its end proves that a majority knows who votes.
+    await replica.members.set(seats, { ifIndex: status.appliedIndex, timeoutMs });
+    for (const { id } of leavers) this.#released.set(id, { isTold: false });
+    return true;
+  }
+
+  #mayDecide(status: ReplicaStatus, members: readonly SeenMember[]): boolean {
+    const { role, term, appliedIndex, confState } = status;
+    if (role !== "leader" || term !== this.term) return false;
+    if (appliedIndex < this.#startIndex || isJoint(confState)) return false;
+    return (
+      this.#host.clock.now() - this.#startedAt >= firstReportsMs ||
+      members.every(({ id, isConnected }) => !isConnected || this.#health.hasReported(id))
+    );
+  }
+
+  #publish(members: readonly SeenMember[]): void {
+    for (const id of this.#released.keys()) {
+      if (!members.some((member) => member.id === id)) this.#released.delete(id);
+    }
+    const isNew = this.#host.clock.now() - this.#startedAt < firstReportsMs;
+    const viewOf = (member: SeenMember): InstanceView => {
+      const view = instanceViewOf(member);
+      if (member.hasReported) return view;
+      const before = this.#roster.instances.find(({ id }) => id === member.id);
+      if (before === undefined) return view;
+      return isNew ? before : { ...before, health: view.health };
+    };
+    const roster = { instances: members.map(viewOf), otherOrigin: this.#host.otherOrigin() };
+    if (JSON.stringify(roster) === JSON.stringify(this.#roster)) return;
+    this.#roster = roster;
+    this.#checksum = crc32c(encodeMessage(roster));
+  }
+
+  #answerHeld(): void {
+    for (const answer of this.#held.values()) answer();
+    this.#held.clear();
+  }
+}
+
+/** The error of an instance that was taken for a leader. Not `not_leader`, which older versions also say. */
+export function notLeading(): RaftError {
+  return new RaftError("unavailable", "it does not lead the group, or not yet");
+}

@@ -1,0 +1,147 @@
+// The steps of a founding. All must accept, and then the user's `mayFound`; the proposer's log decides.
+import { assert, expected, messageOf, RaftError } from "@quorate/core";
+import { Sleeper } from "@quorate/runtime";
+import { writeFounderLog } from "./logs.ts";
+import type { Question } from "./messages.ts";
+import type { InstanceParts } from "./parts.ts";
+import { newOriginId } from "./rules/origin.ts";
+import { objectionTo, type Seeker } from "./rules/seeker.ts";
+import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
+
+/** How long the user's `mayFound` may take, and how often a wait looks up, in milliseconds. */
+const hookMs = 10_000;
+const glanceMs = 250;
+
+/** The instance as the rules for one without a log see it. */
+export function seekerOf<Query, Reply>({
+  folder,
+  settings,
+  own,
+}: InstanceParts<Query, Reply>): Seeker {
+  const accepted = folder.state.kind === "accepted" ? folder.state.founding : undefined;
+  return {
+    own: own.card,
+    accepted,
+    expect: settings.expect,
+    mayFound: settings.mayFound !== false,
+  };
+}
+
+/** Founds a group with `founders`, or goes on with the founding that it has proposed. Returns why not. */
+export async function propose<Query, Reply>(
+  parts: InstanceParts<Query, Reply>,
+  founders: Founding["founders"],
+): Promise<Wait | undefined> {
+  const { options, folder, survey, own } = parts;
+  const { accepted } = seekerOf(parts);
+  const founding = accepted ?? {
+    origin: newOriginId(options.random, options.clock.wall()),
+    founders,
+  };
+  if (accepted === undefined) await folder.set({ kind: "accepted", token: own.token, founding });
+  const refusal = await refusalOf(parts, founding);
+  const verdict = refusal === undefined && (await verdictOn(parts, founding.origin));
+  // A member may have come in sight meanwhile. The next step sees it.
+  if (!parts.isRunning() || membersIn(survey.view()).length > 0) return undefined;
+  if (typeof verdict === "string") {
+    return waitFor("hook", 0, `no group is founded until mayFound answers: ${verdict}`);
+  }
+  if (verdict) return begin(parts, founding).then(() => undefined);
+  await folder.set({ kind: "empty" });
+  if (refusal !== undefined) return waitFor("declined", 10_000, refusal);
+  return waitFor("forbidden", 0, "mayFound does not allow a new group, and no other is in sight");
+}
+
+/** Binds the instance to `founding`, durably. Returns why it does not. */
+export async function accept<Query, Reply>(
+  parts: InstanceParts<Query, Reply>,
+  founding: Founding,
+): Promise<string | undefined> {
+  const { folder, survey, own } = parts;
+  if (folder.hasLog) return "it belongs to a group";
+  const objection = objectionTo(founding, seekerOf(parts), survey.view());
+  if (objection === undefined) await folder.set({ kind: "accepted", token: own.token, founding });
+  return objection;
+}
+
+/** Writes the log of the founding that the instance has accepted, and starts its replica. */
+export async function begin<Query, Reply>(
+  parts: InstanceParts<Query, Reply>,
+  founding: Founding,
+): Promise<void> {
+  const { options, folder, replicas, survey, notices, own } = parts;
+  const id = founding.founders.findIndex(({ token }) => token === own.token) + 1;
+  assert(id > 0, "an instance accepts only a founding that names it");
+  const { origin } = founding;
+  await folder.becomeMember(() =>
+    writeFounderLog(options, id, founding).then(() => ({ id, origin })),
+  );
+  await replicas.open(id);
+  notices.tell({ kind: "founded", origin, id });
+  // The other founders wait for this, and may look only rarely.
+  if (id === 1) survey.hurry();
+}
+
+/** Asks the other founders. Returns why one of them does not accept. */
+async function refusalOf<Query, Reply>(
+  { options, survey, notices, own }: InstanceParts<Query, Reply>,
+  founding: Founding,
+): Promise<string | undefined> {
+  const question: Question = { kind: "found", card: own.card, founding };
+  const owing = new Set(founding.founders.slice(1));
+  const sleeper = new Sleeper(options.clock);
+  const refusals = Promise.all(
+    Array.from(owing, async (founder) => {
+      const { address } = founder;
+      const answer = await survey.ask(address, question).catch(expected);
+      owing.delete(founder);
+      const refusal = answer instanceof RaftError ? answer : answer.refusal;
+      return refusal && `${address} does not accept the founding of a group: ${refusal.reason}`;
+    }),
+  );
+  void Promise.allSettled([refusals]).then(() => sleeper.stop());
+  while (sleeper.isRunning) {
+    const [slow] = owing;
+    notices.onWait(slow && acceptanceOf(slow.address));
+    await sleeper.sleep(glanceMs);
+  }
+  return (await refusals).find((each) => each !== undefined);
+}
+
+function acceptanceOf(address: string): Wait {
+  return waitFor(
+    "founder",
+    10_000,
+    `this instance has proposed a group, and waits for ${address} to accept that. If it lasts, see ` +
+      "whether they lack processor time, or their disks are slow",
+  );
+}
+
+/** The user's answer, or why there is none. */
+async function verdictOn<Query, Reply>(
+  parts: InstanceParts<Query, Reply>,
+  origin: string,
+): Promise<boolean | string> {
+  const { mayFound } = parts.settings;
+  if (typeof mayFound === "boolean") return mayFound;
+  const sleeper = new Sleeper(parts.options.clock);
+  let verdict: boolean | string = `it has taken ${hookMs / 1000} s`;
+  const ask = async (): Promise<void> => {
+    try {
+      const may: unknown = await mayFound(origin);
+      verdict = typeof may === "boolean" ? may : "it must return true or false";
+    } catch (error) {
+      verdict = messageOf(error);
+    }
+    sleeper.stop();
+  };
+  void ask();
+  for (
+    let leftMs = hookMs;
+    leftMs > 0 && sleeper.isRunning && parts.isRunning();
+    leftMs -= glanceMs
+  ) {
+    await sleeper.sleep(glanceMs);
+  }
+  return verdict;
+}

@@ -1,0 +1,94 @@
+import { membersOf, type NodeId } from "@quorate/core";
+import { type InstanceView, type ReplicaStatus, usualSilenceMs } from "@quorate/runtime";
+import type { Report } from "./messages.ts";
+import type { SeenMember } from "./rules/seats.ts";
+
+interface Watched {
+  /** From when on its silence counts. */
+  watchedSince: number;
+  healthySince: number | undefined;
+  report: (Report & { readonly at: number }) | undefined;
+}
+
+/** How the members have been doing, as far as one leader has seen for itself in one term. */
+export class Health {
+  readonly #watched = new Map<NodeId, Watched>();
+  readonly #isUnfit: (id: NodeId) => boolean;
+
+  /** `isUnfit` says whether a learner would be refused as a voter, since it could not apply the log. */
+  constructor(isUnfit: (id: NodeId) => boolean) {
+    this.#isUnfit = isUnfit;
+  }
+
+  onReport(report: Report, now: number): void {
+    this.#of(report.id, now).report = { ...report, at: now };
+  }
+
+  /** Whether `id` has told this leader about itself. */
+  hasReported(id: NodeId): boolean {
+    return this.#watched.get(id)?.report !== undefined;
+  }
+
+  /** The leader was not listening: whoever seems silent may have spoken. */
+  restart(now: number): void {
+    for (const watched of this.#watched.values()) watched.watchedSince = now;
+  }
+
+  /** The members at `now`, by the leader's `status`. */
+  observe(status: ReplicaStatus, now: number): SeenMember[] {
+    const ids = membersOf(status.confState);
+    for (const id of this.#watched.keys()) if (!ids.includes(id)) this.#watched.delete(id);
+    return ids.map((id) => this.#seen(id, status, now));
+  }
+
+  #seen(id: NodeId, status: ReplicaStatus, now: number): SeenMember {
+    const watched = this.#of(id, now);
+    const { report } = watched;
+    const isLeader = id === status.id;
+    const isVoter = status.voters.includes(id);
+    const contact = status.peers.find((peer) => peer.id === id);
+    const isConnected = isLeader || contact?.connected === true;
+    const quietMs = isLeader ? 0 : (contact?.heardAgoMs ?? Number.POSITIVE_INFINITY);
+    const stalledMs = contact?.stalledMs ?? 0;
+    const isHeard = isConnected && quietMs < status.electionTimeoutMs + usualSilenceMs(status, id);
+    const isFed = status.progress.find((peer) => peer.id === id)?.kind === "replicate";
+    const isStalled = stalledMs >= status.electionTimeoutMs;
+    const keepsUp = isHeard && (isLeader || (isFed && !isStalled)) && report?.isCaughtUp === true;
+    const isHealthy = keepsUp && (isVoter || !this.#isUnfit(id));
+    watched.healthySince = isHealthy ? (watched.healthySince ?? now) : undefined;
+    return {
+      id,
+      isVoter,
+      isLeader,
+      zone: report?.zone ?? "",
+      host: report?.host ?? "",
+      ageMs: report === undefined ? 0 : report.ageMs + now - report.at,
+      isConnected,
+      isHeard,
+      isStalled,
+      hasReported: report !== undefined,
+      // A voter that answers but stores nothing is as good as dead. A learner may be getting a snapshot.
+      silentMs: Math.min(now - watched.watchedSince, Math.max(quietMs, isVoter ? stalledMs : 0)),
+      healthyMs: watched.healthySince === undefined ? undefined : now - watched.healthySince,
+      isLeaving: report?.isLeaving ?? false,
+      lasts: report?.lasts ?? false,
+    };
+  }
+
+  #of(id: NodeId, now: number): Watched {
+    const watched = this.#watched.get(id) ?? {
+      watchedSince: now,
+      healthySince: undefined,
+      report: undefined,
+    };
+    this.#watched.set(id, watched);
+    return watched;
+  }
+}
+
+/** The same member, for a status. */
+export function instanceViewOf(member: SeenMember): InstanceView {
+  const { id, zone, host, isHeard, healthyMs, isLeaving } = member;
+  const health = healthyMs === undefined ? (isHeard ? "behind" : "silent") : "healthy";
+  return { id, zone, host, health, isLeaving };
+}

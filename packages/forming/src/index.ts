@@ -1,0 +1,17 @@
+// Groups that form themselves. Nothing here needs Node.js: `startReplica` gives an instance its ports there.
+
+export { Folder as InstanceFolder, stateName as instanceFileName } from "./folder.ts";
+export { Instance } from "./instance.ts";
+export { warningOf as formingWarningOf } from "./notices.ts";
+export {
+  decodeAnswer,
+  decodeFolderState,
+  decodeQuestion,
+  decodeReceipt,
+  decodeReport,
+  encodeMessage as encodeInstanceMessage,
+  messageBytesMax as instanceMessageBytesMax,
+} from "./messages.ts";
+export type { InstanceOptions } from "./options.ts";
+export type { Endpoint, FolderPool } from "./ports.ts";
+export { instanceCountMax, times as formingTimes } from "./rules/limits.ts";

@@ -1,0 +1,289 @@
+import { asError, expected, hasCode, type NodeId, RaftError } from "@quorate/core";
+import {
+  CallDeadline,
+  delay,
+  type FormingEvent,
+  type FormingStatus,
+  type Replica,
+  Sleeper,
+  StopSignal,
+  whenAborted,
+} from "@quorate/runtime";
+import { ReplicaFacade } from "./facade.ts";
+import { Folder } from "./folder.ts";
+import type { Member } from "./member.ts";
+import { Notices } from "./notices.ts";
+import { type FormingSettings, type InstanceOptions, validateInstanceOptions } from "./options.ts";
+import { OwnCard } from "./own-card.ts";
+import type { InstanceParts } from "./parts.ts";
+import { Replicas } from "./replicas.ts";
+import { times } from "./rules/limits.ts";
+import { Steps } from "./steps.ts";
+import { Survey } from "./survey.ts";
+
+/** What an instance waits for while nothing is in its way. */
+const usualWaits = {
+  seeking: "it is looking for the other instances",
+  joining: "it is catching up with the leader",
+  stranded: "it is looking for its group",
+} as const;
+
+/**
+ * One of any number of equal processes that form a group by themselves. It founds a group or joins one, and
+ * joins anew whenever it has to. See docs/internals/forming.md.
+ */
+export class Instance<Query, Answer> {
+  /** Resolves once it is a member and has caught up. Rejects as `openReplica` does; it is closed then. */
+  readonly joined: Promise<Replica<Query, Answer>>;
+  readonly #options: InstanceOptions<Query, Answer>;
+  readonly #settings: FormingSettings;
+  readonly #facade: ReplicaFacade<Query, Answer>;
+  readonly #replicas: Replicas<Query, Answer>;
+  readonly #notices: Notices;
+  readonly #sleeper: Sleeper;
+  /** Ends what a step waits for: an answer, or the start of a replica. */
+  readonly #stopped = new StopSignal();
+  readonly #running: Promise<void>;
+  #steps: Steps<Query, Answer> | undefined;
+  /** Settle `joined`. */
+  #onJoined: (replica: Replica<Query, Answer>) => void = () => {};
+  #onEnded: (error: unknown) => void = () => {};
+  /** The replica of which it was told that it has caught up. */
+  #caughtUp: object | undefined;
+  #failure: { readonly error: unknown } | undefined;
+  #isLeaving = false;
+  #leaving: Promise<void> | undefined;
+  #finishing: Promise<void> | undefined;
+  #closing: Promise<void> | undefined;
+
+  /** Throws `invalid_options`. */
+  constructor(options: InstanceOptions<Query, Answer>) {
+    const { clock, endpoint, warn, callTimeoutMs = 5000 } = options;
+    const settings = (this.#settings = validateInstanceOptions(options));
+    const { zone, host, dataDirLasts: lasts } = settings;
+    this.#options = options;
+    this.#sleeper = new Sleeper(clock);
+    this.#notices = new Notices(clock, warn, settings.onForming);
+    this.#facade = new ReplicaFacade({
+      clock,
+      callTimeoutMs,
+      forming: () => this.status(),
+      leave: () => this.leave(),
+      close: () => this.close(),
+    });
+    this.#replicas = new Replicas({ ...options, signal: this.#stopped }, this.#facade, {
+      clock,
+      address: () => endpoint.address,
+      about: () => ({ zone, host, lasts, isLeaving: this.#isLeaving }),
+      otherOrigin: () => this.#steps?.otherOrigin,
+      onReceipt: () => this.#onReceipt(),
+      onBroken: (error) => this.#fail(error),
+    });
+    this.joined = new Promise((resolve, reject) => {
+      this.#onJoined = resolve;
+      this.#onEnded = reject;
+    });
+    this.#running = this.#run();
+  }
+
+  /** Works from the start, also while there is no replica. */
+  status(): FormingStatus {
+    const { member } = this.#replicas;
+    const { instances = [], otherOrigin } = member?.roster ?? {};
+    let phase: FormingStatus["phase"] = member?.reporter.isCaughtUp === true ? "joined" : "joining";
+    if (member === undefined) phase = "seeking";
+    else if (member.isStranded) phase = "stranded";
+    return {
+      phase,
+      waitsFor: phase === "joined" ? undefined : (this.#notices.waitsFor ?? usualWaits[phase]),
+      isLeaving: this.#isLeaving,
+      onLoss: this.#settings.onLoss,
+      instances,
+      otherOrigin: this.#steps?.otherOrigin ?? otherOrigin,
+      eventCounts: this.#notices.eventCounts,
+    };
+  }
+
+  /**
+   * Gives up its seat, and takes none again. It remains a member, and usable, until it is closed. Resolves
+   * once the process may end, or nothing more can be done for the group. Never rejects; safe to call again.
+   */
+  leave(): Promise<void> {
+    return (this.#leaving ??= this.#leave());
+  }
+
+  /**
+   * Leaves, for a process that ends right afterwards. It begins no more work of its own, and removes what
+   * the state has for it, as far as that takes only a moment. Never rejects; safe to call again.
+   */
+  finish(): Promise<void> {
+    return (this.#finishing ??= this.#finish());
+  }
+
+  /** Leaves, and frees everything. Safe to call again. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #run(): Promise<void> {
+    const { disk, endpoint, signal } = this.#options;
+    const abort = (): void => {
+      if (this.#caughtUp !== undefined) return;
+      this.#fail(new RaftError("aborted", "the start was aborted", { cause: signal?.reason }));
+    };
+    const unlisten = signal && whenAborted(signal, abort);
+    try {
+      const folder = await Folder.open(disk);
+      if (signal?.aborted === true) abort();
+      const steps = (this.#steps = new Steps(this.#partsWith(folder), (error) =>
+        this.#fail(error),
+      ));
+      await endpoint.open((question) => steps.answer(question));
+      while (this.#sleeper.isRunning) {
+        const pauseMs = await steps.next();
+        await this.#observe(folder);
+        await this.#sleeper.sleep(pauseMs);
+      }
+    } catch (error) {
+      this.#fail(error);
+    }
+    unlisten?.();
+    await this.#end();
+  }
+
+  #partsWith(folder: Folder): InstanceParts<Query, Answer> {
+    const [options, replicas, sleeper] = [this.#options, this.#replicas, this.#sleeper];
+    const { clock, endpoint } = options;
+    const own: OwnCard<Query, Answer> = new OwnCard(options, folder, replicas, () => survey.known);
+    const survey = new Survey({
+      clock,
+      endpoint,
+      own,
+      signal: this.#stopped,
+      onChanged: () => sleeper.wake(),
+    });
+    const isRunning = (): boolean => sleeper.isRunning;
+    return {
+      options,
+      settings: this.#settings,
+      folder,
+      replicas,
+      notices: this.#notices,
+      survey,
+      own,
+      isRunning,
+    };
+  }
+
+  async #observe(folder: Folder): Promise<void> {
+    const { member } = this.#replicas;
+    if (member?.reporter.isCaughtUp !== true || member === this.#caughtUp) return;
+    await folder.dropRemoved();
+    if (!this.#sleeper.isRunning) return;
+    this.#caughtUp = member;
+    this.#replicas.resume();
+    this.#tell("joined");
+    this.#onJoined(this.#facade);
+  }
+
+  #onReceipt(): void {
+    const { member } = this.#replicas;
+    if (member?.reporter.isCaughtUp === true && member !== this.#caughtUp) this.#sleeper.wake();
+  }
+
+  #tell(kind: "joined" | "left"): void {
+    const { member } = this.#replicas;
+    if (member === undefined) return;
+    const event: FormingEvent = { kind, origin: member.network.origin, id: member.replica.id };
+    this.#notices.tell(event);
+  }
+
+  async #leave(): Promise<void> {
+    const { member } = this.#replicas;
+    this.#isLeaving = true;
+    if (member === undefined) return;
+    member.reporter.hurry();
+    // Unless its log outlasts it, the others are lost without this one: it waits for them to come back.
+    const pooledMs = this.#options.pool === undefined ? times.leave : times.deserted;
+    const desertedMs = this.#settings.dataDirLasts ? 0 : pooledMs;
+    if (await this.#release(member, desertedMs)) this.#tell("left");
+  }
+
+  /** One that was free to go with its seat, since nobody stayed, may have been joined since. */
+  async #leaveAgain(): Promise<void> {
+    const { member } = this.#replicas;
+    if (member?.reporter.mayGo !== true || !member.hasSeat || this.#settings.dataDirLasts) return;
+    member.reporter.askAgain();
+    await this.#release(member, 0);
+  }
+
+  /** Whether the leader lets `member` go. After `desertedMs`, it waits only with a majority in reach. */
+  async #release(member: Member<Query, Answer>, desertedMs: number): Promise<boolean> {
+    const { clock, warn } = this.#options;
+    const { reporter } = member;
+    const beganAt = clock.now();
+    // It may be promoted until the leader has heard that it leaves, but not before it has caught up.
+    while (
+      this.#sleeper.isRunning &&
+      !member.isStranded &&
+      (reporter.isCaughtUp || member.hasSeat)
+    ) {
+      if (reporter.mayGo) return true;
+      if (clock.now() - beganAt >= desertedMs && !member.reachesMajority) break;
+      if (clock.now() - beganAt >= times.leave) {
+        warn(overdue(member.replica.id));
+        break;
+      }
+      await delay(clock, 10);
+    }
+    return false;
+  }
+
+  async #finish(): Promise<void> {
+    const { life } = this.#facade;
+    const deadline = new CallDeadline(this.#options.clock, {}, times.lastWork);
+    const leaving = Promise.all([this.leave(), this.#leaveAgain()]);
+    await Promise.all([deadline.wait("work", life.stopWork()).catch(expected), leaving]);
+    if (this.#replicas.member?.isInTouch === true) await life.closeSessions(times.lastWrite);
+  }
+
+  async #close(): Promise<void> {
+    await this.finish();
+    this.#stop();
+    await this.#running;
+  }
+
+  #fail(error: unknown): void {
+    if (!this.#sleeper.isRunning) return;
+    this.#failure = { error };
+    this.#stop();
+  }
+
+  #stop(): void {
+    if (!this.#sleeper.isRunning) return;
+    const error = this.#failure?.error;
+    const isQuiet = this.#failure === undefined || hasCode(error, "aborted");
+    this.#sleeper.stop();
+    this.#stopped.abort();
+    this.#facade.end(isQuiet ? undefined : asError(error));
+  }
+
+  async #end(): Promise<void> {
+    await this.#steps?.idle();
+    await this.#replicas.close();
+    await this.#options.endpoint.close();
+    await this.#options.onEnded?.();
+    this.#onEnded(
+      this.#failure?.error ??
+        new RaftError("closed", "the instance was closed before it had joined"),
+    );
+  }
+}
+
+function overdue(id: NodeId): RaftError {
+  return new RaftError(
+    "deadline_exceeded",
+    `node ${id} has waited ${times.leave / 1000} s for another instance to take its seat, and leaves with ` +
+      "it. Stop an instance only once its replacement is ready",
+  );
+}

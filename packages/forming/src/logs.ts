@@ -1,0 +1,161 @@
+// The three ways in which an instance comes by a log. Each names its origin from the start.
+import {
+  ascending,
+  assert,
+  confStateOf,
+  hexOf,
+  joiningSnapshot,
+  membersOf,
+  type NodeId,
+  none,
+  RaftError,
+  type Snapshot,
+  snapshotAtStart,
+} from "@quorate/core";
+import {
+  emptyMemberTable,
+  foldMembership,
+  type Membership,
+  newIncarnation,
+  newMemberTable,
+  type Random,
+  restoredMembership,
+  writeLog,
+} from "@quorate/runtime";
+import {
+  type Disk,
+  type InspectedLog,
+  inspectLog,
+  openSnapshot,
+  type ReadableDisk,
+  type WalOptions,
+} from "@quorate/wal";
+import { encodeMembers, type MemberTable } from "@quorate/wire";
+import { bytesOfHex, continuedOriginId, randomHex } from "./rules/origin.ts";
+import type { Founding } from "./rules/view.ts";
+
+/** Whose a log is. `origin` is empty if the log is older than origins. */
+export interface LogOwner {
+  readonly id: NodeId;
+  readonly origin: string;
+}
+
+/** Where a log is written, and for which cluster. */
+export interface LogPlace {
+  readonly disk: Disk;
+  readonly random: Random;
+  readonly clusterId: string;
+  readonly segmentBytes?: number | undefined;
+}
+
+/**
+ * Writes the log of the founder `id`. It counts as restored, so that a store begins its revisions at the time
+ * of day, beyond those of any group that was there before.
+ */
+export function writeFounderLog(place: LogPlace, id: NodeId, founding: Founding): Promise<void> {
+  const addresses = new Map(founding.founders.map(({ address }, at) => [at + 1, address]));
+  const founders = [...addresses.keys()];
+  const confState = { ...confStateOf(founders.slice(0, 3)), learners: founders.slice(3) };
+  const origin = { id: bytesOfHex(founding.origin), founders: confState.voters };
+  const table = { ...newMemberTable(addresses), origin, restoredIndex: 1 };
+  return writeEmptyLog(place, id, snapshotAtStart(confState), table);
+}
+
+/** Writes the log of an instance to which the group of `origin` has given `id`. */
+export function writeJoinerLog(place: LogPlace, id: NodeId, origin: string): Promise<void> {
+  const table = { ...emptyMemberTable, origin: { id: bytesOfHex(origin), founders: [] } };
+  return writeEmptyLog(place, id, joiningSnapshot, table);
+}
+
+/**
+ * Copies the log on `old` for a new group with one member, at the time of day `wallMs`. Rejects with the
+ * damage of the old log, if it has any.
+ */
+export async function writeContinuedLog(
+  place: LogPlace,
+  old: ReadableDisk,
+  { wallMs, address }: { readonly wallMs: number; readonly address: string },
+): Promise<LogOwner & { readonly parent: string }> {
+  const log = await inspectLog(old, { keepsEntries: true });
+  const [damage] = log.damages;
+  if (damage !== undefined) throw damage;
+  const newest = log.snapshots.find(({ isNewest }) => isNewest);
+  assert(newest !== undefined, "a log that was opened has a snapshot to start from");
+  const { reader } = await openSnapshot(old, newest.name);
+  try {
+    const { snapshot } = reader.stored;
+    const entries = log.entries.filter(({ index }) => index > snapshot.index);
+    const lastIndex = entries.at(-1)?.index ?? snapshot.index;
+    const { confState, table } = lastMembershipOf(log);
+    const parent = originIn(table);
+    const origin = continuedOriginId(place.random, wallMs, parent);
+    const removed = ascending([
+      ...table.removed,
+      ...membersOf(confState),
+      log.identity?.nodeId ?? 1,
+    ]);
+    const id = Math.max(...removed) + 1;
+    const metadata = {
+      snapshot: { ...snapshot, confState: confStateOf([id]) },
+      members: encodeMembers({
+        ...newMemberTable([[id, address]]),
+        removed,
+        origin: { id: bytesOfHex(origin), founders: [id] },
+        restoredIndex: lastIndex + 1,
+      }),
+      id: bytesOfHex(randomHex(place.random, 16)),
+      external: false,
+    };
+    const hardState = { term: log.hardState.term, vote: none, commitIndex: lastIndex };
+    const content = { metadata, content: reader.chunks(), tail: { entries, hardState } };
+    await writeLog(place.disk, walOptionsOf(place, id), content);
+    return { id, origin, parent };
+  } finally {
+    await reader.close();
+  }
+}
+
+/** Whose the log of a fixed member is. Rejects with its damage if that hides the id. */
+export async function readLogOwner(disk: ReadableDisk): Promise<LogOwner> {
+  const log = await inspectLog(disk, { keepsEntries: true });
+  const { identity, damages, snapshots } = log;
+  if (identity === undefined) throw damages[0] ?? new RaftError("corrupt", "the log is unreadable");
+  const isWhole = damages.length === 0 && snapshots.length > 0;
+  return { id: identity.nodeId, origin: isWhole ? originIn(lastMembershipOf(log).table) : "" };
+}
+
+/** The members after the last entry, be that committed or not. */
+function lastMembershipOf({ snapshots, entries, last }: InspectedLog): Membership {
+  const newest = snapshots.find(({ isNewest }) => isNewest);
+  assert(newest !== undefined, "the log has a snapshot to start from");
+  const { snapshot, members } = newest.stored;
+  const start = restoredMembership(snapshot.confState, members);
+  return foldMembership(start, snapshot.index, entries, last.index);
+}
+
+function originIn({ origin }: MemberTable): string {
+  return origin === undefined ? "" : hexOf(origin.id);
+}
+
+function writeEmptyLog(
+  place: LogPlace,
+  id: NodeId,
+  snapshot: Snapshot,
+  table: MemberTable,
+): Promise<void> {
+  const metadata = {
+    snapshot,
+    members: encodeMembers(table),
+    id: new Uint8Array(16),
+    external: false,
+  };
+  return writeLog(place.disk, walOptionsOf(place, id), { metadata, content: [] });
+}
+
+function walOptionsOf({ clusterId, random, segmentBytes }: LogPlace, nodeId: NodeId): WalOptions {
+  return {
+    identity: { clusterId, nodeId },
+    incarnation: newIncarnation(random, []),
+    ...(segmentBytes === undefined ? {} : { segmentBytes }),
+  };
+}

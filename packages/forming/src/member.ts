@@ -1,0 +1,180 @@
+import { type NodeId, none, quorum, type RaftError } from "@quorate/core";
+import { type Clock, type InnerHost, isOneOfMany, type Replica } from "@quorate/runtime";
+import { Autopilot, notLeading } from "./autopilot.ts";
+import { decodeReport, encodeMessage, type Roster } from "./messages.ts";
+import type { InstanceNetwork } from "./network.ts";
+import { Reporter, type ReporterHost } from "./reporter.ts";
+import { times } from "./rules/limits.ts";
+import type { Standing } from "./rules/view.ts";
+
+/** The instance around a member. */
+export interface MemberHost extends Pick<ReporterHost, "about" | "onReceipt"> {
+  readonly clock: Clock;
+  address(): string;
+  otherOrigin(): string | undefined;
+  /** A loop has thrown what no trouble in the group explains. */
+  readonly onBroken: (error: unknown) => void;
+}
+
+/** An instance's life under one id: it reports to the leader, and runs the autopilot while it is that. */
+export class Member<Query, Answer> {
+  readonly replica: Replica<Query, Answer>;
+  readonly network: InstanceNetwork;
+  readonly reporter: Reporter;
+  readonly #link: InnerHost<Query, Answer>;
+  readonly #host: MemberHost;
+  #autopilot: Autopilot | undefined;
+  #leaderlessMs = 0;
+  #countedAt: number;
+  #admittedAt = Number.NEGATIVE_INFINITY;
+  #isStopped = false;
+
+  constructor(link: InnerHost<Query, Answer>, network: InstanceNetwork, host: MemberHost) {
+    const { replica, node } = link;
+    this.replica = replica;
+    this.network = network;
+    this.#link = link;
+    this.#host = host;
+    this.#countedAt = host.clock.now();
+    this.reporter = new Reporter({
+      ...host,
+      node,
+      ask: (to, request, timeoutMs) => link.ask(to, request, timeoutMs),
+      onReceipt: () => {
+        this.#leaderlessMs = 0;
+        host.onReceipt();
+      },
+    });
+    network.follow(() => node.confState);
+    replica.subscribe((event) => {
+      if (event.kind === "role-changed") this.#pilot();
+      const isLeader = event.kind === "peer-connected" && event.peer === node.leader;
+      if (isLeader || event.kind === "leader-changed") this.reporter.hurry();
+      else if (event.kind === "members-changed" || event.kind === "peer-disconnected") {
+        this.reporter.expectNews();
+      }
+    });
+    this.reporter.run().catch(host.onBroken);
+  }
+
+  get isLeader(): boolean {
+    return this.#autopilot !== undefined;
+  }
+
+  /** How the members are: as of now on the leader, and elsewhere as of its last receipt. */
+  get roster(): Roster {
+    return this.#autopilot?.roster ?? this.reporter.roster;
+  }
+
+  /** Whether it has a leader, all members are well, and none is leaving: as of the same moment. */
+  get isCalm(): boolean {
+    return this.#autopilot?.isCalm ?? (this.reporter.isCalm && this.#link.node.leader !== none);
+  }
+
+  /** Whether nothing hinges on the connection to `peer`: one end is a learner of a large, calm group. */
+  isSpare(peer: NodeId): boolean {
+    const { id, confState } = this.#link.node;
+    return this.isCalm && (isOneOfMany(confState, id) || isOneOfMany(confState, peer));
+  }
+
+  /** Whether a leader has answered lately. */
+  get isInTouch(): boolean {
+    const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
+    return !this.#isStopped && this.#host.clock.now() - answeredAt < times.stranded;
+  }
+
+  /** Whether a leader has just let it in, and has yet to answer it: it need not look for another. */
+  get awaitsLeader(): boolean {
+    const isNew = this.#host.clock.now() - this.#admittedAt < times.stranded;
+    return isNew && !this.#isStopped && this.reporter.answeredAt === undefined;
+  }
+
+  /** Whether it has run without a leader for some seconds. A pause of its own does not make it so. */
+  get isStranded(): boolean {
+    return this.#isStopped || this.#leaderlessMs > times.step;
+  }
+
+  /** Whether it votes, as far as it knows. */
+  get hasSeat(): boolean {
+    const { id, confState } = this.#link.node;
+    return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
+  }
+
+  /** The peers that it is connected to. */
+  get connected(): readonly NodeId[] {
+    return this.#link.connected();
+  }
+
+  /** Whether it is connected with a majority of the voters, counting itself. */
+  get reachesMajority(): boolean {
+    const { connected } = this;
+    const { id, confState } = this.#link.node;
+    const reached = confState.voters.filter((voter) => voter === id || connected.includes(voter));
+    return reached.length >= quorum(confState.voters.length);
+  }
+
+  get standing(): Standing {
+    const { id, leader, commitIndex, confState } = this.#link.node;
+    // Founders take no command before their first commit, and any later entry comes with news of that.
+    const isUnfounded = commitIndex === none && this.#link.restoredIndex?.() === 1;
+    const address = leader === id ? this.#host.address() : this.network.addressOf(leader);
+    return {
+      origin: this.network.origin,
+      id,
+      last: isUnfounded ? { term: none, index: none } : this.replica.status().last,
+      // Between two leaders, any member's address tells the others that the group is alive.
+      leader: this.isInTouch
+        ? ((leader === none ? undefined : address) ?? this.#host.address())
+        : undefined,
+      leaderlessMs: Math.floor(this.#leaderlessMs),
+      confState: { voters: confState.voters, votersOutgoing: confState.votersOutgoing },
+    };
+  }
+
+  /** The `leader` at `address` has given it its id. */
+  onAdmitted(leader: NodeId, address: string): void {
+    this.#admittedAt = this.#host.clock.now();
+    this.network.seenAt(leader, address);
+  }
+
+  /** Counts the time without a leader. Called every second or sooner. */
+  count(): void {
+    const now = this.#host.clock.now();
+    if (!this.isInTouch) this.#leaderlessMs += Math.min(now - this.#countedAt, times.step);
+    this.#countedAt = now;
+  }
+
+  /** See `Autopilot.admit`. */
+  async admit(address: string, knownId: NodeId | undefined): Promise<NodeId | RaftError> {
+    return this.#autopilot?.admit(address, knownId) ?? notLeading();
+  }
+
+  async answer(request: Uint8Array): Promise<Uint8Array> {
+    const report = decodeReport(request);
+    if (this.#autopilot === undefined) throw notLeading();
+    return encodeMessage(await this.#autopilot.onReport(report));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.reporter.stop();
+    this.#pilot();
+  }
+
+  #pilot(): void {
+    const { replica, node, isUnfit, prepareSnapshot } = this.#link;
+    const leads = node.role === "leader" && !this.#isStopped;
+    if (leads && this.#autopilot?.term === node.term) return;
+    this.#autopilot?.stop();
+    this.#autopilot = undefined;
+    if (!leads) return;
+    const autopilot = (this.#autopilot = new Autopilot(
+      { ...this.#host, replica, node, isUnfit, prepareSnapshot },
+      this.reporter.roster,
+    ));
+    // Not from within the event of the replica.
+    Promise.resolve()
+      .then(() => autopilot.run())
+      .catch(this.#host.onBroken);
+  }
+}

@@ -1,0 +1,115 @@
+import { RaftError } from "@quorate/core";
+import { type Clock, type FormingEvent, type FormingStatus, shortOrigin } from "@quorate/runtime";
+import { times } from "./rules/limits.ts";
+import type { Wait } from "./rules/view.ts";
+
+/** How long all must be well before a cause is warned of again, in milliseconds. */
+const calmMs = 60_000;
+
+/** Tells the user what an instance waits for, once for each cause, and what has happened to it. */
+export class Notices {
+  eventCounts: FormingStatus["eventCounts"] = {
+    founded: 0,
+    joined: 0,
+    removed: 0,
+    met: 0,
+    yielded: 0,
+    continued: 0,
+    left: 0,
+  };
+  readonly #clock: Clock;
+  readonly #warn: (error: RaftError) => void;
+  readonly #onForming: (event: FormingEvent) => void;
+  /** How long each cause has lasted, when it was last seen, and whether it was warned of. Causes are few. */
+  readonly #causes = new Map<string, { lastedMs: number; seenAt: number; isTold: boolean }>();
+  #wait: Wait | undefined;
+  #pairs: readonly string[] = [];
+
+  constructor(
+    clock: Clock,
+    warn: (error: RaftError) => void,
+    onForming: (event: FormingEvent) => void,
+  ) {
+    this.#clock = clock;
+    this.#warn = warn;
+    this.#onForming = onForming;
+  }
+
+  get waitsFor(): string | undefined {
+    return this.#wait?.reason;
+  }
+
+  /** What the instance waits for now, if anything. */
+  onWait(wait: Wait | undefined): void {
+    const now = this.#clock.now();
+    this.#wait = wait;
+    for (const [name, { seenAt, isTold }] of this.#causes) {
+      if (name !== wait?.cause && now - seenAt >= (isTold ? calmMs : 2000)) {
+        this.#causes.delete(name);
+      }
+    }
+    if (wait === undefined) return;
+    const cause = this.#causes.get(wait.cause) ?? { lastedMs: 0, seenAt: now, isTold: false };
+    this.#causes.set(wait.cause, cause);
+    cause.lastedMs += Math.min(now - cause.seenAt, times.step);
+    cause.seenAt = now;
+    if (cause.isTold || cause.lastedMs < wait.usualMs) return;
+    cause.isTold = true;
+    this.#warn(new RaftError(wait.code, wait.reason));
+  }
+
+  /** Of two groups that have met, it tells only once, whichever of them the instance belongs to by then. */
+  tell(event: FormingEvent, isHarmless: boolean = false): void {
+    if ("other" in event) {
+      const pair = [event.origin, event.other].toSorted().join();
+      if (event.kind === "met" && this.#pairs.includes(pair)) return;
+      this.#pairs = [...this.#pairs.slice(-8), pair];
+    }
+    if (event.kind === "continued" || event.kind === "yielded") {
+      // What it has waited for so far concerned the group that it gives up.
+      for (const [name, { isTold }] of this.#causes) if (!isTold) this.#causes.delete(name);
+    }
+    this.eventCounts = { ...this.eventCounts, [event.kind]: this.eventCounts[event.kind] + 1 };
+    const warning = warningOf(event);
+    if (warning !== undefined && !isHarmless) {
+      this.#warn(new RaftError(warning.code, warning.reason, { cause: event }));
+    }
+    this.#onForming(event);
+  }
+}
+
+/** The warning that goes with `event`, if any. */
+export function warningOf(event: FormingEvent): RaftError | undefined {
+  const own = shortOrigin(event.origin);
+  const other = "other" in event ? shortOrigin(event.other) : "";
+  switch (event.kind) {
+    case "founded":
+      return new RaftError(
+        "log_lost",
+        `this instance has founded the group ${own}, without any data. That is in order at the first ` +
+          "start. At any other, all instances were gone at once, and with them what they had stored",
+      );
+    case "met":
+      return new RaftError(
+        "wrong_identity",
+        `there are two groups of this name, ${own} and ${other}: both may have run the same jobs and held ` +
+          "the same locks. Once both have a leader, the younger one joins the older",
+      );
+    case "yielded":
+      return new RaftError(
+        "log_lost",
+        `this instance gives up the group ${own}, and joins ${other}. What was written only to ${own} is ` +
+          "lost, apart from the files *.abandoned in the data directory",
+      );
+    case "continued":
+      return new RaftError(
+        "log_lost",
+        `the group ${other} has lost its majority, and this instance continues it as ${own}: the last ` +
+          "writes may be lost, and if the majority still runs elsewhere, there are two groups now",
+      );
+    case "joined":
+    case "removed":
+    case "left":
+      return undefined;
+  }
+}

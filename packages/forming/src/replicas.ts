@@ -1,0 +1,135 @@
+import { assert, type NodeId } from "@quorate/core";
+import {
+  type LibraryCompanion,
+  type Missing,
+  noCompanion,
+  openInstanceReplica,
+  repairWarning,
+  type StateMachine,
+} from "@quorate/runtime";
+import type { ReplicaFacade } from "./facade.ts";
+import { Member, type MemberHost } from "./member.ts";
+import { InstanceNetwork } from "./network.ts";
+import type { InstanceOptions } from "./options.ts";
+
+/**
+ * Starts and closes the replicas of an instance, one at a time. They share the user's state machine, which is
+ * taken back to its beginning in between, and the user's companion, which sees only the facade.
+ */
+export class Replicas<Query, Answer> {
+  /** Undefined while there is no replica. */
+  member: Member<Query, Answer> | undefined;
+  readonly #options: InstanceOptions<Query, Answer>;
+  readonly #facade: ReplicaFacade<Query, Answer>;
+  readonly #host: MemberHost;
+  /** The state before the first command. */
+  #blank: readonly Uint8Array[] | undefined;
+  /** The origin that callers have last seen, while they wait for another replica. */
+  #formerOrigin: string | undefined;
+
+  constructor(
+    options: InstanceOptions<Query, Answer>,
+    facade: ReplicaFacade<Query, Answer>,
+    host: MemberHost,
+  ) {
+    this.#options = options;
+    this.#facade = facade;
+    this.#host = host;
+  }
+
+  /** Starts the replica of the log on the disk. Rejects as `openReplica` does. */
+  async open(id: NodeId): Promise<Member<Query, Answer>> {
+    const { endpoint, stateMachine, onMissing, warn } = this.#options;
+    if (this.#blank === undefined) this.#blank = await saved(stateMachine);
+    else await restore(stateMachine, this.#blank);
+    let member: Member<Query, Answer> | undefined;
+    const isSpare = (peer: NodeId): boolean => member?.isSpare(peer) === true;
+    const network = new InstanceNetwork(endpoint.network(id, isSpare), id);
+    const options = {
+      ...this.#options,
+      id,
+      voters: [],
+      join: true,
+      address: endpoint.address,
+      network,
+      leadsAlone: true,
+      companion: this.#companion(),
+      onMissing: onMissing ?? ((missing: Missing) => warn(repairWarning(`node ${id}`, missing))),
+    };
+    await openInstanceReplica(options, {
+      start: (link) => {
+        this.member = member = new Member(link, network, this.#host);
+        link.replica.subscribe((event) => {
+          if (event.kind === "failed") this.#host.onBroken(event.error);
+        });
+      },
+      answer: async (request) => (await member?.answer(request)) ?? new Uint8Array(0),
+      stop: () => member?.stop(),
+      isCalm: () => member?.isCalm === true,
+    }).catch(async (error: unknown) => {
+      await network.close();
+      throw error;
+    });
+    assert(member !== undefined, "a replica that was opened has begun to work");
+    return member;
+  }
+
+  /** Closes the replica, which another is to follow. */
+  async replace(): Promise<void> {
+    this.#facade.suspend();
+    this.#formerOrigin ??= this.member?.network.origin ?? "";
+    await this.member?.replica.close();
+    this.member = undefined;
+    this.#options.companion?.onReplacing?.();
+  }
+
+  /** The replica has caught up: calls go on. */
+  resume(): void {
+    const former = this.#formerOrigin;
+    const isSameGroup = former === undefined || former === this.member?.network.origin;
+    this.#formerOrigin = undefined;
+    this.#facade.resume(isSameGroup);
+    if (former !== undefined) this.#options.companion?.onReplaced?.(isSameGroup);
+  }
+
+  /** Closes the last replica. */
+  async close(): Promise<void> {
+    await this.member?.replica.close();
+    if (this.#facade.isAttached) this.#options.companion?.stop();
+  }
+
+  #companion(): LibraryCompanion<Query, Answer> {
+    const { companion } = this.#options;
+    const facade = this.#facade;
+    return {
+      awaitsCommits: companion?.awaitsCommits === true,
+      start: (link) => {
+        const isFirst = !facade.isAttached;
+        facade.attach(link);
+        if (isFirst) companion?.start(facade.companionHost());
+      },
+      answer: (request) => companion?.answer(request) ?? Promise.reject(noCompanion(facade.id)),
+      stop: () => {},
+      ...(companion?.checkVoter && { checkVoter: (id) => companion.checkVoter?.(id) }),
+    };
+  }
+}
+
+async function saved({ snapshots }: StateMachine<never, unknown>): Promise<Uint8Array[]> {
+  assert(snapshots?.kind === "memory", "the options were validated");
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of snapshots.save()) chunks.push(Uint8Array.from(chunk));
+  return chunks;
+}
+
+function restore(
+  { snapshots }: StateMachine<never, unknown>,
+  chunks: readonly Uint8Array[],
+): Promise<void> {
+  assert(snapshots?.kind === "memory", "the options were validated");
+  return snapshots.restore(
+    (async function* copies() {
+      for (const chunk of chunks) yield chunk.slice();
+    })(),
+  );
+}

@@ -1,0 +1,140 @@
+import { none } from "@quorate/core";
+import { shortOrigin } from "@quorate/runtime";
+import { times } from "./limits.ts";
+import { isContinuationOf, isOlder } from "./origin.ts";
+import {
+  awaitsFounder,
+  cardsIn,
+  electionOf,
+  foundingOf,
+  hasMajority,
+  isOneGroup,
+  type Join,
+  joinsIn,
+  type MemberCard,
+  membersIn,
+  silentIn,
+  type Standing,
+  strangerIn,
+  type View,
+  type Wait,
+  waitFor,
+} from "./view.ts";
+
+/** What an instance with a log does next. */
+export type MemberStep =
+  | Wait
+  | Join
+  | { readonly kind: "stay" }
+  /** Its log is empty, and its group is gone: it becomes an instance without a log. */
+  | { readonly kind: "discard" }
+  /** It goes on from its log as a new group. */
+  | { readonly kind: "continue" };
+
+/** Stays with its group if it can. `lossWaitMs` is how long it must be without a leader to give that up. */
+export function stepOfMember(own: MemberCard, lossWaitMs: number, view: View): MemberStep {
+  const { origin, leader, leaderlessMs, last } = own.member;
+  const joins = joinsIn(view);
+  const older = joins.find(
+    (join) => !isOneGroup(join.origin, origin) && isOlder(join.origin, origin),
+  );
+  if (older !== undefined) return older;
+  // Only a leader keeps looking. A follower may have seen its fixed fellows before it was connected.
+  const stranger = leader === own.address ? strangerIn(view, "It is left out") : undefined;
+  if (leader !== undefined) return stranger ?? { kind: "stay" };
+
+  // The leader tells it whether it is still a member.
+  const same = joins.find((join) => isOneGroup(join.origin, origin));
+  if (same !== undefined) return same;
+  const successor = joins.find((join) => isContinuationOf(join.origin, origin));
+  if (successor !== undefined && leaderlessMs >= times.stranded) return successor;
+  if (last.index === none) {
+    return isDeserted(own.member, view) ? { kind: "discard" } : foundingOf(origin);
+  }
+  const continues = [own, ...cardsIn(view)].some((card) => card.continues);
+  if (!continues || leaderlessMs < lossWaitMs) {
+    if (hasMajority(own.member, view)) return electionOf(origin);
+    return stranded(origin, continues ? lossWaitMs : undefined, otherIn(view, origin));
+  }
+  const [younger] = joins;
+  if (younger !== undefined) return younger;
+  const better = membersIn(view).find((card) => goesFirst(card, own, lossWaitMs));
+  if (better === undefined) return silenceIn(view, lossWaitMs) ?? { kind: "continue" };
+  return waitFor(
+    "better",
+    10_000,
+    `the majority is lost, and ${better.address} is to continue the group`,
+  );
+}
+
+/**
+ * For a member of the group `origin` that started `waitedMs` ago, and has yet to open its log. Voters that
+ * return after their group was continued would revive it, and as the older one it would undo all since.
+ */
+export function stepOfReturner(
+  origin: string,
+  waitedMs: number,
+  view: View,
+): Wait | Join | { readonly kind: "stay" } {
+  const joins = joinsIn(view);
+  if (joins.some((join) => isOneGroup(join.origin, origin))) return { kind: "stay" };
+  const successor = joins.find((join) => isContinuationOf(join.origin, origin));
+  if (successor !== undefined) return successor;
+  if (waitedMs >= times.returning || view.sightings.every(({ kind }) => kind !== "silent")) {
+    return { kind: "stay" };
+  }
+  return waitFor("returning", 10_000, "it is asking the others what has become of its group");
+}
+
+/** An instance in sight that belongs to another group than `origin`. */
+export function otherIn(view: View, origin: string): MemberCard | undefined {
+  return membersIn(view).find(({ member }) => !isOneGroup(member.origin, origin));
+}
+
+/**
+ * Whether the group of a member with an empty log will not get a leader. Time alone does not show that, and
+ * founders that start over too soon strand the one that has seen their first commit.
+ */
+function isDeserted(standing: Standing, view: View): boolean {
+  if (standing.leaderlessMs < times.unfinished || hasMajority(standing, view)) return false;
+  return !awaitsFounder(standing.origin, view) && silentIn(view) === undefined;
+}
+
+/** Whether `own` leaves it to `other` to continue. Of all that see one another, one leaves it to nobody. */
+function goesFirst(other: MemberCard, own: MemberCard, lossWaitMs: number): boolean {
+  const [theirs, ours] = [other.member, own.member];
+  if (!isOneGroup(theirs.origin, ours.origin)) {
+    // It may have continued a moment ago, and be about to lead.
+    return theirs.leaderlessMs < lossWaitMs || isOlder(ours.origin, theirs.origin);
+  }
+  const ahead = theirs.last.term - ours.last.term || theirs.last.index - ours.last.index;
+  return ahead > 0 || (ahead === 0 && other.token < own.token);
+}
+
+/** One that has only just fallen silent may be a survivor with a better log. */
+function silenceIn(view: View, lossWaitMs: number): Wait | undefined {
+  const waitMs = Math.min(times.silentCandidate, lossWaitMs / 2);
+  const silent = silentIn(view, waitMs);
+  if (silent === undefined) return undefined;
+  return waitFor(
+    "silent",
+    5000,
+    `the majority is lost, but ${silent.address} does not answer, and may have later writes: the group ` +
+      `continues once that has been silent for ${waitMs / 1000} s`,
+  );
+}
+
+function stranded(origin: string, lossWaitMs: number | undefined, other?: MemberCard): Wait {
+  const lost = `the group ${shortOrigin(origin)} has no leader: a majority of its voters is gone or cut off`;
+  if (lossWaitMs !== undefined) {
+    const next = `Unless it is back within ${lossWaitMs / 1000} s, the others continue without it`;
+    return waitFor("stranded", 5000, `${lost}. ${next}`);
+  }
+  const remedy =
+    other === undefined
+      ? "Bring them back with their data; or accept a loss of writes, and start an instance with " +
+        "QUORATE_ON_LOSS=continue"
+      : `${other.address} belongs to the group ${shortOrigin(other.member.origin)}: to join that one and ` +
+        "give up the data here, start this instance with an empty data directory";
+  return waitFor(other === undefined ? "stranded" : "beside", 5000, `${lost}. ${remedy}`);
+}

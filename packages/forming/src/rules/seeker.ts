@@ -1,0 +1,152 @@
+import { at, none } from "@quorate/core";
+import { shortOrigin } from "@quorate/runtime";
+import { instanceCountMax, times } from "./limits.ts";
+import {
+  type Card,
+  cardsIn,
+  electionOf,
+  type Founding,
+  foundingOf,
+  hasMajority,
+  type Join,
+  joinsIn,
+  membersIn,
+  silentIn,
+  strangerIn,
+  type View,
+  type Wait,
+  waitFor,
+} from "./view.ts";
+
+/** An instance without a log. */
+export interface Seeker {
+  readonly own: Pick<Card, "token" | "address">;
+  readonly accepted: Founding | undefined;
+  readonly expect: number;
+  readonly mayFound: boolean;
+}
+
+/** What it does next. */
+export type SeekerStep =
+  | Wait
+  | Join
+  /** Asks these founders to accept a founding, and begins its group if all do. */
+  | { readonly kind: "propose"; readonly founders: Founding["founders"] }
+  /** The founding that it has accepted has taken place. */
+  | { readonly kind: "begin"; readonly founding: Founding }
+  /** That founding will not take place, or not with this instance. */
+  | { readonly kind: "withdraw" };
+
+/** Joins a group if there is one, and otherwise founds one, once that is as safe as it can be. */
+export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
+  const { own, accepted, expect } = seeker;
+  if (accepted !== undefined) return stepOfFounder(own.token, accepted, view);
+  const [join] = joinsIn(view);
+  if (join !== undefined) return join;
+  const obstacle = obstacleOf(seeker, view);
+  if (obstacle !== undefined) return obstacle;
+  const founders = [own, ...cardsIn(view)]
+    .map(({ token, address }) => ({ token, address }))
+    .toSorted((a, b) => (a.token < b.token ? -1 : 1))
+    .slice(0, instanceCountMax);
+  if (founders.length < expect) return tooFew(founders.length, expect, view);
+  if (view.stillMs < times.still) {
+    return waitFor(
+      "unsettled",
+      30_000,
+      "no group is founded while instances keep coming and going",
+    );
+  }
+  const [first = own] = founders;
+  if (first.token === own.token) return { kind: "propose", founders };
+  return waitFor(
+    "proposer",
+    10_000,
+    `${first.address} is to found the group: see what it waits for`,
+  );
+}
+
+/** Why `seeker` does not accept `founding`; undefined if it does. */
+export function objectionTo(founding: Founding, seeker: Seeker, view: View): string | undefined {
+  const { own, accepted } = seeker;
+  if (accepted?.origin === founding.origin) return undefined;
+  // A proposer has one founding at a time, so it has given up the earlier one.
+  if (accepted !== undefined && at(accepted.founders, 0).token !== at(founding.founders, 0).token) {
+    return "it has accepted another founding";
+  }
+  const tokens = new Set(founding.founders.map(({ token }) => token));
+  if (!tokens.has(own.token)) return "it is not the instance that was meant";
+  const omitted = cardsIn(view).find(({ token }) => !tokens.has(token));
+  const isWhole = omitted === undefined || tokens.size === instanceCountMax;
+  return (
+    obstacleOf(seeker, view)?.reason ?? (isWhole ? undefined : `it also sees ${omitted.address}`)
+  );
+}
+
+function stepOfFounder(token: string, founding: Founding, view: View): SeekerStep {
+  const { origin, founders } = founding;
+  const members = membersIn(view);
+  if (members.some(({ member }) => member.origin === origin)) return { kind: "begin", founding };
+  if (members.length > 0) return { kind: "withdraw" };
+  const proposer = at(founders, 0);
+  if (proposer.token === token) return { kind: "propose", founders };
+  const seen = view.sightings.find(({ address }) => address === proposer.address);
+  const isAtIt =
+    (seen?.kind === "answered" && seen.card.accepted === origin) ||
+    (seen?.kind === "silent" && seen.forMs < times.unfinished);
+  if (!isAtIt) return { kind: "withdraw" };
+  return waitFor(
+    "proposer",
+    10_000,
+    `${proposer.address} is founding the group: see what it waits for`,
+  );
+}
+
+/** What forbids a founding, however many would take part. */
+function obstacleOf({ mayFound }: Seeker, view: View): Wait | undefined {
+  const group = leaderlessIn(view);
+  if (group !== undefined) return group;
+  const stranger = strangerIn(view, "No group is founded beside it");
+  if (stranger !== undefined) return stranger;
+  if (view.undiscovered !== undefined) return waitFor("undiscovered", 3000, view.undiscovered);
+  if (!mayFound) {
+    return waitFor("forbidden", 5000, "no group is in sight, and this instance may not found one");
+  }
+  const silent = silentIn(view);
+  if (silent === undefined) return undefined;
+  return waitFor(
+    "silent",
+    5000,
+    `${silent.address} does not answer, and may belong to a group: none is founded until it has been ` +
+      `silent for ${times.silentCandidate / 1000} s. If it runs, let the instances reach one another's port`,
+  );
+}
+
+/** Any member in sight shows that there is a group. Only one that has lost its majority needs the user. */
+function leaderlessIn(view: View): Wait | undefined {
+  const members = membersIn(view);
+  const [first] = members;
+  if (first === undefined) return undefined;
+  const able = members.find(({ member }) => hasMajority(member, view));
+  if (able !== undefined) return electionOf(able.member.origin);
+  const stranded = members.find(({ member }) => member.confState && member.last.index !== none);
+  if (stranded === undefined) return foundingOf(first.member.origin);
+  return waitFor(
+    "leaderless",
+    5000,
+    `${stranded.address} belongs to the group ${shortOrigin(stranded.member.origin)}, which has no leader, ` +
+      "so this instance can neither join nor found one. Bring back a majority of its voters; or accept " +
+      "a loss of writes, and start an instance with QUORATE_ON_LOSS=continue",
+  );
+}
+
+function tooFew(count: number, expect: number, { sightings }: View): Wait {
+  const others =
+    sightings.length === 0 ? "no other address" : `${sightings.length} other addresses`;
+  return waitFor(
+    "too-few",
+    5000,
+    `${count} of the ${expect} instances that found a group have met, and discovery names ${others}. ` +
+      "Start more, let discovery name those that are not ready yet, or lower QUORATE_EXPECT",
+  );
+}

@@ -1,0 +1,180 @@
+import { at, RaftError } from "@quorate/core";
+import { SeededRandom } from "@quorate/runtime/testing";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { times } from "./limits.ts";
+import { type MemberStep, stepOfMember, stepOfReturner } from "./member.ts";
+import { continuedOriginId, isContinuationOf, isOlder, newOriginId } from "./origin.ts";
+import { objectionTo, type Seeker, type SeekerStep, stepOfSeeker } from "./seeker.ts";
+import type { Card, MemberCard, Sighting, Standing, View } from "./view.ts";
+
+const random = new SeededRandom(1);
+const older = newOriginId(random, 1000);
+const ours = newOriginId(random, 2000);
+const younger = newOriginId(random, 3000);
+const continued = continuedOriginId(random, 3000, ours);
+const lossWaitMs = 60_000;
+
+/** An instance whose token and address are `name`. */
+function empty(name: string, rest: Partial<Card> = {}): Card {
+  const card = { clusterId: "c", token: name, address: name, format: 0, continues: false };
+  return { ...card, known: [], ...rest };
+}
+
+function member(name: string, standing: Partial<Standing> = {}, continues = false): MemberCard {
+  const place = { origin: ours, id: 1, last: { term: 2, index: 9 }, leaderlessMs: lossWaitMs };
+  const confState = { voters: [1, 2, 3], votersOutgoing: [] };
+  return { ...empty(name, { continues }), member: { ...place, confState, ...standing } };
+}
+
+function led(name: string, origin: string): MemberCard {
+  return member(name, { origin, leader: name, leaderlessMs: 0 });
+}
+
+function silent(address: string, forMs: number): Sighting {
+  return { kind: "silent", address, forMs };
+}
+
+function viewOf(seen: readonly (Card | Sighting)[], stillMs: number = times.still): View {
+  const sightings = seen.map((one): Sighting => {
+    return "kind" in one ? one : { kind: "answered", card: one, address: one.address, forMs: 0 };
+  });
+  return { sightings, undiscovered: undefined, stillMs };
+}
+
+function textOf(step: SeekerStep | MemberStep): string {
+  if (step.kind === "wait") return `wait: ${step.cause}`;
+  return step.kind === "join" ? `join ${step.address}` : step.kind;
+}
+
+function seeker(name: string, rest: Partial<Seeker> = {}): Seeker {
+  return { own: empty(name), accepted: undefined, expect: 3, mayFound: true, ...rest };
+}
+
+const [a, b, c] = [empty("a"), empty("b"), empty("c")];
+const refused: Sighting = { kind: "refused", address: "a", forMs: 0 };
+const error = new RaftError("unauthenticated", "it has another secret");
+const stranger: Sighting = { kind: "stranger", error, address: "x", forMs: 0 };
+const nothing = { term: 0, index: 0 };
+const founding = { origin: ours, founders: [a, b, c] };
+
+test.each<[string, Seeker, View]>([
+  ["propose", seeker("a"), viewOf([b, c])],
+  ["propose", seeker("a"), viewOf([b, c, silent("x", times.silentCandidate)])],
+  ["wait: proposer", seeker("b"), viewOf([a, c])],
+  ["wait: too-few", seeker("b"), viewOf([refused, c])],
+  ["wait: unsettled", seeker("a"), viewOf([b, c], times.still - 1)],
+  ["wait: silent", seeker("a"), viewOf([b, c, silent("x", times.silentCandidate - 1)])],
+  ["wait: leaderless", seeker("a"), viewOf([b, c, member("x")])],
+  ["wait: electing", seeker("a"), viewOf([b, c, member("x"), member("y", { id: 2 })])],
+  ["wait: unfinished", seeker("a"), viewOf([b, c, member("x", { last: nothing })])],
+  ["wait: unfinished", seeker("a"), viewOf([b, c, member("x", { confState: undefined })])],
+  ["wait: stranger unauthenticated", seeker("a"), viewOf([b, c, stranger])],
+  ["wait: undiscovered", seeker("a"), { ...viewOf([b, c]), undiscovered: "no such name" }],
+  ["wait: forbidden", seeker("a", { mayFound: false }), viewOf([b, c])],
+  ["join y", seeker("a"), viewOf([b, c, led("x", younger), led("y", older)])],
+])("an instance without a log (%#): %s", (expected, own, view) => {
+  expect(textOf(stepOfSeeker(own, view))).toBe(expected);
+});
+
+test.each<[string, (Card | Sighting)[]]>([
+  ["wait: proposer", [empty("a", { accepted: ours })]],
+  ["wait: proposer", [silent("a", times.unfinished - 1)]],
+  ["begin", [member("c")]],
+  ["withdraw", [a]],
+  ["withdraw", [refused]],
+  ["withdraw", [silent("a", times.unfinished)]],
+  ["withdraw", [empty("a", { accepted: ours }), member("x", { origin: older })]],
+  // It has been restarted at the address that its proposer had.
+  ["withdraw", [c]],
+])("a founder (%#): %s", (expected, seen) => {
+  expect(textOf(stepOfSeeker(seeker("b", { accepted: founding }), viewOf(seen)))).toBe(expected);
+});
+
+test.each<[string | undefined, Seeker, (Card | Sighting)[]]>([
+  [undefined, seeker("b"), [a]],
+  [undefined, seeker("b", { accepted: founding }), [a]],
+  ["another founding", seeker("b", { accepted: { origin: older, founders: [c, b] } }), [a]],
+  // Its proposer has given that one up.
+  [undefined, seeker("b", { accepted: { ...founding, origin: older } }), [a]],
+  ["not the instance", seeker("d"), [a]],
+  ["also sees d", seeker("b"), [a, empty("d")]],
+  ["belongs to the group", seeker("b"), [a, member("c")]],
+  ["does not answer", seeker("b"), [a, silent("x", 0)]],
+])("the objection to a founding (%#): %s", (expected, own, seen) => {
+  const objection = objectionTo(founding, own, viewOf(seen));
+  expect(objection).toEqual(expected && expect.stringContaining(expected));
+});
+
+const told = member("m", {}, true);
+const ahead = member("x", { last: { term: 3, index: 5 } });
+
+test.each<[string, MemberCard, (Card | Sighting)[]]>([
+  ["stay", led("m", ours), [led("x", younger), led("y", continued)]],
+  ["stay", led("m", ours), [member("x", { origin: older })]],
+  ["wait: stranger unauthenticated", led("m", ours), [stranger]],
+  ["stay", member("m", { leader: "x" }), [stranger]],
+  ["join x", led("m", ours), [led("x", older)]],
+  ["join y", told, [led("x", continued), led("y", ours)]],
+  ["discard", member("m", { last: nothing }, true), []],
+  ["discard", member("m", { last: nothing }), [member("x", { id: 4 }), silent("y", 30_000)]],
+  ["wait: unfinished", member("m", { last: nothing, leaderlessMs: 6000 }), []],
+  ["wait: unfinished", member("m", { last: nothing }), [member("x", { id: 2 })]],
+  ["wait: unfinished", member("m", { last: nothing }), [empty("x", { accepted: ours })]],
+  ["wait: unfinished", member("m", { last: nothing }), [silent("x", 29_999)]],
+  ["wait: electing", member("m"), [member("x", { id: 3 })]],
+  ["wait: stranded", member("m"), [member("x", { id: 4 })]],
+  ["wait: stranded", member("m"), [a, b, c]],
+  ["wait: beside", member("m"), [led("x", younger)]],
+  ["join x", member("m", { leaderlessMs: times.stranded }), [led("x", continued)]],
+  ["wait: beside", member("m", { leaderlessMs: 0 }), [led("x", continued)]],
+  ["wait: stranded", member("m", { leaderlessMs: lossWaitMs - 1 }, true), []],
+  ["continue", told, [refused, silent("x", times.silentCandidate)]],
+  ["continue", member("m"), [empty("a", { continues: true })]],
+  ["join x", told, [led("x", younger)]],
+  ["wait: better", told, [ahead]],
+  // That one may have the best log, and a blocked event loop.
+  ["wait: silent", told, [silent("x", 4000)]],
+])("a member (%#): %s", (expected, own, seen) => {
+  expect(textOf(stepOfMember(own, lossWaitMs, viewOf(seen)))).toBe(expected);
+});
+
+test.each<[string, number, (Card | Sighting)[]]>([
+  ["stay", 0, [refused, member("x"), led("y", younger)]],
+  ["stay", 0, [led("x", continued), led("y", ours), silent("z", 0)]],
+  ["join x", 0, [led("x", continued)]],
+  ["wait: returning", times.returning - 1, [silent("x", 0)]],
+  ["stay", times.returning, [silent("x", 0)]],
+])("a member that has yet to open its log (%#): %s", (expected, waitedMs, seen) => {
+  expect(textOf(stepOfReturner(ours, waitedMs, viewOf(seen)))).toBe(expected);
+});
+
+test("of survivors that see one another, just one continues, and none has a better log", () => {
+  const last = fc.record({ term: fc.nat(2), index: fc.integer({ min: 1, max: 3 }) });
+  const property = fc.property(fc.array(last, { minLength: 1, maxLength: 5 }), (lasts) => {
+    const all = lasts.map((one, place) => member(`m${place}`, { last: one }, place === 0));
+    const chosen = all.filter((own) => {
+      const view = viewOf(all.filter((other) => other !== own));
+      return stepOfMember(own, lossWaitMs, view).kind === "continue";
+    });
+    const best = lasts.toSorted((one, other) => other.term - one.term || other.index - one.index);
+    expect(chosen.map((one) => one.member.last)).toEqual([at(best, 0)]);
+  });
+  fc.assert(property);
+});
+
+test("an origin is younger than all that it continues, whatever the clocks say", () => {
+  const first = fc.constantFrom(ours, "0123456789abcdef".repeat(2));
+  const property = fc.property(first, fc.nat(5000), fc.nat(5000), (origin, one, other) => {
+    const child = continuedOriginId(random, one, origin);
+    const grandchild = continuedOriginId(random, other, child);
+    expect([isOlder(origin, child), isOlder(child, grandchild)]).toEqual([true, true]);
+    expect([origin, child, older].map((each) => isContinuationOf(grandchild, each))).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    expect(isContinuationOf(child, grandchild)).toBe(false);
+  });
+  fc.assert(property);
+});

@@ -1,0 +1,327 @@
+import { expected, messageOf, RaftError, shown } from "@quorate/core";
+import { type AbortSignalLike, type Clock, whenAborted } from "@quorate/runtime";
+import { type Answer, decodeAnswer, encodeMessage, type Question } from "./messages.ts";
+import type { Endpoint } from "./ports.ts";
+import { instanceCountMax, times } from "./rules/limits.ts";
+import type { Card, Outcome, View } from "./rules/view.ts";
+
+/** What a survey works with. */
+export interface SurveyHost {
+  readonly clock: Clock;
+  readonly endpoint: Endpoint;
+  /** This instance. */
+  readonly own: { readonly token: string; readonly card: Card };
+  /** Ends all questions. */
+  readonly signal: AbortSignalLike;
+  /** There is something new to see. */
+  onChanged(): void;
+}
+
+/** Where to look, apart from what discovery and the others name. */
+export interface Scope {
+  readonly also: readonly string[];
+  readonly except: readonly string[];
+  /** How often to look at least, in milliseconds. With many candidates it takes longer. */
+  readonly everyMs: number;
+  /** Whether one answer may be enough, so that new candidates are asked a few at a time. */
+  readonly isGradual?: boolean;
+}
+
+interface Candidate {
+  outcome: Outcome;
+  /** For how long it has owed an answer; once it is silent, for how long it has been that. */
+  quietMs: number;
+  /** How long its answers take. One late answer adds little: that may have been a pause. */
+  answerMs: number;
+  /** Counts the outcomes, so that a slow answer does not replace a newer one. */
+  noteCount: number;
+  /** When the last question to it began, and once that has ended, when it did. */
+  askedAt: number;
+  /** When discovery or another instance last named it. */
+  namedAt: number;
+  isAsked: boolean;
+}
+
+/** Who has answered at an address that is not its own, and when. */
+interface Alias {
+  readonly card: Card;
+  readonly at: number;
+}
+
+const candidateCountMax = 4 * instanceCountMax;
+/** How many questions an instance asks in a second at most, once it has asked every candidate. */
+const askRate = 20;
+/** How many those few are, and how long one that does not answer holds up the next, in milliseconds. */
+const fewCount = 3;
+const holdMs = 250;
+/** How long a candidate may owe an answer before it is silent, unless it is usually slow. */
+const silenceMs = 4000;
+/** The longest step of time that counts as silence. The rest was a pause of this process. */
+const stepMsMax = 2000;
+/** How long an address that has turned out to be an alias is left alone, in milliseconds. */
+const aliasMs = 30_000;
+
+/** Keeps asking the candidates for their cards. Whoever asks this instance is a candidate too. */
+export class Survey {
+  readonly #host: SurveyHost;
+  readonly #candidates = new Map<string, Candidate>();
+  /** Other addresses of instances that are known by their own, or of this one. */
+  readonly #aliases = new Map<string, Alias>();
+  #discovered: readonly string[] = [];
+  #undiscovered: string | undefined = "discovery has not answered yet";
+  #discoveredAt = Number.NEGATIVE_INFINITY;
+  #isDiscovering = false;
+  #hasDiscovered = false;
+  #stillSince: number;
+  #lookedAt = 0;
+
+  constructor(host: SurveyHost) {
+    this.#host = host;
+    this.#stillSince = host.clock.now();
+  }
+
+  /** Whether discovery has ever succeeded or failed. Until then, this instance may not know its address. */
+  get hasDiscovered(): boolean {
+    return this.#hasDiscovered;
+  }
+
+  /** The addresses that answer. */
+  get known(): string[] {
+    const answering = [...this.#candidates].filter(
+      ([, { outcome }]) => outcome.kind === "answered",
+    );
+    return answering.slice(0, instanceCountMax).map(([address]) => address);
+  }
+
+  view(): View {
+    const now = this.#host.clock.now();
+    const sightings = Array.from(this.#candidates, ([address, { outcome, quietMs }]) => ({
+      ...outcome,
+      address,
+      forMs: quietMs,
+    }));
+    return { sightings, undiscovered: this.#undiscovered, stillMs: now - this.#stillSince };
+  }
+
+  /** Asks whoever is due, without waiting for the answers. */
+  look({ also, except, everyMs, isGradual = false }: Scope): void {
+    const now = this.#host.clock.now();
+    if (!this.#isDiscovering && now - this.#discoveredAt >= everyMs) void this.#discover();
+    if (!this.#hasDiscovered) return;
+    this.#countSilence(now);
+    const told = [...this.#candidates.values()].flatMap(({ outcome }) =>
+      outcome.kind === "answered" ? outcome.card.known : [],
+    );
+    const named = new Set([...also, ...this.#discovered, ...told]);
+    this.#reviewAliases(now);
+    const skipped = new Set([...except, ...this.#aliases.keys(), this.#host.endpoint.address, ""]);
+    for (const address of named) if (!skipped.has(address)) this.#candidateAt(address);
+    const { size } = this.#candidates;
+    const holding = [...this.#candidates.values()].filter(
+      ({ isAsked, noteCount, askedAt }) => isAsked && noteCount === 0 && now - askedAt < holdMs,
+    );
+    let newCount = isGradual ? fewCount - holding.length : candidateCountMax;
+    for (const [address, candidate] of this.#candidates) {
+      if (named.has(address)) candidate.namedAt = now;
+      if (skipped.has(address) || (!named.has(address) && isOver(candidate, now))) {
+        this.#candidates.delete(address);
+      } else if (
+        !candidate.isAsked &&
+        now - candidate.askedAt >= pauseOf(candidate, size, everyMs)
+      ) {
+        if (candidate.noteCount > 0 || newCount-- > 0) void this.#look(address, candidate);
+      }
+    }
+  }
+
+  /** Has the next look ask everybody: this instance has news for them. */
+  hurry(): void {
+    for (const candidate of this.#candidates.values()) {
+      if (!candidate.isAsked) candidate.askedAt = Number.NEGATIVE_INFINITY;
+    }
+  }
+
+  /** Forgets all that was seen: it is not kept up to date from now on. */
+  clear(): void {
+    this.#candidates.clear();
+    this.#aliases.clear();
+    this.#stillSince = this.#host.clock.now();
+  }
+
+  /** An instance of this group's name has shown its card. */
+  meet(card: Card): void {
+    if (card.token === this.#host.own.token) return;
+    for (const [address, { outcome }] of this.#candidates) {
+      const hasMoved = outcome.kind === "answered" && outcome.card.token === card.token;
+      if (hasMoved && address !== card.address) this.#candidates.delete(address);
+    }
+    const candidate = this.#candidateAt(card.address);
+    if (candidate !== undefined) this.#note(candidate, { kind: "answered", card });
+  }
+
+  /** Asks the instance at `address`. Rejects as `Endpoint.ask` does. */
+  async ask(
+    address: string,
+    question: Question,
+    timeoutMs: number = times.answer,
+  ): Promise<Answer> {
+    const { endpoint, signal } = this.#host;
+    let unlisten = (): void => {};
+    const bytes = await new Promise<Uint8Array>((resolve, reject) => {
+      const end = (): void => reject(new RaftError("deadline_exceeded", "this instance is closed"));
+      if (signal.aborted) return end();
+      unlisten = whenAborted(signal, end);
+      endpoint.ask(address, encodeMessage(question), timeoutMs).then(resolve, reject);
+    }).finally(() => unlisten());
+    const answer = decodeAnswer(bytes);
+    const [theirs, ours] = [answer.card.clusterId, question.card.clusterId];
+    if (theirs === ours) return answer;
+    throw new RaftError(
+      "wrong_identity",
+      `that belongs to the cluster ${shown(theirs)}, not to ${shown(ours)}: ` +
+        "give each its own name for discovery",
+    );
+  }
+
+  async #discover(): Promise<void> {
+    this.#isDiscovering = true;
+    try {
+      this.#discovered = await this.#host.endpoint.discover();
+      this.#undiscovered = undefined;
+    } catch (error) {
+      this.#discovered = [];
+      this.#undiscovered = error instanceof RaftError ? error.reason : messageOf(error);
+    }
+    this.#isDiscovering = false;
+    this.#discoveredAt = this.#host.clock.now();
+    if (!this.#hasDiscovered) this.#stillSince = this.#discoveredAt;
+    this.#hasDiscovered = true;
+    this.#host.onChanged();
+  }
+
+  /** An instance that does not answer at its own address must not drop out of sight: it may have a group. */
+  #reviewAliases(now: number): void {
+    for (const [alias, { card, at }] of this.#aliases) {
+      const proper = this.#candidates.get(card.address);
+      const isLost = proper !== undefined && tokenOf(proper.outcome) !== card.token;
+      if (isLost || now - at >= aliasMs) this.#aliases.delete(alias);
+      const candidate = isLost ? this.#candidateAt(alias) : undefined;
+      if (candidate === undefined) continue;
+      candidate.askedAt = at;
+      this.#note(candidate, { kind: "answered", card });
+    }
+  }
+
+  /** A question stays open when its candidate falls silent: asking again would only slow that down more. */
+  #countSilence(now: number): void {
+    const stepMs = Math.min(now - this.#lookedAt, stepMsMax);
+    this.#lookedAt = now;
+    for (const candidate of this.#candidates.values()) {
+      const { outcome, isAsked, noteCount, answerMs } = candidate;
+      const isSilent = outcome.kind === "silent";
+      if (isAsked || (isSilent && noteCount > 0)) candidate.quietMs += stepMs;
+      if (!isSilent && candidate.quietMs >= Math.max(silenceMs, 4 * answerMs)) {
+        this.#show(candidate, { kind: "silent" });
+      }
+    }
+  }
+
+  async #look(address: string, candidate: Candidate): Promise<void> {
+    const { noteCount } = candidate;
+    candidate.isAsked = true;
+    const beganAt = (candidate.askedAt = this.#host.clock.now());
+    const { card } = this.#host.own;
+    const answer = await this.ask(address, { kind: "look", card }).catch(expected);
+    candidate.isAsked = false;
+    candidate.askedAt = this.#host.clock.now();
+    if (!(answer instanceof RaftError)) {
+      candidate.answerMs = Math.min(candidate.askedAt - beganAt, 2 * candidate.answerMs + 100);
+    }
+    if (this.#candidates.get(address) !== candidate || candidate.noteCount !== noteCount) return;
+    if (answer instanceof RaftError) {
+      this.#note(candidate, outcomeOf(answer));
+      return;
+    }
+    const { token, address: proper } = answer.card;
+    const isOwn = token === card.token || token === this.#host.own.token;
+    if (!isOwn && proper === card.address) {
+      this.#note(candidate, { kind: "stranger", error: twin(proper) });
+      return;
+    }
+    if (isOwn || proper !== address) {
+      this.#aliases.set(address, { card: answer.card, at: candidate.askedAt });
+      this.#candidates.delete(address);
+    }
+    this.meet(answer.card);
+  }
+
+  #candidateAt(address: string): Candidate | undefined {
+    const known = this.#candidates.get(address);
+    if (known !== undefined || this.#candidates.size >= candidateCountMax) return known;
+    const now = this.#host.clock.now();
+    const candidate: Candidate = {
+      outcome: { kind: "silent" },
+      quietMs: 0,
+      answerMs: 0,
+      noteCount: 0,
+      askedAt: Number.NEGATIVE_INFINITY,
+      namedAt: now,
+      isAsked: false,
+    };
+    this.#candidates.set(address, candidate);
+    return candidate;
+  }
+
+  #note(candidate: Candidate, outcome: Outcome): void {
+    candidate.noteCount += 1;
+    this.#show(candidate, outcome);
+  }
+
+  #show(candidate: Candidate, outcome: Outcome): void {
+    const before = candidate.outcome;
+    if (tokenOf(before) !== tokenOf(outcome)) this.#stillSince = this.#host.clock.now();
+    if (before.kind !== "silent" || outcome.kind !== "silent") candidate.quietMs = 0;
+    candidate.outcome = outcome;
+    if (gistOf(before) !== gistOf(outcome)) this.#host.onChanged();
+  }
+}
+
+/**
+ * How long one of `count` candidates is left alone after a question. Slow answers are a sign that processors
+ * are busy, perhaps with these very handshakes: then a question is under way only half of the time.
+ */
+function pauseOf({ answerMs }: Candidate, count: number, everyMs: number): number {
+  return Math.max(everyMs, (1000 * count) / askRate, Math.min(2 * count * answerMs, times.answer));
+}
+
+/**
+ * Whether a candidate that nobody names now can be forgotten. Discovery may name a silent one again in its
+ * next answer, and its silence must not count from the start then.
+ */
+function isOver({ outcome: { kind }, quietMs, namedAt }: Candidate, now: number): boolean {
+  if (kind !== "silent") return kind !== "answered";
+  return Math.min(quietMs, now - namedAt) >= times.silentCandidate;
+}
+
+function outcomeOf(error: RaftError): Outcome {
+  if (error.code === "unavailable") return { kind: "refused" };
+  return error.code === "deadline_exceeded" ? { kind: "silent" } : { kind: "stranger", error };
+}
+
+function twin(address: string): RaftError {
+  return new RaftError(
+    "invalid_options",
+    `that gives its address as ${address}, as this instance does: give each its own QUORATE_ADVERTISE`,
+  );
+}
+
+function tokenOf(outcome: Outcome): string | undefined {
+  return outcome.kind === "answered" ? outcome.card.token : undefined;
+}
+
+/** What is worth acting on at once. */
+function gistOf(outcome: Outcome): string {
+  if (outcome.kind !== "answered") return outcome.kind;
+  const { token, accepted, member } = outcome.card;
+  return [token, accepted, member?.origin, member?.leader].join();
+}

@@ -1,0 +1,33 @@
+// A founder gets the questions of its proposer in any order, and at any time.
+import { at } from "@quorate/core";
+import { expect, test } from "vitest";
+import { decodeAnswer, encodeMessage, type Question } from "../src/messages.ts";
+import type { Card } from "../src/rules/view.ts";
+import { World } from "./world.ts";
+
+const proposer: Card = {
+  clusterId: "test",
+  token: "0",
+  address: "proposer:7001",
+  format: 0,
+  continues: false,
+  known: [],
+};
+
+test("a founder stays bound if an older card of its proposer arrives late", async () => {
+  const world = new World();
+  const { address } = at(world.add(1), 0);
+  await world.run(100);
+  const ask = async (question: Question): Promise<Card> =>
+    decodeAnswer(await world.done(world.put(address, encodeMessage(question)))).card;
+  const own = await ask({ kind: "look", card: proposer });
+  world.split([proposer.address]);
+  await world.run(1000);
+  const origin = "a".repeat(32);
+  const bound = { ...proposer, accepted: origin };
+  await ask({ kind: "look", card: proposer });
+  await ask({ kind: "found", card: bound, founding: { origin, founders: [proposer, own] } });
+  await ask({ kind: "look", card: proposer });
+  await world.run(100);
+  expect((await ask({ kind: "look", card: bound })).accepted).toBe(origin);
+});
