@@ -45,7 +45,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "return this.#isNew && this.#recordedIn !== this.#host.node.term;",
+        find: "return this.#isNew && this.#recordedIn !== this.#deps.node.term;",
         replace: "return false;",
       },
     ],
@@ -59,7 +59,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "    if (!this.#isNew || this.#host.node.lastIndex !== none) return undefined;\n",
+        find: "    if (!this.#isNew || this.#deps.node.lastIndex !== none) return undefined;\n",
         replace: "    if (this.#claims.size >= 0) return undefined;\n",
       },
     ],

@@ -178,10 +178,10 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "    this.#host.monitor?.proposed(proposal, index);\n    this.#host.wake();\n",
+        find: "    this.#deps.monitor?.proposed(proposal, index);\n    this.#deps.wake();\n",
         replace:
           "    this.#settle(proposal, { index, result: new Uint8Array(0) });\n" +
-          "    this.#host.wake();\n",
+          "    this.#deps.wake();\n",
       },
     ],
     why: "A command counts as done when the leader has appended it.",

@@ -17,7 +17,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     patches: [
       {
         file: guard,
-        find: "    const hasGiven = await this.#host.reserve.giveUp();\n",
+        find: "    const hasGiven = await this.#deps.reserve.giveUp();\n",
         replace: "    const hasGiven = false;\n",
       },
       {
@@ -34,7 +34,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     property: "LIVE",
     patches: [
       { file: guard, find: "    if (!(await reserve.restore())) return;\n", replace: "" },
-      { file: guard, find: " || !this.#host.reserve.isWhole", replace: "" },
+      { file: guard, find: " || !this.#deps.reserve.isWhole", replace: "" },
     ],
     why: "Proposals are taken again without the reserve: when the disk is full next, there is none.",
   },
@@ -91,7 +91,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     patches: [
       {
         file: guard,
-        find: "    this.#isFull = !host.reserve.isWhole;\n",
+        find: "    this.#isFull = !deps.reserve.isWhole;\n",
         replace: "    this.#isFull = false;\n",
       },
     ],

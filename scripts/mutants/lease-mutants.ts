@@ -128,7 +128,7 @@ export const leaseMutants: readonly Mutant[] = [
     property: "LIN",
     ...whole,
     patches: [
-      { file: reads, find: "    if (this.#host.hasTransferred()) return none;\n", replace: "" },
+      { file: reads, find: "    if (this.#deps.hasTransferred()) return none;\n", replace: "" },
     ],
     why: "A leader that asked another to campaign goes on to count on its lease.",
   },
@@ -141,9 +141,9 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: leadership,
-        find: "    return this.#transferTerm === this.#host.node.term;\n",
+        find: "    return this.#transferTerm === this.#deps.node.term;\n",
         replace:
-          "    return this.#transfer !== undefined && this.#transferTerm === this.#host.node.term;\n",
+          "    return this.#transfer !== undefined && this.#transferTerm === this.#deps.node.term;\n",
       },
     ],
     why: "A leader that gave up a transfer counts on leases again, though its request may still arrive.",

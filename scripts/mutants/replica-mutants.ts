@@ -60,8 +60,8 @@ export const stuckMutants: readonly Mutant[] = [
     patches: [
       {
         file: leadership,
-        find: 'return this.#diskMonitor.isStuck && this.#host.node.role !== "leader";',
-        replace: 'return this.#diskMonitor.isStuck && this.#host.node.role === "pre-candidate";',
+        find: 'return this.#diskMonitor.isStuck && this.#deps.node.role !== "leader";',
+        replace: 'return this.#diskMonitor.isStuck && this.#deps.node.role === "pre-candidate";',
       },
     ],
     why: "A node whose disk hangs goes on to campaign, and cannot win.",
@@ -138,8 +138,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: "    if (isMember(this.#host.node.confState, from)) return;\n",
-        replace: "    if (isMember(this.#host.node.confState, from) || from > 0) return;\n",
+        find: "    if (isMember(this.#deps.node.confState, from)) return;\n",
+        replace: "    if (isMember(this.#deps.node.confState, from) || from > 0) return;\n",
       },
     ],
     why: "Commands of a node that was removed are taken, and one that comes late is applied once too often.",

@@ -284,11 +284,11 @@ export const logMutants: readonly Mutant[] = [
         find: "    batch.number = ready.number;\n    hold(batch, ready.messagesAfterPersist);\n  }\n",
         replace:
           "    batch.number = ready.number;\n" +
-          "    this.#host.onPersisted(ready.number, ready.messagesAfterPersist);\n  }\n",
+          "    this.#deps.onPersisted(ready.number, ready.messagesAfterPersist);\n  }\n",
       },
       {
         file: diskQueue,
-        find: "    this.#host.onPersisted(batch.number, batch.messages);\n",
+        find: "    this.#deps.onPersisted(batch.number, batch.messages);\n",
         replace: "",
       },
     ],

@@ -162,7 +162,7 @@ export const streamMutants: readonly Mutant[] = [
       {
         file: sender,
         find:
-          "      this.#host.interrupt({\n" +
+          "      this.#deps.interrupt({\n" +
           "        run: () => this.#pin(isWanted).then(resolve, reject),\n" +
           '        onStopped: () => reject(new RaftError("closed", "the replica was closed")),\n' +
           "      });\n",
@@ -180,7 +180,7 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: snapshotter,
-        find: "    this.#host.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });\n",
+        find: "    this.#deps.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });\n",
         replace: "    this.#onTurn();\n",
       },
     ],

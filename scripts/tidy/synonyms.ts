@@ -77,6 +77,12 @@ export const synonyms: readonly Synonym[] = [
   { name: /^cfg$|Cfg([A-Z]|$)/, instead: "options or configuration" },
   { name: /^(mgr|cb|evt|cnt)$|Mgr$/, instead: "the whole word" },
   { name: /(Manager|Util|Utils|Helper|Helpers)$/, instead: "what it is, or does" },
+  {
+    name: /^[A-Z]\w*Host$/,
+    instead: "…Deps for dependencies (a host runs many groups)",
+    // The first three are the released `CompanionHost` and its extensions. The others are hosts.
+    except: /:(Companion|Library|Inner|Running|Measured|Mutable)Host$/,
+  },
   { name: /^(max|min)[A-Z]/, instead: "…Max, …Min: qualifiers come last", of: "value" },
   ...coinedWords,
 ];

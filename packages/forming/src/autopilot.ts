@@ -17,7 +17,7 @@ import { times } from "./rules/limits.ts";
 import { mayGo, planSeats, type SeenMember } from "./rules/seats.ts";
 
 /** What the autopilot works with. */
-export interface AutopilotHost extends Pick<
+export interface AutopilotDeps extends Pick<
   InnerHost<never, unknown>,
   "replica" | "node" | "isUnfit" | "prepareSnapshot"
 > {
@@ -45,9 +45,9 @@ const snapshotMs = 1000;
  */
 export class Autopilot {
   readonly term: Term;
-  readonly #host: AutopilotHost;
+  readonly #deps: AutopilotDeps;
   readonly #sleeper: Sleeper;
-  readonly #health = new Health((id) => this.#host.isUnfit(id));
+  readonly #health = new Health((id) => this.#deps.isUnfit(id));
   readonly #admissions = new Admissions();
   /** Once this entry is applied, so is all that earlier leaders have committed. */
   readonly #startIndex: LogIndex;
@@ -60,14 +60,14 @@ export class Autopilot {
   #isCalm = false;
 
   /** `roster` is the last word of the leader before. It stands until this one knows better. */
-  constructor(host: AutopilotHost, roster: Roster) {
-    this.#host = host;
+  constructor(deps: AutopilotDeps, roster: Roster) {
+    this.#deps = deps;
     this.#roster = roster;
     this.#checksum = crc32c(encodeMessage(roster));
-    this.#sleeper = new Sleeper(host.clock);
-    this.term = host.node.term;
-    this.#startIndex = host.replica.status().last.index;
-    this.#startedAt = host.clock.now();
+    this.#sleeper = new Sleeper(deps.clock);
+    this.term = deps.node.term;
+    this.#startIndex = deps.replica.status().last.index;
+    this.#startedAt = deps.clock.now();
   }
 
   get roster(): Roster {
@@ -81,7 +81,7 @@ export class Autopilot {
 
   /** Resolves once it is stopped. */
   async run(): Promise<void> {
-    const { clock, node } = this.#host;
+    const { clock, node } = this.#deps;
     while (this.#sleeper.isRunning) {
       const isUnderWay = await this.#turn().catch(expected);
       this.#answerHeld();
@@ -102,7 +102,7 @@ export class Autopilot {
 
   /** Resolves with the id of the instance at `address`: `knownId` if that is still a member, or a new one. */
   async admit(address: string, knownId: NodeId | undefined): Promise<NodeId | RaftError> {
-    const view = this.#host.replica.members.list();
+    const view = this.#deps.replica.members.list();
     if (!this.#sleeper.isRunning) return notLeading();
     if (knownId !== undefined && view.members.some(({ id }) => id === knownId)) return knownId;
     // Only a later leader can have given out that id.
@@ -110,14 +110,14 @@ export class Autopilot {
     this.#sleeper.wake();
     const admitted = this.#admissions.enter(address);
     // Once it has its id, it connects, and is sent whatever there is.
-    const deadline = new CallDeadline(this.#host.clock, {}, snapshotMs);
-    await deadline.wait("a snapshot", this.#host.prepareSnapshot()).catch(expected);
+    const deadline = new CallDeadline(this.#deps.clock, {}, snapshotMs);
+    await deadline.wait("a snapshot", this.#deps.prepareSnapshot()).catch(expected);
     return admitted;
   }
 
   /** Answers a member. Rejects with `unavailable` until this leader knows what is committed. */
   async onReport(report: Report): Promise<Receipt> {
-    const { clock, node } = this.#host;
+    const { clock, node } = this.#deps;
     const { id, isLeaving } = report;
     this.#health.onReport(report, clock.now());
     const asksAgain = this.#released.get(id)?.isTold === true && !report.mayGo;
@@ -140,7 +140,7 @@ export class Autopilot {
 
   /** Makes at most one change. Returns whether there will be more to do in a moment. */
   async #turn(): Promise<boolean> {
-    const { replica, clock } = this.#host;
+    const { replica, clock } = this.#deps;
     const status = replica.status();
     const now = clock.now();
     if (status.strain.loopLateMs > status.electionTimeoutMs) this.#health.restart(now);
@@ -175,7 +175,7 @@ export class Autopilot {
     if (role !== "leader" || term !== this.term) return false;
     if (appliedIndex < this.#startIndex || isJoint(confState)) return false;
     return (
-      this.#host.clock.now() - this.#startedAt >= firstReportsMs ||
+      this.#deps.clock.now() - this.#startedAt >= firstReportsMs ||
       members.every(({ id, isConnected }) => !isConnected || this.#health.hasReported(id))
     );
   }
@@ -184,7 +184,7 @@ export class Autopilot {
     for (const id of this.#released.keys()) {
       if (!members.some((member) => member.id === id)) this.#released.delete(id);
     }
-    const isNew = this.#host.clock.now() - this.#startedAt < firstReportsMs;
+    const isNew = this.#deps.clock.now() - this.#startedAt < firstReportsMs;
     const viewOf = (member: SeenMember): InstanceView => {
       const view = instanceViewOf(member);
       if (member.hasReported) return view;
@@ -192,7 +192,7 @@ export class Autopilot {
       if (before === undefined) return view;
       return isNew ? before : { ...before, health: view.health };
     };
-    const roster = { instances: members.map(viewOf), otherOrigin: this.#host.otherOrigin() };
+    const roster = { instances: members.map(viewOf), otherOrigin: this.#deps.otherOrigin() };
     if (JSON.stringify(roster) === JSON.stringify(this.#roster)) return;
     this.#roster = roster;
     this.#checksum = crc32c(encodeMessage(roster));

@@ -21,7 +21,7 @@ import {
 import { Links } from "./links.ts";
 
 /** The instance behind a facade. */
-export interface FacadeHost {
+export interface FacadeDeps {
   readonly clock: Clock;
   readonly callTimeoutMs: number;
   forming(): FormingStatus;
@@ -39,7 +39,7 @@ const waitingCountMax = 65_536;
 export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   readonly members: ReplicaMembers;
   readonly life: InstanceLife = new InstanceLife();
-  readonly #host: FacadeHost;
+  readonly #deps: FacadeDeps;
   readonly #events: Events;
   #link: LibraryHost<Query, Answer> | undefined;
   #links: Links | undefined;
@@ -49,9 +49,9 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   #isOver = false;
   #failure: Error | undefined;
 
-  constructor(host: FacadeHost) {
-    this.#host = host;
-    this.#events = new Events(host.clock, () => false);
+  constructor(deps: FacadeDeps) {
+    this.#deps = deps;
+    this.#events = new Events(deps.clock, () => false);
     this.members = new MembersCalls({
       list: () => this.#current.replica.members.list(),
       plan: (wish, ifIndex) => this.#current.replica.members.plan(wish, { ifIndex }),
@@ -93,7 +93,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
 
   status(): ReplicaStatus {
     const inner = this.#current.replica.status();
-    const status = { ...inner, ...this.#links?.of(inner), forming: this.#host.forming() };
+    const status = { ...inner, ...this.#links?.of(inner), forming: this.#deps.forming() };
     if (this.#failure !== undefined) {
       return { ...status, state: "failed", failure: this.#failure.message };
     }
@@ -111,7 +111,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   }
 
   close(): Promise<void> {
-    return this.#host.close();
+    return this.#deps.close();
   }
 
   /** Whether there has been a replica. Until then, nothing else may be used but `subscribe` and `close`. */
@@ -122,7 +122,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   /** A replica has begun to work. */
   attach(link: LibraryHost<Query, Answer>): void {
     this.#link = link;
-    const links = (this.#links = new Links(this.#host.clock, link.node.id));
+    const links = (this.#links = new Links(this.#deps.clock, link.node.id));
     links.onMembers(link.node.confState);
     link.replica.subscribe((event) => {
       if (event.kind === "members-changed") links.onMembers(event.confState);
@@ -184,7 +184,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
       reserveBytes: current().reserveBytes,
       restoredIndex: () => current().restoredIndex?.(),
       ask: (to, request, timeoutMs) => current().ask(to, request, timeoutMs).catch(this.#rethrow),
-      leave: () => this.#host.leave(),
+      leave: () => this.#deps.leave(),
     };
   }
 
@@ -215,7 +215,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     if (waiting.size >= waitingCountMax) {
       throw new RaftError("busy", `${waiting.size} calls are waiting`);
     }
-    const deadline = new CallDeadline(this.#host.clock, options, this.#host.callTimeoutMs);
+    const deadline = new CallDeadline(this.#deps.clock, options, this.#deps.callTimeoutMs);
     let go = (): void => {};
     const resumed = new Promise<void>((resolve) => void waiting.add((go = resolve)));
     if (this.#isOver) go();

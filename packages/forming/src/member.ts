@@ -3,12 +3,12 @@ import { type Clock, type InnerHost, isOneOfMany, type Replica } from "@quorate/
 import { Autopilot, notLeading } from "./autopilot.ts";
 import { decodeReport, encodeMessage, type Roster } from "./messages.ts";
 import type { InstanceNetwork } from "./network.ts";
-import { Reporter, type ReporterHost } from "./reporter.ts";
+import { Reporter, type ReporterDeps } from "./reporter.ts";
 import { times } from "./rules/limits.ts";
 import type { Standing } from "./rules/view.ts";
 
 /** The instance around a member. */
-export interface MemberHost extends Pick<ReporterHost, "about" | "onReceipt"> {
+export interface MemberDeps extends Pick<ReporterDeps, "about" | "onReceipt"> {
   readonly clock: Clock;
   address(): string;
   otherOrigin(): string | undefined;
@@ -22,27 +22,27 @@ export class Member<Query, Answer> {
   readonly network: InstanceNetwork;
   readonly reporter: Reporter;
   readonly #link: InnerHost<Query, Answer>;
-  readonly #host: MemberHost;
+  readonly #deps: MemberDeps;
   #autopilot: Autopilot | undefined;
   #leaderlessMs = 0;
   #countedAt: number;
   #admittedAt = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
-  constructor(link: InnerHost<Query, Answer>, network: InstanceNetwork, host: MemberHost) {
+  constructor(link: InnerHost<Query, Answer>, network: InstanceNetwork, deps: MemberDeps) {
     const { replica, node } = link;
     this.replica = replica;
     this.network = network;
     this.#link = link;
-    this.#host = host;
-    this.#countedAt = host.clock.now();
+    this.#deps = deps;
+    this.#countedAt = deps.clock.now();
     this.reporter = new Reporter({
-      ...host,
+      ...deps,
       node,
       ask: (to, request, timeoutMs) => link.ask(to, request, timeoutMs),
       onReceipt: () => {
         this.#leaderlessMs = 0;
-        host.onReceipt();
+        deps.onReceipt();
       },
     });
     network.follow(() => node.confState);
@@ -54,7 +54,7 @@ export class Member<Query, Answer> {
         this.reporter.expectNews();
       }
     });
-    this.reporter.run().catch(host.onBroken);
+    this.reporter.run().catch(deps.onBroken);
   }
 
   get isLeader(): boolean {
@@ -80,12 +80,12 @@ export class Member<Query, Answer> {
   /** Whether a leader has answered lately. */
   get isInTouch(): boolean {
     const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
-    return !this.#isStopped && this.#host.clock.now() - answeredAt < times.stranded;
+    return !this.#isStopped && this.#deps.clock.now() - answeredAt < times.stranded;
   }
 
   /** Whether a leader has just let it in, and has yet to answer it: it need not look for another. */
   get awaitsLeader(): boolean {
-    const isNew = this.#host.clock.now() - this.#admittedAt < times.stranded;
+    const isNew = this.#deps.clock.now() - this.#admittedAt < times.stranded;
     return isNew && !this.#isStopped && this.reporter.answeredAt === undefined;
   }
 
@@ -117,14 +117,14 @@ export class Member<Query, Answer> {
     const { id, leader, commitIndex, confState } = this.#link.node;
     // Founders take no command before their first commit, and any later entry comes with news of that.
     const isUnfounded = commitIndex === none && this.#link.restoredIndex?.() === 1;
-    const address = leader === id ? this.#host.address() : this.network.addressOf(leader);
+    const address = leader === id ? this.#deps.address() : this.network.addressOf(leader);
     return {
       origin: this.network.origin,
       id,
       last: isUnfounded ? { term: none, index: none } : this.replica.status().last,
       // Between two leaders, any member's address tells the others that the group is alive.
       leader: this.isInTouch
-        ? ((leader === none ? undefined : address) ?? this.#host.address())
+        ? ((leader === none ? undefined : address) ?? this.#deps.address())
         : undefined,
       leaderlessMs: Math.floor(this.#leaderlessMs),
       confState: { voters: confState.voters, votersOutgoing: confState.votersOutgoing },
@@ -133,13 +133,13 @@ export class Member<Query, Answer> {
 
   /** The `leader` at `address` has given it its id. */
   onAdmitted(leader: NodeId, address: string): void {
-    this.#admittedAt = this.#host.clock.now();
+    this.#admittedAt = this.#deps.clock.now();
     this.network.seenAt(leader, address);
   }
 
   /** Counts the time without a leader. Called every second or sooner. */
   count(): void {
-    const now = this.#host.clock.now();
+    const now = this.#deps.clock.now();
     if (!this.isInTouch) this.#leaderlessMs += Math.min(now - this.#countedAt, times.step);
     this.#countedAt = now;
   }
@@ -169,12 +169,12 @@ export class Member<Query, Answer> {
     this.#autopilot = undefined;
     if (!leads) return;
     const autopilot = (this.#autopilot = new Autopilot(
-      { ...this.#host, replica, node, isUnfit, prepareSnapshot },
+      { ...this.#deps, replica, node, isUnfit, prepareSnapshot },
       this.reporter.roster,
     ));
     // Not from within the event of the replica.
     Promise.resolve()
       .then(() => autopilot.run())
-      .catch(this.#host.onBroken);
+      .catch(this.#deps.onBroken);
   }
 }

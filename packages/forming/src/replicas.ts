@@ -8,7 +8,7 @@ import {
   type StateMachine,
 } from "@quorate/runtime";
 import type { ReplicaFacade } from "./facade.ts";
-import { Member, type MemberHost } from "./member.ts";
+import { Member, type MemberDeps } from "./member.ts";
 import { InstanceNetwork } from "./network.ts";
 import type { InstanceOptions } from "./options.ts";
 
@@ -21,7 +21,7 @@ export class Replicas<Query, Answer> {
   member: Member<Query, Answer> | undefined;
   readonly #options: InstanceOptions<Query, Answer>;
   readonly #facade: ReplicaFacade<Query, Answer>;
-  readonly #host: MemberHost;
+  readonly #deps: MemberDeps;
   /** The state before the first command. */
   #blank: readonly Uint8Array[] | undefined;
   /** The origin that callers have last seen, while they wait for another replica. */
@@ -30,11 +30,11 @@ export class Replicas<Query, Answer> {
   constructor(
     options: InstanceOptions<Query, Answer>,
     facade: ReplicaFacade<Query, Answer>,
-    host: MemberHost,
+    deps: MemberDeps,
   ) {
     this.#options = options;
     this.#facade = facade;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** Starts the replica of the log on the disk. Rejects as `openReplica` does. */
@@ -58,9 +58,9 @@ export class Replicas<Query, Answer> {
     };
     await openInstanceReplica(options, {
       start: (link) => {
-        this.member = member = new Member(link, network, this.#host);
+        this.member = member = new Member(link, network, this.#deps);
         link.replica.subscribe((event) => {
-          if (event.kind === "failed") this.#host.onBroken(event.error);
+          if (event.kind === "failed") this.#deps.onBroken(event.error);
         });
       },
       answer: async (request) => (await member?.answer(request)) ?? new Uint8Array(0),

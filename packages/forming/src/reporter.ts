@@ -10,7 +10,7 @@ import {
 import { times } from "./rules/limits.ts";
 
 /** What a reporter works with. */
-export interface ReporterHost extends Pick<InnerHost<never, unknown>, "node" | "ask"> {
+export interface ReporterDeps extends Pick<InnerHost<never, unknown>, "node" | "ask"> {
   readonly clock: Clock;
   /** What the instance is like, and whether it is leaving. */
   about(): Pick<Report, "zone" | "host" | "lasts" | "isLeaving">;
@@ -37,7 +37,7 @@ export class Reporter {
   /** Whether the roster has all members healthy, and none leaving. */
   isCalm = false;
   roster: Roster = { instances: [] };
-  readonly #host: ReporterHost;
+  readonly #deps: ReporterDeps;
   readonly #sleeper: Sleeper;
   readonly #startedAt: number;
   #checksum = 0;
@@ -45,15 +45,15 @@ export class Reporter {
   #sameCount = 0;
   #round: { readonly index: LogIndex; readonly beganAt: number } | undefined;
 
-  constructor(host: ReporterHost) {
-    this.#host = host;
-    this.#sleeper = new Sleeper(host.clock);
-    this.#startedAt = host.clock.now();
+  constructor(deps: ReporterDeps) {
+    this.#deps = deps;
+    this.#sleeper = new Sleeper(deps.clock);
+    this.#startedAt = deps.clock.now();
   }
 
   /** Resolves once it is stopped. */
   async run(): Promise<void> {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     // A sleep before the first report: the replica is still starting.
     for (let pauseMs = 0; this.#sleeper.isRunning;) {
       await this.#sleeper.sleep(pauseMs);
@@ -69,7 +69,7 @@ export class Reporter {
       const wasCaughtUp = this.isCaughtUp;
       const isAnswered = await this.#report();
       if (!isAnswered) this.expectNews();
-      const waits = !wasCaughtUp || (this.#host.about().isLeaving && !this.mayGo);
+      const waits = !wasCaughtUp || (this.#deps.about().isLeaving && !this.mayGo);
       pauseMs = isAnswered
         ? waits
           ? eagerMs
@@ -100,23 +100,23 @@ export class Reporter {
   }
 
   get #mayIdle(): boolean {
-    const host = this.#host;
+    const deps = this.#deps;
     return (
-      this.isCalm && this.isCaughtUp && isLarge(host.node.confState) && !host.about().isLeaving
+      this.isCalm && this.isCaughtUp && isLarge(deps.node.confState) && !deps.about().isLeaving
     );
   }
 
   async #report(): Promise<boolean> {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     const report: Report = {
-      ...this.#host.about(),
+      ...this.#deps.about(),
       id: node.id,
       ageMs: Math.floor(clock.now() - this.#startedAt),
       isCaughtUp: this.isCaughtUp,
       mayGo: this.mayGo,
       checksum: this.#checksum,
     };
-    const answer = await this.#host
+    const answer = await this.#deps
       .ask(node.leader, encodeMessage(report), receiptMs)
       .then(decodeReceipt)
       .catch(expected);
@@ -129,7 +129,7 @@ export class Reporter {
   }
 
   #onReceipt({ commitIndex, mayGo, checksum, roster }: Receipt): void {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     const now = (this.answeredAt = clock.now());
     this.mayGo ||= mayGo;
     if (roster !== undefined) this.#onRoster(roster);
@@ -140,7 +140,7 @@ export class Reporter {
       this.isCaughtUp ||= isQuick && isMember(node.confState, node.id);
       this.#round = undefined;
     }
-    this.#host.onReceipt();
+    this.#deps.onReceipt();
   }
 
   #onRoster(roster: Roster): void {

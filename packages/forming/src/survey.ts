@@ -6,7 +6,7 @@ import { instanceCountMax, times } from "./rules/limits.ts";
 import type { Card, Outcome, View } from "./rules/view.ts";
 
 /** What a survey works with. */
-export interface SurveyHost {
+export interface SurveyDeps {
   readonly clock: Clock;
   readonly endpoint: Endpoint;
   /** This instance. */
@@ -63,7 +63,7 @@ const aliasMs = 30_000;
 
 /** Keeps asking the candidates for their cards. Whoever asks this instance is a candidate too. */
 export class Survey {
-  readonly #host: SurveyHost;
+  readonly #deps: SurveyDeps;
   readonly #candidates = new Map<string, Candidate>();
   /** Other addresses of instances that are known by their own, or of this one. */
   readonly #aliases = new Map<string, Alias>();
@@ -75,9 +75,9 @@ export class Survey {
   #stillSince: number;
   #lookedAt = 0;
 
-  constructor(host: SurveyHost) {
-    this.#host = host;
-    this.#stillSince = host.clock.now();
+  constructor(deps: SurveyDeps) {
+    this.#deps = deps;
+    this.#stillSince = deps.clock.now();
   }
 
   /** Whether discovery has ever succeeded or failed. Until then, this instance may not know its address. */
@@ -94,7 +94,7 @@ export class Survey {
   }
 
   view(): View {
-    const now = this.#host.clock.now();
+    const now = this.#deps.clock.now();
     const sightings = Array.from(this.#candidates, ([address, { outcome, quietMs }]) => ({
       ...outcome,
       address,
@@ -105,7 +105,7 @@ export class Survey {
 
   /** Asks whoever is due, without waiting for the answers. */
   look({ also, except, everyMs, isGradual = false }: Scope): void {
-    const now = this.#host.clock.now();
+    const now = this.#deps.clock.now();
     if (!this.#isDiscovering && now - this.#discoveredAt >= everyMs) void this.#discover();
     if (!this.#hasDiscovered) return;
     this.#countSilence(now);
@@ -114,7 +114,7 @@ export class Survey {
     );
     const named = new Set([...also, ...this.#discovered, ...told]);
     this.#reviewAliases(now);
-    const skipped = new Set([...except, ...this.#aliases.keys(), this.#host.endpoint.address, ""]);
+    const skipped = new Set([...except, ...this.#aliases.keys(), this.#deps.endpoint.address, ""]);
     for (const address of named) if (!skipped.has(address)) this.#candidateAt(address);
     const { size } = this.#candidates;
     const holding = [...this.#candidates.values()].filter(
@@ -145,12 +145,12 @@ export class Survey {
   clear(): void {
     this.#candidates.clear();
     this.#aliases.clear();
-    this.#stillSince = this.#host.clock.now();
+    this.#stillSince = this.#deps.clock.now();
   }
 
   /** An instance of this group's name has shown its card. */
   meet(card: Card): void {
-    if (card.token === this.#host.own.token) return;
+    if (card.token === this.#deps.own.token) return;
     for (const [address, { outcome }] of this.#candidates) {
       const hasMoved = outcome.kind === "answered" && outcome.card.token === card.token;
       if (hasMoved && address !== card.address) this.#candidates.delete(address);
@@ -165,7 +165,7 @@ export class Survey {
     question: Question,
     timeoutMs: number = times.answer,
   ): Promise<Answer> {
-    const { endpoint, signal } = this.#host;
+    const { endpoint, signal } = this.#deps;
     let unlisten = (): void => {};
     const bytes = await new Promise<Uint8Array>((resolve, reject) => {
       const end = (): void => reject(new RaftError("deadline_exceeded", "this instance is closed"));
@@ -186,17 +186,17 @@ export class Survey {
   async #discover(): Promise<void> {
     this.#isDiscovering = true;
     try {
-      this.#discovered = await this.#host.endpoint.discover();
+      this.#discovered = await this.#deps.endpoint.discover();
       this.#undiscovered = undefined;
     } catch (error) {
       this.#discovered = [];
       this.#undiscovered = error instanceof RaftError ? error.reason : messageOf(error);
     }
     this.#isDiscovering = false;
-    this.#discoveredAt = this.#host.clock.now();
+    this.#discoveredAt = this.#deps.clock.now();
     if (!this.#hasDiscovered) this.#stillSince = this.#discoveredAt;
     this.#hasDiscovered = true;
-    this.#host.onChanged();
+    this.#deps.onChanged();
   }
 
   /** An instance that does not answer at its own address must not drop out of sight: it may have a group. */
@@ -229,11 +229,11 @@ export class Survey {
   async #look(address: string, candidate: Candidate): Promise<void> {
     const { noteCount } = candidate;
     candidate.isAsked = true;
-    const beganAt = (candidate.askedAt = this.#host.clock.now());
-    const { card } = this.#host.own;
+    const beganAt = (candidate.askedAt = this.#deps.clock.now());
+    const { card } = this.#deps.own;
     const answer = await this.ask(address, { kind: "look", card }).catch(expected);
     candidate.isAsked = false;
-    candidate.askedAt = this.#host.clock.now();
+    candidate.askedAt = this.#deps.clock.now();
     if (!(answer instanceof RaftError)) {
       candidate.answerMs = Math.min(candidate.askedAt - beganAt, 2 * candidate.answerMs + 100);
     }
@@ -243,7 +243,7 @@ export class Survey {
       return;
     }
     const { token, address: proper } = answer.card;
-    const isOwn = token === card.token || token === this.#host.own.token;
+    const isOwn = token === card.token || token === this.#deps.own.token;
     if (!isOwn && proper === card.address) {
       this.#note(candidate, { kind: "stranger", error: twin(proper) });
       return;
@@ -258,7 +258,7 @@ export class Survey {
   #candidateAt(address: string): Candidate | undefined {
     const known = this.#candidates.get(address);
     if (known !== undefined || this.#candidates.size >= candidateCountMax) return known;
-    const now = this.#host.clock.now();
+    const now = this.#deps.clock.now();
     const candidate: Candidate = {
       outcome: { kind: "silent" },
       quietMs: 0,
@@ -279,10 +279,10 @@ export class Survey {
 
   #show(candidate: Candidate, outcome: Outcome): void {
     const before = candidate.outcome;
-    if (tokenOf(before) !== tokenOf(outcome)) this.#stillSince = this.#host.clock.now();
+    if (tokenOf(before) !== tokenOf(outcome)) this.#stillSince = this.#deps.clock.now();
     if (before.kind !== "silent" || outcome.kind !== "silent") candidate.quietMs = 0;
     candidate.outcome = outcome;
-    if (gistOf(before) !== gistOf(outcome)) this.#host.onChanged();
+    if (gistOf(before) !== gistOf(outcome)) this.#deps.onChanged();
   }
 }
 

@@ -31,7 +31,7 @@ const clockDriftMax = 0.1;
 const stepMs = 5;
 
 /** What the nodes of a group share. */
-interface TimedHost {
+interface TimedDeps {
   readonly size: number;
   readonly raft: RaftOptions;
   send(messages: readonly Message[]): void;
@@ -59,7 +59,7 @@ export class TimedNode {
   rate = 1;
   /** A process that is paused does nothing, but its clocks go on; one that is suspended loses time. */
   state: "running" | "paused" | "suspended" = "running";
-  readonly #host: TimedHost;
+  readonly #deps: TimedDeps;
   readonly #applyQueue: ApplyQueue<JournalQuery, readonly string[]>;
   readonly #ticker: Ticker;
   #pumpIsDue = false;
@@ -69,14 +69,14 @@ export class TimedNode {
   #held: (() => void)[] = [];
   #wasLeader = false;
 
-  constructor(id: NodeId, host: TimedHost) {
-    const { raft } = host;
-    const peers = Array.from({ length: host.size }, (_, offset) => offset + 1);
+  constructor(id: NodeId, deps: TimedDeps) {
+    const { raft } = deps;
+    const peers = Array.from({ length: deps.size }, (_, offset) => offset + 1);
     const { clock } = this;
     const resume = (work: () => void): void => work();
     const wake = (): void => this.wake();
     this.id = id;
-    this.#host = host;
+    this.#deps = deps;
     this.raft = new RaftNode(id, peers, { electionTimeoutTicks, leaseReads: true, ...raft });
     this.#applyQueue = new ApplyQueue(this.journal, {
       onEntriesApplied: () => {},
@@ -118,8 +118,8 @@ export class TimedNode {
         clock,
         wake,
         resume,
-        isConnected: (peer) => host.isConnected(id, peer),
-        priorityOf: (peer) => host.priorityOf(peer),
+        isConnected: (peer) => deps.isConnected(id, peer),
+        priorityOf: (peer) => deps.priorityOf(peer),
         isChangingMembers: () => false,
       },
     );
@@ -192,7 +192,7 @@ export class TimedNode {
     while (this.raft.hasReady) {
       const ready = this.raft.ready();
       this.raft.accept(ready);
-      this.#host.send(ready.messages);
+      this.#deps.send(ready.messages);
       this.#queued.push(ready);
       this.#applyQueue.push(ready.committed);
       this.reads.onReadStates(ready.reads);
@@ -226,7 +226,7 @@ export class TimedNode {
     const written = this.#writing;
     this.#writing = [];
     this.raft.persisted(written.at(-1)?.number ?? 0);
-    for (const { messagesAfterPersist } of written) this.#host.send(messagesAfterPersist);
+    for (const { messagesAfterPersist } of written) this.#deps.send(messagesAfterPersist);
     this.wake();
   }
 }

@@ -47,7 +47,7 @@ export const hostMutants: readonly Mutant[] = [
       patch(
         "links/copy-network",
         "return this.isAway(peer) ? undefined :",
-        "return this.isAway(peer) ? (this.#host.isAlive(hostOf(peer)) ? this.#point : undefined) :",
+        "return this.isAway(peer) ? (this.#deps.isAlive(hostOf(peer)) ? this.#point : undefined) :",
       ),
     ],
     why: "The followers of an idle group wait for ever for a leader that is gone, since its host answers.",

@@ -70,8 +70,8 @@ export const watchMutants: readonly Mutant[] = [
     patches: [
       {
         file: watcher,
-        find: "Math.max(this.#told, Math.min(this.#heardUntil, this.#host.revision))",
-        replace: "Math.min(this.#heardUntil, this.#host.revision)",
+        find: "Math.max(this.#told, Math.min(this.#heardUntil, this.#deps.revision))",
+        replace: "Math.min(this.#heardUntil, this.#deps.revision)",
       },
     ],
     why: "A watch that resumes at a node that is behind goes back to its revision.",
@@ -217,7 +217,7 @@ export const watchMutants: readonly Mutant[] = [
     patches: [
       {
         file: watcher,
-        find: "this.#shown(change), this.#host.queueCountMax",
+        find: "this.#shown(change), this.#deps.queueCountMax",
         replace: "this.#shown(change), Infinity",
       },
     ],

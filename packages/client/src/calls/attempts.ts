@@ -16,7 +16,7 @@ const pauseMsMax = 500;
 const overdueCountMax = 2;
 
 /** What attempts need of their client. */
-export interface AttemptHost {
+export interface AttemptDeps {
   readonly choice: EndpointChoice;
   /** Makes one attempt, which is overdue after `attemptMs`. Resolves with the answer or the error. */
   send(call: ClientRequest & Exchange, attemptMs: number): Promise<Reply | ApiError>;
@@ -39,7 +39,7 @@ interface Failure {
  * overdue, it is hedged: another node is asked as well, and the first answer counts.
  */
 export class Attempts {
-  readonly #host: AttemptHost;
+  readonly #deps: AttemptDeps;
   readonly #request: ClientRequest;
   readonly #countdown: Countdown;
   readonly #ending = new RequestSignal();
@@ -53,8 +53,8 @@ export class Attempts {
   #resolve: (served: Served) => void = () => {};
   #reject: (error: unknown) => void = () => {};
 
-  constructor(host: AttemptHost, request: ClientRequest, countdown: Countdown, attemptMs: number) {
-    this.#host = host;
+  constructor(deps: AttemptDeps, request: ClientRequest, countdown: Countdown, attemptMs: number) {
+    this.#deps = deps;
     this.#request = request;
     this.#countdown = countdown;
     this.#attemptMs = attemptMs;
@@ -91,7 +91,7 @@ export class Attempts {
         throw this.#unknown ?? new ApiError("unavailable", this.#reasonToEnd(Infinity) ?? "");
       }
       if (isNews) {
-        this.#host.onRetry(this.#failed?.reason ?? "", this.#countdown.leftMs);
+        this.#deps.onRetry(this.#failed?.reason ?? "", this.#countdown.leftMs);
         isTold = true;
       }
       await delay(pauseMs * (0.5 + Math.random() / 2));
@@ -101,12 +101,12 @@ export class Attempts {
   /** Why there is no further attempt after `pauseMs`; undefined if there is one. */
   #reasonToEnd(pauseMs: number): string | undefined {
     if (this.#ending.aborted) return "aborted by the caller";
-    if (this.#host.isClosed()) return "the client was closed";
+    if (this.#deps.isClosed()) return "the client was closed";
     return this.#countdown.isOver(pauseMs) ? this.#failed?.reason : undefined;
   }
 
   #choose(): Promise<Choice> {
-    const { choice } = this.#host;
+    const { choice } = this.#deps;
     const { need } = this.#request;
     const wait = { timeoutMs: this.#countdown.leftMs, signal: this.#ending };
     const [slow] = this.#pending.values();
@@ -140,7 +140,7 @@ export class Attempts {
         signal: this.#ending,
         onOverdue: this.#pending.size < overdueCountMax ? onOverdue : undefined,
       } as const;
-      const attempt: Promise<void> = this.#host
+      const attempt: Promise<void> = this.#deps
         .send(call, attemptMs)
         .then((reply) => {
           this.#pending.delete(attempt);
@@ -163,7 +163,7 @@ export class Attempts {
   }
 
   #served(served: Served, isHedge: boolean): void {
-    if (isHedge && this.#request.need === "ready") this.#host.choice.prefer(served.endpoint);
+    if (isHedge && this.#request.need === "ready") this.#deps.choice.prefer(served.endpoint);
     this.#isSettled = true;
     this.#resolve(served);
   }
@@ -171,7 +171,7 @@ export class Attempts {
   /** Throws unless the request may be repeated. */
   #refused(endpoint: URL, error: ApiError): void {
     const request = this.#request;
-    if (!this.#ending.aborted) this.#host.choice.forget(endpoint);
+    if (!this.#ending.aborted) this.#deps.choice.forget(endpoint);
     if (!mayRepeat(error, request)) {
       if (this.#pending.size > 0 && !isRead(request)) {
         this.#unknown ??= new ApiError("no_answer", "another attempt has not been answered");
@@ -191,7 +191,7 @@ export class Attempts {
 
   #note(endpoint: URL | undefined, reason: string, isLeaving = false): void {
     this.#failed = { endpoint, reason, isLeaving };
-    if (!this.#ending.aborted && !this.#host.isClosed()) this.#host.onFailure(reason);
+    if (!this.#ending.aborted && !this.#deps.isClosed()) this.#deps.onFailure(reason);
   }
 }
 

@@ -26,7 +26,7 @@ const openingMs = 60_000;
 const backgroundOpeningMs = 5000;
 
 /** What a stream needs of its store. */
-export interface StreamHost {
+export interface StreamDeps {
   readonly requests: ClientRequests;
   /** A node that says nothing for so many milliseconds is left for another. */
   readonly silenceMs: number;
@@ -44,7 +44,7 @@ export class WatchStream {
   beganAt: number | undefined;
   /** What the watches that it still has take in a request, in bytes. */
   requestBytes = 0;
-  readonly #host: StreamHost;
+  readonly #deps: StreamDeps;
   readonly #isShared: boolean;
   /** By their place in the request. */
   readonly #subscriptions = new Map<number, Subscription>();
@@ -58,9 +58,9 @@ export class WatchStream {
   #foregroundCount = 0;
 
   /** Unless it `isShared`, it has one watch, and a server of any version serves it. */
-  constructor(host: StreamHost, watches: readonly HttpWatch[], isShared: boolean) {
+  constructor(deps: StreamDeps, watches: readonly HttpWatch[], isShared: boolean) {
     const listed = watches.map((watch) => watch.rest);
-    this.#host = host;
+    this.#deps = deps;
     this.#isShared = isShared;
     this.#askedCount = watches.length;
     for (const [place, watch] of watches.entries()) {
@@ -91,7 +91,7 @@ export class WatchStream {
   }
 
   async #open(listed: readonly ListedWatch[]): Promise<void> {
-    const { requests, silenceMs, onFailure } = this.#host;
+    const { requests, silenceMs, onFailure } = this.#deps;
     const heartbeatMs = Math.floor(silenceMs / 3);
     const [only] = listed;
     const request =
@@ -144,7 +144,7 @@ export class WatchStream {
   #dispatch(event: WatchEvent): void {
     if (this.beganAt === undefined) {
       this.beganAt = performance.now();
-      this.#host.onChange();
+      this.#deps.onChange();
     }
     const { watch: place, change } = event;
     if (place === undefined) {
@@ -155,7 +155,7 @@ export class WatchStream {
     if (subscription !== undefined) subscription.watch.receive(subscription, event);
     else if (change !== undefined) {
       this.#unwantedBytes += bytesOf(change);
-      if (this.isWasteful) this.#host.onChange();
+      if (this.isWasteful) this.#deps.onChange();
     }
   }
 
@@ -163,7 +163,7 @@ export class WatchStream {
     this.#subscriptions.delete(place);
     this.requestBytes -= watch.requestBytes;
     if (this.#subscriptions.size === 0) this.#end("unwanted");
-    else this.#host.onChange();
+    else this.#deps.onChange();
     if (!watch.isBackground && --this.#foregroundCount === 0) this.#letProcessEnd();
   }
 
@@ -176,14 +176,14 @@ export class WatchStream {
 
   /** The watches for which `errorOf` has an error end with it, unless another stream has them. */
   #end(
-    end: Parameters<StreamHost["onEnd"]>[1],
+    end: Parameters<StreamDeps["onEnd"]>[1],
     errorOf?: (watch: HttpWatch) => Error | undefined,
   ): void {
     if (this.#closing.signal.aborted) return;
     this.#closing.abort();
     this.#silence?.cancel();
     this.#response?.destroy();
-    this.#host.onEnd(this, end);
+    this.#deps.onEnd(this, end);
     for (const each of this.#subscriptions.values()) {
       each.watch.unsubscribe(each, errorOf?.(each.watch));
     }

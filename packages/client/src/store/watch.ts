@@ -12,7 +12,7 @@ const queueBytesMax = 4 * 1024 * 1024;
 const queuedBytesMax = 64 * 1024 * 1024;
 
 /** What a watch needs of its store. */
-export interface WatchHost {
+export interface WatchDeps {
   /** The bytes in the queues of all its watches. */
   queuedBytes: number;
   /** No stream has `watch`, and one should. */
@@ -45,7 +45,7 @@ export class HttpWatch implements RawWatch {
   /** Settles once it is known where the watch begins. */
   readonly beginning: Promise<void>;
   readonly isBackground: boolean;
-  readonly #host: WatchHost;
+  readonly #deps: WatchDeps;
   readonly #request: WatchRequest;
   /** From the oldest to the newest. */
   #subscriptions: readonly Subscription[] = [];
@@ -64,9 +64,9 @@ export class HttpWatch implements RawWatch {
   #wake: (() => void) | undefined;
   #end: Error | "closed" | undefined;
 
-  constructor(host: WatchHost, { key, end, from = 0, only, previous, isBackground }: WatchRequest) {
+  constructor(deps: WatchDeps, { key, end, from = 0, only, previous, isBackground }: WatchRequest) {
     this.isBackground = isBackground === true;
-    this.#host = host;
+    this.#deps = deps;
     this.#request = {
       key,
       end,
@@ -166,7 +166,7 @@ export class HttpWatch implements RawWatch {
     else if (change !== undefined) subscription.after = change.entry.modRevision;
     if (event.isCurrent && !subscription.hasCaughtUp) {
       subscription.hasCaughtUp = true;
-      this.#host.onChange();
+      this.#deps.onChange();
     }
     if (this.#subscriptions.length > 1 || subscription.after > this.#received) this.#review();
   }
@@ -179,7 +179,7 @@ export class HttpWatch implements RawWatch {
     if (newest?.hasCaughtUp === true && continues(newest)) this.#keep((each) => each === newest);
     if (this.#subscriptions.some(continues)) return;
     this.#keep(() => false);
-    this.#host.want(this);
+    this.#deps.want(this);
   }
 
   #keep(isKept: (subscription: Subscription) => boolean): void {
@@ -209,7 +209,7 @@ export class HttpWatch implements RawWatch {
 
   #isFull(): boolean {
     if (this.#queue.length >= queueCountMax || this.#queueBytes >= queueBytesMax) return true;
-    return this.#queue.length > 0 && this.#host.queuedBytes >= queuedBytesMax;
+    return this.#queue.length > 0 && this.#deps.queuedBytes >= queuedBytesMax;
   }
 
   /** The revision in progress is complete. */
@@ -219,7 +219,7 @@ export class HttpWatch implements RawWatch {
       const bytes = bytesOf(change);
       this.#queue.push(change);
       this.#queueBytes += bytes;
-      this.#host.queuedBytes += bytes;
+      this.#deps.queuedBytes += bytes;
     }
   }
 
@@ -236,7 +236,7 @@ export class HttpWatch implements RawWatch {
   }
 
   #emptyQueue(): void {
-    this.#host.queuedBytes -= this.#queueBytes;
+    this.#deps.queuedBytes -= this.#queueBytes;
     this.#queueBytes = 0;
     this.#queue = [];
   }
@@ -248,7 +248,7 @@ export class HttpWatch implements RawWatch {
     this.#end = end;
     this.#partial = [];
     this.#keep(() => false);
-    this.#host.forget(this);
+    this.#deps.forget(this);
     // On a member, such a watch begins, and its reader is told.
     const isCompacted = end instanceof ApiError && end.code === "compacted";
     this.#begin?.(end === "closed" || isCompacted ? undefined : end);

@@ -6,8 +6,8 @@ import { type AttemptOptions, bodyBytesUsual, OldServers } from "../calls/reques
 import type { ClientRequests } from "../calls/requests.ts";
 import { Timeout } from "../calls/timeout.ts";
 import { closedError } from "./errors.ts";
-import { type StreamHost, WatchStream } from "./watch-stream.ts";
-import { HttpWatch, type WatchHost } from "./watch.ts";
+import { type StreamDeps, WatchStream } from "./watch-stream.ts";
+import { HttpWatch, type WatchDeps } from "./watch.ts";
 
 /** How many watches a client may have. */
 const watchCountMax = 50_000;
@@ -27,7 +27,7 @@ const pauseMs = 250;
  * those of the streams that are no larger. As in a log-structured merge tree, that keeps the streams few, and
  * a watch that lasts moves seldom.
  */
-export class ClientWatches implements WatchHost, StreamHost {
+export class ClientWatches implements WatchDeps, StreamDeps {
   readonly requests: ClientRequests;
   readonly silenceMs: number;
   queuedBytes = 0;
@@ -93,7 +93,7 @@ export class ClientWatches implements WatchHost, StreamHost {
     this.#failure = reason;
   };
 
-  onEnd(stream: WatchStream, end: Parameters<StreamHost["onEnd"]>[1]): void {
+  onEnd(stream: WatchStream, end: Parameters<StreamDeps["onEnd"]>[1]): void {
     this.#streams.delete(stream);
     if (this.#newest === stream) this.#newest = undefined;
     if (end === "unsupported") this.#oldServers.note();

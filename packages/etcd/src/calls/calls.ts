@@ -4,7 +4,7 @@ import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { EtcdLimits } from "../api/limits.ts";
 import type { EtcdDoorLimits } from "../api/options.ts";
 import { Account, Budget } from "./budget.ts";
-import { Exchange, type ExchangeHost, type Metadata, type ResponseSink } from "./exchange.ts";
+import { Exchange, type ExchangeDeps, type Metadata, type ResponseSink } from "./exchange.ts";
 import type { Method } from "./methods.ts";
 
 /** The other side of a connection. */
@@ -32,7 +32,7 @@ const messageMarginBytes = 512 * 1024;
 const lastingShare = 3 / 4;
 
 /** All calls that are under way, whichever way they came. */
-export class Calls implements ExchangeHost {
+export class Calls implements ExchangeDeps {
   readonly methods: ReadonlyMap<string, Method>;
   readonly limits: EtcdLimits & EtcdDoorLimits;
   /** The largest message of a client. */

@@ -34,7 +34,7 @@ export interface ResponseSink {
 }
 
 /** What an exchange needs of its server. */
-export interface ExchangeHost {
+export interface ExchangeDeps {
   /** Whether a new call is one too many. */
   isFullFor(exchange: Exchange): boolean;
   /** Whether a call that needs a leader is to wait for one. If so, `resume` is called unless it ends. */
@@ -64,7 +64,7 @@ export class Exchange implements Call, Sink<Answer> {
   readonly commonName: string | undefined;
   readonly needsLeader: boolean;
   readonly account: Account;
-  readonly #host: ExchangeHost;
+  readonly #deps: ExchangeDeps;
   readonly #sink: ResponseSink;
   readonly #deadline: number | undefined;
   readonly #inbox: Inbox | undefined;
@@ -82,7 +82,7 @@ export class Exchange implements Call, Sink<Answer> {
   waitsSince: number | undefined;
 
   constructor(
-    host: ExchangeHost,
+    deps: ExchangeDeps,
     method: Method,
     metadata: Metadata,
     sink: ResponseSink,
@@ -94,7 +94,7 @@ export class Exchange implements Call, Sink<Answer> {
     this.commonName = metadata.commonName;
     this.needsLeader = metadata.needsLeader;
     this.account = account;
-    this.#host = host;
+    this.#deps = deps;
     this.#sink = sink;
     this.#deadline = metadata.timeoutMs === undefined ? undefined : now + metadata.timeoutMs;
     this.#inbox = method.takesStream ? new Inbox((bytes) => this.#onTaken(bytes)) : undefined;
@@ -128,7 +128,7 @@ export class Exchange implements Call, Sink<Answer> {
     this.#sink.setBusy(true);
     this.#requestBytes = this.token?.length ?? 0;
     this.account.add(this.#requestBytes);
-    const isRefused = this.#host.isFullFor(this) || this.account.isOverdrawn;
+    const isRefused = this.#deps.isFullFor(this) || this.account.isOverdrawn;
     if (isRefused) this.end(etcdError("tooManyRequests"));
     else if (this.#inbox !== undefined) this.#run(this.#inbox, undefined);
   }
@@ -202,11 +202,11 @@ export class Exchange implements Call, Sink<Answer> {
   }
 
   #run(input: Message | Inbox, request: Message | undefined): void {
-    if (this.needsLeader && this.#host.postpones(this, () => this.#run(input, request))) {
+    if (this.needsLeader && this.#deps.postpones(this, () => this.#run(input, request))) {
       this.#phase = "postponed";
       return this.#watchDeadline();
     }
-    const refusal = this.#host.refusalOf(this, request);
+    const refusal = this.#deps.refusalOf(this, request);
     if (refusal !== undefined) return this.end(refusal);
     this.#phase = "running";
     if (this.method.givesStream) this.#watchDeadline();
@@ -223,7 +223,7 @@ export class Exchange implements Call, Sink<Answer> {
   #onAnswer(answer: Answer | undefined): void {
     if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
     if (answer?.["parts"] instanceof Parts) {
-      return void this.#host
+      return void this.#deps
         .inTurn(() => this.#answerInParts(answer))
         .then(
           () => this.#onSettled(),
@@ -247,7 +247,7 @@ export class Exchange implements Call, Sink<Answer> {
   #onThrown(thrown: unknown): void {
     if (this.#end === undefined) {
       const status = statusOf(thrown);
-      if (status.code === Code.internal && status !== thrown) this.#host.onError(thrown);
+      if (status.code === Code.internal && status !== thrown) this.#deps.onError(thrown);
       const isLate = status.code === Code.unavailable && this.timeoutMs === 1;
       if (this.method.isWrite) this.#finish(statusOfWrite(thrown));
       else this.#finish(isLate ? deadlineExceeded() : status);
@@ -263,7 +263,7 @@ export class Exchange implements Call, Sink<Answer> {
       this.#sink.finish(outcome);
     } catch (thrown) {
       // The answer cannot be encoded.
-      this.#host.onError(thrown);
+      this.#deps.onError(thrown);
       this.#sink.finish(this.method.isWrite ? statusOfWrite(thrown) : statusOf(thrown));
     }
     this.#room?.reject(end);
@@ -281,7 +281,7 @@ export class Exchange implements Call, Sink<Answer> {
     if (this.#workCount > 0) return;
     this.account.add(-this.#partBytes - this.#requestBytes);
     this.#sink.setBusy(false);
-    this.#host.onDone(this);
+    this.#deps.onDone(this);
   }
 
   #onTaken(bytes: number): void {

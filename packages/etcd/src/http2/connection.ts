@@ -14,8 +14,8 @@ import {
   words,
 } from "./protocol.ts";
 import { type Frame, FrameReader } from "./reader.ts";
-import { Stream, type StreamHost, streamWindowBytes } from "./stream.ts";
-import { FrameWriter, type WriterHost } from "./writer.ts";
+import { Stream, type StreamDeps, streamWindowBytes } from "./stream.ts";
+import { FrameWriter, type WriterDeps } from "./writer.ts";
 
 /** What a connection is made with. */
 export interface ConnectionOptions {
@@ -39,7 +39,7 @@ const windowBytes = 16 * 1024 * 1024;
 const backlogBytesMax = 1024 * 1024;
 
 /** The server's side of a connection of HTTP/2. It never pushes, and ignores priorities. */
-export class Connection implements StreamHost, WriterHost {
+export class Connection implements StreamDeps, WriterDeps {
   readonly writer: FrameWriter;
   readonly meter: Meter;
   readonly guard: FloodGuard = new FloodGuard();

@@ -15,7 +15,7 @@ const partOverheadBytes = 512;
 const earlyMs = 100;
 
 /** What the streams of a connection share. */
-export interface StreamHost {
+export interface StreamDeps {
   readonly writer: FrameWriter;
   readonly meter: Meter;
   readonly guard: FloodGuard;
@@ -38,7 +38,7 @@ const nothing = Buffer.alloc(0);
 export class Stream implements Channel {
   readonly id: number;
   listener: ChannelListener | undefined;
-  readonly #host: StreamHost;
+  readonly #deps: StreamDeps;
   readonly #begunAt = performance.now();
   /** How much of the request is still to come, if it has a `content-length`. */
   #dueBytes: number | undefined;
@@ -60,8 +60,8 @@ export class Stream implements Channel {
   #isBusy = false;
   #isClosed = false;
 
-  constructor(host: StreamHost, id: number, contentLength: number | undefined) {
-    this.#host = host;
+  constructor(deps: StreamDeps, id: number, contentLength: number | undefined) {
+    this.#deps = deps;
     this.id = id;
     this.#dueBytes = contentLength;
   }
@@ -72,7 +72,7 @@ export class Stream implements Channel {
   }
 
   get #sendWindow(): number {
-    return this.#host.streamSendWindow + this.#credit;
+    return this.#deps.streamSendWindow + this.#credit;
   }
 
   respond(status: number, headers: Readonly<Record<string, string>>): void {
@@ -83,7 +83,7 @@ export class Stream implements Channel {
   begin(headers: Buffer): void {
     if (this.#isClosed) return;
     this.#hasResponded = true;
-    this.#host.writer.add(FrameType.headers, Flag.endHeaders, this.id, headers);
+    this.#deps.writer.add(FrameType.headers, Flag.endHeaders, this.id, headers);
   }
 
   write(bytes: Buffer): boolean {
@@ -112,7 +112,7 @@ export class Stream implements Channel {
   }
 
   setBusy(isBusy: boolean): void {
-    if (this.#isClosed && this.#isBusy && !isBusy) this.#host.onReleased();
+    if (this.#isClosed && this.#isBusy && !isBusy) this.#deps.onReleased();
     this.#isBusy = isBusy;
   }
 
@@ -144,7 +144,7 @@ export class Stream implements Channel {
   /** The client has reset it. */
   onCancel(): void {
     const isEarly = !this.#hasResponded && performance.now() - this.#begunAt < earlyMs;
-    if (isEarly) this.#host.guard.onReset();
+    if (isEarly) this.#deps.guard.onReset();
     this.close();
   }
 
@@ -176,7 +176,7 @@ export class Stream implements Channel {
   /** Closes the stream, and tells the client why. */
   reset(reason: number): void {
     if (this.#isClosed) return;
-    this.#host.sendReset(this.id, reason);
+    this.#deps.sendReset(this.id, reason);
     this.close();
   }
 
@@ -189,31 +189,31 @@ export class Stream implements Channel {
     if (this.#queueBytes > 0) {
       this.#queue = [];
       this.#count(-this.#queueBytes);
-      this.#host.waiting.delete(this);
+      this.#deps.waiting.delete(this);
     }
-    this.#host.onClosed(this);
-    if (!this.#isBusy) this.#host.onReleased();
+    this.#deps.onClosed(this);
+    if (!this.#isBusy) this.#deps.onReleased();
     listener?.onClose();
   }
 
   /** Sends `bytes` from `at` on, as far as both windows and the socket let it. Returns how far it got. */
   #send(bytes: Buffer, at: number): number {
-    const host = this.#host;
-    while (at < bytes.length && !host.writer.isCongested) {
-      const length = Math.min(bytes.length - at, frameBytesMax, this.#sendWindow, host.sendWindow);
+    const deps = this.#deps;
+    while (at < bytes.length && !deps.writer.isCongested) {
+      const length = Math.min(bytes.length - at, frameBytesMax, this.#sendWindow, deps.sendWindow);
       if (length <= 0) break;
       const part = length === bytes.length ? bytes : bytes.subarray(at, at + length);
-      host.writer.add(FrameType.data, 0, this.id, part);
-      host.guard.onUse();
+      deps.writer.add(FrameType.data, 0, this.id, part);
+      deps.guard.onUse();
       this.#credit -= length;
-      host.sendWindow -= length;
+      deps.sendWindow -= length;
       at += length;
     }
     return at;
   }
 
   #finish(trailers: Buffer): void {
-    const { writer, guard } = this.#host;
+    const { writer, guard } = this.#deps;
     guard.onAnswer();
     if (trailers.length === 0) writer.add(FrameType.data, Flag.endStream, this.id, trailers);
     else writer.add(FrameType.headers, Flag.endHeaders | Flag.endStream, this.id, trailers);
@@ -222,18 +222,18 @@ export class Stream implements Channel {
   }
 
   #queueUp(): void {
-    if (this.#queueBytes > 0 && this.#sendWindow > 0) this.#host.waiting.add(this);
+    if (this.#queueBytes > 0 && this.#sendWindow > 0) this.#deps.waiting.add(this);
   }
 
   #count(bytes: number): void {
     this.#queueBytes += bytes;
-    this.#host.meter.add(bytes);
+    this.#deps.meter.add(bytes);
   }
 
   #widen(): void {
     const used = streamWindowBytes - this.#receiveWindow;
     if (used < streamWindowBytes / 8 || this.#isHeld || this.#isClosed) return;
     this.#receiveWindow = streamWindowBytes;
-    this.#host.writer.add(FrameType.windowUpdate, 0, this.id, words(used));
+    this.#deps.writer.add(FrameType.windowUpdate, 0, this.id, words(used));
   }
 }

@@ -13,7 +13,7 @@ const ackDelayMs = 5;
 const noTable = Buffer.of(0x20);
 
 /** What a writer needs of its connection. */
-export interface WriterHost {
+export interface WriterDeps {
   /** Whether the answer to a request is likely to begin soon. */
   isAboutToAnswer(): boolean;
   /** Something has left. */
@@ -26,7 +26,7 @@ export interface WriterHost {
  */
 export class FrameWriter {
   readonly #socket: Writable;
-  readonly #host: WriterHost;
+  readonly #deps: WriterDeps;
   #frames: Omit<Frame, "length">[] = [];
   #bytes = 0;
   #hasSentHeaders = false;
@@ -36,9 +36,9 @@ export class FrameWriter {
   #ackCount = 0;
   #writtenAckCount = 0;
 
-  constructor(socket: Writable, host: WriterHost) {
+  constructor(socket: Writable, deps: WriterDeps) {
     this.#socket = socket;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** How much has not left. */
@@ -73,7 +73,7 @@ export class FrameWriter {
   readonly #onTick = (): void => {
     this.#isTickDue = false;
     const isLoneAck = this.#frames.length === 1 && this.#frames[0]?.type === FrameType.ping;
-    if (!isLoneAck || !this.#host.isAboutToAnswer()) return this.flush();
+    if (!isLoneAck || !this.#deps.isAboutToAnswer()) return this.flush();
     this.#ackTimer = setTimeout(this.flush, ackDelayMs).unref();
   };
 
@@ -96,7 +96,7 @@ export class FrameWriter {
     const ackCount = this.#ackCount;
     this.#socket.write(bytes, () => {
       this.#writtenAckCount = ackCount;
-      this.#host.onWritten();
+      this.#deps.onWritten();
     });
   };
 }

@@ -11,7 +11,7 @@ const countIntervalMs = 300_000;
 const looksPerInterval = 10;
 
 /** What a compactor works with. */
-export interface CompactorHost {
+export interface CompactorDeps {
   readonly store: Pick<StoreMember, "revision" | "compact">;
   readonly clock: Clock;
   readonly isLeader: () => boolean;
@@ -19,7 +19,7 @@ export interface CompactorHost {
 
 /** Drops old history from time to time. Every member notes how old revisions are, and the leader compacts. */
 export class Compactor {
-  readonly #host: CompactorHost;
+  readonly #deps: CompactorDeps;
   readonly #retention: EtcdRetention;
   readonly #intervalMs: number;
   /** What the revision was when, oldest first. Only the first may be older than what is to be kept. */
@@ -29,7 +29,7 @@ export class Compactor {
   #compacted: Revision = 0;
 
   /** Throws `invalid_options`. */
-  constructor(host: CompactorHost, retention: EtcdRetention) {
+  constructor(deps: CompactorDeps, retention: EtcdRetention) {
     const amount = "ms" in retention ? retention.ms : retention.revisionCount;
     if (!Number.isSafeInteger(amount) || amount < 1) {
       throw new RaftError(
@@ -37,10 +37,10 @@ export class Compactor {
         `retention must be a whole number from 1: got ${shownForNumber(amount)}`,
       );
     }
-    this.#host = host;
+    this.#deps = deps;
     this.#retention = retention;
     this.#intervalMs = "ms" in retention ? Math.min(amount, intervalMsMax) : countIntervalMs;
-    this.#dueMs = host.clock.now() + this.#intervalMs;
+    this.#dueMs = deps.clock.now() + this.#intervalMs;
     this.#look();
   }
 
@@ -49,7 +49,7 @@ export class Compactor {
   }
 
   #look(): void {
-    const { clock, isLeader } = this.#host;
+    const { clock, isLeader } = this.#deps;
     this.#timer = clock.setTimer(Math.ceil(this.#intervalMs / looksPerInterval), () =>
       this.#look(),
     );
@@ -62,7 +62,7 @@ export class Compactor {
 
   /** 0 or less if nothing is old enough to be dropped. */
   #oldestToKeep(nowMs: number): Revision {
-    const { revision } = this.#host.store;
+    const { revision } = this.#deps.store;
     if (!("ms" in this.#retention)) return revision - this.#retention.revisionCount;
     const marks = this.#marks;
     const untilMs = nowMs - this.#retention.ms;
@@ -73,7 +73,7 @@ export class Compactor {
 
   async #compact(revision: Revision): Promise<void> {
     try {
-      await this.#host.store.compact(revision);
+      await this.#deps.store.compact(revision);
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
       if (error.code !== "compacted") {

@@ -5,12 +5,12 @@ import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { transferCountMax } from "../placement/leader-return.ts";
 import { Turns } from "../placement/turns.ts";
 import { Endings } from "./endings.ts";
-import { type Definition, type GroupHost, HostedGroup } from "./hosted-group.ts";
+import { type Definition, type GroupDeps, HostedGroup } from "./hosted-group.ts";
 import { isSingle, Machines } from "./machines.ts";
 
 /** What the copies of a host work with. */
-export type CopiesHost = Omit<
-  GroupHost,
+export type CopiesDeps = Omit<
+  GroupDeps,
   "machines" | "endings" | "turns" | "transfers" | "signal" | "waiting" | "onGone" | "isAlive"
 >;
 
@@ -28,7 +28,7 @@ const newWaitTimeouts = 2;
 
 /** The groups that a host has to do with: it has a copy, or its program has asked for them. */
 export class Copies {
-  readonly #host: GroupHost;
+  readonly #deps: GroupDeps;
   readonly #groups = new Map<GroupId, HostedGroup>();
   /** The group that each plain state machine was given for. */
   readonly #owners = new WeakMap<object, GroupId>();
@@ -37,10 +37,10 @@ export class Copies {
   /** The groups that are being declined. Without a majority, that may take for ever. */
   readonly #declining = new WeakSet<HostedGroup>();
 
-  constructor(host: CopiesHost) {
-    const { catalog, links, clock, directories } = host;
-    this.#host = {
-      ...host,
+  constructor(deps: CopiesDeps) {
+    const { catalog, links, clock, directories } = deps;
+    this.#deps = {
+      ...deps,
       machines: new Machines(clock),
       endings: new Endings(),
       turns: new Turns(diskWorkCountMax),
@@ -69,8 +69,8 @@ export class Copies {
 
   /** Since when `group` has been waiting for what it `waitsFor`. */
   waitedMs(group: HostedGroup): number {
-    const now = this.#host.clock.now();
-    return now - (this.#host.waiting.get(group) ?? now);
+    const now = this.#deps.clock.now();
+    return now - (this.#deps.waiting.get(group) ?? now);
   }
 
   /** Throws `invalid_options` if `definition` has the state machine of a group other than `id`. */
@@ -97,7 +97,7 @@ export class Copies {
 
   /** Acts on the groups that have waited too long. */
   onLook(): void {
-    const { id: host, electionMs, troubles, waiting } = this.#host;
+    const { id: host, electionMs, troubles, waiting } = this.#deps;
     for (const group of [...waiting.keys()]) {
       const { waitsFor, name } = group;
       const timeouts = this.waitedMs(group) / electionMs;
@@ -113,12 +113,12 @@ export class Copies {
 
   /** Hands over the leaderships, and closes all copies. */
   async close(): Promise<void> {
-    this.#host.signal.abort();
+    this.#deps.signal.abort();
     await Promise.all([...this.#groups.values()].map((group) => group.review()));
   }
 
   #onUnclaimed(group: HostedGroup, timeouts: number): void {
-    const { id: host, catalog, troubles } = this.#host;
+    const { id: host, catalog, troubles } = this.#deps;
     const { record, name } = group;
     if (record === undefined) return;
     const own = copyOn(record, host);
@@ -144,7 +144,7 @@ export class Copies {
   }
 
   #review(ids: readonly GroupId[]): void {
-    const { id: host, catalog, directories, signal } = this.#host;
+    const { id: host, catalog, directories, signal } = this.#deps;
     if (signal.aborted) return;
     for (const id of ids) {
       const record = catalog.state.groups.get(id);
@@ -157,7 +157,7 @@ export class Copies {
   }
 
   #groupOf(id: GroupId): HostedGroup {
-    const group = this.#groups.get(id) ?? new HostedGroup(id, this.#host);
+    const group = this.#groups.get(id) ?? new HostedGroup(id, this.#deps);
     this.#groups.set(id, group);
     return group;
   }

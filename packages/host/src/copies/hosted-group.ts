@@ -28,7 +28,7 @@ import type { Turns } from "../placement/turns.ts";
 import { type Directories, directoryOf } from "./directories.ts";
 import type { Endings } from "./endings.ts";
 import type { GivenMachine, Machine, Machines } from "./machines.ts";
-import { type CopySetup, OpenCopy, type OpenCopyHost } from "./open-copy.ts";
+import { type CopySetup, OpenCopy, type OpenCopyDeps } from "./open-copy.ts";
 import type { Troubles } from "./troubles.ts";
 
 /** What the program has said about a group. */
@@ -38,7 +38,7 @@ export interface Definition {
 }
 
 /** What a group on a host works with. */
-export interface GroupHost extends OpenCopyHost {
+export interface GroupDeps extends OpenCopyDeps {
   readonly id: NodeId;
   readonly clusterId: string;
   readonly random: Random;
@@ -74,7 +74,7 @@ export class HostedGroup implements GroupPlace {
   failure: Error | undefined;
   /** What it is among `waiting` for. */
   waitsFor: "program" | "replacement" | "room" | "machine" | "predecessor" | undefined;
-  readonly #host: GroupHost;
+  readonly #deps: GroupDeps;
   readonly #listeners = new Set<() => void>();
   /** The copy that `#machine`, `#open` and `failure` belong to. */
   #node: NodeId = none;
@@ -92,15 +92,15 @@ export class HostedGroup implements GroupPlace {
   #onEnded: (() => void) | undefined;
   readonly #reviewAgain = (): void => void this.review();
 
-  constructor(id: GroupId, host: GroupHost) {
+  constructor(id: GroupId, deps: GroupDeps) {
     this.id = id;
-    this.#host = host;
+    this.#deps = deps;
     this.name = `#${id}`;
   }
 
   /** What the catalog says; undefined once the group is retired or removed. */
   get record(): GroupRecord | undefined {
-    const { state } = this.#host.catalog;
+    const { state } = this.#deps.catalog;
     const record = state.groups.get(this.id);
     return record === undefined || isRetired(state, record.named) ? undefined : record;
   }
@@ -110,7 +110,7 @@ export class HostedGroup implements GroupPlace {
   }
 
   get state(): HostStatus["groups"][number]["state"] {
-    if (!this.hosts.includes(this.#host.id)) return "elsewhere";
+    if (!this.hosts.includes(this.#deps.id)) return "elsewhere";
     if (this.failure !== undefined) return "failed";
     const state = this.copy?.status().state;
     if (state === "running" || state === "full") return state;
@@ -120,7 +120,7 @@ export class HostedGroup implements GroupPlace {
 
   /** Whether the copy here is about to open, without the help of anybody who may be away. */
   get isOpening(): boolean {
-    const { id: host, catalog } = this.#host;
+    const { id: host, catalog } = this.#deps;
     const own = this.record && copyOn(this.record, host);
     const isBlocked =
       this.waitsFor === "replacement" || (own?.state === "new" && !catalog.hasMajority);
@@ -129,7 +129,7 @@ export class HostedGroup implements GroupPlace {
 
   /** The copy that should be on this host now. */
   get #own(): CopyRecord | undefined {
-    const { id: host, signal } = this.#host;
+    const { id: host, signal } = this.#deps;
     return signal.aborted ? undefined : this.record && copyOn(this.record, host);
   }
 
@@ -153,7 +153,7 @@ export class HostedGroup implements GroupPlace {
     const { record } = this;
     this.#open?.follow(record);
     if (this.#own?.node !== this.#node) this.#opening?.abort();
-    if (record === undefined) this.#onEnded ??= this.#host.endings.begin(this.#givenName);
+    if (record === undefined) this.#onEnded ??= this.#deps.endings.begin(this.#givenName);
     else [this.name, this.#givenName] = [nameOf(record), record.named.name];
     this.isProvisional = record?.hasBegun !== true;
     const hosts = record === undefined ? [] : hostsOf(record);
@@ -185,14 +185,14 @@ export class HostedGroup implements GroupPlace {
     this.#working = undefined;
     this.#onEnded?.();
     this.#onEnded = undefined;
-    const { catalog, directories } = this.#host;
+    const { catalog, directories } = this.#deps;
     const isLeft = catalog.state.groups.has(this.id) || directories.nodesOf(this.id).length > 0;
     if (this.record === undefined) this.#wait(undefined);
-    if (!isLeft) this.#host.onGone(this);
+    if (!isLeft) this.#deps.onGone(this);
   }
 
   async #step(): Promise<void> {
-    const { id: host, catalog, endings, turns, signal } = this.#host;
+    const { id: host, catalog, endings, turns, signal } = this.#deps;
     const { record } = this;
     const own = this.#own;
     if ((own?.node ?? none) !== this.#node) await this.#changeTo(own?.node ?? none);
@@ -202,7 +202,7 @@ export class HostedGroup implements GroupPlace {
     const hasDeclined = record.declined.includes(host);
     if (own === undefined && !hasDeclined) return;
     if (this.#isUnfit) return;
-    const definition = (this.definition ??= this.#host.definitionOf(record.named));
+    const definition = (this.definition ??= this.#deps.definitionOf(record.named));
     if (definition !== undefined && hasDeclined) {
       void catalog.submit({ kind: "accept", group: this.id, host }, () => !this.#isUnfit);
     }
@@ -212,7 +212,7 @@ export class HostedGroup implements GroupPlace {
     if (this.#machine === undefined) {
       if (endings.holdsBack(record.named.name, this.#reviewAgain)) return this.#wait("predecessor");
       // A group of another name that had the same state machine may still be closing.
-      if (this.#host.machines.isHeld(definition.stateMachine)) return this.#wait("machine");
+      if (this.#deps.machines.isHeld(definition.stateMachine)) return this.#wait("machine");
     }
     this.#wait(undefined);
     if (own.state === "new") await turns.take(() => this.#create(record, definition));
@@ -227,7 +227,7 @@ export class HostedGroup implements GroupPlace {
    * that the copy here is lost: without its log, it cannot come back, whatever the host knows after a crash.
    */
   async #removeUnneeded(): Promise<void> {
-    const { id: host, catalog, directories, turns } = this.#host;
+    const { id: host, catalog, directories, turns } = this.#deps;
     const isStopped = (): boolean => this.record === undefined && this.#node === none;
     const isRetiredHere = (): boolean => isStopped() && catalog.state.groups.has(this.id);
     for (const node of directories.nodesOf(this.id)) {
@@ -252,7 +252,7 @@ export class HostedGroup implements GroupPlace {
     }
     this.#release((open?.replica.status().commitIndex ?? none) !== none);
     this.#node = node;
-    if (this.#isUnfit && !this.#host.signal.aborted) return;
+    if (this.#isUnfit && !this.#deps.signal.aborted) return;
     this.failure = undefined;
     // The program is told even if the copy has gone elsewhere.
     if (this.waitsFor !== "program") this.#wait(undefined);
@@ -260,7 +260,7 @@ export class HostedGroup implements GroupPlace {
 
   /** Gives a new copy its log. It takes part only once the catalog knows that it has one. */
   async #create(record: GroupRecord, definition: Definition): Promise<void> {
-    const { catalog, directories, clock, signal } = this.#host;
+    const { catalog, directories, clock, signal } = this.#deps;
     // An earlier run may have seen it ready, and have voted with a log that is lost.
     if (!catalog.isCurrent || !this.#is("new")) return;
     if (signal.aborted || this.#machine !== undefined) return;
@@ -273,8 +273,8 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #start(record: GroupRecord, definition: Definition): Promise<void> {
-    const { id: host, catalog, directories, troubles } = this.#host;
-    if (this.#host.signal.aborted || !this.#is("ready")) return;
+    const { id: host, catalog, directories, troubles } = this.#deps;
+    if (this.#deps.signal.aborted || !this.#is("ready")) return;
     const signal = (this.#opening = new StopSignal());
     const node = this.#node;
     const disk = await directories.find(this.id, node);
@@ -292,7 +292,7 @@ export class HostedGroup implements GroupPlace {
     const setup = await this.#setup(record, definition, disk, false);
     const leadsFirst = record.leader === host && record.move?.to !== node;
     try {
-      this.#open = await OpenCopy.open(record, { ...setup, leadsFirst, signal }, this.#host);
+      this.#open = await OpenCopy.open(record, { ...setup, leadsFirst, signal }, this.#deps);
     } catch (error) {
       this.#release(setup.stateMachine.snapshots !== undefined);
       throw error;
@@ -309,7 +309,7 @@ export class HostedGroup implements GroupPlace {
     disk: Disk,
     isNew: boolean,
   ): Promise<CopySetup> {
-    const { clusterId, random, machines, troubles } = this.#host;
+    const { clusterId, random, machines, troubles } = this.#deps;
     this.#machine ??= await machines.take(stateMachine, this.id - named.first, {
       isNew,
       group: this.id,
@@ -332,7 +332,7 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #remove(node: NodeId): Promise<void> {
-    const { id: host, catalog, directories, troubles, signal } = this.#host;
+    const { id: host, catalog, directories, troubles, signal } = this.#deps;
     if (signal.aborted) return;
     await directories.remove(this.id, node).catch(async (cause: unknown) => {
       const message =
@@ -345,10 +345,10 @@ export class HostedGroup implements GroupPlace {
   }
 
   #onEvent(event: ReplicaEvent): void {
-    const { id: host, troubles } = this.#host;
+    const { id: host, troubles } = this.#deps;
     if (event.kind === "failed") {
       if (this.copy) {
-        this.#host.onCopyFailed?.(directoryOf(this.id, this.#node), this.copy, event.error);
+        this.#deps.onCopyFailed?.(directoryOf(this.id, this.#node), this.copy, event.error);
       }
       this.#onFailed(event.error);
     }
@@ -360,7 +360,7 @@ export class HostedGroup implements GroupPlace {
   }
 
   #onFailed(error: Error): void {
-    const { id: host, catalog, troubles, signal } = this.#host;
+    const { id: host, catalog, troubles, signal } = this.#deps;
     if (signal.aborted) return;
     const node = this.#node;
     this.failure = error;
@@ -388,12 +388,12 @@ export class HostedGroup implements GroupPlace {
   }
 
   #release(isUsed: boolean): void {
-    if (this.#machine !== undefined) this.#host.machines.release(this.#machine, isUsed);
+    if (this.#machine !== undefined) this.#deps.machines.release(this.#machine, isUsed);
     this.#machine = undefined;
   }
 
   #wait(what: HostedGroup["waitsFor"]): void {
-    const { waiting, clock } = this.#host;
+    const { waiting, clock } = this.#deps;
     if (what === this.waitsFor) return;
     this.waitsFor = what;
     if (what === undefined) waiting.delete(this);

@@ -4,12 +4,12 @@ import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { GroupRecord } from "../catalog/state.ts";
 import type { Journals } from "../observe/journals.ts";
-import { LeaderReturn, type LeaderReturnHost } from "../placement/leader-return.ts";
-import { Mover, type MoverHost } from "../placement/mover.ts";
+import { LeaderReturn, type LeaderReturnDeps } from "../placement/leader-return.ts";
+import { Mover, type MoverDeps } from "../placement/mover.ts";
 import type { MemoryShare, SharedMemory } from "./memory.ts";
 
 /** What an open copy works with. */
-export interface OpenCopyHost extends MoverHost, LeaderReturnHost {
+export interface OpenCopyDeps extends MoverDeps, LeaderReturnDeps {
   readonly links: Links;
   readonly memory: SharedMemory;
   readonly journals: Journals;
@@ -28,8 +28,8 @@ export class OpenCopy {
   #isLeader = false;
 
   /** Rejects like `openReplica`. */
-  static async open(group: GroupRecord, setup: CopySetup, host: OpenCopyHost): Promise<OpenCopy> {
-    const { links, memory, clock, journals } = host;
+  static async open(group: GroupRecord, setup: CopySetup, deps: OpenCopyDeps): Promise<OpenCopy> {
+    const { links, memory, clock, journals } = deps;
     let replica: Replica<unknown, unknown> | undefined;
     const share = memory.share(() => clock.defer(() => void replica?.snapshot().catch(expected)));
     const { isMemoryFull } = setup;
@@ -46,22 +46,22 @@ export class OpenCopy {
       share.end();
       throw error;
     }
-    return new OpenCopy(group.id, replica, share, host);
+    return new OpenCopy(group.id, replica, share, deps);
   }
 
   private constructor(
     id: GroupId,
     replica: Replica<unknown, unknown>,
     share: MemoryShare,
-    host: OpenCopyHost,
+    deps: OpenCopyDeps,
   ) {
     this.replica = replica;
     this.#end = () => {
       share.end();
-      host.journals.end(id);
+      deps.journals.end(id);
     };
-    this.#mover = new Mover(replica.members, host);
-    this.#leaderReturn = new LeaderReturn(replica, host);
+    this.#mover = new Mover(replica.members, deps);
+    this.#leaderReturn = new LeaderReturn(replica, deps);
     replica.subscribe((event) => this.#onEvent(event));
     const { role, term } = replica.status();
     this.#onEvent({ kind: "role-changed", role, term });

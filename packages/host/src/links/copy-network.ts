@@ -17,7 +17,7 @@ import { End } from "./end.ts";
 import type { Session } from "./session.ts";
 
 /** What the network of a copy works with. */
-export interface CopyHost {
+export interface CopyDeps {
   readonly clock: Clock;
   /** How long what was sent may take to leave, once its connection is to end, in milliseconds. */
   readonly lingerMs: number;
@@ -45,7 +45,7 @@ export interface CopyHost {
 export class CopyNetwork implements Network, Liveness {
   readonly group: GroupId;
   readonly #id: NodeId;
-  readonly #host: CopyHost;
+  readonly #deps: CopyDeps;
   readonly #run: number;
   readonly #book: PeerBook;
   readonly #ends = new Map<NodeId, End>();
@@ -57,11 +57,11 @@ export class CopyNetwork implements Network, Liveness {
   #isReviewDue = false;
   #closing: Promise<void> | undefined;
 
-  constructor(group: GroupId, id: NodeId, host: CopyHost) {
+  constructor(group: GroupId, id: NodeId, deps: CopyDeps) {
     this.group = group;
     this.#id = id;
-    this.#host = host;
-    this.#run = host.newNumber();
+    this.#deps = deps;
+    this.#run = deps.newNumber();
     // A host has one copy at a time, which limits the guests.
     this.#book = new PeerBook(id, hostIdMax);
     this.#book.setPeers([]);
@@ -73,7 +73,7 @@ export class CopyNetwork implements Network, Liveness {
   ): Promise<void> {
     assert(this.#incarnation === undefined, "a network is opened once");
     if (this.#closing !== undefined) throw new RaftError("closed", "the network is closed");
-    this.#host.attach(this);
+    this.#deps.attach(this);
     this.#incarnation = incarnation;
     this.#book.setIncarnation(incarnation);
     this.#receiver = receiver;
@@ -86,7 +86,7 @@ export class CopyNetwork implements Network, Liveness {
   }
 
   answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
-    return this.#host.answers(hostOf(peer), timeoutMs);
+    return this.#deps.answers(hostOf(peer), timeoutMs);
   }
 
   queuedBytes(peer: NodeId): number {
@@ -95,7 +95,7 @@ export class CopyNetwork implements Network, Liveness {
   }
 
   isNarrow(peer: NodeId): boolean {
-    return this.#host.isNarrow(hostOf(peer));
+    return this.#deps.isNarrow(hostOf(peer));
   }
 
   setPeers(peers: readonly Peer[]): void {
@@ -127,7 +127,7 @@ export class CopyNetwork implements Network, Liveness {
 
   isAway(peer: NodeId): boolean {
     const host = hostOf(peer);
-    return this.#ends.get(host)?.peer !== peer || !this.#host.isAlive(host);
+    return this.#ends.get(host)?.peer !== peer || !this.#deps.isAlive(host);
   }
 
   pointOf(peer: NodeId): IdlePoint | undefined {
@@ -187,7 +187,7 @@ export class CopyNetwork implements Network, Liveness {
       return;
     }
     if (this.#receiver === undefined) return;
-    end ??= new End(session, this.group, this.#host.newNumber());
+    end ??= new End(session, this.group, this.#deps.newNumber());
     this.#ends.set(session.peer, end);
     if (end.leaving !== undefined) return;
     const refusal = card && this.#book.refusal(introductionOf(card));
@@ -199,11 +199,11 @@ export class CopyNetwork implements Network, Liveness {
   #reviewSoon(): void {
     if (this.#isReviewDue || this.#receiver === undefined) return;
     this.#isReviewDue = true;
-    this.#host.clock.defer(() => {
+    this.#deps.clock.defer(() => {
       this.#isReviewDue = false;
-      for (const session of this.#host.sessions()) this.review(session);
+      for (const session of this.#deps.sessions()) this.review(session);
       for (const host of new Set(this.#book.peers.map(hostOf))) {
-        this.onUnreachable(host, this.#host.problemOf(host), false);
+        this.onUnreachable(host, this.#deps.problemOf(host), false);
       }
     });
   }
@@ -219,7 +219,7 @@ export class CopyNetwork implements Network, Liveness {
       this.#release(end, hasEnded ? "its copy was closed" : "it has ended the connection");
       if (hasEnded) this.#tell((to) => to.onPeerGone?.(node));
     } else if (!this.#book.knows(node)) {
-      end.leaving ??= this.#host.clock.setTimer(this.#host.lingerMs, () => {
+      end.leaving ??= this.#deps.clock.setTimer(this.#deps.lingerMs, () => {
         this.#drop(end, "it is no longer a peer");
         this.#reviewSoon();
       });
@@ -321,13 +321,13 @@ export class CopyNetwork implements Network, Liveness {
     this.#receiver = undefined;
     const ends = [...this.#ends.values()];
     for (const { leaving } of ends) leaving?.cancel();
-    const timer = this.#host.clock.setTimer(this.#host.lingerMs, () => {
+    const timer = this.#deps.clock.setTimer(this.#deps.lingerMs, () => {
       for (const end of ends) end.disconnect();
     });
     await Promise.all(ends.map((end) => end.drained()));
     timer.cancel();
     for (const end of this.#ends.values()) this.#drop(end, "closed");
-    this.#host.detach(this);
+    this.#deps.detach(this);
   }
 }
 

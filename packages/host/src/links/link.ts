@@ -1,10 +1,10 @@
 import { expected, type NodeId, type Ticks } from "@quorate/core";
 import type { Random } from "@quorate/runtime";
 import { type Bundle, decodeBundle, frameBundle } from "./bundle.ts";
-import { Session, type SessionHost } from "./session.ts";
+import { Session, type SessionDeps } from "./session.ts";
 
 /** What links work with. */
-export interface LinkHost extends SessionHost {
+export interface LinkDeps extends SessionDeps {
   readonly random: Random;
   readonly electionTimeoutTicks: Ticks;
   onBegun(session: Session): void;
@@ -27,17 +27,17 @@ const sessionTimeouts = 5;
  */
 export class Link {
   readonly peer: NodeId;
-  readonly #host: LinkHost;
+  readonly #deps: LinkDeps;
   #session: Session | undefined;
   #next: number;
   #isAlive = false;
   #silentTicks: Ticks = 0;
   #unpulsedTicks: Ticks = 0;
 
-  constructor(peer: NodeId, host: LinkHost) {
+  constructor(peer: NodeId, deps: LinkDeps) {
     this.peer = peer;
-    this.#host = host;
-    this.#next = newNumber(host.random);
+    this.#deps = deps;
+    this.#next = newNumber(deps.random);
   }
 
   /** The current session, if there is one. */
@@ -57,7 +57,7 @@ export class Link {
 
   /** `count` ticks have passed. */
   onTicks(count: Ticks): void {
-    const { electionTimeoutTicks: timeout } = this.#host;
+    const { electionTimeoutTicks: timeout } = this.#deps;
     this.#silentTicks += count;
     this.#unpulsedTicks += count;
     if (this.#silentTicks > sessionTimeouts * timeout) this.end("its host does not answer");
@@ -102,12 +102,12 @@ export class Link {
 
   #begin(other: number): void {
     this.#endSession("its host has connected anew");
-    const session = new Session(this.peer, this.#next, other, this.#host);
+    const session = new Session(this.peer, this.#next, other, this.#deps);
     this.#session = session;
-    this.#next = newNumber(this.#host.random);
+    this.#next = newNumber(this.#deps.random);
     this.#silentTicks = 0;
     session.pulse();
-    this.#host.onBegun(session);
+    this.#deps.onBegun(session);
     this.#setAlive(true);
   }
 
@@ -116,18 +116,18 @@ export class Link {
     if (session === undefined) return;
     this.#session = undefined;
     session.end();
-    this.#host.onEnded(session, reason);
+    this.#deps.onEnded(session, reason);
   }
 
   #offer(to: number): void {
     const head = { from: this.#next, to, number: 0, echo: 0, cardsEcho: 0 };
-    this.#host.network.send(this.peer, frameBundle(head, [], undefined, this.#host.memory));
+    this.#deps.network.send(this.peer, frameBundle(head, [], undefined, this.#deps.memory));
   }
 
   #setAlive(isAlive: boolean): void {
     if (isAlive === this.#isAlive) return;
     this.#isAlive = isAlive;
-    this.#host.onLiveness(this);
+    this.#deps.onLiveness(this);
   }
 }
 

@@ -18,7 +18,7 @@ import { Assembly } from "./pieces.ts";
 import { confirmBytes, SendWindow } from "./window.ts";
 
 /** What sessions work with. */
-export interface SessionHost {
+export interface SessionDeps {
   readonly network: Pick<Network, "send">;
   readonly clock: Clock;
   readonly memory: FrameMemory;
@@ -46,7 +46,7 @@ export class Session {
   /** The numbers that this host and the other have drawn for it. */
   readonly own: number;
   readonly other: number;
-  readonly #host: SessionHost;
+  readonly #deps: SessionDeps;
   readonly #window: SendWindow;
   readonly #queue: FairQueue;
   readonly #cards = new CardExchange();
@@ -61,12 +61,12 @@ export class Session {
   #isOver = false;
   #isAnswered = false;
 
-  constructor(peer: NodeId, own: number, other: number, host: SessionHost) {
+  constructor(peer: NodeId, own: number, other: number, deps: SessionDeps) {
     this.peer = peer;
     this.own = own;
     this.other = other;
-    this.#host = host;
-    this.#window = new SendWindow(host.tickMs / 4);
+    this.#deps = deps;
+    this.#window = new SendWindow(deps.tickMs / 4);
     this.#queue = new FairQueue(this.#window);
   }
 
@@ -120,17 +120,17 @@ export class Session {
     this.#echo = Math.max(this.#echo, number);
     this.#unconfirmedBytes += bytes + parcels.length * parcelHeadBytesMax;
     if (cards !== undefined || this.#unconfirmedBytes >= confirmBytes) this.#isOwing = true;
-    if (this.#window.onEcho(echo, this.#host.clock.now()) !== undefined) {
+    if (this.#window.onEcho(echo, this.#deps.clock.now()) !== undefined) {
       this.#isAnswered = true;
       this.#queue.onEcho();
     }
     this.#cards.onEcho(cardsEcho);
     for (const parcel of parcels) if (!this.#isOver) this.#deliver(parcel);
     for (const group of cards === undefined ? [] : this.#cards.onBatch(cards)) {
-      if (!this.#isOver) this.#host.onCard(this, group);
+      if (!this.#isOver) this.#deps.onCard(this, group);
     }
     // Right behind the groups' pumps, so that their answers need not wait for another turn.
-    if (parcels.length > 0) this.#host.flushSoon(this);
+    if (parcels.length > 0) this.#deps.flushSoon(this);
     else this.#flushSoon();
   }
 
@@ -154,12 +154,12 @@ export class Session {
   }
 
   #flushSoon(): void {
-    if (this.#isDue) this.#host.flushSoon(this);
+    if (this.#isDue) this.#deps.flushSoon(this);
   }
 
   /** A bundle that the network does not take is lost like any other. */
   #send(parcels: readonly Parcel[], bytes: number, cards: CardBatch | undefined): void {
-    const { network, clock, memory } = this.#host;
+    const { network, clock, memory } = this.#deps;
     const number = ++this.#sentCount;
     const cardsEcho = this.#cards.echo;
     const head = { from: this.own, to: this.other, number, echo: this.#echo, cardsEcho };
@@ -172,7 +172,7 @@ export class Session {
   #deliver(parcel: ReceivedParcel): void {
     const { type, piece, payload: bytes } = parcel;
     const payload = piece === undefined ? owned(bytes) : this.#assembly.add(piece, bytes);
-    if (payload !== undefined) this.#host.onFrame(this, parcel, { type, payload });
+    if (payload !== undefined) this.#deps.onFrame(this, parcel, { type, payload });
   }
 }
 

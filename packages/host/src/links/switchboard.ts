@@ -3,8 +3,8 @@ import { type Clock, type Network, type Random, Ticker } from "@quorate/runtime"
 import { FrameMemory } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import type { Tap } from "./catalog-network.ts";
-import type { CopyHost, CopyNetwork } from "./copy-network.ts";
-import { Link, type LinkHost } from "./link.ts";
+import type { CopyDeps, CopyNetwork } from "./copy-network.ts";
+import { Link, type LinkDeps } from "./link.ts";
 import { HostRequests } from "./requests.ts";
 import type { Session } from "./session.ts";
 
@@ -32,14 +32,14 @@ interface Outage {
 }
 
 /** Holds the links and the networks of the copies, and passes to each what concerns it. */
-export class Switchboard implements Tap, CopyHost {
+export class Switchboard implements Tap, CopyDeps {
   readonly clock: Clock;
   readonly lingerMs: number;
   readonly requests: HostRequests;
   /** Who wants to hear whenever `isAlive` changes for a host. */
   readonly listeners: Set<(host: NodeId) => void> = new Set();
   readonly #options: LinksOptions;
-  readonly #linkHost: LinkHost;
+  readonly #linkHost: LinkDeps;
   /** One for each host that the network is connected to. */
   readonly #links = new Map<NodeId, Link>();
   readonly #outages = new Map<NodeId, Outage>();

@@ -22,7 +22,7 @@ import { decodeCopyQuestion, jsonOf } from "./question.ts";
 import { type GroupFindings, summedUp, unexplained } from "./summary.ts";
 
 /** What an inspector looks at. */
-export interface InspectorHost {
+export interface InspectorDeps {
   readonly id: NodeId;
   readonly clock: Clock;
   readonly links: Requests;
@@ -44,12 +44,12 @@ interface LocalGroup extends Pick<GroupFacts, "state" | "failure"> {
 /** Says how a host is doing, to its program and to the other hosts. It works only when it is asked. */
 export class Inspector implements HostInspector {
   readonly catalog: Replica<undefined, undefined>;
-  readonly #host: InspectorHost;
+  readonly #deps: InspectorDeps;
 
-  constructor(host: InspectorHost) {
-    this.#host = host;
-    this.catalog = host.catalog.replica;
-    host.links.serve("overview", async (_, request) =>
+  constructor(deps: InspectorDeps) {
+    this.#deps = deps;
+    this.catalog = deps.catalog.replica;
+    deps.links.serve("overview", async (_, request) =>
       jsonOf(request.length === 0 ? this.report() : this.#copyReport(decodeCopyQuestion(request))),
     );
   }
@@ -70,7 +70,7 @@ export class Inspector implements HostInspector {
       const { name, state, leader } = group;
       if (state === "elsewhere") continue;
       const status =
-        state === "failed" ? undefined : this.#host.copies.find(group.id)?.copy?.status();
+        state === "failed" ? undefined : this.#deps.copies.find(group.id)?.copy?.status();
       if (status === undefined) {
         const severity = group.move?.to === facts.id ? "info" : "warning";
         copies.push({ name, term: 0, leader, appliedIndex: 0, severity });
@@ -86,11 +86,11 @@ export class Inspector implements HostInspector {
     const ofCatalog = emptiedHosts(own).includes(facts.id)
       ? []
       : unexplained(explain(own), { voters: own.voters, move: undefined }, down);
-    const findings = this.#host.isClosed()
+    const findings = this.#deps.isClosed()
       ? [endOf(own)]
       : ranked([...causesIn(facts, own), ...summedUp([...told, { findings: ofCatalog }])]);
     return {
-      atMs: this.#host.clock.now(),
+      atMs: this.#deps.clock.now(),
       findings: findings.map(findingForHosts),
       copies,
       ...sizes,
@@ -98,9 +98,9 @@ export class Inspector implements HostInspector {
   }
 
   isReady(isLocal: boolean): boolean {
-    if (this.#host.isClosed()) return false;
+    if (this.#deps.isClosed()) return false;
     if (isLocal) return true;
-    const { links, catalog } = this.#host;
+    const { links, catalog } = this.#deps;
     const { members, confState } = this.catalog.members.list();
     const down = new Set(members.map(({ id }) => id).filter((id) => !links.isAlive(id)));
     const works = (voters: readonly NodeId[]): boolean => spareOf(voters, down) >= 0;
@@ -108,7 +108,7 @@ export class Inspector implements HostInspector {
   }
 
   followCopies(onOpen: Parameters<HostInspector["followCopies"]>[0]): void {
-    this.#host.journals.follow(onOpen);
+    this.#deps.journals.follow(onOpen);
   }
 
   copiesOf(name: string): ReturnType<HostInspector["copiesOf"]> {
@@ -117,14 +117,14 @@ export class Inspector implements HostInspector {
 
   ask(to: NodeId, question: CopyQuestion | undefined, timeoutMs: number): Promise<Uint8Array> {
     const request = question === undefined ? new Uint8Array() : jsonOf(question);
-    return this.#host.links.ask(to, "overview", request, timeoutMs);
+    return this.#deps.links.ask(to, "overview", request, timeoutMs);
   }
 
   /** As a member of the store reports itself. A host does not know the version of the package. */
   #copyReport(question: CopyQuestion): object {
     const record = this.#recordOf(question.group);
-    const local = record && this.#host.copies.find(record.id);
-    const journal = record && this.#host.journals.of(record.id);
+    const local = record && this.#deps.copies.find(record.id);
+    const journal = record && this.#deps.journals.of(record.id);
     if (local?.copy === undefined || journal === undefined) {
       const why = local?.failure === undefined ? "" : `: ${local.failure.message}`;
       throw new RaftError("unavailable", `its copy is ${local?.state ?? "elsewhere"}${why}`);
@@ -140,11 +140,11 @@ export class Inspector implements HostInspector {
   }
 
   #recordOf(name: string): GroupRecord | undefined {
-    return groupsInUse(this.#host.catalog.state).find((group) => nameOf(group) === name);
+    return groupsInUse(this.#deps.catalog.state).find((group) => nameOf(group) === name);
   }
 
   #facts(): HostFacts {
-    const { id, catalog, links } = this.#host;
+    const { id, catalog, links } = this.#deps;
     const hosts = this.catalog.members.list().members.map(({ id: host, address }) => ({
       id: host,
       address,
@@ -160,12 +160,12 @@ export class Inspector implements HostInspector {
 
   #factsOf(record: GroupRecord): GroupFacts {
     const { id, copies, move, declined, named } = record;
-    const local = this.#host.copies.find(id);
-    const [hosts, journal] = [hostsOf(record), this.#host.journals.of(id)];
-    const isOpen = local?.copy !== undefined && hosts.includes(this.#host.id);
+    const local = this.#deps.copies.find(id);
+    const [hosts, journal] = [hostsOf(record), this.#deps.journals.of(id)];
+    const isOpen = local?.copy !== undefined && hosts.includes(this.#deps.id);
     const state = isOpen && journal?.isRunning === true ? "running" : (local?.state ?? "elsewhere");
-    const waitedMs = local && state === "unclaimed" ? this.#host.copies.waitedMs(local) : 0;
-    const isOverdue = move !== undefined && this.#host.isOverdue(id);
+    const waitedMs = local && state === "unclaimed" ? this.#deps.copies.waitedMs(local) : 0;
+    const isOverdue = move !== undefined && this.#deps.isOverdue(id);
     return {
       id,
       name: nameOf(record),

@@ -10,7 +10,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import type { Change } from "../catalog/changes.ts";
 
 /** What a call to a host works with. */
-export interface CallHost {
+export interface CallDeps {
   readonly catalog: Catalog;
   readonly clock: Clock;
   readonly electionMs: number;
@@ -25,7 +25,7 @@ const noMajority = "a majority of the hosts: start them, or add this one if it w
 
 /** One call to a host: all its steps have one deadline and one signal, and end when the host does. */
 export class HostCall {
-  readonly #host: CallHost;
+  readonly #deps: CallDeps;
   readonly #options: CallOptions;
   readonly #timeoutMs: number;
   readonly #endMs: number;
@@ -33,30 +33,30 @@ export class HostCall {
   #isTouched = false;
 
   /** Throws `invalid_argument`, `aborted` or `closed`. */
-  constructor(host: CallHost, options: CallOptions) {
+  constructor(deps: CallDeps, options: CallOptions) {
     const refusal = checkCallOptions(options);
     if (refusal !== undefined) throw refusal;
-    this.#host = host;
+    this.#deps = deps;
     this.#options = options;
     this.#timeoutMs = options.timeoutMs ?? timeoutMsDefault;
-    this.#endMs = host.clock.now() + this.#timeoutMs;
+    this.#endMs = deps.clock.now() + this.#timeoutMs;
     this.checkOpen();
   }
 
   /** The options of the next step. */
   get left(): CallOptions & { readonly timeoutMs: number } {
-    const timeoutMs = Math.max(1, this.#endMs - this.#host.clock.now());
+    const timeoutMs = Math.max(1, this.#endMs - this.#deps.clock.now());
     return { signal: this.#options.signal, timeoutMs: Math.min(timeoutMs, this.#timeoutMs) };
   }
 
   /** Throws if the host has ended. */
   checkOpen(): void {
-    if (this.#host.signal.aborted) throw this.#closed();
+    if (this.#deps.signal.aborted) throw this.#closed();
   }
 
   /** Catches up with the catalog, however long that takes. */
   async catchUp(): Promise<void> {
-    const { catalog, electionMs } = this.#host;
+    const { catalog, electionMs } = this.#deps;
     while (!(await catalog.catchUp(this.left))) await this.pause(electionMs / 10, noMajority);
   }
 
@@ -68,7 +68,7 @@ export class HostCall {
     await this.#wait(
       () => noMajority,
       (done) => {
-        const { catalog } = this.#host;
+        const { catalog } = this.#deps;
         void Promise.all(changes.map((change) => catalog.submit(change, () => isWanted))).then(
           done,
         );
@@ -102,7 +102,7 @@ export class HostCall {
     return this.#wait(
       () => what,
       (done) => {
-        const timer = this.#host.clock.setTimer(ms, done);
+        const timer = this.#deps.clock.setTimer(ms, done);
         return () => timer.cancel();
       },
     );
@@ -110,7 +110,7 @@ export class HostCall {
 
   /** `begin` returns what ends its waiting. */
   async #wait(what: () => string, begin: (done: () => void) => () => unknown): Promise<void> {
-    const { clock, signal: hostSignal } = this.#host;
+    const { clock, signal: hostSignal } = this.#deps;
     const { signal } = this.#options;
     const outcome = this.#isTouched ? "unknown" : "not-applied";
     const ends: (() => unknown)[] = [];

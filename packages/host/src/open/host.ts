@@ -16,14 +16,14 @@ import { Inspector } from "../observe/inspector.ts";
 import type { Journals } from "../observe/journals.ts";
 import type { Router } from "../routing/router.ts";
 import { shardsOf } from "../routing/shards.ts";
-import { type CallHost, HostCall } from "./call.ts";
+import { type CallDeps, HostCall } from "./call.ts";
 import type { Definitions } from "./definitions.ts";
 import { Members } from "./members.ts";
-import { Watch, type WatchHost } from "./watch.ts";
+import { Watch, type WatchDeps } from "./watch.ts";
 import { checkFits, checkName, checkObject, type PlaceOptions, refuse, wishOf } from "./wishes.ts";
 
 /** The parts of a host. */
-export interface HostParts extends WatchHost {
+export interface HostParts extends WatchDeps {
   readonly router: Router;
   readonly definitions: Definitions;
   readonly directories: Directories;
@@ -36,7 +36,7 @@ export class RunningHost implements Host {
   readonly id: NodeId;
   readonly members: HostMembers;
   readonly inspector: Inspector;
-  readonly #parts: HostParts & CallHost;
+  readonly #parts: HostParts & CallDeps;
   readonly #watch: Watch;
   /** The handle of each group, so that a program may ask for it as often as it likes. */
   readonly #handles = new WeakMap<HostedGroup, Replica<unknown, unknown>>();

@@ -6,7 +6,7 @@ import { groupsInUse } from "../catalog/retirement.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
-import { type CallHost, HostCall } from "./call.ts";
+import { type CallDeps, HostCall } from "./call.ts";
 
 /** The codes after which a change of the catalog's members is simply asked for again. */
 const passing: ReadonlySet<string> = new Set([
@@ -17,14 +17,14 @@ const passing: ReadonlySet<string> = new Set([
 
 /** Adds, drains and removes hosts. The planner does what follows from that. */
 export class Members implements HostMembers {
-  readonly #host: CallHost;
+  readonly #deps: CallDeps;
 
-  constructor(host: CallHost) {
-    this.#host = host;
+  constructor(deps: CallDeps) {
+    this.#deps = deps;
   }
 
   async add(host: Pick<NewMember, "id" | "address">, options: CallOptions = {}): Promise<void> {
-    const call = new HostCall(this.#host, options);
+    const call = new HostCall(this.#deps, options);
     const id = checkedId(host?.id);
     await call.catchUp();
     await this.#change(call, ({ confState: { voters } }) => {
@@ -33,25 +33,25 @@ export class Members implements HostMembers {
     });
     // So that the status here has it.
     await call.catchUp();
-    if (this.#host.catalog.state.drains.has(id)) {
+    if (this.#deps.catalog.state.drains.has(id)) {
       await call.submit({ kind: "drain", host: id, drain: undefined });
     }
   }
 
   async drain(id: NodeId, options: CallOptions = {}): Promise<void> {
-    const call = new HostCall(this.#host, options);
+    const call = new HostCall(this.#deps, options);
     if (await this.#isMember(call, id)) await this.#empty(call, id, "drained");
   }
 
   async remove(id: NodeId, options: CallOptions = {}): Promise<void> {
-    const call = new HostCall(this.#host, options);
+    const call = new HostCall(this.#deps, options);
     if (!(await this.#isMember(call, id))) return;
     await this.#empty(call, id, "leaving");
     try {
       await this.#change(call, () => ({ kind: "remove", id }));
     } catch (error) {
       // A host that removes itself may end before it has the answer.
-      const { replica } = this.#host.catalog;
+      const { replica } = this.#deps.catalog;
       if (id !== replica.id || replica.status().state !== "removed") throw error;
     }
   }
@@ -60,14 +60,14 @@ export class Members implements HostMembers {
   async #isMember(call: HostCall, id: NodeId): Promise<boolean> {
     checkedId(id);
     await call.catchUp();
-    const { confState, removed } = this.#host.catalog.replica.members.list();
+    const { confState, removed } = this.#deps.catalog.replica.members.list();
     if (removed.includes(id)) return false;
     if (membersOf(confState).includes(id)) return true;
     throw new RaftError("invalid_change", `there is no host ${id}`);
   }
 
   async #empty(call: HostCall, id: NodeId, drain: Drain): Promise<void> {
-    const { catalog } = this.#host;
+    const { catalog } = this.#deps;
     const held = (): GroupRecord[] =>
       groupsInUse(catalog.state).filter((group) => copyOn(group, id) !== undefined);
     const hosts = membersOf(catalog.replica.members.list().confState);
@@ -97,7 +97,7 @@ export class Members implements HostMembers {
   }
 
   async #change(call: HostCall, wishFor: (view: MembersView) => MemberWish): Promise<void> {
-    const { catalog, electionMs } = this.#host;
+    const { catalog, electionMs } = this.#deps;
     const { members } = catalog.replica;
     for (;;) {
       const wish = wishFor(members.list());

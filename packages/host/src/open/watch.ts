@@ -12,7 +12,7 @@ import { Planner } from "../placement/planner.ts";
 import type { Removals } from "./removals.ts";
 
 /** What the watch works with. */
-export interface WatchHost {
+export interface WatchDeps {
   readonly id: NodeId;
   readonly clock: Clock;
   readonly electionMs: number;
@@ -31,7 +31,7 @@ const overdueTimeouts = 60;
  * are not heard, moves, removals, and copies that do not run. It never looks at a group that is well.
  */
 export class Watch {
-  readonly #host: WatchHost;
+  readonly #deps: WatchDeps;
   readonly #planner: Planner;
   /** When this host first saw each move. */
   readonly #moves = new Map<GroupId, { readonly generation: number; readonly sinceMs: number }>();
@@ -39,9 +39,9 @@ export class Watch {
   #silences = new Map<NodeId, number>();
   #timer: Timer | undefined;
 
-  constructor(host: WatchHost) {
-    const { catalog, clock, links } = host;
-    this.#host = host;
+  constructor(deps: WatchDeps) {
+    const { catalog, clock, links } = deps;
+    this.#deps = deps;
     this.#planner = new Planner({
       catalog,
       clock,
@@ -57,7 +57,7 @@ export class Watch {
 
   /** Whether the group `id` has been moving for long. */
   isOverdue(id: GroupId): boolean {
-    const { clock, electionMs } = this.#host;
+    const { clock, electionMs } = this.#deps;
     const sinceMs = this.#moves.get(id)?.sinceMs ?? Infinity;
     return clock.now() - sinceMs >= overdueTimeouts * electionMs;
   }
@@ -68,7 +68,7 @@ export class Watch {
   }
 
   #schedule(): void {
-    this.#timer = this.#host.clock.setTimer(this.#host.electionMs, () => {
+    this.#timer = this.#deps.clock.setTimer(this.#deps.electionMs, () => {
       this.#schedule();
       this.#look();
     });
@@ -77,7 +77,7 @@ export class Watch {
   }
 
   #look(): void {
-    const { catalog, copies, removals, troubles } = this.#host;
+    const { catalog, copies, removals, troubles } = this.#deps;
     copies.onLook();
     removals.onLook();
     this.#planner.onLook();
@@ -97,7 +97,7 @@ export class Watch {
 
   /** Returns whether a host has been silent for long. */
   #lookAtHosts(): boolean {
-    const { id, catalog, links, troubles } = this.#host;
+    const { id, catalog, links, troubles } = this.#deps;
     const status = catalog.replica.status();
     const silent = membersOf(status.confState).filter((host) => !links.isAlive(host));
     if (status.leader === none && silent.length === 0) silent.push(none);
@@ -126,7 +126,7 @@ export class Watch {
   }
 
   #noteMoves(ids: readonly GroupId[]): void {
-    const { catalog, clock } = this.#host;
+    const { catalog, clock } = this.#deps;
     for (const id of ids) {
       const group = catalog.state.groups.get(id);
       if (group?.move === undefined || isRetired(catalog.state, group.named)) {

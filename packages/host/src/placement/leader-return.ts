@@ -5,7 +5,7 @@ import { copyOn, type GroupRecord } from "../catalog/state.ts";
 import type { Turns } from "./turns.ts";
 
 /** What the return of a leadership works with. */
-export interface LeaderReturnHost {
+export interface LeaderReturnDeps {
   readonly clock: Clock;
   readonly electionMs: number;
   /** Shared by all groups of the host. */
@@ -35,7 +35,7 @@ interface Gift {
 /** Hands the leadership of one group to the host that should have it. It has no timer while that one does. */
 export class LeaderReturn {
   readonly #replica: Replica<unknown, unknown>;
-  readonly #host: LeaderReturnHost;
+  readonly #deps: LeaderReturnDeps;
   #group: GroupRecord | undefined;
   #role: RoleKind = "follower";
   #gift: Gift | undefined;
@@ -46,9 +46,9 @@ export class LeaderReturn {
   #timer: Timer | undefined;
   #isTrying = false;
 
-  constructor(replica: Replica<unknown, unknown>, host: LeaderReturnHost) {
+  constructor(replica: Replica<unknown, unknown>, deps: LeaderReturnDeps) {
     this.#replica = replica;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** What the catalog says from now on; undefined once the copy has ended. */
@@ -56,7 +56,7 @@ export class LeaderReturn {
     const before = this.#group?.leader;
     if (group?.leader !== before) {
       this.#gift = undefined;
-      if (before === hostOf(this.#replica.id)) this.#passedOverMs = this.#host.clock.now();
+      if (before === hostOf(this.#replica.id)) this.#passedOverMs = this.#deps.clock.now();
     }
     this.#group = group;
     this.#schedule();
@@ -78,7 +78,7 @@ export class LeaderReturn {
   /** `host`, or its copy, can be reached again. */
   onBack(host: NodeId): void {
     if (host !== this.#group?.leader) return;
-    const { clock, electionMs } = this.#host;
+    const { clock, electionMs } = this.#deps;
     this.#gift = undefined;
     this.#notBeforeMs = Math.max(this.#notBeforeMs, clock.now() + settleTimeouts * electionMs);
     this.#schedule();
@@ -86,7 +86,7 @@ export class LeaderReturn {
 
   /** A follower that campaigns at once was told to, unless pre-votes are off and its leader is silent. */
   #giftNow(): Gift | undefined {
-    const { clock, electionMs } = this.#host;
+    const { clock, electionMs } = this.#deps;
     const heard = this.#replica.status().leaderHeard;
     if (heard === undefined || heard.agoMs > electionMs / 4) return undefined;
     return { from: heard.leader, atMs: clock.now() };
@@ -103,7 +103,7 @@ export class LeaderReturn {
   }
 
   get #waitMs(): number {
-    const { clock, electionMs } = this.#host;
+    const { clock, electionMs } = this.#deps;
     const { from, atMs = -Infinity } = this.#gift ?? {};
     // A copy that leaves transfers its leadership too.
     const isKept =
@@ -117,18 +117,18 @@ export class LeaderReturn {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (this.#isTrying || this.#target === undefined) return;
-    this.#timer = this.#host.clock.setTimer(this.#waitMs, () => {
+    this.#timer = this.#deps.clock.setTimer(this.#waitMs, () => {
       this.#isTrying = true;
-      void this.#host.transfers.take(() => this.#try());
+      void this.#deps.transfers.take(() => this.#try());
     });
     this.#timer.keepAlive?.(false);
   }
 
   async #try(): Promise<void> {
-    const { clock, electionMs } = this.#host;
+    const { clock, electionMs } = this.#deps;
     const to = this.#target;
     const { connected, progress } = this.#replica.status();
-    const isThere = to !== undefined && connected.includes(to) && this.#host.isAlive(hostOf(to));
+    const isThere = to !== undefined && connected.includes(to) && this.#deps.isAlive(hostOf(to));
     if (isThere && this.#waitMs === 0) {
       if (clock.now() - this.#notBeforeMs > pauseTimeoutsMax * electionMs) this.#pauseTimeouts = 1;
       // Commands wait during a transfer, so the other copy must be able to take over at once.

@@ -10,7 +10,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import type { GroupRecord, Move } from "../catalog/state.ts";
 
 /** What a mover works with. */
-export interface MoverHost {
+export interface MoverDeps {
   readonly catalog: Catalog;
   readonly clock: Clock;
   readonly electionMs: number;
@@ -19,12 +19,12 @@ export interface MoverHost {
 /** Carries out the moves of a group while the copy here leads it, and tells the catalog. */
 export class Mover {
   readonly #members: ReplicaMembers;
-  readonly #host: MoverHost;
+  readonly #deps: MoverDeps;
   #work: { readonly key: string; readonly stop: StopSignal } | undefined;
 
-  constructor(members: ReplicaMembers, host: MoverHost) {
+  constructor(members: ReplicaMembers, deps: MoverDeps) {
     this.#members = members;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** Works on the move of `group` from now on; on none without a group. */
@@ -40,7 +40,7 @@ export class Mover {
   }
 
   async #persist({ id, generation }: GroupRecord, move: Move, signal: StopSignal): Promise<void> {
-    const { catalog, clock, electionMs } = this.#host;
+    const { catalog, clock, electionMs } = this.#deps;
     const sleeper = new Sleeper(clock);
     signal.addEventListener("abort", () => sleeper.stop());
     // This may have been called from within an event of the replica.

@@ -6,7 +6,7 @@ import { plan } from "./rules.ts";
 import { hostsToUse, voterChange } from "./voters.ts";
 
 /** What the planner works with. */
-export interface PlannerHost {
+export interface PlannerDeps {
   readonly catalog: Catalog;
   readonly clock: Clock;
   isAlive(host: NodeId): boolean;
@@ -18,7 +18,7 @@ const startLooks = 3;
 
 /** Applies the rules of placement, on the host that leads the catalog's group. It works only when told to. */
 export class Planner {
-  readonly #host: PlannerHost;
+  readonly #deps: PlannerDeps;
   #isLeader: boolean;
   #isDue = false;
   /** How often this host has begun or ceased to lead. A plan belongs to one leadership. */
@@ -30,9 +30,9 @@ export class Planner {
   /** For how many election timeouts it has led. */
   #lookCount = 0;
 
-  constructor(host: PlannerHost) {
-    this.#host = host;
-    const { catalog } = host;
+  constructor(deps: PlannerDeps) {
+    this.#deps = deps;
+    const { catalog } = deps;
     this.#isLeader = catalog.replica.status().role === "leader";
     catalog.onChange(() => this.wake());
     catalog.replica.subscribe((event) => {
@@ -47,7 +47,7 @@ export class Planner {
     if (!this.#isLeader || this.#isBusy) return;
     this.#isBusy = true;
     const turn = this.#turn;
-    this.#host.clock.defer(() => void this.#plan(turn));
+    this.#deps.clock.defer(() => void this.#plan(turn));
   }
 
   /** Tries again what may have failed. */
@@ -70,7 +70,7 @@ export class Planner {
   }
 
   async #plan(turn: number): Promise<void> {
-    const { catalog } = this.#host;
+    const { catalog } = this.#deps;
     const isWanted = (): boolean => turn === this.#turn;
     if (!isWanted()) return;
     // A new leader must count the moves of the last one.
@@ -79,11 +79,11 @@ export class Planner {
     this.#isDue = false;
     if (this.#currentTurn === turn && !this.#awaitsHosts()) {
       void this.#changeVoters();
-      const isAlive = (host: NodeId): boolean => this.#host.isAlive(host);
+      const isAlive = (host: NodeId): boolean => this.#deps.isAlive(host);
       const changes = plan(catalog.state, {
         hosts: hostsToUse(catalog.replica.members.list().confState, isAlive),
         isAlive,
-        isOverdue: (group) => this.#host.isOverdue(group),
+        isOverdue: (group) => this.#deps.isOverdue(group),
       });
       // The next plan must count these.
       await Promise.all(changes.map((change) => catalog.submit(change, isWanted)));
@@ -95,19 +95,19 @@ export class Planner {
 
   /** Hosts do not start at the same moment. If the first of them got all copies, many would have to move. */
   #awaitsHosts(): boolean {
-    const { state, replica } = this.#host.catalog;
+    const { state, replica } = this.#deps.catalog;
     const first = state.groups.get(1);
     if (this.#lookCount >= startLooks || first?.generation !== 0) return false;
     const hosts = membersOf(replica.members.list().confState);
-    return hosts.length > first.named.copies && !hosts.every((host) => this.#host.isAlive(host));
+    return hosts.length > first.named.copies && !hosts.every((host) => this.#deps.isAlive(host));
   }
 
   async #changeVoters(): Promise<void> {
-    const { catalog } = this.#host;
+    const { catalog } = this.#deps;
     const { id, members } = catalog.replica;
     const { confState, index } = members.list();
     const isFit = (host: NodeId): boolean =>
-      this.#host.isAlive(host) && catalog.state.drains.get(host) !== "leaving";
+      this.#deps.isAlive(host) && catalog.state.drains.get(host) !== "leaving";
     const wish = voterChange(confState, id, isFit);
     if (wish === undefined || this.#isChangingVoters) return;
     this.#isChangingVoters = true;

@@ -20,12 +20,12 @@ import type { ValueBytes } from "../api/ports.ts";
 import { absentMembers, absentStatus } from "./absent.ts";
 import { proposing, reading, snapshotting, transferring } from "./calls.ts";
 import { type Route, withoutEnd } from "./route.ts";
-import { type GroupCall, Search, type SearchHost } from "./search.ts";
+import { type GroupCall, Search, type SearchDeps } from "./search.ts";
 
 const mebi = 1024 * 1024;
 
 /** What a handle works with. */
-export interface HandleHost extends SearchHost {
+export interface HandleDeps extends SearchDeps {
   readonly values: ValueBytes;
   readonly limits: GroupLimits;
   /** The handle has ended. */
@@ -37,7 +37,7 @@ type CallKind = "proposals" | "reads" | "calls";
 /** A group as a `Replica`, wherever its copies are. */
 export class Handle implements Replica<unknown, unknown> {
   readonly members: ReplicaMembers;
-  readonly #host: HandleHost;
+  readonly #deps: HandleDeps;
   readonly #route: Route;
   readonly #events: Events;
   readonly #unfollow: () => void;
@@ -51,17 +51,17 @@ export class Handle implements Replica<unknown, unknown> {
   #isLeading = false;
   #end: "closed" | "removed" | undefined;
 
-  constructor(host: HandleHost) {
-    const { route } = host;
-    this.#host = host;
+  constructor(deps: HandleDeps) {
+    const { route } = deps;
+    this.#deps = deps;
     this.#route = route;
-    this.#events = new Events(host.clock, () => false);
+    this.#events = new Events(deps.clock, () => false);
     this.members = new MembersCalls({
       list: () => route.copy?.members.list() ?? absentMembers(route),
       plan: refuseChange,
       change: refuseChange,
     });
-    this.#isLeading = route.copy !== undefined && route.leader === host.id;
+    this.#isLeading = route.copy !== undefined && route.leader === deps.id;
     this.#unfollow = route.follow({
       onChange: () => this.#onChange(),
       onEvent: (event) => this.#onEvent(event),
@@ -71,7 +71,7 @@ export class Handle implements Replica<unknown, unknown> {
       current: () => (this.#end === undefined ? route.copy : undefined),
       plan: () => {
         if (this.#end !== undefined) return "ended";
-        return route.place.hosts.includes(host.id) ? "here" : "elsewhere";
+        return route.place.hosts.includes(deps.id) ? "here" : "elsewhere";
       },
       onChange: (watcher) => {
         this.#watchers.add(watcher);
@@ -81,7 +81,7 @@ export class Handle implements Replica<unknown, unknown> {
   }
 
   get id(): NodeId {
-    return this.#route.copy?.id ?? this.#host.id;
+    return this.#route.copy?.id ?? this.#deps.id;
   }
 
   propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
@@ -94,7 +94,7 @@ export class Handle implements Replica<unknown, unknown> {
   }
 
   async read(query: unknown, options: ReadOptions = {}): Promise<Answered<unknown>> {
-    const { route, clock, values } = this.#host;
+    const { route, clock, values } = this.#deps;
     const { copy } = route;
     let spentMs = 0;
     if (copy !== undefined && this.#end === undefined) {
@@ -115,7 +115,7 @@ export class Handle implements Replica<unknown, unknown> {
     // Whoever is about to copy the files here must not get the snapshot of another host instead.
     const { copy } = this.#route;
     if (copy !== undefined) return copy.snapshot(options).catch(this.#rethrow);
-    return this.#search("calls", snapshotting(this.#route.place.id, this.#host.values), options);
+    return this.#search("calls", snapshotting(this.#route.place.id, this.#deps.values), options);
   }
 
   async transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
@@ -133,7 +133,7 @@ export class Handle implements Replica<unknown, unknown> {
 
   status(): ReplicaStatus {
     const status = this.#route.copy?.status() ?? {
-      ...absentStatus(this.#host.id, this.#route),
+      ...absentStatus(this.#deps.id, this.#route),
       pending: { ...this.#pending },
       proposalBytes: this.#proposalBytes,
     };
@@ -161,7 +161,7 @@ export class Handle implements Replica<unknown, unknown> {
 
   async #proposeAnywhere(given: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
     const { proposalBytesMax = 64 * mebi, raft: { commandBytesMax = 4 * mebi } = {} } =
-      this.#host.limits;
+      this.#deps.limits;
     this.#check("proposals", options);
     const command = bytesOf("a command", given);
     if (command instanceof RaftError) throw command;
@@ -185,7 +185,7 @@ export class Handle implements Replica<unknown, unknown> {
   #check(kind: CallKind, options: CallOptions): void {
     const refusal = this.#end === undefined ? checkCallOptions(options) : this.#refusal();
     if (refusal !== undefined) throw refusal;
-    const { proposalCountMax = 65_536, readCountMax = 65_536 } = this.#host.limits;
+    const { proposalCountMax = 65_536, readCountMax = 65_536 } = this.#deps.limits;
     const count = this.#pending[kind];
     if (count < (kind === "reads" ? readCountMax : proposalCountMax)) return;
     throw new RaftError("busy", `${count} ${kind} are pending`);
@@ -197,8 +197,8 @@ export class Handle implements Replica<unknown, unknown> {
     options: CallOptions,
     spentMs = 0,
   ): Promise<Result> {
-    const timeoutMs = options.timeoutMs ?? this.#host.limits.callTimeoutMs ?? 5000;
-    const search = new Search(this.#host, call, Math.max(0, timeoutMs - spentMs), options);
+    const timeoutMs = options.timeoutMs ?? this.#deps.limits.callTimeoutMs ?? 5000;
+    const search = new Search(this.#deps, call, Math.max(0, timeoutMs - spentMs), options);
     this.#searches.add(search);
     this.#pending[kind] += 1;
     try {
@@ -232,7 +232,7 @@ export class Handle implements Replica<unknown, unknown> {
     this.#unfollow();
     for (const search of this.#searches) search.stop(this.#refusal());
     for (const watcher of [...this.#watchers]) watcher();
-    this.#host.onEnd();
+    this.#deps.onEnd();
   }
 
   #refusal(): RaftError {

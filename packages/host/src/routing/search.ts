@@ -30,7 +30,7 @@ export interface GroupCall<Result> {
 }
 
 /** What the searches of one group work with. */
-export interface SearchHost {
+export interface SearchDeps {
   readonly id: NodeId;
   readonly route: Route;
   readonly requests: Requests;
@@ -44,7 +44,7 @@ export interface SearchHost {
 /** Takes one call from host to host, until a copy takes it or its time is over. */
 export class Search<Result> {
   readonly result: Promise<Result>;
-  readonly #host: SearchHost;
+  readonly #deps: SearchDeps;
   readonly #call: GroupCall<Result>;
   readonly #signal: CallOptions["signal"];
   readonly #endMs: number;
@@ -58,24 +58,24 @@ export class Search<Result> {
   #reject: (error: unknown) => void = () => {};
 
   constructor(
-    host: SearchHost,
+    deps: SearchDeps,
     call: GroupCall<Result>,
     timeoutMs: number,
     { signal }: CallOptions,
   ) {
-    this.#host = host;
+    this.#deps = deps;
     this.#call = call;
     this.#signal = signal;
-    this.#endMs = host.clock.now() + timeoutMs;
+    this.#endMs = deps.clock.now() + timeoutMs;
     const unlisten = signal && listen(signal, () => this.#onAbort());
     if (unlisten instanceof RaftError) throw unlisten;
-    const key = host.deadlines.add(this, timeoutMs);
+    const key = deps.deadlines.add(this, timeoutMs);
     this.result = new Promise<Result>((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
       this.#run().then(resolve, reject);
     }).finally(() => {
-      host.deadlines.remove(key);
+      deps.deadlines.remove(key);
       unlisten?.();
     });
   }
@@ -87,7 +87,7 @@ export class Search<Result> {
 
   onDeadline(): void {
     if (this.#holder === "here") return;
-    const reason = `no host has answered for the group ${this.#host.route.place.name} in time`;
+    const reason = `no host has answered for the group ${this.#deps.route.place.name} in time`;
     this.#giveUp(this.#mayApply ? new RaftError("deadline_exceeded", reason) : this.#expiry());
   }
 
@@ -114,7 +114,7 @@ export class Search<Result> {
   }
 
   async #run(): Promise<Result> {
-    const { clock, retryMs } = this.#host;
+    const { clock, retryMs } = this.#deps;
     for (let pauseMs = retryMs; ; pauseMs = Math.max(retryMs, Math.min(2 * pauseMs, pauseMsMax))) {
       const hosts = this.#candidates();
       for (const host of hosts) {
@@ -142,7 +142,7 @@ export class Search<Result> {
 
   /** The copy here if it is of use, the leader, and then the others that are alive. */
   #candidates(): NodeId[] {
-    const { id, route, requests, offset } = this.#host;
+    const { id, route, requests, offset } = this.#deps;
     const others = route.place.hosts.filter((host) => host !== id && requests.isAlive(host));
     const first = others.includes(route.leader)
       ? others.indexOf(route.leader)
@@ -152,7 +152,7 @@ export class Search<Result> {
   }
 
   async #attempt(host: NodeId, timeoutMs: number): Promise<Result> {
-    const { id, route } = this.#host;
+    const { id, route } = this.#deps;
     if (host !== id) {
       const asking = this.#ask(host, timeoutMs).then((reply) => this.#call.resultOf(reply));
       return this.#call.mayOverlap === true ? this.#unlessSilent(host, asking, timeoutMs) : asking;
@@ -171,7 +171,7 @@ export class Search<Result> {
    * next host is asked while there is time. If `host` is only slow, its answer still ends the search.
    */
   #unlessSilent(host: NodeId, asking: Promise<Result>, timeoutMs: number): Promise<Result> {
-    const { clock, deadlines, requests } = this.#host;
+    const { clock, deadlines, requests } = this.#deps;
     const halfTimeMs = clock.now() + timeoutMs / 2;
     return new Promise((resolve, reject) => {
       const check = {
@@ -202,7 +202,7 @@ export class Search<Result> {
   }
 
   async #ask(host: NodeId, timeoutMs: number): Promise<Reply> {
-    const { route, requests } = this.#host;
+    const { route, requests } = this.#deps;
     const request = this.#call.request();
     this.#holder = "there";
     let bytes: Uint8Array;
@@ -226,7 +226,7 @@ export class Search<Result> {
   }
 
   #expiry(): RaftError {
-    const { id, route, requests } = this.#host;
+    const { id, route, requests } = this.#deps;
     const reasons = route.place.hosts.map((host) => {
       if (!requests.isAlive(host)) return `host ${host}: not reachable`;
       const refusal = this.#refusals.get(host) ?? (host === id ? route.absence() : undefined);

@@ -20,7 +20,7 @@ export function takesDirectWrites(directory: string): Promise<boolean> {
 }
 
 /** What a direct writer needs of its file. */
-export interface DirectHost {
+export interface DirectDeps {
   readonly path: string;
   size(): Promise<number>;
   readCached(offset: number, length: number): Promise<Uint8Array>;
@@ -43,7 +43,7 @@ const aligned = new AlignedMemory();
 export class DirectWriter {
   /** The file, opened with `O_DIRECT` and `O_DSYNC`. */
   readonly fd: number;
-  readonly #host: DirectHost;
+  readonly #deps: DirectDeps;
   /** Undefined until it is needed. */
   #own: Buffer | undefined;
   #isRefused = false;
@@ -57,9 +57,9 @@ export class DirectWriter {
   /** The piece that this is in, from the start of its block on, unless that is `#own`. */
   #long: Buffer | undefined;
 
-  constructor(fd: number, host: DirectHost) {
+  constructor(fd: number, deps: DirectDeps) {
     this.fd = fd;
-    this.#host = host;
+    this.#deps = deps;
     aligned.join();
   }
 
@@ -112,8 +112,8 @@ export class DirectWriter {
       const length = Math.ceil((headBytes + bytes.length) / blockBytes) * blockBytes;
       memory.fill(fill, start + headBytes + bytes.length, start + length);
       fs.write(this.fd, memory, start, length, offset - headBytes, (error, count) => {
-        if (this.#hasFailed(error)) return fail(storageError(`write ${this.#host.path}`, error));
-        if (error || count !== length) return done(this.#host.writeCached(offset, [bytes]));
+        if (this.#hasFailed(error)) return fail(storageError(`write ${this.#deps.path}`, error));
+        if (error || count !== length) return done(this.#deps.writeCached(offset, [bytes]));
         this.#end = offset + bytes.length;
         this.#lent = undefined;
         if (this.#long !== undefined) this.#giveBack(this.#long, offset - headBytes, length);
@@ -135,7 +135,7 @@ export class DirectWriter {
     return await new Promise((done, fail) => {
       fs.writev(this.fd, pieces, offset, (error, count) => {
         aligned.giveBack(memory);
-        if (this.#hasFailed(error)) fail(storageError(`write ${this.#host.path}`, error));
+        if (this.#hasFailed(error)) fail(storageError(`write ${this.#deps.path}`, error));
         else done(!error && count === length);
       });
     });
@@ -173,7 +173,7 @@ export class DirectWriter {
       const at = offset + done;
       const part = bytes.subarray(done, done + longBytes - (at % blockBytes));
       const place = this.memoryFor(at, part.length) ?? (await this.#allocateFor(at, part.length));
-      if (place === undefined) return await this.#host.writeCached(at, [bytes.subarray(done)]);
+      if (place === undefined) return await this.#deps.writeCached(at, [bytes.subarray(done)]);
       place.set(part);
       await this.write(at, place, fill);
       done += part.length;
@@ -190,14 +190,14 @@ export class DirectWriter {
   async #beginAt(offset: number, length: number): Promise<void> {
     this.forget();
     if (this.#isRefused) return;
-    const size = await this.#host.size();
+    const size = await this.#deps.size();
     this.#limit = size - (size % blockBytes);
     if (offset + length > this.#limit) return;
     this.#own ??= await this.#get(shortBytes);
     if (this.#own === undefined) return;
     const headBytes = offset % blockBytes;
     // Not a direct read: if the process forks meanwhile, that may land in the memory of the child (open(2)).
-    const head = await this.#host.readCached(offset - headBytes, headBytes);
+    const head = await this.#deps.readCached(offset - headBytes, headBytes);
     if (head.length < headBytes) return;
     this.#own.set(head);
     this.#start = offset - headBytes;
@@ -207,7 +207,7 @@ export class DirectWriter {
   /** A piece of at least `bytes`; undefined if this file takes no direct writes. */
   async #get(bytes: number): Promise<Buffer | undefined> {
     if (this.#isRefused) return undefined;
-    const piece = await aligned.get(bytes, { fd: this.fd, path: this.#host.path });
+    const piece = await aligned.get(bytes, { fd: this.fd, path: this.#deps.path });
     if (piece === undefined) this.#refuse();
     return piece;
   }

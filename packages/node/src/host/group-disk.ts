@@ -155,7 +155,7 @@ export class GroupDisk extends NodeDisk {
   }
 }
 
-interface FileHost {
+interface FileDeps {
   readonly isLocal: boolean;
   onWrite(): NodeDisk | undefined;
   onClose(): void;
@@ -165,7 +165,7 @@ class GroupFile implements DiskFile {
   /** Undefined while no name is certain to be this file's. */
   name: string | undefined;
   readonly #plain: DiskFile;
-  readonly #host: FileHost;
+  readonly #deps: FileDeps;
   /** The same file. While there is one, it makes all changes, since it remembers what the file ends with. */
   #quick: DiskFile | undefined;
   /** The latest change through `#quick`. */
@@ -174,10 +174,10 @@ class GroupFile implements DiskFile {
   /** All of a small file, from a read of its beginning until one that reaches its end, or a change. */
   #content: Uint8Array | undefined;
 
-  constructor(name: string, plain: DiskFile, host: FileHost) {
+  constructor(name: string, plain: DiskFile, deps: FileDeps) {
     this.name = name;
     this.#plain = plain;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   size(): Promise<number> {
@@ -185,7 +185,7 @@ class GroupFile implements DiskFile {
   }
 
   async read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array> {
-    if (offset === 0 && this.#host.isLocal) {
+    if (offset === 0 && this.#deps.isLocal) {
       const size = await this.#plain.size();
       this.#content = size <= smallBytesMax ? await this.#plain.read(0, size) : undefined;
     }
@@ -231,7 +231,7 @@ class GroupFile implements DiskFile {
   async close(): Promise<void> {
     this.name = undefined;
     this.#content = undefined;
-    this.#host.onClose();
+    this.#deps.onClose();
     await this.rest();
     await this.#plain.close();
   }
@@ -243,7 +243,7 @@ class GroupFile implements DiskFile {
 
   #changeSynced(change: (file: DiskFile) => Promise<void>): Promise<void> {
     const { name } = this;
-    const disk = this.#host.onWrite();
+    const disk = this.#deps.onWrite();
     if (disk === undefined || name === undefined || this.#quick !== undefined) {
       return this.#change(change);
     }

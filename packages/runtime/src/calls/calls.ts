@@ -30,7 +30,7 @@ export const methods = {
 } as const;
 
 /** What the table of calls works with. */
-export interface CallsHost {
+export interface CallsDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
@@ -62,7 +62,7 @@ const retryable: ReadonlySet<string> = new Set([
  * method need not be idempotent, though that makes things easier for callers.
  */
 export class Calls {
-  readonly #host: CallsHost;
+  readonly #deps: CallsDeps;
   readonly #methods = new Map<number, Method>();
   /** The methods that every node performs, not only the leader. */
   readonly #anyones = new Set<number>();
@@ -71,11 +71,11 @@ export class Calls {
   readonly #forwarded = new Map<RequestId, Call>();
   #retry: Timer | undefined;
   readonly #onExpired = (call: Call): void => {
-    this.#settle(call, expiryOf(call, this.#host.node.leader));
+    this.#settle(call, expiryOf(call, this.#deps.node.leader));
   };
 
-  constructor(host: CallsHost) {
-    this.#host = host;
+  constructor(deps: CallsDeps) {
+    this.#deps = deps;
   }
 
   /** The number of pending calls. */
@@ -104,12 +104,12 @@ export class Calls {
     timeoutMs: number,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const refusal = this.#host.refusal(options);
+      const refusal = this.#deps.refusal(options);
       if (refusal !== undefined) {
         reject(refusal);
         return;
       }
-      this.#host.resume(() =>
+      this.#deps.resume(() =>
         this.#submit(
           { method, payload, timeoutMs: options.timeoutMs ?? timeoutMs },
           options,
@@ -125,9 +125,9 @@ export class Calls {
   /** A `call` frame arrived from `peer`. A duplicate is ignored. */
   onCall(peer: NodeId, frame: CallFrame): void {
     const { requestId } = frame;
-    if (!this.#host.forwarding.isNew(peer, requestId)) return;
+    if (!this.#deps.forwarding.isNew(peer, requestId)) return;
     // If the answer is lost, the peer's deadline settles the call.
-    const reply: CallReply = (result) => this.#host.send(peer, encodeReply(requestId, result));
+    const reply: CallReply = (result) => this.#deps.send(peer, encodeReply(requestId, result));
     const call = this.#accept(frame, reply, true);
     if (call !== undefined) this.#dispatch(call);
   }
@@ -156,8 +156,8 @@ export class Calls {
 
   /** Retries waiting calls: a leader may now be known, or reachable. */
   retry(): void {
-    if (this.#host.node.leader === none) return;
-    const now = this.#host.clock.now();
+    if (this.#deps.node.leader === none) return;
+    const now = this.#deps.clock.now();
     // A copy, since a call that is refused again waits again.
     for (const call of [...this.#waiting]) {
       if (call.place.kind !== "waiting") continue;
@@ -185,7 +185,7 @@ export class Calls {
     if (call === undefined) return;
     if (signal !== undefined) {
       const unlisten = listen(signal, () =>
-        this.#host.resume(() => {
+        this.#deps.resume(() => {
           if (call.place.kind !== "settled") this.#settle(call, abortOf(call, signal.reason));
         }),
       );
@@ -204,16 +204,16 @@ export class Calls {
       return undefined;
     }
     const { timeoutMs } = asked;
-    const deadlineAt = this.#host.clock.now() + timeoutMs;
+    const deadlineAt = this.#deps.clock.now() + timeoutMs;
     const call = new Call(this.#onExpired, asked, reply, remote, deadlineAt);
-    call.deadlineKey = this.#host.deadlines.add(call, timeoutMs);
+    call.deadlineKey = this.#deps.deadlines.add(call, timeoutMs);
     this.#waiting.add(call);
     return call;
   }
 
   /** Performs or forwards a waiting call, if there is a node that can do it. */
   #dispatch(call: Call): void {
-    const { role, leader, id } = this.#host.node;
+    const { role, leader, id } = this.#deps.node;
     if (role === "leader" || this.#anyones.has(call.method)) this.#perform(call);
     else if (!call.remote) this.#forward(call);
     else {
@@ -227,7 +227,7 @@ export class Calls {
       this.#settle(call, new RaftError("unknown_message", `there is no method ${call.method}`));
       return;
     }
-    const timeoutMs = Math.max(1, Math.ceil(call.deadlineAt - this.#host.clock.now()));
+    const timeoutMs = Math.max(1, Math.ceil(call.deadlineAt - this.#deps.clock.now()));
     const place: Call["place"] = { kind: "performed", performance: undefined };
     this.#leave(call);
     call.place = place;
@@ -243,18 +243,18 @@ export class Calls {
   }
 
   #forward(call: Call): void {
-    const { leader } = this.#host.node;
-    const leftMs = call.deadlineAt - this.#host.clock.now();
+    const { leader } = this.#deps.node;
+    const leftMs = call.deadlineAt - this.#deps.clock.now();
     if (leader === none || leftMs <= 0) {
       this.#wait(call);
       return;
     }
-    const requestId = this.#host.forwarding.newRequestId();
+    const requestId = this.#deps.forwarding.newRequestId();
     const { method, payload } = call;
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
     const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, 250));
     const chunks = encodeFrame("call", encodeCall({ requestId, method, payload, timeoutMs }));
-    if (!this.#host.send(leader, chunks)) {
+    if (!this.#deps.send(leader, chunks)) {
       this.#wait(call);
       return;
     }
@@ -279,9 +279,9 @@ export class Calls {
   #wait(call: Call): void {
     call.place = { kind: "waiting" };
     this.#waiting.add(call);
-    this.#retry ??= this.#host.clock.setTimer(this.#host.retryMs, () => {
+    this.#retry ??= this.#deps.clock.setTimer(this.#deps.retryMs, () => {
       this.#retry = undefined;
-      this.#host.resume(() => this.retry());
+      this.#deps.resume(() => this.retry());
     });
     routinely(this.#retry, retrying);
   }
@@ -290,7 +290,7 @@ export class Calls {
     if (call.place.kind === "settled") return;
     this.#leave(call);
     call.place = { kind: "settled" };
-    this.#host.deadlines.remove(call.deadlineKey);
+    this.#deps.deadlines.remove(call.deadlineKey);
     call.unlisten?.();
     call.reply(result);
   }

@@ -2,7 +2,7 @@ import { type NodeId, none, RaftError } from "@quorate/core";
 import { type Call, type CallResult, encodeCall, encodeFrame } from "@quorate/wire";
 import type { InnerCompanion, InnerHost } from "../api/companion.ts";
 import type { CallReply } from "./call.ts";
-import { type CallsHost, encodeReply } from "./calls.ts";
+import { type CallsDeps, encodeReply } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
 
 type Linked<Query, Answer> = Omit<InnerCompanion<Query, Answer>, "isCalm">;
@@ -15,24 +15,24 @@ const questionCountMax = 256;
  * that does not answer takes no room from those, and does not hold up a leader that is closing.
  */
 export class CompanionLink<Query, Answer> {
-  readonly #host: CallsHost;
+  readonly #deps: CallsDeps;
   readonly #method: number;
   readonly #companion: Linked<Query, Answer> | undefined;
   readonly #asked = new Map<NodeId, Map<RequestId, CallReply>>();
   #isRunning = false;
 
   /** Its questions are calls of `method`. */
-  constructor(method: number, companion: Linked<Query, Answer> | undefined, host: CallsHost) {
+  constructor(method: number, companion: Linked<Query, Answer> | undefined, deps: CallsDeps) {
     this.#method = method;
     this.#companion = companion;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   start(given: Omit<InnerHost<Query, Answer>, "node" | "ask">): void {
     this.#isRunning = true;
     this.#companion?.start({
       ...given,
-      node: this.#host.node,
+      node: this.#deps.node,
       ask: (to, request, timeoutMs) =>
         new Promise((resolve, reject) => {
           this.#ask(to, request, timeoutMs, (result) => {
@@ -54,7 +54,7 @@ export class CompanionLink<Query, Answer> {
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     if (this.#companion?.checkVoter === undefined) return undefined;
     // Before it has taken entries, it may not know its leader, and would refuse the question of a stranger.
-    const { progress } = this.#host.node.status();
+    const { progress } = this.#deps.node.status();
     const follows = progress.some((peer) => peer.id === id && peer.matchIndex > none);
     return this.#isRunning && follows ? this.#companion.checkVoter(id) : "wait";
   }
@@ -62,8 +62,8 @@ export class CompanionLink<Query, Answer> {
   /** A call arrived from `peer`. Returns whether it is one of these questions. A duplicate is ignored. */
   onCall(peer: NodeId, { requestId, method, payload }: Call): boolean {
     if (method !== this.#method) return false;
-    if (!this.#host.forwarding.isNew(peer, requestId)) return true;
-    this.#answer(payload, (result) => this.#host.send(peer, encodeReply(requestId, result)));
+    if (!this.#deps.forwarding.isNew(peer, requestId)) return true;
+    this.#answer(payload, (result) => this.#deps.send(peer, encodeReply(requestId, result)));
     return true;
   }
 
@@ -90,7 +90,7 @@ export class CompanionLink<Query, Answer> {
   }
 
   #ask(to: NodeId, payload: Uint8Array, timeoutMs: number, reply: CallReply): void {
-    const { node, deadlines, forwarding } = this.#host;
+    const { node, deadlines, forwarding } = this.#deps;
     if (!this.#isRunning) throw new RaftError("closed", "the replica is closed");
     const asked = this.#asked.get(to) ?? new Map<RequestId, CallReply>();
     if (asked.size >= questionCountMax) {
@@ -110,16 +110,16 @@ export class CompanionLink<Query, Answer> {
     };
     this.#asked.set(to, asked.set(requestId, settle));
     if (to === node.id) this.#answer(payload, settle);
-    else if (!this.#host.send(to, encodeFrame("call", call))) {
+    else if (!this.#deps.send(to, encodeFrame("call", call))) {
       settle(new RaftError("unavailable", `node ${to} is not connected`));
     }
   }
 
   #answer(request: Uint8Array, reply: CallReply): void {
-    const { id } = this.#host.node;
+    const { id } = this.#deps.node;
     const tell = (result: unknown): void => {
       if (!this.#isRunning) return;
-      this.#host.resume(() => {
+      this.#deps.resume(() => {
         if (result instanceof Uint8Array || result instanceof RaftError) reply(result);
         else throw result;
       });

@@ -2,7 +2,7 @@ import type { RaftError } from "@quorate/core";
 import type { Proposal } from "./proposal.ts";
 
 /** What held commands wait for, and where they go. */
-export interface HeldProposalsHost {
+export interface HeldProposalsDeps {
   /** Whether `command` is accepted however little memory there is. */
   frees(command: Uint8Array): boolean;
   /** Tries to hand `proposal` over. It is deleted here unless it has to go on waiting. */
@@ -28,14 +28,14 @@ const marginMsMax = 1000;
  * Each stops waiting before its deadline, so that its caller learns that it had no effect, and why.
  */
 export class HeldProposals {
-  readonly #host: HeldProposalsHost;
+  readonly #deps: HeldProposalsDeps;
   readonly #holds = new Map<Proposal, Hold>();
   #bytes = 0;
   /** The first one, while it is being dispatched. */
   #first: Proposal | undefined;
 
-  constructor(host: HeldProposalsHost) {
-    this.#host = host;
+  constructor(deps: HeldProposalsDeps) {
+    this.#deps = deps;
   }
 
   get count(): number {
@@ -56,7 +56,7 @@ export class HeldProposals {
   add(proposal: Proposal, now: number): void {
     if (this.#holds.has(proposal)) return;
     const leftMs = proposal.deadlineAt - now;
-    const frees = this.#host.frees(proposal.command);
+    const frees = this.#deps.frees(proposal.command);
     const marginMs = frees ? leftMs / 2 : Math.min(leftMs / 4, marginMsMax);
     this.#holds.set(proposal, { endsAt: proposal.deadlineAt - marginMs, frees });
     this.#bytes += proposal.command.length;
@@ -87,7 +87,7 @@ export class HeldProposals {
       if (!isBlocked && proposal.deadlineAt > now) this.#dispatch(proposal);
       if (this.#holds.has(proposal)) {
         if (urgent === undefined && endsAt > now) isBlocked = true;
-        else this.#host.refuse(proposal, (delay ??= this.#host.delay()));
+        else this.#deps.refuse(proposal, (delay ??= this.#deps.delay()));
       }
       if (proposal === urgent) urgent = undefined;
     }
@@ -95,7 +95,7 @@ export class HeldProposals {
 
   #dispatch(proposal: Proposal): void {
     this.#first = proposal;
-    this.#host.dispatch(proposal);
+    this.#deps.dispatch(proposal);
     this.#first = undefined;
   }
 }

@@ -11,7 +11,7 @@ export interface MemoryGuardOptions extends CompleteMemoryOptions {
 }
 
 /** What is in memory, and what is on disk of it. */
-export interface MemoryGuardHost {
+export interface MemoryGuardDeps {
   readonly node: Pick<RaftNode, "firstIndex" | "lastIndex">;
   readonly store: Pick<SnapshotStore, "newest">;
 }
@@ -51,7 +51,7 @@ const behindShare = 1 / 8;
  */
 export class MemoryGuard {
   readonly #options: MemoryGuardOptions;
-  readonly #host: MemoryGuardHost;
+  readonly #deps: MemoryGuardDeps;
   readonly #parts: InstrumentedParts;
   #stateBytes = 0;
   #logBytes = 0;
@@ -66,9 +66,9 @@ export class MemoryGuard {
   /** Whether there was no memory for a command since the last tick. */
   #wasShort = false;
 
-  constructor(options: MemoryGuardOptions, host: MemoryGuardHost, parts: InstrumentedParts) {
+  constructor(options: MemoryGuardOptions, deps: MemoryGuardDeps, parts: InstrumentedParts) {
     this.#options = options;
-    this.#host = host;
+    this.#deps = deps;
     this.#parts = parts;
   }
 
@@ -92,8 +92,8 @@ export class MemoryGuard {
   get isBehind(): boolean {
     if (this.#parts.snapshotter.progress === undefined) return false;
     const { memoryBytesMax, logCountMax = Infinity } = this.#options;
-    const index = this.#host.store.newest?.snapshot.index ?? none;
-    if (this.#host.node.lastIndex - index > logCountMax) return true;
+    const index = this.#deps.store.newest?.snapshot.index ?? none;
+    if (this.#deps.node.lastIndex - index > logCountMax) return true;
     return (
       this.#stateBytes + this.#logBytes > memoryBytesMax &&
       this.#logBytesAfter(index) > memoryBytesMax * behindShare
@@ -122,7 +122,7 @@ export class MemoryGuard {
 
   /** Notes how much is in memory. Call this when entries were applied. */
   measure(): void {
-    this.#logBytes = this.#logBytesAfter(this.#host.node.firstIndex - 1);
+    this.#logBytes = this.#logBytesAfter(this.#deps.node.firstIndex - 1);
     this.#stateBytes = this.#sizeOfState();
     this.#measureReserve();
     this.#options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
@@ -192,7 +192,7 @@ export class MemoryGuard {
   }
 
   #isLogLong(): boolean {
-    const { firstIndex, lastIndex } = this.#host.node;
+    const { firstIndex, lastIndex } = this.#deps.node;
     const { logCountMax = Infinity } = this.#options;
     return lastIndex + 1 - firstIndex + this.#reservedCount >= logCountMax;
   }
@@ -203,7 +203,7 @@ export class MemoryGuard {
   }
 
   #logBytesAfter(index: LogIndex): number {
-    const count = this.#host.node.lastIndex - index;
+    const count = this.#deps.node.lastIndex - index;
     return this.#parts.snapshotter.bytesAfter(index) + count * entryMemoryBytes;
   }
 
@@ -222,7 +222,7 @@ export class MemoryGuard {
     // This solves reserved = (1 - done) * (taken + reserved) / 2, as a multiple of what is taken.
     const ratio = (1 - done) / (1 + done);
     this.#reservedBytes = ratio * 2 * this.#logBytesAfter(progress.index);
-    this.#reservedCount = ratio * (this.#host.node.lastIndex - progress.index);
+    this.#reservedCount = ratio * (this.#deps.node.lastIndex - progress.index);
   }
 
   #sizeOfState(): number {
@@ -234,7 +234,7 @@ export class MemoryGuard {
 
   /** The size of the latest snapshot and the commands since. */
   #sizeOfSnapshotAndLog(): number {
-    const { newest } = this.#host.store;
+    const { newest } = this.#deps.store;
     const laterBytes = this.#parts.snapshotter.bytesAfter(newest?.snapshot.index ?? none);
     return (newest?.contentBytes ?? 0) + laterBytes;
   }

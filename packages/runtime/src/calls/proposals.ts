@@ -40,7 +40,7 @@ export interface ProposalLimits {
 }
 
 /** What the table of proposals works with. */
-export interface ProposalsHost {
+export interface ProposalsDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
@@ -84,7 +84,7 @@ export class Proposals {
     notApplied: 0,
     unknown: 0,
   };
-  readonly #host: ProposalsHost;
+  readonly #deps: ProposalsDeps;
   readonly #limits: ProposalLimits;
   #count = 0;
   #bytes = 0;
@@ -100,19 +100,19 @@ export class Proposals {
   #retry: Timer | undefined;
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
-    const { memory, node } = this.#host;
+    const { memory, node } = this.#deps;
     if (this.#held.delete(proposal)) this.#settle(proposal, memory.delay());
-    else this.#settle(proposal, expiryOf(proposal, node, this.#host.refusal()));
+    else this.#settle(proposal, expiryOf(proposal, node, this.#deps.refusal()));
   };
 
-  constructor(limits: ProposalLimits, host: ProposalsHost) {
-    this.#host = host;
+  constructor(limits: ProposalLimits, deps: ProposalsDeps) {
+    this.#deps = deps;
     this.#limits = limits;
-    this.#writer = new RunWriter(host.runs);
+    this.#writer = new RunWriter(deps.runs);
     this.#held = new HeldProposals({
-      frees: (command) => host.memory.frees(command),
+      frees: (command) => deps.memory.frees(command),
       dispatch: (proposal) => this.#dispatch(proposal),
-      delay: () => host.memory.delay(),
+      delay: () => deps.memory.delay(),
       refuse: (proposal, error) => this.#settle(proposal, error),
     });
   }
@@ -150,16 +150,16 @@ export class Proposals {
 
   /** Lets the time of the latest commands run. Call this at the end of a turn that woke the core. */
   startDeadline(): void {
-    this.#deadline?.start(this.#host.clock);
+    this.#deadline?.start(this.#deps.clock);
     this.#deadline = undefined;
   }
 
   /** Retries commands that wait for memory, or for a leader: one may now be known. */
   retry(): void {
-    const now = this.#host.clock.now();
+    const now = this.#deps.clock.now();
     this.#held.retry(now);
     if (this.#held.count > 0) this.#retrySoon();
-    if (this.#host.node.leader === none) return;
+    if (this.#deps.node.leader === none) return;
     for (const proposal of this.#waiting) {
       // Deadlines are noticed late, and a command that can no longer meet its own must not hold up others.
       if (proposal.deadlineAt <= now) this.#onExpired(proposal);
@@ -254,7 +254,7 @@ export class Proposals {
     if (this.#deadline?.join(proposal, timeoutMs) !== true) {
       this.startDeadline();
       this.#deadline = new SharedDeadline(
-        this.#host.deadlines,
+        this.#deps.deadlines,
         timeoutMs,
         this.#onExpired,
         proposal,
@@ -263,13 +263,13 @@ export class Proposals {
     proposal.deadline = this.#deadline;
     this.#count++;
     this.#bytes += own.length;
-    this.#host.monitor?.accepted(proposal);
+    this.#deps.monitor?.accepted(proposal);
     return proposal;
   }
 
   /** A copy of `command` for the next entry, or the reason why it cannot be copied. */
   #copy(command: Uint8Array): Uint8Array | RaftError {
-    const { term, lastIndex } = this.#host.node;
+    const { term, lastIndex } = this.#deps.node;
     try {
       return this.#writer.copy(command, term, lastIndex + 1);
     } catch (cause) {
@@ -280,7 +280,7 @@ export class Proposals {
   /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
   #listen(proposal: Proposal, signal: AbortSignalLike): boolean {
     const unlisten = listen(signal, () =>
-      this.#host.resume(() => this.#settle(proposal, abortOf(proposal, signal.reason))),
+      this.#deps.resume(() => this.#settle(proposal, abortOf(proposal, signal.reason))),
     );
     if (unlisten instanceof RaftError) {
       this.#settle(proposal, unlisten);
@@ -292,7 +292,7 @@ export class Proposals {
 
   #refusal(command: Uint8Array): RaftError | undefined {
     const { proposalCountMax, proposalBytesMax, commandBytesMax } = this.#limits;
-    const problem = this.#host.refusalOf(command);
+    const problem = this.#deps.refusalOf(command);
     if (problem !== undefined) return problem;
     if (command.length > commandBytesMax) {
       return new RaftError(
@@ -302,15 +302,15 @@ export class Proposals {
     }
     const isTooMany = this.#count >= proposalCountMax;
     const isTooMuch = this.#count > 0 && this.#bytes + command.length > proposalBytesMax;
-    if (!isTooMany && !isTooMuch) return this.#host.refusal();
-    if (this.#held.count > 0) return this.#host.memory.delay();
+    if (!isTooMany && !isTooMuch) return this.#deps.refusal();
+    if (this.#held.count > 0) return this.#deps.memory.delay();
     const amount = isTooMany ? this.#count : `${this.#bytes} bytes of`;
     return new RaftError("busy", `${amount} proposals are pending`);
   }
 
   /** Hands over a waiting command, if it can. Returns false if there is no node to accept any. */
   #dispatch(proposal: Proposal): boolean {
-    const refusal = this.#host.refusal();
+    const refusal = this.#deps.refusal();
     if (refusal === undefined) return this.#handOver(proposal);
     this.#settle(proposal, refusal);
     return true;
@@ -318,8 +318,8 @@ export class Proposals {
 
   /** The same, if this replica is known to accept commands now. */
   #handOver(proposal: Proposal): boolean {
-    const isLeader = this.#host.node.role === "leader";
-    const refusal = isLeader || !proposal.remote ? this.#host.check?.(proposal.command) : undefined;
+    const isLeader = this.#deps.node.role === "leader";
+    const refusal = isLeader || !proposal.remote ? this.#deps.check?.(proposal.command) : undefined;
     if (refusal === "wait") {
       this.#wait(proposal);
       return true;
@@ -329,21 +329,21 @@ export class Proposals {
       return true;
     }
     if (isLeader) {
-      if (!this.#host.isBootstrapping()) return this.#propose(proposal);
+      if (!this.#deps.isBootstrapping()) return this.#propose(proposal);
       this.#wait(proposal);
       return false;
     }
     if (!proposal.remote) return this.#forward(proposal);
-    const { leader, id } = this.#host.node;
+    const { leader, id } = this.#deps.node;
     this.#settle(proposal, new RaftError("not_leader", `node ${id} is not the leader`, { leader }));
     return true;
   }
 
   #propose(proposal: Proposal): boolean {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     const refusal = this.#held.isAheadOf(proposal)
       ? "wait"
-      : this.#host.memory.check(proposal.command, this.#bytes, this.#held.bytesBeside(proposal));
+      : this.#deps.memory.check(proposal.command, this.#bytes, this.#held.bytesBeside(proposal));
     if (refusal !== undefined) {
       if (refusal === "wait") this.#hold(proposal);
       else this.#settle(proposal, refusal);
@@ -368,7 +368,7 @@ export class Proposals {
   }
 
   #onAppended(proposal: Proposal, index: LogIndex): void {
-    const { term } = this.#host.node;
+    const { term } = this.#deps.node;
     // Before the first command of a term, the log may have lost some of earlier terms.
     const lost = this.#inLog.term === term ? undefined : this.#proposed.takeFrom(index);
     if (lost !== undefined) this.#inLog = { kind: "proposed", term };
@@ -377,8 +377,8 @@ export class Proposals {
     proposal.place = this.#inLog;
     proposal.index = index;
     this.#proposed.push(proposal);
-    this.#host.monitor?.proposed(proposal, index);
-    this.#host.wake();
+    this.#deps.monitor?.proposed(proposal, index);
+    this.#deps.wake();
     if (lost === undefined) return;
     for (const replaced of lost) {
       // Its entry may survive in another log.
@@ -389,12 +389,12 @@ export class Proposals {
 
   #forward(proposal: Proposal): boolean {
     this.startDeadline();
-    const { leader } = this.#host.node;
-    const timeoutMs = Math.ceil(proposal.deadlineAt - this.#host.clock.now());
+    const { leader } = this.#deps.node;
+    const timeoutMs = Math.ceil(proposal.deadlineAt - this.#deps.clock.now());
     const requestId =
       leader === none || timeoutMs < 1
         ? none
-        : this.#host.forward(leader, proposal.command, timeoutMs);
+        : this.#deps.forward(leader, proposal.command, timeoutMs);
     if (requestId === none) {
       this.#wait(proposal);
       return false;
@@ -418,14 +418,14 @@ export class Proposals {
   #hold(proposal: Proposal): void {
     this.startDeadline();
     this.#waiting.delete(proposal);
-    this.#held.add(proposal, this.#host.clock.now());
+    this.#held.add(proposal, this.#deps.clock.now());
     this.#retrySoon();
   }
 
   #retrySoon(): void {
-    this.#retry ??= this.#host.clock.setTimer(this.#limits.retryMs, () => {
+    this.#retry ??= this.#deps.clock.setTimer(this.#limits.retryMs, () => {
       this.#retry = undefined;
-      this.#host.resume(() => this.retry());
+      this.#deps.resume(() => this.retry());
     });
     routinely(this.#retry, retrying);
   }
@@ -437,7 +437,7 @@ export class Proposals {
     this.#count--;
     this.#bytes -= proposal.command.length;
     proposal.deadline?.leave();
-    this.#host.monitor?.settled(proposal, !(result instanceof RaftError));
+    this.#deps.monitor?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
     if (!proposal.remote) this.#tally(result);
     if (result instanceof RaftError) proposal.reject(result);

@@ -26,7 +26,7 @@ export interface ReadLimits extends LeaseTerms {
 }
 
 /** What the table of reads works with. */
-export interface ReadsHost<Query, Answer> {
+export interface ReadsDeps<Query, Answer> {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
@@ -115,7 +115,7 @@ interface PendingReadIndex<Query, Answer> {
 export class Reads<Query, Answer> {
   /** The outcomes of reads that have settled, or were refused. */
   readonly outcomes: { answered: number; failed: number } = { answered: 0, failed: 0 };
-  readonly #host: ReadsHost<Query, Answer>;
+  readonly #deps: ReadsDeps<Query, Answer>;
   readonly #limits: ReadLimits;
   readonly #cache: ReadIndexCache;
   /** How old evidence may be before another leader is possible; without leases, no age is young enough. */
@@ -127,10 +127,10 @@ export class Reads<Query, Answer> {
   #renews = false;
   #retry: Timer | undefined;
 
-  constructor(limits: ReadLimits, host: ReadsHost<Query, Answer>) {
-    this.#host = host;
+  constructor(limits: ReadLimits, deps: ReadsDeps<Query, Answer>) {
+    this.#deps = deps;
     this.#limits = limits;
-    this.#cache = new ReadIndexCache(host.clock, clockTrustOf(limits));
+    this.#cache = new ReadIndexCache(deps.clock, clockTrustOf(limits));
     this.#leaseMs = limits.leaseReads ? leaseMsOf(limits) : 0;
   }
 
@@ -161,7 +161,7 @@ export class Reads<Query, Answer> {
       }
       const read = new Read(this, query, demand.atLeast, resolve, reject);
       this.#pending.add(read);
-      read.deadlineKey = this.#host.deadlines.add(read, timeoutMs);
+      read.deadlineKey = this.#deps.deadlines.add(read, timeoutMs);
       if (options.signal !== undefined) this.#listen(read, options.signal);
       if (!read.isSettled) this.#begin(read, demand);
     });
@@ -174,7 +174,7 @@ export class Reads<Query, Answer> {
   request(): void {
     if (this.#retry !== undefined || (this.#arrived.size === 0 && !this.#renews)) return;
     this.#renews = false;
-    const { node } = this.#host;
+    const { node } = this.#deps;
     // Taken before the core is asked, and therefore before anything is sent.
     const began = this.#cache.moment();
     let readId: ReadId;
@@ -216,7 +216,7 @@ export class Reads<Query, Answer> {
   retry(): void {
     this.#retry?.cancel();
     this.#retry = undefined;
-    if (this.#arrived.size > 0) this.#host.wake();
+    if (this.#arrived.size > 0) this.#deps.wake();
   }
 
   /** Settles everything with `error`. */
@@ -241,8 +241,8 @@ export class Reads<Query, Answer> {
     this.#pending.delete(read);
     this.#arrived.delete(read);
     this.#asked.get(read.readId)?.reads.delete(read);
-    this.#host.applyQueue.forget(read);
-    this.#host.deadlines.remove(read.deadlineKey);
+    this.#deps.applyQueue.forget(read);
+    this.#deps.deadlines.remove(read.deadlineKey);
     read.unlisten?.();
     return true;
   }
@@ -260,7 +260,7 @@ export class Reads<Query, Answer> {
         }
         read.leaseTerm = term;
         // Everything acknowledged so far: no other node can have acknowledged anything.
-        this.#answer(read, this.#host.node.commitIndex);
+        this.#answer(read, this.#deps.node.commitIndex);
         break;
       }
       case "local": {
@@ -281,12 +281,12 @@ export class Reads<Query, Answer> {
    * The term in which this node certainly is the leader, and the only one to acknowledge writes, or `none`.
    */
   #leaseTerm(): Term {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (node.role !== "leader") return none;
     const fact = this.#cache.newest();
     // It was confirmed in this very term, so something is committed in it (§8).
     if (fact === undefined || fact.term !== node.term || fact.ageMs >= this.#leaseMs) return none;
-    if (this.#host.hasTransferred()) return none;
+    if (this.#deps.hasTransferred()) return none;
     this.#renewAfter(fact.ageMs, this.#leaseMs);
     return fact.term;
   }
@@ -306,24 +306,24 @@ export class Reads<Query, Answer> {
   #renewAfter(ageMs: number, ageMsMax: number): void {
     if (this.#renews || 2 * ageMs < ageMsMax || this.#asked.size > 0) return;
     this.#renews = true;
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   /** Adds `read` to the next request. */
   #arrive(read: Read<Query, Answer>): void {
     this.#arrived.add(read);
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   /** Answers `read` once `index` is applied, which may already be the case. */
   #answer(read: Read<Query, Answer>, index: LogIndex): void {
     this.#await(read, index);
-    this.#host.resume(() => this.#host.applyQueue.run());
+    this.#deps.resume(() => this.#deps.applyQueue.run());
   }
 
   #await(read: Read<Query, Answer>, index: LogIndex): void {
     read.readIndex = Math.max(read.readIndex, index);
-    this.#host.applyQueue.ask(read);
+    this.#deps.applyQueue.ask(read);
   }
 
   #listen(read: Read<Query, Answer>, signal: AbortSignalLike): void {
@@ -335,9 +335,9 @@ export class Reads<Query, Answer> {
   }
 
   #backOff(): void {
-    this.#retry ??= this.#host.clock.setTimer(this.#limits.retryMs, () => {
+    this.#retry ??= this.#deps.clock.setTimer(this.#limits.retryMs, () => {
       this.#retry = undefined;
-      this.#host.resume(() => this.#host.wake());
+      this.#deps.resume(() => this.#deps.wake());
     });
     routinely(this.#retry, retrying);
   }

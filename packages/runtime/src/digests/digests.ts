@@ -44,7 +44,7 @@ export interface DigestsOptions extends Required<DigestOptions> {
 }
 
 /** What the digests of a replica work with. */
-export interface DigestsHost {
+export interface DigestsDeps {
   readonly node: RaftNode;
   readonly events: Pick<Events, "emit">;
   readonly forwarding: Pick<Forwarding, "newRequestId">;
@@ -86,7 +86,7 @@ export class Digests {
   readonly #options: DigestsOptions;
   /** The interval of comparison: see `nextDigestIndex`; 0 for none. */
   readonly #everyCount: number;
-  readonly #host: DigestsHost;
+  readonly #deps: DigestsDeps;
   /**
    * The latest digests of this replica, ascending. They are of its current state: after a restore, the list
    * starts again.
@@ -101,10 +101,10 @@ export class Digests {
   #wasRestored = false;
   #isStopped = false;
 
-  constructor(options: DigestsOptions, host: DigestsHost) {
+  constructor(options: DigestsOptions, deps: DigestsDeps) {
     this.#options = options;
     this.#everyCount = digestEveryCountOf(options);
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** Which members are known to agree; undefined as long as this replica has no digest. */
@@ -140,7 +140,7 @@ export class Digests {
 
   /** Apart from its caller, which would otherwise allocate the scope of these closures for every batch. */
   #takeSoon(index: LogIndex, term: Term): void {
-    this.#host.interrupt({ run: () => this.#take(index, term), onStopped: () => {} });
+    this.#deps.interrupt({ run: () => this.#take(index, term), onStopped: () => {} });
   }
 
   /**
@@ -178,14 +178,14 @@ export class Digests {
   }
 
   #others(): readonly NodeId[] {
-    const { id, confState } = this.#host.node;
+    const { id, confState } = this.#deps.node;
     return membersOf(confState).filter((member) => member !== id);
   }
 
   /** Runs between applies: gets the digest from the state machine. */
   #take(index: LogIndex, term: Term): void | Promise<void> {
     const { stateMachine } = this.#options;
-    const { loop } = this.#host;
+    const { loop } = this.#deps;
     if (this.#isStopped) return;
     let digest: unknown;
     try {
@@ -222,7 +222,7 @@ export class Digests {
   #tell(members: readonly NodeId[]): void {
     const payload = encodeDigests(this.#own);
     for (const member of members) {
-      const requestId = this.#host.forwarding.newRequestId();
+      const requestId = this.#deps.forwarding.newRequestId();
       const call = {
         requestId,
         method: methods.tellDigests,
@@ -236,7 +236,7 @@ export class Digests {
 
   #check(own: OwnDigest): void {
     if (this.#isStopped) return;
-    const { node, events } = this.#host;
+    const { node, events } = this.#deps;
     const { index, term } = own;
     const known = new Map([[node.id, own.text]]);
     for (const id of this.#others()) {
@@ -258,7 +258,7 @@ export class Digests {
   #stopServing({ index, term }: StateDigest, known: ReadonlyMap<NodeId, string>): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    const { node, loop } = this.#host;
+    const { node, loop } = this.#deps;
     const others = [...known].filter(([id]) => id !== node.id);
     const theirs = others.map(([id, digest]) => `node ${id} has ${digest}`).join(", ");
     const detail =
@@ -280,7 +280,7 @@ export class Digests {
   }
 
   #fail(error: unknown): void {
-    if (!this.#isStopped) this.#host.loop.fail(failureOf("state_machine_failed", error));
+    if (!this.#isStopped) this.#deps.loop.fail(failureOf("state_machine_failed", error));
   }
 }
 

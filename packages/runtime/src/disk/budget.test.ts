@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { DiskBudget, type DiskBudgetHost } from "./budget.ts";
+import { DiskBudget, type DiskBudgetDeps } from "./budget.ts";
 
 const mebi = 1024 * 1024;
 
@@ -16,7 +16,7 @@ interface Sizes {
 async function planFor({ free, state, log, reserve: reserved, written }: Sizes): Promise<object> {
   let segment = 0;
   const reserve = { looseBytes: reserved * mebi, limitBytes: Infinity, shrink: async () => {} };
-  const host: DiskBudgetHost = {
+  const deps: DiskBudgetDeps = {
     log: { bytes: log * mebi, limitSegments: (bytes) => (segment = bytes / mebi) },
     store: {
       newest: { contentBytes: state * mebi },
@@ -28,7 +28,7 @@ async function planFor({ free, state, log, reserve: reserved, written }: Sizes):
     isBusy: () => written !== undefined,
     growthBytes: () => log * mebi,
   };
-  const budget = new DiskBudget(host);
+  const budget = new DiskBudget(deps);
   await budget.update();
   const { isStale, isTight, isSpent } = budget;
   expect(isStale).toBe(false);

@@ -1,7 +1,7 @@
 import type { Reserve, SnapshotStore, StoredSnapshot, Wal } from "@quorate/wal";
 
 /** What shares a disk. */
-export interface DiskBudgetHost {
+export interface DiskBudgetDeps {
   readonly log: Pick<Wal, "bytes" | "limitSegments">;
   readonly store: Pick<SnapshotStore, "bytes" | "unfinishedBytes"> & {
     readonly newest: Pick<StoredSnapshot, "contentBytes"> | undefined;
@@ -33,7 +33,7 @@ const roomyBytes = 1024 * 1024 * 1024;
  * The free space is only a hint: if it is wrong, or others take it, `DiskGuard` finds the disk full.
  */
 export class DiskBudget {
-  readonly #host: DiskBudgetHost;
+  readonly #deps: DiskBudgetDeps;
   /** What the last update was based on. */
   #seen = { logBytes: 0, storedBytes: 0, writtenBytes: 0, isBusy: false };
   /** How long the next snapshot may be; while one is being taken, that one. */
@@ -44,19 +44,19 @@ export class DiskBudget {
   #isSpent = false;
   #isRoomy = false;
 
-  constructor(host: DiskBudgetHost) {
-    this.#host = host;
+  constructor(deps: DiskBudgetDeps) {
+    this.#deps = deps;
   }
 
   /** Whether files have come or gone since the last update, or a snapshot has begun, advanced or ended. */
   get isStale(): boolean {
-    const { log, store } = this.#host;
+    const { log, store } = this.#deps;
     const { logBytes, storedBytes, writtenBytes, isBusy } = this.#seen;
     return (
       log.bytes !== logBytes ||
       store.bytes !== storedBytes ||
       (isBusy && store.unfinishedBytes - writtenBytes >= aheadBytes / 4) ||
-      this.#host.isBusy() !== isBusy
+      this.#deps.isBusy() !== isBusy
     );
   }
 
@@ -67,7 +67,7 @@ export class DiskBudget {
 
   /** Whether the snapshot that is due, or being taken, may need all the room that is left. */
   get isSpent(): boolean {
-    return this.#isSpent && (this.#isTight || this.#host.isBusy());
+    return this.#isSpent && (this.#isTight || this.#deps.isBusy());
   }
 
   /** Whether the disk is known to be far from full. */
@@ -82,21 +82,21 @@ export class DiskBudget {
 
   /** The log is being compacted: even if that fails, it is not tight again before its length has changed. */
   onCompacting(): void {
-    this.#triedBytes = this.#host.log.bytes;
+    this.#triedBytes = this.#deps.log.bytes;
     this.#isTight = false;
   }
 
   /** Asks the disk, and sets the limits of segments and the reserve. Rejects like `Reserve.shrink`. */
   async update(): Promise<void> {
-    const { log, store, reserve } = this.#host;
-    const isBusy = this.#host.isBusy();
+    const { log, store, reserve } = this.#deps;
+    const isBusy = this.#deps.isBusy();
     const stateBytes = store.newest?.contentBytes ?? 0;
     if (!isBusy || !this.#seen.isBusy || store.bytes !== this.#seen.storedBytes) {
-      this.#snapshotBytes = stateBytes + this.#host.growthBytes();
+      this.#snapshotBytes = stateBytes + this.#deps.growthBytes();
     }
     const writtenBytes = store.unfinishedBytes;
     this.#seen = { logBytes: log.bytes, storedBytes: store.bytes, writtenBytes, isBusy };
-    const freeBytes = await this.#host.freeBytes().catch(() => Infinity);
+    const freeBytes = await this.#deps.freeBytes().catch(() => Infinity);
     const room = freeBytes + reserve.looseBytes;
     const usable = room * (1 - marginShare);
     // Neither the reserve nor a write gives way to a snapshot that will not fit anyway.

@@ -6,10 +6,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { growingOptions, walOptions } from "../../../wal/test/harness.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { DiskBudget } from "./budget.ts";
-import { DiskGuard, type DiskGuardHost } from "./guard.ts";
+import { DiskGuard, type DiskGuardDeps } from "./guard.ts";
 
 /** A node that is alone, and writes a snapshot that never ends. */
-function hostOf(log: Wal, reserve: Reserve): DiskGuardHost {
+function hostOf(log: Wal, reserve: Reserve): DiskGuardDeps {
   return {
     log,
     reserve,
@@ -94,7 +94,7 @@ test.each([1999, 2000])(
 );
 
 /** A guard whose log has just outgrown the reserve, on a disk that reports `freeBytes`. */
-async function outgrown(disk: MemoryDisk, freeBytes: number, host: Partial<DiskGuardHost> = {}) {
+async function outgrown(disk: MemoryDisk, freeBytes: number, deps: Partial<DiskGuardDeps> = {}) {
   const { wal: log, reserve, snapshots: store } = await openWal(disk, growingOptions);
   const budget = new DiskBudget({
     log,
@@ -107,7 +107,7 @@ async function outgrown(disk: MemoryDisk, freeBytes: number, host: Partial<DiskG
   const clock = new ManualClock();
   const guard = new DiskGuard(
     { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
-    { ...hostOf(log, reserve), budget, isStoring: () => false, ...host },
+    { ...hostOf(log, reserve), budget, isStoring: () => false, ...deps },
   );
   onTestFinished(() => guard.stop().then(() => log.close()));
   const entries = [newEntry({ term: 1, index: 1 }, "command", new Uint8Array(1_200_000))];

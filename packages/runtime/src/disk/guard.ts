@@ -8,7 +8,7 @@ import { GrowthPause } from "./pause.ts";
 import { isSilent } from "./silence.ts";
 
 /** What managing disk space works with. */
-export interface DiskGuardHost {
+export interface DiskGuardDeps {
   readonly log: Pick<Wal, "isShortOfRoom" | "prepare">;
   readonly reserve: Reserve;
   /** Undefined if segments have a fixed length, or the disk does not say how much room it has. */
@@ -69,7 +69,7 @@ const graceCount = 2;
  * With a `DiskBudget`, the log is compacted before anything is refused, so only other things fill the disk.
  */
 export class DiskGuard {
-  readonly #host: DiskGuardHost;
+  readonly #deps: DiskGuardDeps;
   readonly #clock: Clock;
   readonly #retryMs: number;
   readonly #electionTimeoutTicks: Ticks;
@@ -93,23 +93,23 @@ export class DiskGuard {
   #isStopped = false;
   readonly #waitForSpace = (): Promise<void> => this.#untilRoom();
   readonly #afterAppend = (): void => {
-    const { log, reserve, budget } = this.#host;
+    const { log, reserve, budget } = this.#deps;
     const mayGrow = !this.#pause.isRunning && reserve.isOutgrown;
     const isDue = log.isShortOfRoom || mayGrow || budget?.needsAttention === true;
     if (this.#isFull || this.#isWaiting || isDue) {
-      this.#host.resume(() => this.#onAppended());
+      this.#deps.resume(() => this.#onAppended());
     }
   };
 
   /** A disk without its reserve counts as full. */
-  constructor(options: DiskGuardOptions, host: DiskGuardHost) {
-    this.#host = host;
+  constructor(options: DiskGuardOptions, deps: DiskGuardDeps) {
+    this.#deps = deps;
     this.#clock = options.clock;
     this.#retryMs = options.diskFullRetryMs;
     this.#electionTimeoutTicks = options.electionTimeoutTicks;
-    this.#pause = new GrowthPause(options.clock, () => host.resume(() => this.#keepRoom()));
-    this.#isFull = !host.reserve.isWhole;
-    host.reserve.onGivenUp = () => host.resume(() => this.#enter());
+    this.#pause = new GrowthPause(options.clock, () => deps.resume(() => this.#keepRoom()));
+    this.#isFull = !deps.reserve.isWhole;
+    deps.reserve.onGivenUp = () => deps.resume(() => this.#enter());
   }
 
   /** Whether proposals must be refused. */
@@ -119,8 +119,8 @@ export class DiskGuard {
 
   /** Whether this replica should leave leadership to others. */
   get givesWay(): boolean {
-    if (!this.#isFull || this.#host.isAlone()) return false;
-    return isSilent(this.#fullTicks, this.#electionTimeoutTicks, this.#host.isFeeding());
+    if (!this.#isFull || this.#deps.isAlone()) return false;
+    return isSilent(this.#fullTicks, this.#electionTimeoutTicks, this.#deps.isFeeding());
   }
 
   /**
@@ -129,7 +129,7 @@ export class DiskGuard {
    */
   get isAtRest(): boolean {
     if (!this.#isFull) return false;
-    return this.#isWaiting || (this.givesWay && !this.#host.isLoyal());
+    return this.#isWaiting || (this.givesWay && !this.#deps.isLoyal());
   }
 
   /** What there is no room for; undefined unless the disk is full. */
@@ -147,7 +147,7 @@ export class DiskGuard {
   /** Starts to act, and reports a disk that is already full. */
   start(): void {
     if (!this.#isFull || this.#isStopped) return;
-    this.#clock.defer(() => this.#host.resume(() => this.#host.onFull()));
+    this.#clock.defer(() => this.#deps.resume(() => this.#deps.onFull()));
     this.#armTimer();
   }
 
@@ -156,7 +156,7 @@ export class DiskGuard {
    * with `disk_full` if there is still no room.
    */
   append(append: Append): Promise<void> {
-    const mustWait = this.#host.budget?.isSpent === true && !this.#isFull;
+    const mustWait = this.#deps.budget?.isSpent === true && !this.#isFull;
     return mustWait
       ? this.#untilCompacted().then(() => this.#append(append))
       : this.#append(append);
@@ -190,15 +190,15 @@ export class DiskGuard {
     this.#timer?.cancel();
     this.#pause.cancel();
     this.#endWait?.();
-    await this.#host.reserve.close();
+    await this.#deps.reserve.close();
     await this.#working;
     if (this.#measuring !== undefined) await this.#measuring;
   }
 
   #append(append: Append): Promise<void> {
     // A snapshot may release the reserve at any moment, and a whole segment would take it away.
-    const makesDo = this.#host.log.isShortOfRoom && this.#host.isStoring();
-    return this.#host
+    const makesDo = this.#deps.log.isShortOfRoom && this.#deps.isStoring();
+    return this.#deps
       .append(append, { makesDo, untilRoom: this.#waitForSpace })
       .then(this.#afterAppend, (error: unknown) => this.#appendInNeed(append, error));
   }
@@ -206,7 +206,7 @@ export class DiskGuard {
   /** Leaves the rest of the disk to the next snapshot. If that takes long, the disk counts as full. */
   async #untilCompacted(): Promise<void> {
     if (this.#isStopped) return;
-    if (this.#host.isStoring()) this.#work(() => this.#relieve());
+    if (this.#deps.isStoring()) this.#work(() => this.#relieve());
     else this.#compactOrGrow();
     let timer: Timer | undefined;
     const isLate = await Promise.race([
@@ -222,15 +222,15 @@ export class DiskGuard {
   async #appendInNeed(append: Append, error: unknown): Promise<void> {
     if (!isDiskFull(error) || this.#isStopped) throw error;
     await this.#freeSpace();
-    await this.#host.append(append, { makesDo: true, untilRoom: this.#waitForSpace });
+    await this.#deps.append(append, { makesDo: true, untilRoom: this.#waitForSpace });
     this.#afterAppend();
   }
 
   /** Makes room for a write that waits. Resolves with whether the reserve was still there. */
   async #freeSpace(): Promise<boolean> {
     this.#isWaiting = true;
-    this.#host.resume(() => this.#enter());
-    const hasGiven = await this.#host.reserve.giveUp();
+    this.#deps.resume(() => this.#enter());
+    const hasGiven = await this.#deps.reserve.giveUp();
     await this.#working;
     // The log now takes from the reserve, and may leave too little of it for a later snapshot.
     await this.#compactInTime("all");
@@ -255,34 +255,34 @@ export class DiskGuard {
     if (this.#isStopped) return;
     this.#isWaiting = false;
     if (this.#isFull) this.#tryRecovery();
-    else if (this.#host.log.isShortOfRoom) this.#work(() => this.#relieve());
+    else if (this.#deps.log.isShortOfRoom) this.#work(() => this.#relieve());
     else this.#keepRoom();
   }
 
   /** Does what keeps the disk from becoming full. */
   #keepRoom(): void {
     if (this.#isStopped || this.#isFull) return;
-    if (this.#host.budget?.isStale === true || this.#measuring !== undefined) this.#measure();
+    if (this.#deps.budget?.isStale === true || this.#measuring !== undefined) this.#measure();
     else this.#compactOrGrow();
   }
 
   #compactOrGrow(): void {
-    const { reserve, budget } = this.#host;
+    const { reserve, budget } = this.#deps;
     if (budget?.isTight === true && !reserve.isOutgrown) this.#work(() => this.#relieve());
-    else if (!this.#host.isStoring()) this.#work(() => this.#growReserve());
+    else if (!this.#deps.isStoring()) this.#work(() => this.#growReserve());
     else if (budget?.isRoomy === true && reserve.isOutgrown) this.#pause.start();
   }
 
   /** Updates the budget if that is due, and acts on it. */
   #measure(): void {
-    const { budget } = this.#host;
+    const { budget } = this.#deps;
     if (this.#isStopped || this.#isFull || budget?.isStale !== true) return;
     this.#measuring ??= budget
       .update()
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         this.#measuring = undefined;
-        this.#host.resume(() => this.#keepRoom());
+        this.#deps.resume(() => this.#keepRoom());
       });
   }
 
@@ -290,12 +290,12 @@ export class DiskGuard {
     if (this.#isStopped || this.#isFull) return;
     this.#isFull = true;
     this.#fullTicks = 0;
-    this.#host.onFull();
+    this.#deps.onFull();
     this.#armTimer();
   }
 
   #armTimer(): void {
-    this.#host.isOutOfFiles().then(
+    this.#deps.isOutOfFiles().then(
       (isOut) => {
         this.#isOutOfFiles = isOut;
       },
@@ -305,7 +305,7 @@ export class DiskGuard {
     );
     this.#timer?.cancel();
     this.#timer = this.#clock.setTimer(this.#retryMs, () =>
-      this.#host.resume(() => this.#tryRecovery()),
+      this.#deps.resume(() => this.#tryRecovery()),
     );
   }
 
@@ -327,23 +327,23 @@ export class DiskGuard {
   }
 
   #fail(error: unknown): void {
-    this.#host.resume(() => {
-      if (!this.#isStopped) this.#host.onStorageFailed(error);
+    this.#deps.resume(() => {
+      if (!this.#isStopped) this.#deps.onStorageFailed(error);
     });
   }
 
   /** Makes room for the next segment before it is needed, so that no proposal is refused. */
   async #relieve(): Promise<void> {
-    this.#host.budget?.onCompacting();
+    this.#deps.budget?.onCompacting();
     const compacting = this.#compactInTime("some");
     // A snapshot that has just begun may need a part of the reserve.
     this.#measure();
-    if (await compacting) await this.#host.log.prepare();
+    if (await compacting) await this.#deps.log.prepare();
   }
 
   /** Lets the reserve follow the log. If it cannot, the log is compacted while the reserve still suffices. */
   async #growReserve(): Promise<void> {
-    const { reserve, budget } = this.#host;
+    const { reserve, budget } = this.#deps;
     const isRoomy = budget?.isRoomy === true;
     if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
     if (isRoomy && (await reserve.growSlightly())) {
@@ -352,24 +352,24 @@ export class DiskGuard {
   }
 
   async #recover(): Promise<void> {
-    const { log, reserve } = this.#host;
+    const { log, reserve } = this.#deps;
     await this.#compactInTime("all");
     // The space is for the waiting write, and for the snapshot.
-    if (this.#isWaiting || this.#isStopped || this.#host.isStoring()) return;
+    if (this.#isWaiting || this.#isStopped || this.#deps.isStoring()) return;
     // The reserve comes first: the next segment must not take the room that the next snapshot needs.
     this.#lack = "reserve";
     if (!(await reserve.restore())) return;
     if (this.#isWaiting) return;
     this.#lack = "segment";
     if (log.isShortOfRoom && !(await log.prepare())) return;
-    this.#host.resume(() => this.#onRecovered());
+    this.#deps.resume(() => this.#onRecovered());
   }
 
   #onRecovered(): void {
-    if (this.#isStopped || this.#isWaiting || !this.#host.reserve.isWhole) return;
+    if (this.#isStopped || this.#isWaiting || !this.#deps.reserve.isWhole) return;
     this.#isFull = false;
     this.#timer?.cancel();
-    this.#host.onRecovered();
+    this.#deps.onRecovered();
   }
 
   /**
@@ -383,14 +383,14 @@ export class DiskGuard {
       this.#endWait = () => resolve(false);
       const wait = (before: number): void => {
         timer = this.#clock.setTimer(waitCount * this.#retryMs, () => {
-          const bytes = this.#host.unfinishedBytes();
+          const bytes = this.#deps.unfinishedBytes();
           if (bytes === before) resolve(false);
           else wait(bytes);
         });
       };
-      wait(this.#host.unfinishedBytes());
+      wait(this.#deps.unfinishedBytes());
     });
-    const hasFreed = await Promise.race([this.#host.compact(extent), timeout]);
+    const hasFreed = await Promise.race([this.#deps.compact(extent), timeout]);
     timer?.cancel();
     return hasFreed && !this.#isStopped;
   }

@@ -22,7 +22,7 @@ export interface Append {
 }
 
 /** What the disk queue works with. */
-export interface DiskQueueHost {
+export interface DiskQueueDeps {
   /**
    * Writes and syncs; resolves once durable. Rejects with `disk_full`, after which the queue retries by
    * itself, or with a fatal error.
@@ -67,7 +67,7 @@ export const heldMessageCountMax = 65_536;
  * the next one; losing it costs nothing, since the leader sends it again.
  */
 export class DiskQueue {
-  readonly #host: DiskQueueHost;
+  readonly #deps: DiskQueueDeps;
   readonly #clock: Clock;
   readonly #retryMs: number;
   #queued: Batch | undefined;
@@ -82,13 +82,13 @@ export class DiskQueue {
   #retry: Timer | undefined;
   #stopped = false;
   readonly #written = (): void => this.#onWritten();
-  readonly #afterWrite = (): void => this.#host.resume(this.#written);
+  readonly #afterWrite = (): void => this.#deps.resume(this.#written);
   readonly #afterRefusal = (error: unknown): void => {
-    this.#host.resume(() => this.#onRefused(error));
+    this.#deps.resume(() => this.#onRefused(error));
   };
 
-  constructor(clock: Clock, retryMs: number, host: DiskQueueHost) {
-    this.#host = host;
+  constructor(clock: Clock, retryMs: number, deps: DiskQueueDeps) {
+    this.#deps = deps;
     this.#clock = clock;
     this.#retryMs = retryMs;
   }
@@ -113,7 +113,7 @@ export class DiskQueue {
     }
     const batch = this.#queued ?? this.#writing;
     if (batch === undefined) {
-      this.#host.onPersisted(ready.number, ready.messagesAfterPersist);
+      this.#deps.onPersisted(ready.number, ready.messagesAfterPersist);
       return;
     }
     batch.number = ready.number;
@@ -142,7 +142,7 @@ export class DiskQueue {
     this.#writing = batch;
     this.#writingHardState = hardState;
     const { entries, reset } = batch;
-    this.#inFlight = this.#host
+    this.#inFlight = this.#deps
       .append({ entries, hardState, reset })
       .then(this.#afterWrite, this.#afterRefusal);
   }
@@ -153,14 +153,14 @@ export class DiskQueue {
     assert(batch !== undefined, "a write that ends was begun");
     this.#writing = undefined;
     this.#full = false;
-    this.#host.onPersisted(batch.number, batch.messages);
+    this.#deps.onPersisted(batch.number, batch.messages);
   }
 
   #onRefused(error: unknown): void {
     if (this.#stopped) return;
     if (!(error instanceof RaftError) || error.code !== "disk_full") {
       this.#stopped = true;
-      this.#host.onFailed(error);
+      this.#deps.onFailed(error);
       return;
     }
     const batch = this.#writing;
@@ -176,7 +176,7 @@ export class DiskQueue {
     this.#queued = batch;
     this.#hardState ??= this.#writingHardState;
     this.#retry = this.#clock.setTimer(this.#retryMs, () =>
-      this.#host.resume(() => this.#tryAgain()),
+      this.#deps.resume(() => this.#tryAgain()),
     );
     this.#full = true;
   }

@@ -2,7 +2,7 @@ import { type LogIndex, none, type RaftNode } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 
 /** What a commit notifier may ask of the loop. */
-export interface CommitNotifierHost {
+export interface CommitNotifierDeps {
   wake(): void;
   resume(work: () => void): void;
 }
@@ -27,7 +27,7 @@ const streakMax = 1024;
 export class CommitNotifier {
   readonly #node: NotifiedNode;
   readonly #clock: Clock;
-  readonly #host: CommitNotifierHost;
+  readonly #deps: CommitNotifierDeps;
   #index: LogIndex = none;
   /** Since when the log has ended with a commit, if it does. */
   #quietAt: number | undefined;
@@ -36,10 +36,10 @@ export class CommitNotifier {
   #streakNeeded = streakMin;
   #timer: Timer | undefined;
 
-  constructor(node: NotifiedNode, clock: Clock, host: CommitNotifierHost) {
+  constructor(node: NotifiedNode, clock: Clock, deps: CommitNotifierDeps) {
     this.#node = node;
     this.#clock = clock;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** Call this when entries were applied. */
@@ -84,7 +84,7 @@ export class CommitNotifier {
 
   #announce(index: LogIndex): void {
     if (this.#node.lastIndex !== index) return;
-    this.#host.resume(() => this.#node.announceCommit());
-    this.#host.wake();
+    this.#deps.resume(() => this.#node.announceCommit());
+    this.#deps.wake();
   }
 }

@@ -17,7 +17,7 @@ export interface FastFailoverOptions {
 }
 
 /** What a fast failover works with. */
-export interface FastFailoverHost {
+export interface FastFailoverDeps {
   readonly node: Pick<RaftNode, "leader" | "term" | "forgetLeader" | "campaign">;
   readonly clock: Clock;
   readonly random: Random;
@@ -57,15 +57,15 @@ interface LeaderlessPeriod {
  * time, until election timers take over.
  */
 export class FastFailover {
-  readonly #host: FastFailoverHost;
+  readonly #deps: FastFailoverDeps;
   #isEnabled: boolean;
   readonly #timeoutMs: number;
   /** For how long after the end of a leader nobody may vote. */
   readonly #leaseMs: number;
   #leaderless: LeaderlessPeriod | undefined;
 
-  constructor(options: FastFailoverOptions, host: FastFailoverHost) {
-    this.#host = host;
+  constructor(options: FastFailoverOptions, deps: FastFailoverDeps) {
+    this.#deps = deps;
     this.#isEnabled = options.earlyElections;
     this.#timeoutMs = options.tickMs * options.electionTimeoutTicks;
     this.#leaseMs = options.leaseReads ? this.#timeoutMs : 0;
@@ -73,16 +73,16 @@ export class FastFailover {
 
   /** The process of `peer` has ended, as far as the network can tell. */
   onPeerGone(peer: NodeId): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (!this.#isEnabled || node.leader !== peer || this.#leaderless?.leader === peer) return;
     this.#stop();
     // A leader may count on its leases until they have run out, and nobody may vote before.
     if (this.#leaseMs === 0) node.forgetLeader();
     const { leader, term } = node;
     const waitMs = Math.min(firstWaitMs, this.#timeoutMs / 4);
-    const sinceMs = this.#host.clock.now() + this.#leaseMs;
+    const sinceMs = this.#deps.clock.now() + this.#leaseMs;
     this.#leaderless = { leader, sinceMs, term, waitMs, timer: this.#wait(this.#leaseMs, waitMs) };
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   /** This node is sending `messages`. */
@@ -109,19 +109,19 @@ export class FastFailover {
 
   /** Where an election is slow to begin, as on a host with hundreds at once, its rest is slow, too. */
   #tookMs({ sinceMs }: LeaderlessPeriod): number {
-    return this.#host.clock.now() - sinceMs;
+    return this.#deps.clock.now() - sinceMs;
   }
 
   #wait(leastMs: number, waitMs: number): Timer {
-    const { clock, random } = this.#host;
+    const { clock, random } = this.#deps;
     const delayMs = leastMs + waitMs * (1 + random.uint32() / 2 ** 32);
-    return clock.setTimer(delayMs, () => this.#host.resume(() => this.#onTimer()));
+    return clock.setTimer(delayMs, () => this.#deps.resume(() => this.#onTimer()));
   }
 
   #onTimer(): void {
     const leaderless = this.#leaderless;
     if (leaderless === undefined) return;
-    const { node } = this.#host;
+    const { node } = this.#deps;
     const isLed = node.leader !== none && node.leader !== leaderless.leader;
     leaderless.waitMs *= 2;
     if (isLed || leaderless.waitMs >= this.#timeoutMs) {
@@ -133,9 +133,9 @@ export class FastFailover {
       const leastMs = Math.max(this.#timeoutMs / 4, 2 * this.#tookMs(leaderless));
       leaderless.term = node.term;
       leaderless.waitMs = Math.max(leaderless.waitMs, leastMs);
-    } else if (!this.#host.isFrozen()) {
+    } else if (!this.#deps.isFrozen()) {
       node.campaign();
-      this.#host.wake();
+      this.#deps.wake();
     }
     leaderless.timer = this.#wait(0, leaderless.waitMs);
   }

@@ -2,7 +2,7 @@ import type { Leadership } from "./leadership.ts";
 import type { Clock } from "../api/ports.ts";
 
 /** What a graceful shutdown works with. */
-export interface GracefulShutdownHost {
+export interface GracefulShutdownDeps {
   readonly clock: Clock;
   readonly leadership: Pick<Leadership, "handOver">;
   /** How many calls are pending. */
@@ -14,11 +14,11 @@ export interface GracefulShutdownHost {
  * answered, both for its own users and for those of other replicas. No other call is accepted meanwhile.
  */
 export class GracefulShutdown {
-  readonly #host: GracefulShutdownHost;
+  readonly #deps: GracefulShutdownDeps;
   #end: (() => void) | undefined;
 
-  constructor(host: GracefulShutdownHost) {
-    this.#host = host;
+  constructor(deps: GracefulShutdownDeps) {
+    this.#deps = deps;
   }
 
   /** Whether all that remains is to wait for answers. */
@@ -28,14 +28,14 @@ export class GracefulShutdown {
 
   /** Resolves when it is over, after at most `timeoutMs` milliseconds; undefined if it is not needed. */
   begin(timeoutMs: number): Promise<void> | undefined {
-    const { clock, leadership } = this.#host;
+    const { clock, leadership } = this.#deps;
     const deadlineAt = clock.now() + timeoutMs;
     return leadership.handOver(timeoutMs)?.then(() => this.#wait(deadlineAt - clock.now()));
   }
 
   /** Call this when calls may have settled. */
   observe(): void {
-    if (this.#end !== undefined && this.#host.pendingCount() === 0) this.#end();
+    if (this.#end !== undefined && this.#deps.pendingCount() === 0) this.#end();
   }
 
   #wait(timeoutMs: number): Promise<void> {
@@ -45,7 +45,7 @@ export class GracefulShutdown {
         this.#end = undefined;
         resolve();
       };
-      const timer = this.#host.clock.setTimer(Math.max(0, timeoutMs), end);
+      const timer = this.#deps.clock.setTimer(Math.max(0, timeoutMs), end);
       this.#end = end;
       this.observe();
     });

@@ -10,7 +10,7 @@ export interface LeaderMonitorOptions {
 }
 
 /** What a leader monitor works with. */
-export interface LeaderMonitorHost {
+export interface LeaderMonitorDeps {
   readonly node: Pick<RaftNode, "id" | "leader">;
   readonly network: Required<Pick<Network, "answers">>;
   /** How many ticks a leader that is well may take at a time. */
@@ -33,7 +33,7 @@ export interface LeaderMonitorHost {
  * much less.
  */
 export class LeaderMonitor {
-  readonly #host: LeaderMonitorHost;
+  readonly #deps: LeaderMonitorDeps;
   /** For how long a leader may be silent before this node asks. */
   readonly #timeoutTicks: Ticks;
   readonly #answerMs: number;
@@ -41,11 +41,11 @@ export class LeaderMonitor {
   #silentTicks: Ticks = 0;
   #isAsking = false;
 
-  constructor(options: LeaderMonitorOptions, host: LeaderMonitorHost) {
+  constructor(options: LeaderMonitorOptions, deps: LeaderMonitorDeps) {
     const { earlyElections, leaseReads, tickMs, electionTimeoutTicks } = options;
     const ticks = Math.ceil(0.3 * electionTimeoutTicks);
-    const extraTicks = (host.leaderStride ?? 1) - 1;
-    this.#host = host;
+    const extraTicks = (deps.leaderStride ?? 1) - 1;
+    this.#deps = deps;
     // Until the leases have run out, there is nothing to gain, and then the election timer is due as well.
     const isUseful = earlyElections && !leaseReads;
     this.#timeoutTicks = isUseful ? ticks + extraTicks : Number.POSITIVE_INFINITY;
@@ -59,23 +59,23 @@ export class LeaderMonitor {
 
   /** `count` ticks have passed. */
   onTicks(count: Ticks): void {
-    const { id, leader } = this.#host.node;
+    const { id, leader } = this.#deps.node;
     if (leader !== this.#leader) {
       this.#leader = leader;
       this.#silentTicks = 0;
     }
-    if (leader === none || leader === id || this.#host.isSilenceUsual?.() === true) return;
+    if (leader === none || leader === id || this.#deps.isSilenceUsual?.() === true) return;
     this.#silentTicks += count;
     if (this.#silentTicks >= this.#timeoutTicks && !this.#isAsking) void this.#ask(leader);
   }
 
   async #ask(leader: NodeId): Promise<void> {
     this.#isAsking = true;
-    const isThere = await this.#host.network.answers(leader, this.#answerMs);
+    const isThere = await this.#deps.network.answers(leader, this.#answerMs);
     this.#isAsking = false;
     if (leader !== this.#leader || this.#silentTicks < this.#timeoutTicks) return;
     // If it is only busy, there is no reason to ask again at once.
     if (isThere) this.#silentTicks = 0;
-    else this.#host.resume(() => this.#host.onGone(leader));
+    else this.#deps.resume(() => this.#deps.onGone(leader));
   }
 }

@@ -14,7 +14,7 @@ import { EventLoopMonitor } from "./event-loop-monitor.ts";
 import type { Clock } from "../api/ports.ts";
 
 /** What leadership works with. */
-export interface LeadershipHost extends Preferences {
+export interface LeadershipDeps extends Preferences {
   readonly node: RaftNode;
   readonly clock: Clock;
   /** Whether many groups share the event loop. If it lags, a transfer of each would only add to that. */
@@ -66,7 +66,7 @@ interface Transfer {
  * the term is over, the transfer has no further effect, whoever leads.
  */
 export class Leadership {
-  readonly #host: LeadershipHost;
+  readonly #deps: LeadershipDeps;
   readonly #priority: LeadershipPriority;
   readonly #diskMonitor: DiskMonitor;
   readonly #eventLoopMonitor: EventLoopMonitor;
@@ -83,17 +83,17 @@ export class Leadership {
 
   constructor(
     { tickMs, electionTimeoutTicks, leadsAlone = false, leadsFirst = false }: LeadershipTiming,
-    host: LeadershipHost,
+    deps: LeadershipDeps,
   ) {
     const timeoutMs = electionTimeoutTicks * tickMs;
-    this.#host = host;
+    this.#deps = deps;
     this.#mayLeadAlone = leadsAlone;
     this.#firstCampaign = leadsFirst ? "waits" : "over";
-    this.#priority = new LeadershipPriority(electionTimeoutTicks, host);
+    this.#priority = new LeadershipPriority(electionTimeoutTicks, deps);
     this.#diskMonitor = new DiskMonitor(stuckTimeouts * electionTimeoutTicks);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
     this.#eventLoopMonitor = new EventLoopMonitor(
-      host.clock,
+      deps.clock,
       timeoutMs - tickMs,
       lagTimeouts * timeoutMs,
     );
@@ -104,7 +104,7 @@ export class Leadership {
    * only disturb the others.
    */
   get isFrozen(): boolean {
-    return this.#diskMonitor.isStuck && this.#host.node.role !== "leader";
+    return this.#diskMonitor.isStuck && this.#deps.node.role !== "leader";
   }
 
   /** The state of the disk. */
@@ -117,7 +117,7 @@ export class Leadership {
    * campaign may still be on its way.
    */
   get hasTransferred(): boolean {
-    return this.#transferTerm === this.#host.node.term;
+    return this.#transferTerm === this.#deps.node.term;
   }
 
   /**
@@ -125,17 +125,17 @@ export class Leadership {
    */
   isBusy(isAway: (id: NodeId) => boolean): boolean {
     if (this.#transfer !== undefined || this.#diskMonitor.writingTicks > 0) return true;
-    const host = this.#host;
-    const { id: own, role, confState } = host.node;
+    const deps = this.#deps;
+    const { id: own, role, confState } = deps.node;
     if (role !== "leader") return false;
-    return confState.voters.some((id) => host.priorityOf(id) > host.priorityOf(own) && !isAway(id));
+    return confState.voters.some((id) => deps.priorityOf(id) > deps.priorityOf(own) && !isAway(id));
   }
 
   /** Campaigns if no leader is worth waiting for. */
   leadEarly(): void {
     if (this.#mayLeadAlone) this.#leadIfAlone();
     if (this.#firstCampaign === "over") return;
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (node.leader !== none || node.role === "candidate") this.#firstCampaign = "over";
     if (this.#firstCampaign !== "due") return;
     node.campaign();
@@ -147,11 +147,11 @@ export class Leadership {
   onConnected(): void {
     if (this.#firstCampaign === "over") return;
     this.#firstCampaign = "due";
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   #leadIfAlone(): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     const { role, voters } = node.status();
     const isAlone = role === "follower" && voters.length === 1 && voters[0] === node.id;
     if (isAlone) node.campaign();
@@ -161,10 +161,10 @@ export class Leadership {
 
   /** Campaigns if this is node 1 of a group that has had no election: no leader is worth waiting for. */
   leadIfFirst(): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (node.id !== 1 || node.term !== none) return;
     node.campaign();
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   /** Watches a write to the log, and returns its result. */
@@ -180,7 +180,7 @@ export class Leadership {
    * Returns a function that drops `reply`; the transfer continues.
    */
   transfer(to: NodeId, reply: TransferReply): () => void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (node.role === "leader" && to === node.id) {
       reply(to);
       return () => {};
@@ -196,7 +196,7 @@ export class Leadership {
    * none will, or after `timeoutMs` milliseconds. Close nothing before that.
    */
   handOver(timeoutMs: number): Promise<void> | undefined {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     if (timeoutMs === 0 || node.role !== "leader") return undefined;
     const transfer = this.#beginFor("shutting-down", none);
     if (transfer === undefined) return undefined;
@@ -206,7 +206,7 @@ export class Leadership {
         transfer.replies.delete(done);
         resolve();
       };
-      const timer = clock.setTimer(timeoutMs, () => this.#host.resume(done));
+      const timer = clock.setTimer(timeoutMs, () => this.#deps.resume(done));
       transfer.replies.add(done);
     });
   }
@@ -216,10 +216,10 @@ export class Leadership {
    * a leader with a full disk falls silent instead.
    */
   onTicks(count: Ticks, lateMs: number): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     const isLeader = node.role === "leader";
     this.#diskMonitor.onTicks(count);
-    if (this.#host.sharesLoop !== true) this.#eventLoopMonitor.onTicks(lateMs);
+    if (this.#deps.sharesLoop !== true) this.#eventLoopMonitor.onTicks(lateMs);
     this.#priority.onTicks(count, isLeader);
     if (!isLeader) return;
     if (this.#diskMonitor.isStuck) this.#onStuck();
@@ -229,7 +229,7 @@ export class Leadership {
 
   /** The core may have changed. Call this before reporting a new role. */
   observe(): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (node.role === "leader") this.#ledTerm = node.term;
     const transfer = this.#transfer;
     if (transfer === undefined) return;
@@ -249,7 +249,7 @@ export class Leadership {
 
   /** Whether this node leads a group of one: nobody relies on it to go on. */
   get isAlone(): boolean {
-    const { role, confState } = this.#host.node;
+    const { role, confState } = this.#deps.node;
     const { voters, votersOutgoing, learners } = confState;
     return role === "leader" && voters.length + votersOutgoing.length + learners.length === 1;
   }
@@ -270,11 +270,11 @@ export class Leadership {
 
   /** Stops being leader, if it is one: the group has removed this node. */
   retire(): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (node.role !== "leader") return;
     this.#reason = { term: node.term, end: "removed" };
     node.stepDown();
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   /** Tells everyone who is waiting that it is over. */
@@ -283,7 +283,7 @@ export class Leadership {
   }
 
   #endOf(isFull: boolean): LeadershipEnd | undefined {
-    const end = this.#host.node.status().stepDownReason;
+    const end = this.#deps.node.status().stepDownReason;
     if (end === "no-quorum" || end === "removed") return end;
     if (this.#reason?.term === this.#ledTerm) return this.#reason.end;
     return end === "newer-term" && isFull ? "disk-full" : end;
@@ -294,7 +294,7 @@ export class Leadership {
    * do not, no other leader could be elected, and this one still serves reads.
    */
   #onStuck(): void {
-    const { commitIndex, persistedIndex } = this.#host.node.status();
+    const { commitIndex, persistedIndex } = this.#deps.node.status();
     if (commitIndex > persistedIndex) this.#giveUp("disk-stuck", commitIndex);
   }
 
@@ -308,7 +308,7 @@ export class Leadership {
 
   /** Transfers leadership to a member with a higher priority, if there is one that can take over. */
   #prefer(): void {
-    const to = this.#priority.choose(this.#host.node.status());
+    const to = this.#priority.choose(this.#deps.node.status());
     if (to === none) return;
     this.#priority.onAttempt();
     this.#tryBegin(to, "transferred");
@@ -319,7 +319,7 @@ export class Leadership {
    * reason to a transfer in progress. Undefined if nobody can take over.
    */
   #beginFor(end: LeadershipEnd, leastIndex: LogIndex): Transfer | undefined {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     const transfer = this.#transfer;
     if (transfer?.term === node.term) {
       this.#reason = { term: node.term, end };
@@ -339,7 +339,7 @@ export class Leadership {
   }
 
   #begin(to: NodeId, end: LeadershipEnd): Transfer {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     const target = node.transferLeadership(to);
     const { term } = node;
     const transfer: Transfer = { term, target, replies: new Set(), stepsDown: false };
@@ -349,7 +349,7 @@ export class Leadership {
     this.#transfer = transfer;
     this.#transferTerm = term;
     this.#reason = { term, end };
-    this.#host.wake();
+    this.#deps.wake();
     return transfer;
   }
 
@@ -358,18 +358,18 @@ export class Leadership {
    * has the log up to `leastIndex`.
    */
   #successor(leastIndex: LogIndex): NodeId {
-    const host = this.#host;
-    const [best] = host.node
+    const deps = this.#deps;
+    const [best] = deps.node
       .status()
       .progress.filter(
         ({ id, isVoter, kind, matchIndex }) =>
-          isVoter && kind === "replicate" && matchIndex >= leastIndex && host.isConnected(id),
+          isVoter && kind === "replicate" && matchIndex >= leastIndex && deps.isConnected(id),
       )
       .toSorted(
         (a, b) =>
           b.matchIndex - a.matchIndex ||
           Number(b.recentlyActive) - Number(a.recentlyActive) ||
-          host.priorityOf(b.id) - host.priorityOf(a.id),
+          deps.priorityOf(b.id) - deps.priorityOf(a.id),
       );
     return best?.id ?? none;
   }
@@ -377,8 +377,8 @@ export class Leadership {
   #onGivenUp(transfer: Transfer): void {
     const { target, stepsDown } = transfer;
     if (stepsDown) {
-      this.#host.node.stepDown();
-      this.#host.wake();
+      this.#deps.node.stepDown();
+      this.#deps.wake();
     } else {
       this.#reason = undefined;
     }
@@ -387,7 +387,7 @@ export class Leadership {
 
   #finish(transfer: Transfer, result: NodeId | RaftError): void {
     if (this.#transfer === transfer) this.#transfer = undefined;
-    const { id } = this.#host.node;
+    const { id } = this.#deps.node;
     const told = result === id ? failed("this node was elected again") : result;
     for (const reply of transfer.replies) reply(told);
   }

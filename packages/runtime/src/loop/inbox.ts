@@ -44,7 +44,7 @@ const withFrames: ReadonlySet<MessageKind> = new Set<MessageKind>([
 ]);
 
 /** What the inbox works with. */
-export interface InboxHost {
+export interface InboxDeps {
   readonly node: RaftNode;
   /** Gets the records of the entries that arrive. */
   readonly runs: Runs;
@@ -83,12 +83,12 @@ export interface InboxHost {
  * that came with it.
  */
 export class Inbox {
-  readonly #host: InboxHost;
+  readonly #deps: InboxDeps;
   /** The term whose leader has a log that contradicts that of this node, and since when it is known. */
   #contradiction: { readonly term: Term; readonly sinceMs: number } | undefined;
 
-  constructor(host: InboxHost) {
-    this.#host = host;
+  constructor(deps: InboxDeps) {
+    this.#deps = deps;
   }
 
   /** Processes one frame. */
@@ -101,13 +101,13 @@ export class Inbox {
   }
 
   #take(from: NodeId, frame: Frame): void {
-    if (from === this.#host.node.id) {
+    if (from === this.#deps.node.id) {
       throw new RaftError("stranger", `node ${from} sends to itself`);
     }
-    const { proposals, calls, gate, sender, receiver } = this.#host;
+    const { proposals, calls, gate, sender, receiver } = this.#deps;
     switch (frame.type) {
       case "raft":
-        this.#onMessages(from, readBatch(frame.payload, this.#host.runs));
+        this.#onMessages(from, readBatch(frame.payload, this.#deps.runs));
         break;
       case "forward":
         this.#checkMember(from);
@@ -125,7 +125,7 @@ export class Inbox {
       case "call-result": {
         const result = decodeCallResult(frame.payload);
         calls.onResult(from, result);
-        for (const companion of this.#host.companions) companion.onResult(from, result);
+        for (const companion of this.#deps.companions) companion.onResult(from, result);
         gate?.onResult(from, result);
         break;
       }
@@ -148,7 +148,7 @@ export class Inbox {
 
   /** Only members may make requests: the leader knows them all. */
   #checkMember(from: NodeId): void {
-    if (isMember(this.#host.node.confState, from)) return;
+    if (isMember(this.#deps.node.confState, from)) return;
     throw new RaftError("stranger", `node ${from} is not a member of this group`);
   }
 
@@ -160,7 +160,7 @@ export class Inbox {
         this.#refuse(from, error);
       }
     }
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   #onMessage(from: NodeId, message: Message): void {
@@ -170,11 +170,11 @@ export class Inbox {
     if (withFrames.has(message.kind)) {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
-    if (message.kind === "read-index" && this.#host.isSilent()) return;
-    if (this.#host.isFutile(message)) return;
+    if (message.kind === "read-index" && this.#deps.isSilent()) return;
+    if (this.#deps.isFutile(message)) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
-    if (!isAppend || !this.#host.isBehind()) this.#step(message);
-    this.#host.onMessage(message);
+    if (!isAppend || !this.#deps.isBehind()) this.#step(message);
+    this.#deps.onMessage(message);
   }
 
   /**
@@ -182,14 +182,14 @@ export class Inbox {
    * could elect a leader without them. A non-member may be lying.
    */
   #step(message: Message): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     try {
       node.step(message);
     } catch (error) {
       if (error instanceof RaftError && isMember(node.confState, message.from)) {
         const isLost = error.code === "log_lost";
         if (isLost || (error.code === "diverged" && this.#lasts(message.term))) {
-          this.#host.onLogLost(error);
+          this.#deps.onLogLost(error);
         }
       }
       throw error;
@@ -201,38 +201,38 @@ export class Inbox {
    * majority: a deposed leader may not have all that this node knows to be committed, but soon steps down.
    */
   #lasts(term: Term): boolean {
-    const now = this.#host.now();
+    const now = this.#deps.now();
     if (this.#contradiction?.term !== term) this.#contradiction = { term, sinceMs: now };
-    return now - this.#contradiction.sinceMs > this.#host.contradictionMsMax;
+    return now - this.#contradiction.sinceMs > this.#deps.contradictionMsMax;
   }
 
   #onCall(from: NodeId, call: Call): void {
     if (call.method === methods.tellDigests) {
-      this.#host.digests.onTold(from, call.payload);
+      this.#deps.digests.onTold(from, call.payload);
       return;
     }
     // A node that joins is asked before it knows the members: for its commands, and by its leader.
-    if (call.method === methods.listCommands && this.#host.gate !== undefined) {
-      this.#host.gate.onCall(from, call);
+    if (call.method === methods.listCommands && this.#deps.gate !== undefined) {
+      this.#deps.gate.onCall(from, call);
       return;
     }
     const isForCompanion = call.method === methods.askCompanion;
-    if (!isForCompanion || from !== this.#host.node.leader) this.#checkMember(from);
-    if (this.#host.companions.some((companion) => companion.onCall(from, call))) return;
-    this.#host.calls.onCall(from, call);
+    if (!isForCompanion || from !== this.#deps.node.leader) this.#checkMember(from);
+    if (this.#deps.companions.some((companion) => companion.onCall(from, call))) return;
+    this.#deps.calls.onCall(from, call);
   }
 
   #onForward(from: NodeId, { requestId, command, timeoutMs }: Forward): void {
-    const { forwarding, proposals } = this.#host;
+    const { forwarding, proposals } = this.#deps;
     if (!forwarding.isNew(from, requestId)) return;
     proposals.submitRemote(command, timeoutMs, (result) => {
-      if (this.#host.maySend()) forwarding.answer(from, requestId, result);
+      if (this.#deps.maySend()) forwarding.answer(from, requestId, result);
     });
   }
 
   /** Reports why something from `from` is dropped. Any other error is a broken invariant, and is thrown. */
   #refuse(from: NodeId, error: unknown): void {
     if (!(error instanceof RaftError)) throw error;
-    this.#host.events.refuse(from, error);
+    this.#deps.events.refuse(from, error);
   }
 }

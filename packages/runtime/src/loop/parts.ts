@@ -19,7 +19,7 @@ import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
 import { ApplyQueue, type ExclusiveTask, type Restorable } from "../state/apply-queue.ts";
-import { Calls, type CallsHost, methods } from "../calls/calls.ts";
+import { Calls, type CallsDeps, methods } from "../calls/calls.ts";
 import { CompanionLink } from "../calls/companion-link.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
@@ -327,7 +327,7 @@ export class ReplicaParts<Query, Answer> {
     this.#instrumentation?.restored(index);
   }
 
-  #callsHost(): CallsHost {
+  #callsHost(): CallsDeps {
     const { clock, network, retryMs } = this.#options;
     return {
       node: this.#opened.node,

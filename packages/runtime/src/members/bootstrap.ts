@@ -2,7 +2,7 @@ import { assert, isDiskFull, type Message } from "@quorate/core";
 import type { SnapshotStore } from "@quorate/wal";
 
 /** What the bootstrap of a group works with. */
-export interface BootstrapHost {
+export interface BootstrapDeps {
   /** Writes down which logs the other founders have, as far as this node is connected with them. */
   write(): Promise<void>;
   /** Sends messages whose promises may be made. */
@@ -22,21 +22,21 @@ export interface BootstrapHost {
  * Once the first leader has recorded the logs of all founders, every node learns them from the log.
  */
 export class Bootstrap {
-  readonly #host: BootstrapHost;
+  readonly #deps: BootstrapDeps;
   /** What waits until everything is written down; undefined if nothing has to be, or it was. */
   #held: Message[] | undefined;
   #writing: Promise<void> | undefined;
 
   /** `isFirst` says whether this node is a founder that has not written down anything about the others. */
-  constructor(isFirst: boolean, host: BootstrapHost) {
-    this.#host = host;
+  constructor(isFirst: boolean, deps: BootstrapDeps) {
+    this.#deps = deps;
     this.#held = isFirst ? [] : undefined;
   }
 
   /** Sends `messages`, which promise something about this node's disk, as soon as that is allowed. */
   promise(messages: readonly Message[]): void {
     if (this.#held === undefined) {
-      this.#host.send(messages);
+      this.#deps.send(messages);
       return;
     }
     if (messages.length === 0) return;
@@ -51,23 +51,23 @@ export class Bootstrap {
   }
 
   #write(): void {
-    this.#writing ??= this.#host.write().then(
-      () => this.#host.resume(() => this.#onWritten()),
-      (error: unknown) => this.#host.resume(() => this.#onFailed(error)),
+    this.#writing ??= this.#deps.write().then(
+      () => this.#deps.resume(() => this.#onWritten()),
+      (error: unknown) => this.#deps.resume(() => this.#onFailed(error)),
     );
   }
 
   #onWritten(): void {
     const held = this.#held ?? [];
     this.#held = undefined;
-    this.#host.send(held);
+    this.#deps.send(held);
   }
 
   /** The promises are lost, like messages on a bad network: the others will ask again. */
   #onFailed(error: unknown): void {
     this.#held = [];
     this.#writing = undefined;
-    this.#host.onFailed(error);
+    this.#deps.onFailed(error);
   }
 }
 

@@ -17,7 +17,7 @@ import type { MemberPlan } from "../api/member-plan.ts";
 import type { CallReply, CallBody } from "../calls/call.ts";
 import { isForeign, isOfFounders } from "../network/incarnation.ts";
 import { decodeChangeMembers } from "./codec.ts";
-import { MemberOperation, type MemberOperationHost } from "./operation.ts";
+import { MemberOperation, type MemberOperationDeps } from "./operation.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
 import { MemberRecorder } from "./recorder.ts";
 import {
@@ -36,7 +36,7 @@ import type { Clock, Introduction, Peer, Random } from "../api/ports.ts";
 import { looksAlike, viewOf } from "./view.ts";
 
 /** What the table of members works with. */
-export interface MembersHost {
+export interface MembersDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly random: Random;
@@ -86,7 +86,7 @@ const declining: ReadonlySet<string> = new Set([
  * also makes the requested changes, one at a time, and records what nodes say about themselves.
  */
 export class Members {
-  readonly #host: MembersHost;
+  readonly #deps: MembersDeps;
   readonly #recorder: MemberRecorder;
   readonly #self: Introduction;
   /** What members last said about themselves, if they say where their group began, or it is another one. */
@@ -118,19 +118,19 @@ export class Members {
   constructor(
     { membership, committed }: { readonly membership: Membership; readonly committed: Membership },
     self: Introduction,
-    host: MembersHost,
+    deps: MembersDeps,
   ) {
     assert(
-      sameConfState(membership.confState, host.node.confState),
+      sameConfState(membership.confState, deps.node.confState),
       "the table of members and the core start from one configuration",
     );
     this.#membership = membership;
-    this.#atStart = { membership: committed, index: host.node.commitIndex };
+    this.#atStart = { membership: committed, index: deps.node.commitIndex };
     this.#latest = committed;
-    this.#changedIndex = host.node.confIndex;
-    this.#host = host;
+    this.#changedIndex = deps.node.confIndex;
+    this.#deps = deps;
     this.#self = self;
-    this.#recorder = new MemberRecorder((id) => id === self.id || host.isConnected(id));
+    this.#recorder = new MemberRecorder((id) => id === self.id || deps.isConnected(id));
     this.#recorder.onSeen(self);
   }
 
@@ -144,7 +144,7 @@ export class Members {
    * No command may come before that.
    */
   get isBootstrapping(): boolean {
-    return this.#isNew && this.#recordedIn !== this.#host.node.term;
+    return this.#isNew && this.#recordedIn !== this.#deps.node.term;
   }
 
   /**
@@ -153,7 +153,7 @@ export class Members {
    * were never meant to be one group.
    */
   get founded(): Introduction | undefined {
-    if (!this.#isNew || this.#host.node.lastIndex !== none) return undefined;
+    if (!this.#isNew || this.#deps.node.lastIndex !== none) return undefined;
     return [...this.#claims.values()].find(({ node }) => node.origin !== undefined)?.node;
   }
 
@@ -201,7 +201,7 @@ export class Members {
 
   /** The members, according to what has been applied here. */
   view(): MembersView {
-    return viewOf(this.#membership, this.#host.node.appliedIndex);
+    return viewOf(this.#membership, this.#deps.node.appliedIndex);
   }
 
   /** The change in progress; undefined if there is none. */
@@ -215,7 +215,7 @@ export class Members {
    */
   plan(wish: MemberWish, ifIndex?: LogIndex): MemberPlan {
     checkUnchanged(this.#changedIndex, ifIndex);
-    return planMembers(this.#membership, wish, this.#host.node.leader);
+    return planMembers(this.#membership, wish, this.#deps.node.leader);
   }
 
   /** The method with which a leader changes members. Throws `malformed`, or `change_pending`. */
@@ -224,20 +224,20 @@ export class Members {
     if (this.#operation?.giveWay() === false) {
       throw new RaftError("change_pending", "another change of members is in progress");
     }
-    const { node, clock, electionTimeoutMs } = this.#host;
-    const host: MemberOperationHost = {
+    const { node, clock, electionTimeoutMs } = this.#deps;
+    const deps: MemberOperationDeps = {
       node,
       clock,
       electionTimeoutMs,
       membership: () => this.#informed(),
       changedIndex: () => this.#changedIndex,
-      isAway: (id) => this.#host.isAway?.(id) === true,
+      isAway: (id) => this.#deps.isAway?.(id) === true,
       isForeign: (id) => this.#isForeign(id),
-      checkVoter: (id) => this.#host.checkVoter?.(id),
-      refusal: () => this.#host.refusal(),
-      wake: () => this.#host.wake(),
+      checkVoter: (id) => this.#deps.checkVoter?.(id),
+      refusal: () => this.#deps.refusal(),
+      wake: () => this.#deps.wake(),
     };
-    const operation = new MemberOperation(asked, host, reply);
+    const operation = new MemberOperation(asked, deps, reply);
     this.#operation = operation;
     operation.advance();
     return operation;
@@ -247,7 +247,7 @@ export class Members {
   get isBusy(): boolean {
     const { table } = this.#membership;
     if (this.#operation !== undefined) return true;
-    if (this.#host.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
+    if (this.#deps.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
     const isUnfinished = table.origin === undefined || table.leaving.length > 0;
     return isUnfinished || this.#recorder.informed(this.#membership) !== table;
   }
@@ -257,7 +257,7 @@ export class Members {
     this.#claims.delete(node.id);
     if (node.origin !== undefined) this.#claim({ node, isForeign: false });
     this.#recorder.onSeen(node);
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   /** The group of a node began elsewhere. This is remembered if the node has the id of a member. */
@@ -281,7 +281,7 @@ export class Members {
     for (const { data, index } of this.#passed) {
       const after = membershipAfter(this.#membership, data, index);
       if (!looksAlike(this.#membership, after)) this.#changedIndex = index;
-      this.#membership = this.#host.forgetsRemoved === true ? withFewRemoved(after) : after;
+      this.#membership = this.#deps.forgetsRemoved === true ? withFewRemoved(after) : after;
     }
     this.#passed = [];
     this.#onChanged();
@@ -292,7 +292,7 @@ export class Members {
     // Earlier versions take snapshots without an origin.
     const origin = table.origin ?? this.#membership.table.origin;
     this.#membership = { confState, table: { ...table, origin } };
-    this.#changedIndex = this.#host.node.confIndex;
+    this.#changedIndex = this.#deps.node.confIndex;
     this.#passed = [];
     this.#onChanged();
   }
@@ -322,7 +322,7 @@ export class Members {
 
   /** Whether nothing has been applied yet that says who the members are. */
   get #isNew(): boolean {
-    return this.#membership.table.origin === undefined && this.#host.node.confIndex === none;
+    return this.#membership.table.origin === undefined && this.#deps.node.confIndex === none;
   }
 
   #claim(claim: Claim): void {
@@ -341,7 +341,7 @@ export class Members {
     const { confState, table } = this.#membership;
     const { voters } = confState;
     const isFirst = (): boolean => this.#isNew || isOfFounders(this.#self.incarnation, voters);
-    this.#drawn ??= newOrigin(this.#host.random, isFirst() ? voters : []);
+    this.#drawn ??= newOrigin(this.#deps.random, isFirst() ? voters : []);
     return table.origin ?? this.#toldOrigin() ?? this.#drawn;
   }
 
@@ -355,7 +355,7 @@ export class Members {
 
   /** Earlier versions leave the origin out of their snapshots, and a leader records it only once. */
   #recallOrigin(): void {
-    const { role, appliedIndex } = this.#host.node;
+    const { role, appliedIndex } = this.#deps.node;
     if (this.#isNew || role === "leader" || appliedIndex < this.#atStart.index) return;
     const origin = this.#toldOrigin();
     if (origin === undefined) return;
@@ -364,11 +364,11 @@ export class Members {
   }
 
   #onChanged(): void {
-    const { confIndex, appliedIndex } = this.#host.node;
+    const { confIndex, appliedIndex } = this.#deps.node;
     // The core already has a newer configuration, from a snapshot that the state machine is about to get.
     if (confIndex > appliedIndex) return;
     assert(
-      sameConfState(this.#membership.confState, this.#host.node.confState),
+      sameConfState(this.#membership.confState, this.#deps.node.confState),
       "the table of members and the core have one configuration",
     );
     const before = this.#latest;
@@ -384,22 +384,22 @@ export class Members {
   }
 
   #tell(): void {
-    const peers = peersOf(this.#latest, this.#host.node.id);
-    this.#host.onChanged(this.#membership, peers, goneOf(this.#latest.table));
+    const peers = peersOf(this.#latest, this.#deps.node.id);
+    this.#deps.onChanged(this.#membership, peers, goneOf(this.#latest.table));
     const { origin } = this.#latest.table;
     if (origin === undefined) return;
     if (this.#origin !== undefined && isSameOrigin(origin, this.#origin)) return;
     this.#origin = origin;
-    this.#host.onOrigin(origin);
+    this.#deps.onOrigin(origin);
   }
 
   /** Records news about members, if this node leads and there is no other change to make. */
   #record(): void {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     const { confState, table: known } = this.#membership;
     if (node.role !== "leader" || isJoint(confState) || !this.#recorder.hasNews(known)) return;
     const now = clock.now();
-    if (!this.#recorder.isDue(known, now) || this.#host.refusal() !== undefined) return;
+    if (!this.#recorder.isDue(known, now) || this.#deps.refusal() !== undefined) return;
     const beginning = this.#beginning();
     // The core would refuse, at every event until the first entry is committed.
     if (this.isBootstrapping && node.commitIndex === none) return;
@@ -415,6 +415,6 @@ export class Members {
     }
     this.#recorder.onTried(now);
     this.#recordedIn = node.term;
-    this.#host.onRecorded();
+    this.#deps.onRecorded();
   }
 }

@@ -20,7 +20,7 @@ import type { MemberChangeReport, MemberChangeWait } from "../api/observations.t
 import type { Clock } from "../api/ports.ts";
 
 /** What an operation works with. */
-export interface MemberOperationHost {
+export interface MemberOperationDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
   /** An election timeout, in milliseconds: a round of catching up must take less than this. */
@@ -81,7 +81,7 @@ const postponing: ReadonlySet<string> = new Set([
 export class MemberOperation implements CallBody {
   readonly #asked: ChangeMembers;
   readonly #reply: (result: Uint8Array | RaftError) => void;
-  readonly #host: MemberOperationHost;
+  readonly #deps: MemberOperationDeps;
   readonly #term: Term;
   readonly #beganMs: number;
   #waiting: Waiting = { kind: "turn" };
@@ -96,14 +96,14 @@ export class MemberOperation implements CallBody {
   /** `reply` is called once, unless `end` is called first. */
   constructor(
     asked: ChangeMembers,
-    host: MemberOperationHost,
+    deps: MemberOperationDeps,
     reply: (result: Uint8Array | RaftError) => void,
   ) {
     this.#asked = asked;
-    this.#host = host;
+    this.#deps = deps;
     this.#reply = reply;
-    this.#term = host.node.term;
-    this.#beganMs = host.clock.now();
+    this.#term = deps.node.term;
+    this.#beganMs = deps.clock.now();
   }
 
   get isOver(): boolean {
@@ -114,13 +114,13 @@ export class MemberOperation implements CallBody {
   get report(): MemberChangeReport | undefined {
     const { kind } = this.#asked.wish;
     const waiting = this.#report();
-    const forMs = this.#host.clock.now() - this.#beganMs;
+    const forMs = this.#deps.clock.now() - this.#beganMs;
     return waiting && { kind, forMs, waiting };
   }
 
   /** Continues if possible: something has changed, or time has passed. */
   advance(): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (this.isOver) return;
     if (node.role !== "leader" || node.term !== this.#term) {
       const waiting = this.#waiting;
@@ -144,7 +144,7 @@ export class MemberOperation implements CallBody {
     const waiting = this.#waiting;
     const cause = this.#postponement;
     const reason = "another change was asked for";
-    if (waiting.kind === "catching-up" && waiting.catchUp.isStalled(this.#host.clock.now())) {
+    if (waiting.kind === "catching-up" && waiting.catchUp.isStalled(this.#deps.clock.now())) {
       this.#finish(this.#catchUpFailed(waiting.catchUp, this.#look(), reason));
     } else if (
       waiting.kind === "turn" &&
@@ -175,7 +175,7 @@ export class MemberOperation implements CallBody {
   #advance(): void {
     switch (this.#waiting.kind) {
       case "applied":
-        if (this.#host.node.appliedIndex < this.#waiting.index) return;
+        if (this.#deps.node.appliedIndex < this.#waiting.index) return;
         this.#waiting = { kind: "turn" };
         break;
       case "catching-up": {
@@ -188,7 +188,7 @@ export class MemberOperation implements CallBody {
         if (state === "going-on") return;
         if (!mayVote) {
           // By the time they answer, they may be behind again.
-          const again = new CatchUp(catchUp.ids, this.#host.electionTimeoutMs, look);
+          const again = new CatchUp(catchUp.ids, this.#deps.electionTimeoutMs, look);
           this.#waiting = { kind: "catching-up", catchUp: again };
           return;
         }
@@ -206,17 +206,17 @@ export class MemberOperation implements CallBody {
   }
 
   #takeTurn(): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (node.confIndex > node.appliedIndex) {
       const detail = "the state is being restored, and what is known of the members with it";
       this.#postponement = new RaftError("leader_not_ready", detail);
       return;
     }
-    const membership = this.#host.membership();
+    const membership = this.#deps.membership();
     const { wish, ifIndex } = this.#asked;
     if (this.#proposedCount === 0) {
-      checkUnchanged(this.#host.changedIndex(), ifIndex);
-      const refusal = this.#host.refusal();
+      checkUnchanged(this.#deps.changedIndex(), ifIndex);
+      const refusal = this.#deps.refusal();
       if (refusal !== undefined) throw refusal;
     }
     // The leader leaves the joint configuration automatically.
@@ -242,7 +242,7 @@ export class MemberOperation implements CallBody {
 
   #catchUp({ catchUp: ids }: PlannedStep): void {
     const look = this.#look();
-    const catchUp = new CatchUp(ids, this.#host.electionTimeoutMs, look);
+    const catchUp = new CatchUp(ids, this.#deps.electionTimeoutMs, look);
     this.#waiting = { kind: "catching-up", catchUp };
     // Members that have the whole log need not wait for news of it.
     this.#advance();
@@ -253,7 +253,7 @@ export class MemberOperation implements CallBody {
    * which is before they can acknowledge anything.
    */
   #checkJoined(ids: readonly NodeId[]): void {
-    const id = ids.find((each) => this.#host.isForeign(each));
+    const id = ids.find((each) => this.#deps.isForeign(each));
     if (id === undefined) return;
     throw new RaftError(
       "invalid_change",
@@ -264,7 +264,7 @@ export class MemberOperation implements CallBody {
 
   /** Whether all of `ids` are known to be able to apply the log. Refuses one that is known not to be. */
   #mayVote(ids: readonly NodeId[]): boolean {
-    const verdicts = ids.map((id) => this.#host.checkVoter(id));
+    const verdicts = ids.map((id) => this.#deps.checkVoter(id));
     const refusal = verdicts.find((verdict) => verdict instanceof RaftError);
     if (refusal !== undefined) throw refusal;
     return !verdicts.includes("wait");
@@ -276,7 +276,7 @@ export class MemberOperation implements CallBody {
    */
   #isBorne({ confState: { voters } }: PlannedStep): boolean {
     const { hears } = this.#look();
-    const silent = voters.filter((id) => id !== this.#host.node.id && !hears(id));
+    const silent = voters.filter((id) => id !== this.#deps.node.id && !hears(id));
     if (voters.length - silent.length >= quorum(voters.length)) return true;
     const detail = `${silent.length} of ${voters.length} voters after it are silent: ${silent.join(", ")}`;
     this.#postponement = new RaftError("unavailable", detail);
@@ -286,7 +286,7 @@ export class MemberOperation implements CallBody {
   #propose(change: PlannedStep["change"]): void {
     let index: LogIndex;
     try {
-      index = this.#host.node.proposeChange(change);
+      index = this.#deps.node.proposeChange(change);
     } catch (error) {
       if (!(error instanceof RaftError) || !postponing.has(error.code)) throw error;
       this.#postponement = error;
@@ -295,7 +295,7 @@ export class MemberOperation implements CallBody {
     }
     this.#proposedCount += 1;
     this.#waiting = { kind: "applied", index };
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   #report(): MemberChangeWait | undefined {
@@ -317,18 +317,18 @@ export class MemberOperation implements CallBody {
   }
 
   #look(): CatchUpLook {
-    const { progress, last } = this.#host.node.status();
+    const { progress, last } = this.#deps.node.status();
     return {
       lastIndex: last.index,
       matchIndexOf: (id) => progress.find((peer) => peer.id === id)?.matchIndex ?? none,
       hears: (id) =>
-        !this.#host.isAway(id) && progress.some((peer) => peer.id === id && peer.recentlyActive),
-      now: this.#host.clock.now(),
+        !this.#deps.isAway(id) && progress.some((peer) => peer.id === id && peer.recentlyActive),
+      now: this.#deps.clock.now(),
     };
   }
 
   #catchUpFailed(catchUp: CatchUp, look: CatchUpLook, reason: string): RaftError {
-    const { table } = this.#host.membership();
+    const { table } = this.#deps.membership();
     const addresses = catchUp.ids.map((id) => memberOf(table, id)?.address ?? "");
     return new RaftError(
       "catch_up_failed",
@@ -338,7 +338,7 @@ export class MemberOperation implements CallBody {
   }
 
   #lost(): RaftError {
-    const { leader, id } = this.#host.node;
+    const { leader, id } = this.#deps.node;
     if (this.#proposedCount === 0) {
       return new RaftError("not_leader", `node ${id} is no longer the leader`, { leader });
     }

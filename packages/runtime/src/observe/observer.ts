@@ -16,7 +16,7 @@ import type { Clock, Network } from "../api/ports.ts";
 import { Stall } from "../time/stall.ts";
 
 /** What an observer works with. */
-export interface ObserverHost {
+export interface ObserverDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly network: Pick<Network, "isNarrow">;
@@ -51,7 +51,7 @@ const uncommittedBytesDefault = 64 * 1024 * 1024;
 /** Watches a replica, so that its behaviour can be explained. It changes nothing. */
 export class Observer {
   readonly contacts: Contacts;
-  readonly #host: ObserverHost;
+  readonly #deps: ObserverDeps;
   readonly #options: ObserverOptions;
   readonly #elections: ElectionMonitor;
   readonly #leaderless = new Stall();
@@ -68,16 +68,16 @@ export class Observer {
   /** The longest delay since `sinceMs`, and in the period before that. */
   #late = { sinceMs: 0, worstMs: 0, beforeMs: 0 };
 
-  constructor(options: ObserverOptions, host: ObserverHost) {
+  constructor(options: ObserverOptions, deps: ObserverDeps) {
     this.#options = options;
-    this.#host = host;
-    this.contacts = new Contacts(host.clock);
-    this.#elections = new ElectionMonitor(host.clock);
+    this.#deps = deps;
+    this.contacts = new Contacts(deps.clock);
+    this.#elections = new ElectionMonitor(deps.clock);
   }
 
   /** A frame from `from` was accepted. */
   onFrame(from: NodeId): void {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     const now = clock.now();
     this.contacts.onHeard(from, node.confState, now);
     if (node.leader !== from) return;
@@ -86,11 +86,11 @@ export class Observer {
   }
 
   onDisconnected(peer: NodeId, reason: string): void {
-    this.contacts.onDisconnected(peer, reason, this.#host.node.confState);
+    this.contacts.onDisconnected(peer, reason, this.#deps.node.confState);
   }
 
   onConnectFailed(peer: NodeId, reason: string): void {
-    this.contacts.onConnectFailed(peer, reason, this.#host.node.confState);
+    this.contacts.onConnectFailed(peer, reason, this.#deps.node.confState);
   }
 
   /** This node received and processed `message`. */
@@ -98,7 +98,7 @@ export class Observer {
     this.#elections.onHeard(message);
     // By the end of its frame, the core no longer takes the sender for its leader.
     if (message.kind === "timeout-now" && message.from === this.#heardLeader) {
-      this.#leaderHeardMs = this.#host.clock.now();
+      this.#leaderHeardMs = this.#deps.clock.now();
     }
   }
 
@@ -111,14 +111,14 @@ export class Observer {
 
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
   onTicks(lateMs: number, isFull: boolean): void {
-    const now = this.#host.clock.now();
+    const now = this.#deps.clock.now();
     this.#noteLate(lateMs, now);
     this.#full.look(isFull ? true : undefined, now);
-    if (this.#host.node.leader !== none) this.#elections.onLed();
+    if (this.#deps.node.leader !== none) this.#elections.onLed();
     const { tickMs, electionTimeoutTicks } = this.#options;
     if (now - this.#sampledMs < (tickMs * electionTimeoutTicks) / 4) return;
     this.#sampledMs = now;
-    this.#sample(this.#host.node.status(), now);
+    this.#sample(this.#deps.node.status(), now);
   }
 
   /** What has been observed so far. */
@@ -126,7 +126,7 @@ export class Observer {
     const { tickMs, electionTimeoutTicks } = this.#options;
     const { proposalCountMax, proposalBytesMax, unpersistedBytesMax, unappliedBytesMax } =
       this.#options;
-    const { clock, parts } = this.#host;
+    const { clock, parts } = this.#deps;
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
     this.#sample(status, now);
@@ -154,7 +154,7 @@ export class Observer {
   }
 
   #contactsOf({ confState, id }: Status, now: number): readonly PeerContact[] {
-    const { network } = this.#host;
+    const { network } = this.#deps;
     return this.contacts
       .report(confState, id, (peer) => this.#peers.get(peer)?.lastedMs(now) ?? 0)
       .map((contact) =>
@@ -163,7 +163,7 @@ export class Observer {
   }
 
   #strain(now: number): Strain {
-    const { writingTicks, isStuck } = this.#host.parts.leadership.disk;
+    const { writingTicks, isStuck } = this.#deps.parts.leadership.disk;
     return {
       leaderlessMs: this.#leaderless.lastedMs(now),
       commitStalledMs: this.#commit.lastedMs(now),
@@ -183,7 +183,7 @@ export class Observer {
     this.#commit.look(hasUncommitted ? commitIndex : undefined, now);
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
-    this.#read.look(this.#host.parts.reads.oldest, now);
+    this.#read.look(this.#deps.parts.reads.oldest, now);
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);

@@ -12,7 +12,7 @@ export interface Capture {
 }
 
 /** What capturing a state works with. */
-export interface CaptureHost {
+export interface CaptureDeps {
   readonly random: Random;
   readonly stateMachine: Pick<StateMachine<never, unknown>, "snapshots">;
   /** The member table at the applied index, encoded. */
@@ -23,8 +23,8 @@ export interface CaptureHost {
  * Captures the present state for a snapshot that covers what `snapshot` says. Throws `snapshot_failed`, also
  * if that is undefined.
  */
-export function captureState(snapshot: Snapshot | undefined, host: CaptureHost): Capture {
-  const { snapshots } = host.stateMachine;
+export function captureState(snapshot: Snapshot | undefined, deps: CaptureDeps): Capture {
+  const { snapshots } = deps.stateMachine;
   if (snapshots === undefined) throw failed("the state machine does not support snapshots");
   if (snapshot === undefined) {
     throw failed(
@@ -32,8 +32,8 @@ export function captureState(snapshot: Snapshot | undefined, host: CaptureHost):
     );
   }
   const external = snapshots.kind === "durable";
-  const members = host.members();
-  const metadata = { snapshot, members, id: newSnapshotId(host.random), external };
+  const members = deps.members();
+  const metadata = { snapshot, members, id: newSnapshotId(deps.random), external };
   if (external) return { metadata, chunks: [] };
   try {
     return { metadata, chunks: snapshots.save() };

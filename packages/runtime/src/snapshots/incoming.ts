@@ -3,7 +3,7 @@ import type { SnapshotMetadata, SnapshotStore, SnapshotWriter, StoredSnapshot } 
 import type { SnapshotChunk } from "@quorate/wire";
 
 /** What an incoming snapshot works with. After `discard`, none of this is called any more. */
-export interface IncomingSnapshotHost {
+export interface IncomingSnapshotDeps {
   /** How many bytes may wait for the disk; a single chunk always may. */
   readonly windowBytes: number;
   /** The incoming snapshot can accept chunks. */
@@ -38,7 +38,7 @@ export class IncomingSnapshot {
   readonly metadata: SnapshotMetadata;
   /** The expected length of the content; 0 if unknown. */
   readonly #bytes: number;
-  readonly #host: IncomingSnapshotHost;
+  readonly #deps: IncomingSnapshotDeps;
   #phase: Phase = "opening";
   #writer: SnapshotWriter | undefined;
   /** How much is on the disk, and how much was accepted. Invariant: received ≤ taken. */
@@ -54,17 +54,17 @@ export class IncomingSnapshot {
     store: SnapshotStore,
     metadata: SnapshotMetadata,
     bytes: number,
-    host: IncomingSnapshotHost,
+    deps: IncomingSnapshotDeps,
   ) {
     this.metadata = metadata;
     this.#bytes = bytes;
-    this.#host = host;
+    this.#deps = deps;
     this.#opening = store.create(metadata).then(
       (writer) => {
         this.#writer = writer;
-        host.resume(() => this.#onOpened());
+        deps.resume(() => this.#onOpened());
       },
-      (error: unknown) => host.resume(() => this.#fail(error)),
+      (error: unknown) => deps.resume(() => this.#fail(error)),
     );
   }
 
@@ -101,7 +101,7 @@ export class IncomingSnapshot {
   /** Keeps a chunk until the gap before it is filled: its sender would repeat it only after a silence. */
   #keep(chunk: SnapshotChunk): void {
     const early = this.#early;
-    const isBeyond = endOf(chunk) > this.#receivedBytes + this.#host.windowBytes;
+    const isBeyond = endOf(chunk) > this.#receivedBytes + this.#deps.windowBytes;
     if (isBeyond || early.length >= earlyCountMax) return;
     if (early.some((kept) => kept.offset < endOf(chunk) && chunk.offset < endOf(kept))) return;
     const place = early.findLastIndex((kept) => kept.offset <= chunk.offset) + 1;
@@ -116,7 +116,7 @@ export class IncomingSnapshot {
     if (known > chunk.data.length) return;
     const data = known === 0 ? chunk.data : chunk.data.subarray(known);
     const waiting = this.#takenBytes - this.#receivedBytes;
-    if (waiting > 0 && waiting + data.length > this.#host.windowBytes) return;
+    if (waiting > 0 && waiting + data.length > this.#deps.windowBytes) return;
     this.#takenBytes += data.length;
     const isWrong = chunk.last
       ? this.#bytes !== 0 && this.#takenBytes !== this.#bytes
@@ -127,8 +127,8 @@ export class IncomingSnapshot {
     }
     if (chunk.last) this.#phase = "ending";
     writer.write(data).then(
-      () => this.#host.resume(() => this.#onWritten(writer, data.length, chunk)),
-      (error: unknown) => this.#host.resume(() => this.#fail(error)),
+      () => this.#deps.resume(() => this.#onWritten(writer, data.length, chunk)),
+      (error: unknown) => this.#deps.resume(() => this.#fail(error)),
     );
   }
 
@@ -142,37 +142,37 @@ export class IncomingSnapshot {
   #onOpened(): void {
     if (this.#phase !== "opening") return;
     this.#phase = "receiving";
-    this.#host.onOpened();
+    this.#deps.onOpened();
   }
 
   #onWritten(writer: SnapshotWriter, bytes: number, chunk: SnapshotChunk): void {
     if (this.#phase === "over") return;
     this.#receivedBytes += bytes;
     assert(this.#receivedBytes <= this.#takenBytes, "what is written was taken");
-    this.#host.onWritten();
+    this.#deps.onWritten();
     if (!chunk.last || this.#phase !== "ending") return;
     if (writer.checksum !== chunk.checksum) {
       this.#refuse("a snapshot does not match its checksum");
       return;
     }
     writer.commit().then(
-      (stored) => this.#host.resume(() => this.#onStored(stored)),
-      (error: unknown) => this.#host.resume(() => this.#fail(error)),
+      (stored) => this.#deps.resume(() => this.#onStored(stored)),
+      (error: unknown) => this.#deps.resume(() => this.#fail(error)),
     );
   }
 
   #onStored(stored: StoredSnapshot): void {
     if (this.#phase === "over") return;
     this.#phase = "over";
-    this.#host.onStored(stored);
+    this.#deps.onStored(stored);
   }
 
   /** The content is not what was announced. It is removed before anybody is told. */
   #refuse(detail: string): void {
     this.#phase = "over";
     const tell = (error: unknown): void =>
-      this.#host.resume(() => {
-        if (!this.#isDiscarded) this.#host.onFailed(error);
+      this.#deps.resume(() => {
+        if (!this.#isDiscarded) this.#deps.onFailed(error);
       });
     const refusal = new RaftError("corrupt", detail);
     this.#remove().then(() => tell(refusal), tell);
@@ -181,7 +181,7 @@ export class IncomingSnapshot {
   #fail(error: unknown): void {
     if (this.#phase === "over") return;
     this.#phase = "over";
-    this.#host.onFailed(error);
+    this.#deps.onFailed(error);
   }
 
   async #remove(): Promise<void> {

@@ -5,7 +5,7 @@ import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 
 /** What compacting the log works with. */
-export interface LogCompactorHost {
+export interface LogCompactorDeps {
   readonly node: RaftNode;
   readonly store: SnapshotStore;
   readonly log: Pick<Wal, "compact" | "recycle" | "keptBytes" | "dropKept" | "committedIndex">;
@@ -32,7 +32,7 @@ const keptMs = 10_000;
  */
 export class LogCompactor {
   readonly #options: CompleteSnapshotOptions;
-  readonly #host: LogCompactorHost;
+  readonly #deps: LogCompactorDeps;
   readonly #meter: LogMeter;
   /** The current work on the disk, if any; never rejects. */
   #working: Promise<void> | undefined;
@@ -45,9 +45,9 @@ export class LogCompactor {
   #isStopped = false;
 
   /** Measures the entries after `index`. */
-  constructor(options: CompleteSnapshotOptions, host: LogCompactorHost, index: LogIndex) {
+  constructor(options: CompleteSnapshotOptions, deps: LogCompactorDeps, index: LogIndex) {
     this.#options = options;
-    this.#host = host;
+    this.#deps = deps;
     const { snapshotEveryBytes, snapshotTailBytes, snapshotKeepBytesMax } = options;
     const limits = [snapshotEveryBytes, snapshotTailBytes, snapshotKeepBytesMax];
     const least = Math.min(...limits.filter((bytes) => bytes > 0));
@@ -74,7 +74,7 @@ export class LogCompactor {
 
   /** Removes everything that the latest snapshot allows to remove. */
   compact(): void {
-    const { node, store } = this.#host;
+    const { node, store } = this.#deps;
     const snapshot = store.newest?.snapshot;
     if (this.#isStopped || snapshot === undefined || snapshot.index === none) return;
     if (snapshot.index > node.appliedIndex) return;
@@ -91,7 +91,7 @@ export class LogCompactor {
    */
   async compactAll(): Promise<void> {
     // A snapshot that the core has not installed yet counts, too: a restart would begin with it.
-    const index = this.#host.store.newest?.snapshot.index ?? none;
+    const index = this.#deps.store.newest?.snapshot.index ?? none;
     if (this.#isStopped || index === none) return;
     this.#nextIndex = Math.max(index, this.#nextIndex ?? none);
     this.#needsRoom = true;
@@ -104,7 +104,7 @@ export class LogCompactor {
    * `compact` would remove some of it, `needed` if followers need all of it.
    */
   surplus(): "removable" | "needed" | undefined {
-    const { node, store } = this.#host;
+    const { node, store } = this.#deps;
     const index = store.newest?.snapshot.index ?? none;
     if (index > node.appliedIndex || this.#tailIndex(index) < node.firstIndex) return undefined;
     return this.#compactionIndex(index) < node.firstIndex ? "needed" : "removable";
@@ -128,7 +128,7 @@ export class LogCompactor {
       index - snapshotKeepCountMax,
     );
     const neededIndex = this.#neededIndex();
-    const least = this.#host.dropsFirstEntry === true ? 1 : none;
+    const least = this.#deps.dropsFirstEntry === true ? 1 : none;
     return Math.max(least, Math.min(tailIndex, Math.max(boundIndex, neededIndex)));
   }
 
@@ -141,15 +141,15 @@ export class LogCompactor {
 
   /** Some follower is known to need the log after this index. */
   #neededIndex(): LogIndex {
-    let needed = this.#host.neededIndex();
-    for (const { kind, recentlyActive, matchIndex } of this.#host.node.status().progress) {
+    let needed = this.#deps.neededIndex();
+    for (const { kind, recentlyActive, matchIndex } of this.#deps.node.status().progress) {
       if (recentlyActive && kind !== "snapshot") needed = Math.min(needed, matchIndex);
     }
     return needed;
   }
 
   async #compactDisk(): Promise<void> {
-    const { log, store } = this.#host;
+    const { log, store } = this.#deps;
     try {
       while (this.#nextIndex !== undefined) {
         // The log on disk may not know yet how much of it is committed.
@@ -171,7 +171,7 @@ export class LogCompactor {
 
   /** Lets an idle log give back the room of its kept files. */
   #watchKept(): void {
-    const { log, clock } = this.#host;
+    const { log, clock } = this.#deps;
     const { keptBytes } = log;
     this.#keptTimer?.cancel();
     this.#keptTimer = undefined;
@@ -185,8 +185,8 @@ export class LogCompactor {
   }
 
   #fail(error: unknown): void {
-    this.#host.resume(() => {
-      if (!this.#isStopped) this.#host.onStorageFailed(error);
+    this.#deps.resume(() => {
+      if (!this.#isStopped) this.#deps.onStorageFailed(error);
     });
   }
 }

@@ -24,7 +24,7 @@ import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
 
 /** What the receiver of snapshots works with. */
-export interface SnapshotReceiverHost {
+export interface SnapshotReceiverDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly network: Network;
@@ -81,7 +81,7 @@ const keptStallCount = 4;
  */
 export class SnapshotReceiver {
   readonly #options: CompleteSnapshotOptions;
-  readonly #host: SnapshotReceiverHost;
+  readonly #deps: SnapshotReceiverDeps;
   #incoming: Incoming | undefined;
   /** The snapshot that the core has, but the state machine does not have yet. */
   #installing: StoredSnapshot | undefined;
@@ -92,9 +92,9 @@ export class SnapshotReceiver {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(options: CompleteSnapshotOptions, host: SnapshotReceiverHost) {
+  constructor(options: CompleteSnapshotOptions, deps: SnapshotReceiverDeps) {
     this.#options = options;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** The snapshot that is being received, if any. */
@@ -111,12 +111,12 @@ export class SnapshotReceiver {
     const { streamId, term, snapshot } = offer;
     const stream = { from, streamId, term };
     const incoming = this.#incoming;
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (term < Math.max(node.term, incoming?.stream.term ?? 0)) {
       this.#refuse(stream, deposed(term));
     } else if (snapshot.index <= node.commitIndex) {
       this.#answer(stream, 0, "installed");
-    } else if (!this.#host.canRestore) {
+    } else if (!this.#deps.canRestore) {
       const detail = "the state machine cannot be restored from snapshots";
       this.#refuse(stream, new RaftError("snapshot_failed", detail));
     } else if (this.#installing !== undefined) {
@@ -132,7 +132,7 @@ export class SnapshotReceiver {
     const incoming = this.#incoming;
     if (incoming?.stream.streamId !== chunk.streamId || incoming.stream.from !== from) return;
     const { download, stream } = incoming;
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (stream.term < node.term) {
       // What was received is kept for the next leader, but the rest of this stream is ignored.
       incoming.stream = { ...stream, streamId: none };
@@ -147,12 +147,12 @@ export class SnapshotReceiver {
 
   /** The state of the snapshot in a Ready; the snapshot was received earlier. */
   restorable(snapshot: Snapshot): Restorable {
-    return restorableOf(this.#host.store, snapshot, this.#installing);
+    return restorableOf(this.#deps.store, snapshot, this.#installing);
   }
 
   /** The state machine was restored from the snapshot that ends at `index`. `onApplied` follows. */
   onRestored(index: LogIndex): void {
-    this.#host.onRestored(index, this.#host.clock.now() - this.#installingAt);
+    this.#deps.onRestored(index, this.#deps.clock.now() - this.#installingAt);
   }
 
   /** The state machine has applied everything up to `index`: by commands, if the log held them. */
@@ -177,9 +177,9 @@ export class SnapshotReceiver {
    * could install it. What is committed remains committed in every later term.
    */
   #installStored(stream: Stream, { index }: Snapshot): boolean {
-    const { newest } = this.#host.store;
+    const { newest } = this.#deps.store;
     if (newest === undefined || newest.external || newest.snapshot.index < index) return false;
-    this.#install(stream, newest, this.#host.clock.now());
+    this.#install(stream, newest, this.#deps.clock.now());
     return true;
   }
 
@@ -189,7 +189,7 @@ export class SnapshotReceiver {
       if (sameBytes(incoming.download.metadata.id, offer.snapshotId)) {
         incoming.stream = stream;
         // Its sender has not given up, however slow it is.
-        incoming.progressAt = this.#host.clock.now();
+        incoming.progressAt = this.#deps.clock.now();
         if (incoming.download.isOpen) this.#answerMore(incoming);
         return;
       }
@@ -207,7 +207,7 @@ export class SnapshotReceiver {
   }
 
   #begin(stream: Stream, { snapshotId, snapshot, members, bytes }: SnapshotOffer): void {
-    const { clock, store } = this.#host;
+    const { clock, store } = this.#deps;
     const beganAt = clock.now();
     // Copied: the bytes of the offer are part of a frame, which would otherwise be kept in memory.
     const id = snapshotId.slice();
@@ -227,7 +227,7 @@ export class SnapshotReceiver {
         this.#forget();
         this.#onFailed(incoming.stream, error);
       },
-      resume: (work) => this.#host.resume(work),
+      resume: (work) => this.#deps.resume(work),
     });
     const incoming: Incoming = { download, stream, bytes, progressAt: beganAt };
     this.#incoming = incoming;
@@ -238,7 +238,7 @@ export class SnapshotReceiver {
    * Hands a durable snapshot to the core, as a message from its sender. It was first offered at `beganAt`.
    */
   #install(stream: Stream, stored: StoredSnapshot, beganAt: number): void {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     const { from, term } = stream;
     const { snapshot, contentBytes } = stored;
     if (term < node.term) {
@@ -266,13 +266,13 @@ export class SnapshotReceiver {
     if (node.appliedIndex < snapshot.index) this.#installing = stored;
     this.#installingAt = clock.now();
     this.#answer(stream, contentBytes, "installed");
-    this.#host.onReceived(stored, from, this.#installingAt - beganAt);
-    this.#host.wake();
+    this.#deps.onReceived(stored, from, this.#installingAt - beganAt);
+    this.#deps.wake();
   }
 
   #onFailed(stream: Stream, error: unknown): void {
     const isFatal = !(error instanceof RaftError) || !harmlessCodes.has(error.code);
-    if (isFatal) this.#host.onStorageFailed(error);
+    if (isFatal) this.#deps.onStorageFailed(error);
     else this.#refuse(stream, error);
   }
 
@@ -287,7 +287,7 @@ export class SnapshotReceiver {
       },
       (error: unknown) => {
         this.#leaving.delete(leaving);
-        if (!this.#isStopped) this.#host.resume(() => this.#host.onStorageFailed(error));
+        if (!this.#isStopped) this.#deps.resume(() => this.#deps.onStorageFailed(error));
       },
     );
     this.#leaving.add(leaving);
@@ -304,13 +304,13 @@ export class SnapshotReceiver {
     const incoming = this.#incoming;
     if (incoming === undefined) return;
     const keptMs = keptStallCount * this.#options.snapshotStallMs;
-    const leftMs = incoming.progressAt + keptMs - this.#host.clock.now();
+    const leftMs = incoming.progressAt + keptMs - this.#deps.clock.now();
     if (leftMs <= 0 && !incoming.download.isEnding) {
       this.#drop();
       return;
     }
-    this.#timer = this.#host.clock.setTimer(Math.max(leftMs, this.#options.snapshotStallMs), () =>
-      this.#host.resume(() => this.#armTimer()),
+    this.#timer = this.#deps.clock.setTimer(Math.max(leftMs, this.#options.snapshotStallMs), () =>
+      this.#deps.resume(() => this.#armTimer()),
     );
   }
 
@@ -322,7 +322,7 @@ export class SnapshotReceiver {
     // A write was in progress when its leader was deposed: nobody waits for the result.
     if (streamId === none) return;
     const receipt = encodeSnapshotReceipt({ streamId, received, state });
-    this.#host.network.send(from, encodeFrame("snapshot-receipt", receipt));
+    this.#deps.network.send(from, encodeFrame("snapshot-receipt", receipt));
   }
 
   #refuse({ from, streamId }: Stream, error: RaftError): void {
@@ -330,9 +330,9 @@ export class SnapshotReceiver {
     const receipt = { streamId, received: 0, state: "refused", code, message } as const;
     if (streamId !== none) {
       const payload = encodeSnapshotReceipt(receipt);
-      this.#host.network.send(from, encodeFrame("snapshot-receipt", payload));
+      this.#deps.network.send(from, encodeFrame("snapshot-receipt", payload));
     }
-    this.#host.onRefused(from, error);
+    this.#deps.onRefused(from, error);
   }
 }
 

@@ -26,7 +26,7 @@ import { SnapshotThrottle } from "./throttle.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
 /** What the sender of snapshots works with. */
-export interface SnapshotSenderHost {
+export interface SnapshotSenderDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly random: Random;
@@ -65,7 +65,7 @@ export function isInstall(message: Message): message is InstallSnapshot {
  */
 export class SnapshotSender {
   readonly #options: CompleteSnapshotOptions;
-  readonly #host: SnapshotSenderHost;
+  readonly #deps: SnapshotSenderDeps;
   readonly #throttle: SnapshotThrottle;
   readonly #streams = new Map<NodeId, SnapshotStream>();
   /** Followers whose stream was given up. When the timer fires, the core is told. */
@@ -75,14 +75,14 @@ export class SnapshotSender {
   #lastStreamId: number;
   #isStopped = false;
 
-  constructor(options: CompleteSnapshotOptions, host: SnapshotSenderHost) {
+  constructor(options: CompleteSnapshotOptions, deps: SnapshotSenderDeps) {
     this.#options = options;
-    this.#host = host;
-    this.#throttle = new SnapshotThrottle(host.clock, options.snapshotBytesPerSecond, (work) =>
-      host.resume(work),
+    this.#deps = deps;
+    this.#throttle = new SnapshotThrottle(deps.clock, options.snapshotBytesPerSecond, (work) =>
+      deps.resume(work),
     );
     // Ids start anywhere in [0, 2^52), so that a receipt for an earlier run matches nothing.
-    this.#lastStreamId = host.random.uint32() * 2 ** 20 + (host.random.uint32() >>> 12);
+    this.#lastStreamId = deps.random.uint32() * 2 ** 20 + (deps.random.uint32() >>> 12);
   }
 
   /** The snapshots that are being sent. */
@@ -117,27 +117,27 @@ export class SnapshotSender {
     this.#pauses.delete(peer);
     const before = this.#streams.get(peer);
     // An older snapshot will do, as long as the log continues from its end.
-    const { firstIndex } = this.#host.node.status();
+    const { firstIndex } = this.#deps.node.status();
     if (before?.purpose.term === term && before.index + 1 >= firstIndex) return;
     if (before !== undefined) this.#cancel(before);
     const streamId = ++this.#lastStreamId;
     const stream = new SnapshotStream(
       { peer, streamId, term, index: snapshot.index },
       {
-        clock: this.#host.clock,
+        clock: this.#deps.clock,
         options: this.#options,
         throttle: this.#throttle,
         open: () => this.#open(() => this.#streams.get(peer)?.purpose.streamId === streamId),
         sendOffer: (to, offer) =>
-          this.#host.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
+          this.#deps.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
         sendChunk: (to, chunk, onSent) =>
-          this.#host.network.send(
+          this.#deps.network.send(
             to,
             encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk)),
             onSent,
           ),
         onEnded: (ended, ending) => this.#onEnded(ended, ending),
-        resume: (work) => this.#host.resume(work),
+        resume: (work) => this.#deps.resume(work),
       },
     );
     this.#streams.set(peer, stream);
@@ -160,7 +160,7 @@ export class SnapshotSender {
   /** Ends the streams of a leadership that is over. Call this before asking the core for a Ready. */
   observe(): void {
     if (this.#streams.size === 0) return;
-    const { term, role } = this.#host.node;
+    const { term, role } = this.#deps.node;
     for (const stream of [...this.#streams.values()]) {
       if (role !== "leader" || stream.purpose.term !== term) this.#cancel(stream);
     }
@@ -189,30 +189,30 @@ export class SnapshotSender {
     this.#cancel(stream);
     if (ending.kind === "installed") {
       this.#report(peer, term, true);
-      this.#host.onSent(peer, index, this.#host.clock.now() - stream.beganAt);
+      this.#deps.onSent(peer, index, this.#deps.clock.now() - stream.beganAt);
       return;
     }
-    const pause = this.#host.clock.setTimer(this.#options.snapshotRetryMs, () =>
-      this.#host.resume(() => {
+    const pause = this.#deps.clock.setTimer(this.#options.snapshotRetryMs, () =>
+      this.#deps.resume(() => {
         this.#pauses.delete(peer);
         this.#report(peer, term, false);
       }),
     );
     this.#pauses.set(peer, pause);
-    this.#host.onGivenUp(peer, ending.error);
+    this.#deps.onGivenUp(peer, ending.error);
   }
 
   #report(peer: NodeId, term: Term, ok: boolean): void {
-    if (this.#host.node.term !== term) return;
-    this.#host.node.reportSnapshot(peer, ok);
-    this.#host.wake();
+    if (this.#deps.node.term !== term) return;
+    this.#deps.node.reportSnapshot(peer, ok);
+    this.#deps.wake();
   }
 
   #cancel(stream: SnapshotStream): void {
     this.#streams.delete(stream.purpose.peer);
     const leaving = stream.cancel().then(() => {
       this.#leaving.delete(leaving);
-      if (!this.#isStopped) this.#host.resume(() => this.#host.onReleased());
+      if (!this.#isStopped) this.#deps.resume(() => this.#deps.onReleased());
     });
     this.#leaving.add(leaving);
   }
@@ -222,11 +222,11 @@ export class SnapshotSender {
    * `isWanted` says whether its stream still runs.
    */
   async #open(isWanted: () => boolean): Promise<SnapshotSource> {
-    const { newest } = this.#host.store;
+    const { newest } = this.#deps.store;
     assert(newest !== undefined, "who has forgotten a part of the log has a snapshot of it");
-    if (!newest.external) return storedSource(await this.#host.store.read(newest));
+    if (!newest.external) return storedSource(await this.#deps.store.read(newest));
     return new Promise((resolve, reject) => {
-      this.#host.interrupt({
+      this.#deps.interrupt({
         run: () => this.#pin(isWanted).then(resolve, reject),
         onStopped: () => reject(new RaftError("closed", "the replica was closed")),
       });
@@ -235,16 +235,16 @@ export class SnapshotSender {
 
   /** Called between applies, and none begins before this ends, so the state is that at the current index. */
   async #pin(isWanted: () => boolean): Promise<SnapshotSource> {
-    const { snapshots } = this.#host.stateMachine;
+    const { snapshots } = this.#deps.stateMachine;
     if (snapshots?.kind !== "durable") {
       throw new RaftError("snapshot_failed", "the stored snapshot has no content");
     }
-    const snapshot = this.#host.node.snapshotPoint();
-    const members = this.#host.members();
-    const id = newSnapshotId(this.#host.random);
+    const snapshot = this.#deps.node.snapshotPoint();
+    const members = this.#deps.members();
+    const id = newSnapshotId(this.#deps.random);
     const pinned = await orFailed(() => snapshots.pin());
     return new PinnedSource({ snapshot, members, id }, pinned, async () => {
-      await new Promise<void>((resolve) => this.#host.clock.defer(resolve));
+      await new Promise<void>((resolve) => this.#deps.clock.defer(resolve));
       if (!isWanted()) throw new RaftError("closed", "the snapshot is no longer being sent");
     });
   }

@@ -11,16 +11,16 @@ import {
 import type { StoredSnapshot, Wal } from "@quorate/wal";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { failureOf } from "../api/failure.ts";
-import { LogCompactor, type LogCompactorHost } from "./log-compactor.ts";
+import { LogCompactor, type LogCompactorDeps } from "./log-compactor.ts";
 import type { Timer } from "../api/ports.ts";
-import { type Capture, type CaptureHost, captureState } from "./capture.ts";
+import { type Capture, type CaptureDeps, captureState } from "./capture.ts";
 import { orFailed } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { writeSnapshot } from "./writing.ts";
 
 /** What taking snapshots works with. */
-export interface SnapshotterHost extends LogCompactorHost, CaptureHost {
-  readonly log: LogCompactorHost["log"] & Pick<Wal, "frees">;
+export interface SnapshotterDeps extends LogCompactorDeps, CaptureDeps {
+  readonly log: LogCompactorDeps["log"] & Pick<Wal, "frees">;
   /** Queues work to be done between applies, and makes sure that it runs. */
   interrupt(task: ExclusiveTask): void;
   /** A snapshot was taken in `ms` milliseconds: it is durable, and the core relies on it. */
@@ -63,7 +63,7 @@ const earlyShare = 1 / 4;
  */
 export class Snapshotter {
   readonly #options: CompleteSnapshotOptions;
-  readonly #host: SnapshotterHost;
+  readonly #deps: SnapshotterDeps;
   readonly #compactor: LogCompactor;
   /** Whether a snapshot is being taken. */
   #isBusy = false;
@@ -88,15 +88,15 @@ export class Snapshotter {
   #isStopped = false;
 
   /** `log` has the entries with which the core starts. Those that are already applied count. */
-  constructor(options: CompleteSnapshotOptions, host: SnapshotterHost, log: readonly Entry[] = []) {
+  constructor(options: CompleteSnapshotOptions, deps: SnapshotterDeps, log: readonly Entry[] = []) {
     this.#options = options;
-    this.#host = host;
-    const { appliedIndex } = host.node;
+    this.#deps = deps;
+    const { appliedIndex } = deps.node;
     const applied = log.filter(({ index }) => index <= appliedIndex);
-    this.#compactor = new LogCompactor(options, host, (applied[0]?.index ?? appliedIndex + 1) - 1);
+    this.#compactor = new LogCompactor(options, deps, (applied[0]?.index ?? appliedIndex + 1) - 1);
     this.onEntriesApplied(applied);
     // The log may hold nothing up to the end of its snapshot, or no command there.
-    const { term, index } = host.store.newest?.snapshot ?? origin;
+    const { term, index } = deps.store.newest?.snapshot ?? origin;
     if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
   }
 
@@ -152,7 +152,7 @@ export class Snapshotter {
    * nothing, or `all` must go, takes a new one and does so again. Resolves with whether it could.
    */
   async freeSpace(extent: "some" | "all"): Promise<boolean> {
-    const { log, store } = this.#host;
+    const { log, store } = this.#deps;
     // A failure has killed the log, and is reported by its next write.
     const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(() => false));
     if (hasDropped && extent === "some") return true;
@@ -228,7 +228,7 @@ export class Snapshotter {
 
   /** Whether to take a snapshot, after `share` of the usual entries. */
   #isDue(share = 1): boolean {
-    const { node, store } = this.#host;
+    const { node, store } = this.#deps;
     const newestIndex = store.newest?.snapshot.index ?? none;
     const { snapshotEveryCount, snapshotEveryBytes } = this.#options;
     const isWanted =
@@ -247,7 +247,7 @@ export class Snapshotter {
    * since that command.
    */
   #point(): Snapshot | undefined {
-    const { node, stateMachine } = this.#host;
+    const { node, stateMachine } = this.#deps;
     const { snapshot, appliedIndex, confState, confIndex } = node;
     const isRestoring = snapshot !== undefined && snapshot.index > appliedIndex;
     const isJoining = confState.voters.length === 0;
@@ -259,7 +259,7 @@ export class Snapshotter {
 
   #begin(): void {
     this.#isBusy = true;
-    this.#host.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });
+    this.#deps.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });
   }
 
   /** Nothing is applied any more: the replica is stopping. */
@@ -277,7 +277,7 @@ export class Snapshotter {
     }
     this.#served = this.#waiting;
     this.#waiting = [];
-    const { newest } = this.#host.store;
+    const { newest } = this.#deps.store;
     const point = this.#point();
     if (point === undefined && this.#served.length === 0) {
       // It was due, and will be again.
@@ -294,9 +294,9 @@ export class Snapshotter {
       }
     }
     let capture: Capture;
-    this.#beganAt = this.#host.clock.now();
+    this.#beganAt = this.#deps.clock.now();
     try {
-      capture = captureState(point, this.#host);
+      capture = captureState(point, this.#deps);
     } catch (error) {
       this.#onFailed(error);
       return;
@@ -304,8 +304,8 @@ export class Snapshotter {
     // The state machine may have closed its own replica.
     if (this.#isStopped) return;
     this.#writing = this.#write(capture).then(
-      (stored) => this.#host.resume(() => this.#onTaken(stored, true)),
-      (error: unknown) => this.#host.resume(() => this.#onFailed(error)),
+      (stored) => this.#deps.resume(() => this.#onTaken(stored, true)),
+      (error: unknown) => this.#deps.resume(() => this.#onFailed(error)),
     );
   }
 
@@ -314,16 +314,16 @@ export class Snapshotter {
     const { snapshotChunkBytes } = this.#options;
     const progress = { index: metadata.snapshot.index, writtenBytes: 0 };
     this.#progress = progress;
-    return writeSnapshot(this.#host.store, metadata, chunks, snapshotChunkBytes, () => {
+    return writeSnapshot(this.#deps.store, metadata, chunks, snapshotChunkBytes, () => {
       progress.writtenBytes += snapshotChunkBytes;
-      this.#host.onProgress?.();
+      this.#deps.onProgress?.();
       return this.#pause(0);
     });
   }
 
   /** Waits until a state machine that keeps its own state has made the command at `index` durable. */
   async #untilDurable(index: LogIndex): Promise<void> {
-    const { snapshots } = this.#host.stateMachine;
+    const { snapshots } = this.#deps.stateMachine;
     assert(snapshots?.kind === "durable", "the state machine stores the state itself");
     while ((await orFailed(() => snapshots.appliedIndex())) < index) {
       await this.#pause(this.#options.snapshotRetryMs);
@@ -334,7 +334,7 @@ export class Snapshotter {
   async #pause(ms: number): Promise<void> {
     if (!this.#isStopped) {
       await new Promise<void>((resolve) => {
-        const { clock } = this.#host;
+        const { clock } = this.#deps;
         let timer: Timer | undefined;
         if (ms > 0) timer = clock.setTimer(ms, resolve);
         else clock.defer(resolve);
@@ -358,7 +358,7 @@ export class Snapshotter {
       this.#goOn();
       return;
     }
-    this.#host.onTaken(stored, this.#host.clock.now() - this.#beganAt);
+    this.#deps.onTaken(stored, this.#deps.clock.now() - this.#beganAt);
     this.compact();
     if (!this.#goOn()) this.onApplied();
   }
@@ -373,17 +373,17 @@ export class Snapshotter {
     for (const requester of served) requester.onFailed(failure);
     if (this.#isStopped) return;
     if (!isHarmless) {
-      this.#host.onStorageFailed(failure);
+      this.#deps.onStorageFailed(failure);
       return;
     }
     this.#retry?.cancel();
-    this.#retry = this.#host.clock.setTimer(this.#options.snapshotRetryMs, () =>
-      this.#host.resume(() => {
+    this.#retry = this.#deps.clock.setTimer(this.#options.snapshotRetryMs, () =>
+      this.#deps.resume(() => {
         this.#retry = undefined;
         this.onApplied();
       }),
     );
-    if (failure.code !== "closed") this.#host.onFailed(failure);
+    if (failure.code !== "closed") this.#deps.onFailed(failure);
     this.#goOn();
   }
 

@@ -11,7 +11,7 @@ export type StreamEnding =
   | { readonly kind: "given-up"; readonly error: unknown };
 
 /** What a stream works with. */
-export interface SnapshotStreamHost {
+export interface SnapshotStreamDeps {
   readonly clock: Clock;
   readonly options: CompleteSnapshotOptions;
   readonly throttle: SnapshotThrottle;
@@ -69,9 +69,9 @@ const blockedMs = 20;
  */
 export class SnapshotStream {
   readonly purpose: StreamPurpose;
-  /** When it was started, by the clock of its host. */
+  /** When it was started, by the sender's clock. */
   readonly beganAt: number;
-  readonly #host: SnapshotStreamHost;
+  readonly #deps: SnapshotStreamDeps;
   readonly #resendMs: number;
   #phase: Phase = "opening";
   #source: SnapshotSource | undefined;
@@ -96,20 +96,20 @@ export class SnapshotStream {
   #closing: Promise<void> | undefined;
 
   /** Starts at once. */
-  constructor(purpose: StreamPurpose, host: SnapshotStreamHost) {
+  constructor(purpose: StreamPurpose, deps: SnapshotStreamDeps) {
     this.purpose = purpose;
-    this.#host = host;
-    this.#resendMs = Math.min(1000, host.options.snapshotStallMs / 4);
-    this.beganAt = host.clock.now();
+    this.#deps = deps;
+    this.#resendMs = Math.min(1000, deps.options.snapshotStallMs / 4);
+    this.beganAt = deps.clock.now();
     this.#progressAt = this.beganAt;
     this.#heardAt = this.beganAt;
     this.#armTimer();
-    this.#inFlight = host.open().then(
+    this.#inFlight = deps.open().then(
       (source) => {
         this.#source = source;
-        host.resume(() => this.#onOpened());
+        deps.resume(() => this.#onOpened());
       },
-      (error: unknown) => host.resume(() => this.#giveUp(error)),
+      (error: unknown) => deps.resume(() => this.#giveUp(error)),
     );
   }
 
@@ -131,7 +131,7 @@ export class SnapshotStream {
   /** Handles what the follower reports about this stream. */
   onReceipt(receipt: SnapshotReceipt): void {
     if (this.#phase !== "offered" && this.#phase !== "streaming") return;
-    this.#heardAt = this.#host.clock.now();
+    this.#heardAt = this.#deps.clock.now();
     switch (receipt.state) {
       case "installed":
         this.#end({ kind: "installed" });
@@ -167,7 +167,7 @@ export class SnapshotStream {
 
   #onOpened(): void {
     if (this.#phase === "over") return;
-    this.#progressAt = this.#host.clock.now();
+    this.#progressAt = this.#deps.clock.now();
     this.#offer();
   }
 
@@ -180,10 +180,10 @@ export class SnapshotStream {
   }
 
   #sendOffer(source: SnapshotSource): void {
-    this.#heardAt = this.#host.clock.now();
+    this.#heardAt = this.#deps.clock.now();
     const { snapshot, members, id: snapshotId, bytes } = source;
     const { peer, streamId, term } = this.purpose;
-    this.#host.sendOffer(peer, { streamId, snapshotId, term, snapshot, members, bytes });
+    this.#deps.sendOffer(peer, { streamId, snapshotId, term, snapshot, members, bytes });
   }
 
   #onReceived(received: number): void {
@@ -205,13 +205,13 @@ export class SnapshotStream {
     this.#passCount++;
     this.#blockedTimer?.cancel();
     this.#blockedTimer = undefined;
-    if (this.#ticket !== undefined) this.#host.throttle.cancel(this.#ticket);
+    if (this.#ticket !== undefined) this.#deps.throttle.cancel(this.#ticket);
     this.#ticket = undefined;
   }
 
   /** Reads the next chunk, if it may be sent. One chunk at a time is read, and waits for its turn. */
   #pump(): void {
-    const { snapshotChunkBytes: chunkBytes, snapshotWindowBytes: windowBytes } = this.#host.options;
+    const { snapshotChunkBytes: chunkBytes, snapshotWindowBytes: windowBytes } = this.#deps.options;
     const source = this.#source;
     if (source === undefined || this.#phase !== "streaming" || this.#isEndSent) return;
     const isWaiting = this.#ticket !== undefined || this.#blockedTimer !== undefined;
@@ -221,8 +221,8 @@ export class SnapshotStream {
     const pass = this.#passCount;
     const spare = this.#spares.pop() ?? new Uint8Array(chunkBytes + spareExtraBytes);
     this.#inFlight = source.read(this.#sentBytes, chunkBytes, spare).then(
-      (data) => this.#host.resume(() => this.#onRead(source, { data, spare }, pass)),
-      (error: unknown) => this.#host.resume(() => this.#onReadFailed(error)),
+      (data) => this.#deps.resume(() => this.#onRead(source, { data, spare }, pass)),
+      (error: unknown) => this.#deps.resume(() => this.#onReadFailed(error)),
     );
   }
 
@@ -232,7 +232,7 @@ export class SnapshotStream {
       this.#pump();
       return;
     }
-    const { throttle } = this.#host;
+    const { throttle } = this.#deps;
     if (throttle.tryTake(piece.data.length)) {
       this.#send(source, piece);
       return;
@@ -252,13 +252,13 @@ export class SnapshotStream {
     const { data, spare } = piece;
     const { peer, streamId } = this.purpose;
     const offset = this.#sentBytes;
-    const last = data.length < this.#host.options.snapshotChunkBytes;
+    const last = data.length < this.#deps.options.snapshotChunkBytes;
     const chunk: SnapshotChunk = last
       ? { streamId, offset, data, last, checksum: source.checksum }
       : { streamId, offset, data, last };
-    if (!this.#host.sendChunk(peer, chunk, () => this.#spares.push(spare))) {
-      this.#blockedTimer = this.#host.clock.setTimer(blockedMs, () =>
-        this.#host.resume(() => {
+    if (!this.#deps.sendChunk(peer, chunk, () => this.#spares.push(spare))) {
+      this.#blockedTimer = this.#deps.clock.setTimer(blockedMs, () =>
+        this.#deps.resume(() => {
           this.#blockedTimer = undefined;
           this.#send(source, piece);
         }),
@@ -271,19 +271,19 @@ export class SnapshotStream {
   }
 
   #armTimer(): void {
-    this.#timer = this.#host.clock.setTimer(this.#resendMs, () =>
-      this.#host.resume(() => this.#onTimer()),
+    this.#timer = this.#deps.clock.setTimer(this.#resendMs, () =>
+      this.#deps.resume(() => this.#onTimer()),
     );
   }
 
   #onTimer(): void {
     if (this.#phase === "over") return;
-    const now = this.#host.clock.now();
+    const now = this.#deps.clock.now();
     const isDelayed = this.#isDelayedHere;
     // Such a delay does not count against the follower.
     if (isDelayed) this.#progressAt = now;
     const stalledMs = now - this.#progressAt;
-    const { snapshotStallMs } = this.#host.options;
+    const { snapshotStallMs } = this.#deps.options;
     if (stalledMs >= snapshotStallMs) {
       const detail = `node ${this.purpose.peer} accepted nothing of a snapshot for ${stalledMs} ms`;
       this.#giveUp(new RaftError("snapshot_failed", detail));
@@ -319,7 +319,7 @@ export class SnapshotStream {
 
   #end(ending: StreamEnding): void {
     void this.cancel();
-    this.#host.onEnded(this, ending);
+    this.#deps.onEnded(this, ending);
   }
 
   /** Never rejects: an error can do no harm now. */

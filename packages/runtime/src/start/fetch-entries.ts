@@ -7,7 +7,7 @@ import { decodeEntriesResponse, encodeEntriesRequest } from "./serve-entries.ts"
 import type { Clock, Network, Random, Receiver } from "../api/ports.ts";
 
 /** What a fetcher works with. */
-export interface EntryFetcherHost {
+export interface EntryFetcherDeps {
   readonly clock: Clock;
   readonly random: Random;
   send: Network["send"];
@@ -27,7 +27,7 @@ const fetchedBytesMax = 2 ** 30;
  * other, until one returns entries that fit.
  */
 export class EntryFetcher {
-  readonly #host: EntryFetcherHost;
+  readonly #deps: EntryFetcherDeps;
   readonly #connected = new Set<NodeId>();
   /** Takes the expected answer, if it comes from the member that was asked. */
   #onAnswer: (from: NodeId, frame: Frame) => void = () => {};
@@ -56,10 +56,10 @@ export class EntryFetcher {
     onPeerSeen: () => {},
   };
 
-  constructor(host: EntryFetcherHost) {
-    this.#host = host;
+  constructor(deps: EntryFetcherDeps) {
+    this.#deps = deps;
     // As for other requests: an answer to an earlier run matches nothing.
-    this.#lastRequestId = host.random.uint32() * 2 ** 20 + (host.random.uint32() >>> 12);
+    this.#lastRequestId = deps.random.uint32() * 2 ** 20 + (deps.random.uint32() >>> 12);
   }
 
   /** What the members answered, as text for people. */
@@ -92,13 +92,13 @@ export class EntryFetcher {
           this.#note(by, "its entries are not the ones that were here");
         }
       }
-      await this.#pause(Math.min(pauseMs, deadline - this.#host.clock.now()));
+      await this.#pause(Math.min(pauseMs, deadline - this.#deps.clock.now()));
     }
     return undefined;
   }
 
   #isOver(deadline: number): boolean {
-    return this.#isStopped || this.#host.clock.now() >= deadline;
+    return this.#isStopped || this.#deps.clock.now() >= deadline;
   }
 
   /** Everything in `missing`, as `peer` has it; undefined if it does not have it, or does not answer. */
@@ -130,7 +130,7 @@ export class EntryFetcher {
   }
 
   async #ask(peer: NodeId, payload: Uint8Array, deadline: number): Promise<Uint8Array> {
-    const { clock, send } = this.#host;
+    const { clock, send } = this.#deps;
     // A member that does not answer must leave time to ask others, which may not even be connected yet.
     const timeoutMs = Math.min(answerMs, Math.ceil((deadline - clock.now()) / 2));
     if (timeoutMs <= 0) {
@@ -174,7 +174,7 @@ export class EntryFetcher {
   async #pause(ms: number): Promise<void> {
     if (ms <= 0 || this.#isStopped) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#host.clock.setTimer(ms, () => resolve());
+      const timer = this.#deps.clock.setTimer(ms, () => resolve());
       this.#onNews = () => {
         timer.cancel();
         resolve();

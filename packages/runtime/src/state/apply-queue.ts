@@ -44,7 +44,7 @@ export interface ExclusiveTask {
 }
 
 /** What the apply queue works with. */
-export interface ApplyQueueHost {
+export interface ApplyQueueDeps {
   /** Successive `entries` were applied, at least one. Each command has its result at the same place. */
   onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void;
   /** Everything up to `index` has been applied. */
@@ -75,14 +75,14 @@ type Step =
  * The length of the queue is limited by the core, which hands out only `applyBytesMax` before `onApplied`.
  */
 export class ApplyQueue<Query, Answer> {
-  readonly #host: ApplyQueueHost;
+  readonly #deps: ApplyQueueDeps;
   readonly #stateMachine: Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">;
   #steps: Step[] = [];
   #appliedIndex: LogIndex;
   readonly #restEveryCount: number;
   /** Whether an apply, a restore or an exclusive task is running. */
   #busy = false;
-  /** Whether the host is currently being told what was applied. */
+  /** Whether a callback of the dependencies is running, to report what was applied. */
   #isTelling = false;
   readonly #exclusiveTasks = new Set<ExclusiveTask>();
   #askingCount = 0;
@@ -99,11 +99,11 @@ export class ApplyQueue<Query, Answer> {
    */
   constructor(
     stateMachine: Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">,
-    host: ApplyQueueHost,
+    deps: ApplyQueueDeps,
     appliedIndex: LogIndex = none,
     restEveryCount = 0,
   ) {
-    this.#host = host;
+    this.#deps = deps;
     this.#stateMachine = stateMachine;
     this.#appliedIndex = appliedIndex;
     this.#restEveryCount = restEveryCount;
@@ -146,7 +146,7 @@ export class ApplyQueue<Query, Answer> {
     this.#requesters.delete(requester);
   }
 
-  /** Does what can be done now. If called by the host during a callback, this happens after the callback. */
+  /** Does what can be done now. A call during a callback takes effect after that callback. */
   run(): void {
     while (!this.#stopped && !this.#busy && !this.#isTelling) {
       const task =
@@ -198,7 +198,7 @@ export class ApplyQueue<Query, Answer> {
       this.#rest();
       return;
     }
-    void running.then(() => this.#host.resume(() => this.#onDone(() => this.run())));
+    void running.then(() => this.#deps.resume(() => this.#onDone(() => this.run())));
   }
 
   /** The state machine is no longer busy: continues with `next`, unless the queue was stopped. */
@@ -224,10 +224,10 @@ export class ApplyQueue<Query, Answer> {
       // It may know where the state ends, and not ask whether there is more.
       await chunks.return();
     } catch (error) {
-      this.#host.resume(() => this.#onDone(() => this.#fail(error)));
+      this.#deps.resume(() => this.#onDone(() => this.#fail(error)));
       return;
     }
-    this.#host.resume(() => this.#onDone(() => this.#onRestored(from)));
+    this.#deps.resume(() => this.#onDone(() => this.#onRestored(from)));
   }
 
   /** The same chunks, but ending in an error when the queue stops, so that nobody waits for the rest. */
@@ -241,8 +241,8 @@ export class ApplyQueue<Query, Answer> {
   #onRestored(from: Restorable): void {
     this.#appliedIndex = from.snapshot.index;
     this.#isTelling = true;
-    this.#host.onRestored(from);
-    this.#host.onApplied(this.#appliedIndex);
+    this.#deps.onRestored(from);
+    this.#deps.onApplied(this.#appliedIndex);
     this.#isTelling = false;
     this.#askReady();
     this.run();
@@ -281,8 +281,8 @@ export class ApplyQueue<Query, Answer> {
     void settle(
       results,
       (given) =>
-        this.#host.resume(() => this.#onDone(() => this.#onSlow(entries, commands, given))),
-      (error) => this.#host.resume(() => this.#onDone(() => this.#fail(error))),
+        this.#deps.resume(() => this.#onDone(() => this.#onSlow(entries, commands, given))),
+      (error) => this.#deps.resume(() => this.#onDone(() => this.#fail(error))),
     );
   }
 
@@ -311,14 +311,14 @@ export class ApplyQueue<Query, Answer> {
     }
     this.#appliedIndex = at(entries, entries.length - 1).index;
     this.#isTelling = true;
-    this.#host.onEntriesApplied(entries, alignedWith(entries, results));
-    this.#host.onApplied(this.#appliedIndex);
+    this.#deps.onEntriesApplied(entries, alignedWith(entries, results));
+    this.#deps.onApplied(this.#appliedIndex);
     this.#isTelling = false;
   }
 
   #fail(error: unknown): void {
     this.#end();
-    this.#host.onFailed(error);
+    this.#deps.onFailed(error);
   }
 
   #askReady(): void {
@@ -359,7 +359,7 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #onAsked(tell: () => void): void {
-    this.#host.resume(() => {
+    this.#deps.resume(() => {
       this.#endAsking(tell);
       if (!this.#stopped) this.run();
     });

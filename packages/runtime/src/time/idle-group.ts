@@ -13,7 +13,7 @@ import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
 import type { TickSchedule, TickOptions } from "./idle.ts";
 
 /** What an idle group depends on. */
-export interface IdleGroupHost {
+export interface IdleGroupDeps {
   readonly node: RaftNode;
   /** Whether a call is pending, or a part of the replica waits for ticks. */
   isBusy(): boolean;
@@ -41,7 +41,7 @@ export interface IdleGroupHost {
 export class IdleGroup implements TickSchedule {
   readonly #timeoutTicks: Ticks;
   readonly #liveness: Liveness;
-  readonly #host: IdleGroupHost;
+  readonly #deps: IdleGroupDeps;
   #announced: IdlePoint | undefined;
   #isHolding = false;
   /** The peers whose announcements stand in for their heartbeats, or for their answers. */
@@ -52,12 +52,12 @@ export class IdleGroup implements TickSchedule {
   /** The ticks since there last was a leader or a connection. */
   #loneTicks: Ticks = 0;
 
-  constructor(options: TickOptions, liveness: Liveness, host: IdleGroupHost) {
+  constructor(options: TickOptions, liveness: Liveness, deps: IdleGroupDeps) {
     this.#timeoutTicks = options.electionTimeoutTicks;
     this.#liveness = liveness;
-    this.#host = host;
+    this.#deps = deps;
     liveness.watch(() => {
-      if (this.#isHolding) host.wake();
+      if (this.#isHolding) deps.wake();
     });
   }
 
@@ -74,11 +74,11 @@ export class IdleGroup implements TickSchedule {
   }
 
   onTicks(count: Ticks): Ticks {
-    const { id, term, lastIndex, leader } = this.#host.node;
+    const { id, term, lastIndex, leader } = this.#deps.node;
     const hasMoved = term !== this.#term || lastIndex !== this.#lastIndex;
     this.#term = term;
     this.#lastIndex = lastIndex;
-    this.#loneTicks = leader !== none || this.#host.hasContact() ? 0 : this.#loneTicks + count;
+    this.#loneTicks = leader !== none || this.#deps.hasContact() ? 0 : this.#loneTicks + count;
     // The heartbeat of this tick tells all what is committed.
     const point = hasMoved ? undefined : this.#point();
     this.#findVouching(point);
@@ -95,7 +95,7 @@ export class IdleGroup implements TickSchedule {
   stir(): void {
     if (!this.#isHolding) return;
     this.#isHolding = false;
-    this.#host.wake();
+    this.#deps.wake();
   }
 
   /** The replica has ended. Its network may stay open for long, if its disk or its state machine hangs. */
@@ -115,13 +115,13 @@ export class IdleGroup implements TickSchedule {
   }
 
   #hear(): void {
-    for (const peer of this.#vouching) this.#host.onHeard(peer);
+    for (const peer of this.#vouching) this.#deps.onHeard(peer);
   }
 
   /** Where this replica stands; undefined if it has no leader, or anything to do. */
   #point(): IdlePoint | undefined {
-    const { leader, term, lastIndex: index, appliedIndex } = this.#host.node;
-    const isSettled = leader !== none && appliedIndex === index && !this.#host.isBusy();
+    const { leader, term, lastIndex: index, appliedIndex } = this.#deps.node;
+    const isSettled = leader !== none && appliedIndex === index && !this.#deps.isBusy();
     return isSettled ? { leader, term, index } : undefined;
   }
 
@@ -132,13 +132,13 @@ export class IdleGroup implements TickSchedule {
       if (this.#vouching.length > 0) this.#vouching = [];
       return;
     }
-    const { id, confState } = this.#host.node;
+    const { id, confState } = this.#deps.node;
     const peers = point.leader === id ? membersOf(confState) : [point.leader];
     this.#vouching = peers.filter((peer) => isSamePoint(this.#liveness.pointOf(peer), point));
   }
 
   #isSupported({ leader }: IdlePoint): boolean {
-    const { id, confState } = this.#host.node;
+    const { id, confState } = this.#deps.node;
     if (leader !== id) return this.#vouching.includes(leader);
     const supports = (peer: NodeId): boolean => peer === id || this.#vouching.includes(peer);
     const isAccountedFor = (peer: NodeId): boolean => supports(peer) || this.#liveness.isAway(peer);
@@ -147,7 +147,7 @@ export class IdleGroup implements TickSchedule {
 
   /** Whether the core is as a round of heartbeats leaves it. It will stay so. */
   #mayBegin({ leader, index }: IdlePoint): boolean {
-    const { id, progress, electionElapsedTicks, pendingReadCount } = this.#host.node.status();
+    const { id, progress, electionElapsedTicks, pendingReadCount } = this.#deps.node.status();
     if (pendingReadCount > 0) return false;
     // Otherwise single ticks, hours apart, would add up to an election timeout.
     if (leader !== id) return 2 * electionElapsedTicks < this.#timeoutTicks;
@@ -160,14 +160,14 @@ export class IdleGroup implements TickSchedule {
 
   /** Whether it has campaigned in vain and can reach nobody. By then, it owes no leader a lease. */
   #isStranded(): boolean {
-    const { id, leader } = this.#host.node;
+    const { id, leader } = this.#deps.node;
     if (leader !== none || this.#loneTicks <= 2 * this.#timeoutTicks) return false;
-    const host = this.#host;
-    return !host.hasContact() && !host.isBusy() && !this.#isMajority((voter) => voter === id);
+    const deps = this.#deps;
+    return !deps.hasContact() && !deps.isBusy() && !this.#isMajority((voter) => voter === id);
   }
 
   #isMajority(isAmong: (voter: NodeId) => boolean): boolean {
-    const { voters, votersOutgoing } = this.#host.node.confState;
+    const { voters, votersOutgoing } = this.#deps.node.confState;
     const has = (ids: readonly NodeId[]): boolean =>
       ids.filter(isAmong).length >= quorum(ids.length);
     return voters.length > 0 && has(voters) && (votersOutgoing.length === 0 || has(votersOutgoing));

@@ -12,13 +12,13 @@ import type { Call, CallResult, ForwardResult } from "@quorate/wire";
 import type { FormatStatus } from "../api/status.ts";
 import { decodeSessionCommand } from "../sessions/command.ts";
 import { type CommandRegistry, isReportedToLack } from "./registry.ts";
-import { Reporter, type ReporterHost } from "./reporter.ts";
-import { Survey, type SurveyHost } from "./survey.ts";
+import { Reporter, type ReporterDeps } from "./reporter.ts";
+import { Survey, type SurveyDeps } from "./survey.ts";
 import { Upgrader } from "./upgrader.ts";
 import { lackRefusal, voterRefusal } from "./words.ts";
 
 /** What the gate works with. */
-export interface GateHost extends SurveyHost, ReporterHost {
+export interface GateDeps extends SurveyDeps, ReporterDeps {
   readonly node: RaftNode;
   /** Commands and learners that had to wait may pass now, or be refused. */
   onChanged(): void;
@@ -30,7 +30,7 @@ export interface GateHost extends SurveyHost, ReporterHost {
  */
 export class CommandGate {
   readonly #registry: CommandRegistry;
-  readonly #host: GateHost;
+  readonly #deps: GateDeps;
   readonly #survey: Survey;
   readonly #reporter: Reporter;
   readonly #upgrader: Upgrader;
@@ -43,18 +43,18 @@ export class CommandGate {
   /** While every member has all commands of this one, and so none is looked at: what that rests on. */
   #open: { readonly reports: object; readonly confState: ConfState } | undefined;
 
-  constructor(registry: CommandRegistry, host: GateHost) {
-    const { node } = host;
+  constructor(registry: CommandRegistry, deps: GateDeps) {
+    const { node } = deps;
     const { appliedIndex, snapshot } = node;
     // In an idle group, nothing more is applied.
     const [last = snapshot] =
       appliedIndex > (snapshot?.index ?? none) ? node.entries(appliedIndex, appliedIndex) : [];
     this.#appliedTerm = last?.term ?? none;
     this.#registry = registry;
-    this.#host = host;
-    this.#survey = new Survey(registry, host);
-    this.#reporter = new Reporter(registry, this.#survey, host);
-    this.#upgrader = new Upgrader(registry, this.#survey, host);
+    this.#deps = deps;
+    this.#survey = new Survey(registry, deps);
+    this.#reporter = new Reporter(registry, this.#survey, deps);
+    this.#upgrader = new Upgrader(registry, this.#survey, deps);
   }
 
   get format(): FormatStatus {
@@ -69,12 +69,12 @@ export class CommandGate {
   /** Why `command` must not be handed over, or that it is too early to say; undefined if it may. */
   check(command: Uint8Array): RaftError | "wait" | undefined {
     // A new leader may have reports in its log that it has yet to apply.
-    if (this.#host.node.role === "leader" && !this.#isCurrent) return "wait";
+    if (this.#deps.node.role === "leader" && !this.#isCurrent) return "wait";
     if (this.#upgrader.holdsBack(command)) return "wait";
     if (this.#isOpen) return undefined;
     const name = this.#nameOf(command);
     if (name === undefined) return undefined;
-    const members = membersOf(this.#host.node.confState);
+    const members = membersOf(this.#deps.node.confState);
     const verdicts = members.map((id) => this.#verdict(id, name));
     if (verdicts.every((verdict) => verdict === "has")) return undefined;
     return verdicts.includes("wait") || !this.#isCurrent ? "wait" : this.#refusal(name);
@@ -114,7 +114,7 @@ export class CommandGate {
 
   /** The state machine has applied more. */
   observe(): void {
-    const { term } = this.#host.node;
+    const { term } = this.#deps.node;
     if (this.#reviewedTerm !== term && this.#isCurrent) this.#review();
   }
 
@@ -142,17 +142,17 @@ export class CommandGate {
 
   /** Whether this replica has applied all that earlier leaders have committed. */
   get #isCurrent(): boolean {
-    const { term, leader } = this.#host.node;
+    const { term, leader } = this.#deps.node;
     return leader !== none && this.#appliedTerm === term;
   }
 
   get #isOpen(): boolean {
     const open = this.#open;
-    return open?.reports === this.#registry.reports && open.confState === this.#host.node.confState;
+    return open?.reports === this.#registry.reports && open.confState === this.#deps.node.confState;
   }
 
   #review(): void {
-    const { node } = this.#host;
+    const { node } = this.#deps;
     if (!this.#isOpen) {
       const { names, reports } = this.#registry;
       const { confState } = node;
@@ -167,13 +167,13 @@ export class CommandGate {
       this.#reporter.run();
       this.#upgrader.run();
     }
-    this.#host.onChanged();
+    this.#deps.onChanged();
   }
 
   /** What a member says itself counts; else what the log says. Without either, it holds up nothing. */
   #verdict(id: NodeId, name: string): "has" | "lacks" | "wait" {
     const { names, uses } = this.#registry;
-    if (id === this.#host.node.id) return names.has(name) ? "has" : "lacks";
+    if (id === this.#deps.node.id) return names.has(name) ? "has" : "lacks";
     const isReported = isReportedToLack(this.#registry, id, name);
     const isInUse = uses.has(name) && !isReported;
     const mayWait = this.#survey.isRecent(id);
@@ -188,7 +188,7 @@ export class CommandGate {
   }
 
   #refusal(name: string): RaftError {
-    const { id: own, confState } = this.#host.node;
+    const { id: own, confState } = this.#deps.node;
     const ids = new Set([own, ...membersOf(confState)].sort((a, b) => a - b));
     const lacking = [...ids].filter((id) => this.#verdict(id, name) === "lacks");
     const absent = lacking.filter((id) => id !== own && !this.#survey.isConnected(id));

@@ -16,7 +16,7 @@ import { addedWarning, lackedWarning } from "./words.ts";
 export const retryMs = 500;
 
 /** What a reporter works with. */
-export interface ReporterHost {
+export interface ReporterDeps {
   readonly node: Pick<RaftNode, "id" | "confState" | "appliedIndex">;
   readonly clock: Clock;
   /** Proposes `command`, and calls `reply` once. */
@@ -31,7 +31,7 @@ export interface ReporterHost {
 export class Reporter {
   readonly #registry: CommandRegistry;
   readonly #survey: Survey;
-  readonly #host: ReporterHost;
+  readonly #deps: ReporterDeps;
   /** The answers that the log has had. */
   readonly #logged = new WeakSet<PeerAnswer>();
   #hasWarned = false;
@@ -41,20 +41,20 @@ export class Reporter {
   #nextAt = Number.NEGATIVE_INFINITY;
   #nextIndex: LogIndex = none;
 
-  constructor(registry: CommandRegistry, survey: Survey, host: ReporterHost) {
+  constructor(registry: CommandRegistry, survey: Survey, deps: ReporterDeps) {
     this.#registry = registry;
     this.#survey = survey;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** Whether a proposal is pending, or has failed a moment ago. */
   get isWaiting(): boolean {
-    return this.#host.clock.now() < this.#nextAt;
+    return this.#deps.clock.now() < this.#nextAt;
   }
 
   /** Proposes what the log lacks. Call this only once the replica has caught up. */
   run(): void {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     if (clock.now() < this.#nextAt || node.appliedIndex < this.#nextIndex) return;
     const members = membersOf(node.confState);
     if (!members.includes(node.id)) return;
@@ -79,7 +79,7 @@ export class Reporter {
       if (!members.includes(id)) reports.set(id, undefined);
     }
     this.#nextAt = Number.POSITIVE_INFINITY;
-    this.#host.propose(this.#registry.encodeReports(reports), (result) => {
+    this.#deps.propose(this.#registry.encodeReports(reports), (result) => {
       this.#nextAt = clock.now() + (result instanceof RaftError ? retryMs : 0);
       if (result instanceof RaftError) return;
       this.#nextIndex = result.index;
@@ -90,7 +90,7 @@ export class Reporter {
   #isOwnWrong(): boolean {
     const { reports, names } = this.#registry;
     if (reports === this.#checked) return false;
-    const reported = reports.get(this.#host.node.id)?.names;
+    const reported = reports.get(this.#deps.node.id)?.names;
     const isRight =
       reported?.size === names.size &&
       [...names].every((name) => reported.has(name)) &&
@@ -102,7 +102,7 @@ export class Reporter {
   /** The commands in use that this replica lacks, unknown to the log. */
   #dropped(): readonly string[] {
     const { names, uses } = this.#registry;
-    const { id, appliedIndex } = this.#host.node;
+    const { id, appliedIndex } = this.#deps.node;
     return [...uses]
       .filter(([name, index]) => index <= appliedIndex && !names.has(name))
       .map(([name]) => name)
@@ -128,7 +128,7 @@ export class Reporter {
   #warn(members: readonly NodeId[]): void {
     if (this.#hasWarned) return;
     const { names, reports, uses, warn } = this.#registry;
-    const before = reports.get(this.#host.node.id)?.names ?? names;
+    const before = reports.get(this.#deps.node.id)?.names ?? names;
     const added = [...names].filter((name) => !before.has(name) && !uses.has(name));
     if (added.length > 0) warn?.(addedWarning(added));
     // A command that all have given up is history.

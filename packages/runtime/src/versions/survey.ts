@@ -20,7 +20,7 @@ const waitMs = 2000;
 const pauseTicksMax = 64;
 
 /** What a survey works with. */
-export interface SurveyHost {
+export interface SurveyDeps {
   readonly forwarding: Forwarding;
   readonly tickMs: number;
   send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
@@ -53,12 +53,12 @@ interface Peer {
  */
 export class Survey {
   readonly #registry: CommandRegistry;
-  readonly #host: SurveyHost;
+  readonly #deps: SurveyDeps;
   readonly #peers = new Map<NodeId, Peer>();
 
-  constructor(registry: CommandRegistry, host: SurveyHost) {
+  constructor(registry: CommandRegistry, deps: SurveyDeps) {
     this.#registry = registry;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** Whether a peer has yet to answer. */
@@ -79,7 +79,7 @@ export class Survey {
   /** Whether `id` has connected so recently that commands may wait for it. */
   isRecent(id: NodeId): boolean {
     const peer = this.#peers.get(id);
-    return peer !== undefined && peer.ticks * this.#host.tickMs < waitMs;
+    return peer !== undefined && peer.ticks * this.#deps.tickMs < waitMs;
   }
 
   onConnected(id: NodeId): void {
@@ -105,7 +105,7 @@ export class Survey {
 
   /** Answers the question of a peer. */
   onCall(from: NodeId, { requestId }: Call): void {
-    this.#host.send(from, encodeReply(requestId, encodeAbilities(this.#registry)));
+    this.#deps.send(from, encodeReply(requestId, encodeAbilities(this.#registry)));
   }
 
   /** Returns whether `result`, which may be for another part, completes an answer. Throws `malformed`. */
@@ -131,13 +131,13 @@ export class Survey {
   }
 
   #ask(id: NodeId, { asked, probed }: Peer): void {
-    const { forwarding } = this.#host;
+    const { forwarding } = this.#deps;
     if (probed === undefined) {
       const requestId = forwarding.newRequestId();
       const payload = new Uint8Array(0);
       const call = { requestId, method: methods.listCommands, payload, timeoutMs: waitMs };
       asked.set(requestId, undefined);
-      this.#host.send(id, encodeFrame("call", encodeCall(call)));
+      this.#deps.send(id, encodeFrame("call", encodeCall(call)));
       return;
     }
     for (const name of this.#registry.names) {

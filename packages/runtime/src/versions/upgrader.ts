@@ -1,11 +1,11 @@
 import { membersOf, type NodeId, RaftError, type RaftNode } from "@quorate/core";
 import type { FormatStatus } from "../api/status.ts";
 import type { CommandRegistry } from "./registry.ts";
-import { type ReporterHost, retryMs } from "./reporter.ts";
+import { type ReporterDeps, retryMs } from "./reporter.ts";
 import type { Survey } from "./survey.ts";
 
 /** What an upgrader works with. */
-export interface UpgraderHost extends ReporterHost {
+export interface UpgraderDeps extends ReporterDeps {
   readonly node: RaftNode;
 }
 
@@ -16,14 +16,14 @@ export interface UpgraderHost extends ReporterHost {
 export class Upgrader {
   readonly #registry: CommandRegistry;
   readonly #survey: Survey;
-  readonly #host: UpgraderHost;
+  readonly #deps: UpgraderDeps;
   /** Nothing is proposed before this time. */
   #nextAt = Number.NEGATIVE_INFINITY;
 
-  constructor(registry: CommandRegistry, survey: Survey, host: UpgraderHost) {
+  constructor(registry: CommandRegistry, survey: Survey, deps: UpgraderDeps) {
     this.#registry = registry;
     this.#survey = survey;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   get status(): FormatStatus {
@@ -34,7 +34,7 @@ export class Upgrader {
 
   /** Whether a proposal is pending, or has failed a moment ago. */
   get isWaiting(): boolean {
-    return this.#host.clock.now() < this.#nextAt;
+    return this.#deps.clock.now() < this.#nextAt;
   }
 
   /** Whether `command` is a switch that not all agree to. They may have, before it had to wait. */
@@ -45,25 +45,25 @@ export class Upgrader {
 
   /** Proposes the switch, if this replica leads and all agree. Call this only once it has caught up. */
   run(): void {
-    const { node, clock } = this.#host;
+    const { node, clock } = this.#deps;
     const { format, formatMax } = this.#registry;
     if (format >= formatMax || node.role !== "leader" || clock.now() < this.#nextAt) return;
     const agreed = this.#agreed();
     if (agreed <= format) return;
     this.#nextAt = Number.POSITIVE_INFINITY;
-    this.#host.propose(this.#registry.encodeSwitch(agreed), (result) => {
+    this.#deps.propose(this.#registry.encodeSwitch(agreed), (result) => {
       this.#nextAt = clock.now() + (result instanceof RaftError ? retryMs : 0);
     });
   }
 
   #agreed(): number {
     // The log may have a member that was not asked.
-    if (this.#host.node.status().hasUnappliedChange) return 0;
+    if (this.#deps.node.status().hasUnappliedChange) return 0;
     return Math.min(this.#registry.formatMax, ...this.#members().map(({ newest }) => newest));
   }
 
   #members(): FormatStatus["waitsFor"] {
-    const { id: own, confState } = this.#host.node;
+    const { id: own, confState } = this.#deps.node;
     const newestOf = (id: NodeId): number =>
       (id === own ? this.#registry : this.#survey.answerOf(id))?.formatMax ?? 0;
     return membersOf(confState).map((id) => ({ id, newest: newestOf(id) }));

@@ -24,7 +24,7 @@ export type BatchedResource = Exclude<StoreResource, { kind: "key" }> & {
 };
 
 /** What a batch needs of its server. */
-export interface BatchHost {
+export interface BatchDeps {
   /** Lets in a request as if it had come by itself, or throws. Returns what to call when it is over. */
   admit(request: BatchedRequest): () => void;
   /** `timeoutMs` is what is left of its own timeout, if it has one. */
@@ -40,7 +40,7 @@ export interface BatchHost {
 export function answerBatch(
   requests: readonly BatchedRequest[],
   response: ServerResponse,
-  host: BatchHost,
+  deps: BatchDeps,
 ): HttpAnswer {
   const beganAt = performance.now();
   let defect: ApiError | undefined;
@@ -48,10 +48,10 @@ export function answerBatch(
     let leave: (() => void) | undefined;
     let answer: HttpAnswer;
     try {
-      leave = host.admit(request);
-      answer = await answerOne(request, performance.now() - beganAt, host);
+      leave = deps.admit(request);
+      answer = await answerOne(request, performance.now() - beganAt, deps);
     } catch (thrown) {
-      const error = host.explain(apiErrorOf(thrown, request.method === "GET" ? "read" : "write"));
+      const error = deps.explain(apiErrorOf(thrown, request.method === "GET" ? "read" : "write"));
       if (error.code === "internal") defect = error;
       answer = errorAnswer(error);
     }
@@ -82,7 +82,7 @@ export function answerBatch(
 function answerOne(
   request: BatchedRequest,
   waitedMs: number,
-  host: BatchHost,
+  deps: BatchDeps,
 ): Promise<HttpAnswer> {
   const { method } = request;
   const { path, query } = splitTarget(request.path);
@@ -96,7 +96,7 @@ function answerOne(
   }
   const timeoutMs = timeoutMsOf(request, timeoutMsMax);
   const leftMs = timeoutMs && Math.max(1, Math.ceil(timeoutMs - waitedMs));
-  return host.answer(resource, { ...request, query }, leftMs);
+  return deps.answer(resource, { ...request, query }, leftMs);
 }
 
 /** Whether a batch may have requests for `resource`. */

@@ -28,7 +28,7 @@ export interface GroupStreamOptions {
 }
 
 /** What the streams need of their server. */
-export interface GroupStreamHost {
+export interface GroupStreamDeps {
   readonly connections: { readonly countMax: number; readonly perClientMax: number };
   status(): ReplicaStatus;
   /** Throws unless `request` may still be served. */
@@ -41,18 +41,18 @@ export interface GroupStreamHost {
 
 /** The streams of `GET /v1/group`: begins them, counts them, and ends those that may no longer be served. */
 export class GroupStreams {
-  readonly #host: GroupStreamHost;
+  readonly #deps: GroupStreamDeps;
   readonly #view: ((viewer: Viewer) => () => void) | undefined;
   readonly #countMax: number;
   readonly #perClientMax: number;
   /** Each with the address of its client. */
   readonly #open = new Map<ServerResponse, string>();
 
-  constructor({ overview, viewerCountMax }: GroupStreamOptions, host: GroupStreamHost) {
-    this.#host = host;
-    this.#view = overview?.serve(() => host.status());
-    this.#countMax = viewerCountMax ?? Math.ceil(host.connections.countMax / 8);
-    this.#perClientMax = Math.ceil(host.connections.perClientMax / 8);
+  constructor({ overview, viewerCountMax }: GroupStreamOptions, deps: GroupStreamDeps) {
+    this.#deps = deps;
+    this.#view = overview?.serve(() => deps.status());
+    this.#countMax = viewerCountMax ?? Math.ceil(deps.connections.countMax / 8);
+    this.#perClientMax = Math.ceil(deps.connections.perClientMax / 8);
   }
 
   get count(): number {
@@ -66,11 +66,11 @@ export class GroupStreams {
       const advice = "give createHttpServer a GroupOverview as the option overview";
       throw new ApiError("not_implemented", `this server does not show its group: ${advice}`);
     }
-    this.#host.check(response.req);
+    this.#deps.check(response.req);
     this.#enter(response);
     const body = async (): Promise<void> => {
       response.write("retry: 1000\n\n");
-      const viewer = this.#viewerOf(response, caller, await this.#host.jobFindings(caller));
+      const viewer = this.#viewerOf(response, caller, await this.#deps.jobFindings(caller));
       if (response.destroyed || response.writableEnded) return;
       response.once("close", view(viewer));
       this.#review(response);
@@ -85,7 +85,7 @@ export class GroupStreams {
 
   #review(response: ServerResponse): void {
     try {
-      this.#host.check(response.req);
+      this.#deps.check(response.req);
     } catch (error) {
       endStream(response, apiErrorOf(error, "read"));
     }
@@ -97,13 +97,13 @@ export class GroupStreams {
     let ofJobs = first;
     return (groupView) => {
       if (response.destroyed || response.writableEnded || response.writableNeedDrain) return;
-      const update = cursors.updateOf(groupView, this.#host.mayWrite(response.req));
-      const login = loginShown(this.#host.users.access, caller);
+      const update = cursors.updateOf(groupView, this.#deps.mayWrite(response.req));
+      const login = loginShown(this.#deps.users.access, caller);
       const saidBy = [update.reporter];
       const findings = ranked([...update.findings, ...ofJobs.map((one) => ({ ...one, saidBy }))]);
       response.write(`event: group\ndata: ${JSON.stringify({ ...update, findings, login })}\n\n`);
       // For the next update. A bug shows when the stream begins again.
-      this.#host.jobFindings(caller).then(
+      this.#deps.jobFindings(caller).then(
         (found) => void (ofJobs = found),
         () => response.destroy(),
       );

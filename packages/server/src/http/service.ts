@@ -16,7 +16,7 @@ import { HttpUsers } from "./users.ts";
 import { HttpWatches } from "./watches.ts";
 
 /** The parts of a server that need no replica. */
-export interface ServiceHost {
+export interface ServiceDeps {
   readonly connections: HttpConnections;
   readonly access: HttpAccess;
   readonly admission: AdmissionControl;
@@ -35,8 +35,8 @@ export class Service {
   readonly #streams: readonly (HttpWatches | ListStreams | GroupStreams)[];
   readonly #unsubscribe: (() => void) | undefined;
 
-  constructor(replica: KvReplica, options: HttpServerOptions, host: ServiceHost) {
-    const { connections, access, admission, page, status, isDraining } = host;
+  constructor(replica: KvReplica, options: HttpServerOptions, deps: ServiceDeps) {
+    const { connections, access, admission, page, status, isDraining } = deps;
     const check = (request: IncomingMessage): void => {
       if (isDraining()) throw stopping();
       access.check(request);

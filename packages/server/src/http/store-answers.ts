@@ -25,7 +25,7 @@ import {
 } from "@quorate/store";
 import { actOnJob, listAnswerOf } from "../jobs/calls.ts";
 import { type Answering, type HttpAnswer, jsonAnswer, type WholeAnswer } from "./answer.ts";
-import { answerBatch, type BatchedResource, type BatchHost, isBatched } from "./batch.ts";
+import { answerBatch, type BatchedResource, type BatchDeps, isBatched } from "./batch.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
 import { putWithTtl, writeIf } from "./key-transactions.ts";
 import {
@@ -148,7 +148,7 @@ function refuseRepetition(users: HttpUsers, asked: Asked): void {
   throw new ApiError("not_implemented", `an action on a job cannot be repeated safely: ${remedy}`);
 }
 
-function batchHostOf(parts: StoreParts, batch: StoreRequest): BatchHost {
+function batchHostOf(parts: StoreParts, batch: StoreRequest): BatchDeps {
   return {
     admit: ({ method }) => parts.admitBatched(batch.request, method),
     explain: (error) => parts.users.explain(batch.request, error),

@@ -12,7 +12,7 @@ const soonMs = 100;
 const graceMs = 100;
 
 /** What a poller works with. */
-export interface GroupPollerHost {
+export interface GroupPollerDeps {
   readonly clock: Clock;
   readonly ask: Ask;
   /** The report of the reporter itself. */
@@ -24,7 +24,7 @@ export type Viewer = (groupView: GroupView) => void;
 
 /** Asks all members in rounds, and shows the result to all viewers. Without a viewer it does nothing. */
 export class GroupPoller {
-  readonly #host: GroupPollerHost;
+  readonly #deps: GroupPollerDeps;
   #own: Source;
   readonly #sources = new Map<NodeId, Source>();
   readonly #viewers = new Set<Viewer>();
@@ -36,14 +36,14 @@ export class GroupPoller {
   #grace: Timer | undefined;
 
   /** `id` is the reporter's. */
-  constructor(id: NodeId, host: GroupPollerHost) {
-    this.#host = host;
-    this.#own = new Source(id, host.clock);
+  constructor(id: NodeId, deps: GroupPollerDeps) {
+    this.#deps = deps;
+    this.#own = new Source(id, deps.clock);
   }
 
   /** The reporter goes on as `id`, perhaps in a group where all ids mean other nodes. */
   renew(id: NodeId): void {
-    this.#own = new Source(id, this.#host.clock);
+    this.#own = new Source(id, this.#deps.clock);
     this.#sources.clear();
     this.hurry();
   }
@@ -67,7 +67,7 @@ export class GroupPoller {
   /** Something has happened that viewers should see soon. */
   hurry(): void {
     if (this.#viewers.size === 0) return;
-    if (this.#dueMs - this.#host.clock.now() > soonMs) this.#beginIn(soonMs);
+    if (this.#dueMs - this.#deps.clock.now() > soonMs) this.#beginIn(soonMs);
   }
 
   /** Shows what is known, without waiting for anybody. */
@@ -76,20 +76,20 @@ export class GroupPoller {
     this.#grace?.cancel();
     this.#grace = undefined;
     const own = this.#look();
-    const groupView = groupViewOf(own, [...this.#sources.values()], this.#host.clock.wall());
+    const groupView = groupViewOf(own, [...this.#sources.values()], this.#deps.clock.wall());
     this.#groupView = groupView;
     for (const viewer of this.#viewers) viewer(groupView);
   }
 
   #beginIn(ms: number): void {
-    const { clock } = this.#host;
+    const { clock } = this.#deps;
     this.#next?.cancel();
     this.#dueMs = clock.now() + ms;
     this.#next = clock.setTimer(ms, () => this.#begin());
   }
 
   #begin(): void {
-    const { clock } = this.#host;
+    const { clock } = this.#deps;
     this.#beginIn(roundMs);
     this.#grace ??= clock.setTimer(graceMs, () => this.show());
     this.#look();
@@ -100,7 +100,7 @@ export class GroupPoller {
   }
 
   async #ask(source: Source): Promise<void> {
-    await source.ask(this.#host.ask);
+    await source.ask(this.#deps.ask);
     this.#showIfComplete();
     if (this.#grace !== undefined || source.present === undefined) return;
     // A round does not wait for a member that is back.
@@ -115,8 +115,8 @@ export class GroupPoller {
 
   /** Takes the reporter's own report, and finds out whom to ask. Returns its status. */
   #look(): ReplicaStatus {
-    const [{ clock }, { id }] = [this.#host, this.#own];
-    const report = this.#host.report(this.#own.history.question);
+    const [{ clock }, { id }] = [this.#deps, this.#own];
+    const report = this.#deps.report(this.#own.history.question);
     this.#own.take(report, 0);
     this.#sources.set(id, this.#own);
     const members = newestMembers(this.#sources.values());

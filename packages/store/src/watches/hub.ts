@@ -6,13 +6,13 @@ import type { View } from "../state/view.ts";
 import type { TimeSlicer } from "../tree/work.ts";
 import { RangeIndex } from "./range-index.ts";
 import { SharedChange } from "./shared-change.ts";
-import { Watcher, type WatcherHost } from "./watcher.ts";
+import { Watcher, type WatcherDeps } from "./watcher.ts";
 
 /** How many watches a member serves. */
 const watchCountMax = 1_000_000;
 
 /** The watches of one member. A change costs by those that it concerns. */
-export class WatchHub implements WatcherHost {
+export class WatchHub implements WatcherDeps {
   revision: Revision = 0;
   readonly pace: TimeSlicer;
   readonly queueCountMax: number;

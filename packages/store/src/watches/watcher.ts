@@ -8,7 +8,7 @@ import type { Ranged } from "./range-index.ts";
 import { SharedChange } from "./shared-change.ts";
 
 /** What a watcher needs of its member. */
-export interface WatcherHost {
+export interface WatcherDeps {
   /** All changes up to this revision have been offered to those who listened. */
   readonly revision: Revision;
   readonly pace: TimeSlicer;
@@ -50,7 +50,7 @@ export class Watcher implements RawWatch, Ranged {
   readonly from: string;
   readonly to: string;
   readonly serial: number;
-  readonly #host: WatcherHost;
+  readonly #deps: WatcherDeps;
   readonly #request: WatchRequest;
   readonly #review: (() => void) | undefined;
   /** Everything up to here was returned, or not asked for. */
@@ -68,7 +68,7 @@ export class Watcher implements RawWatch, Ranged {
 
   /** Reports the changes after the revision `after`. Ends with what `review` throws before any batch. */
   constructor(
-    host: WatcherHost,
+    deps: WatcherDeps,
     serial: number,
     request: WatchRequest,
     after: Revision,
@@ -77,7 +77,7 @@ export class Watcher implements RawWatch, Ranged {
     this.from = request.key;
     this.to = endOf(request);
     this.serial = serial;
-    this.#host = host;
+    this.#deps = deps;
     this.#request = request;
     this.#review = review;
     this.#told = after;
@@ -92,7 +92,7 @@ export class Watcher implements RawWatch, Ranged {
 
   /** The last revision of which the queue has all changes. */
   get #heard(): Revision {
-    return Math.max(this.#told, Math.min(this.#heardUntil, this.#host.revision));
+    return Math.max(this.#told, Math.min(this.#heardUntil, this.#deps.revision));
   }
 
   async next(): Promise<WatchBatch | undefined> {
@@ -114,7 +114,7 @@ export class Watcher implements RawWatch, Ranged {
         }
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
-          if (this.#heardUntil < Infinity || this.#told < this.#heardAfter) this.#host.listen(this);
+          if (this.#heardUntil < Infinity || this.#told < this.#heardAfter) this.#deps.listen(this);
         });
       }
       if (this.#end === "closed") return undefined;
@@ -135,7 +135,7 @@ export class Watcher implements RawWatch, Ranged {
     this.#end = end;
     this.#queue = new Queue();
     this.#view = undefined;
-    this.#host.forget(this);
+    this.#deps.forget(this);
     this.wake();
   }
 
@@ -153,13 +153,13 @@ export class Watcher implements RawWatch, Ranged {
   offer(change: SharedChange): void {
     if (change.after.modRevision <= this.#told || !this.#wants(change)) return;
     if (this.#queue.changes.length === 0) this.#told = this.revision;
-    if (!this.#queue.add(this.#shown(change), this.#host.queueCountMax)) this.stopListening();
+    if (!this.#queue.add(this.#shown(change), this.#deps.queueCountMax)) this.stopListening();
   }
 
   /** No further changes will be offered. */
   stopListening(): void {
-    this.#heardUntil = Math.min(this.#heardUntil, this.#host.revision);
-    this.#host.unlisten(this);
+    this.#heardUntil = Math.min(this.#heardUntil, this.#deps.revision);
+    this.#deps.unlisten(this);
     this.wake();
   }
 
@@ -198,14 +198,14 @@ export class Watcher implements RawWatch, Ranged {
 
   async #catchUp(view: View): Promise<WatchBatch | undefined> {
     this.#view = undefined;
-    if (hasChangesAfter(view, this.#told)) return this.#host.pace.run(this.#search(view));
+    if (hasChangesAfter(view, this.#told)) return this.#deps.pace.run(this.#search(view));
     this.end(compactedError(view, this.#told));
     return undefined;
   }
 
   *#search(view: View): Work<WatchBatch> {
     const { history } = view;
-    const { pace: slicer, queueCountMax } = this.#host;
+    const { pace: slicer, queueCountMax } = this.#deps;
     const found = new Queue();
     const { changes } = found;
     const start = (yield* this.#hasMissed(view)) ? positionOf(view, this.#told + 1) : history.end;
@@ -218,7 +218,7 @@ export class Watcher implements RawWatch, Ranged {
       }
       if (slicer.spend(isWanted ? 2 : 0.25)) yield;
     }
-    return { changes, revision: view.revision, isCurrent: view.revision >= this.#host.revision };
+    return { changes, revision: view.revision, isCurrent: view.revision >= this.#deps.revision };
   }
 
   /** Whether any of its keys has a newer version or tombstone. After a snapshot, all watches ask at once. */
@@ -227,7 +227,7 @@ export class Watcher implements RawWatch, Ranged {
     const skips = ({ stamp }: Summary): boolean => stamp <= told;
     for (const some of keys.walk({ from: this.from, to: this.to, skips })) {
       if (some.some(({ modRevision }) => modRevision > told)) return true;
-      if (this.#host.pace.spend(2)) yield;
+      if (this.#deps.pace.spend(2)) yield;
     }
     return false;
   }

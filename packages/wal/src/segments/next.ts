@@ -22,7 +22,7 @@ export interface OpenSegment {
 }
 
 /** What is needed to create the segments of a log, and the life that ends if that fails. */
-export interface NextSegmentHost {
+export interface NextSegmentDeps {
   readonly disk: Disk;
   readonly identity: WalIdentity;
   readonly incarnation: Uint8Array;
@@ -67,7 +67,7 @@ const latestShare = 1 / 8;
 export class NextSegment {
   /** See `Wal.limitSegments`. */
   limitBytes: number = Infinity;
-  readonly #host: NextSegmentHost;
+  readonly #deps: NextSegmentDeps;
   #spare: Spare;
   #isShortOfRoom = false;
   /** Whether a segment is being created for a batch that waits for it. */
@@ -76,8 +76,8 @@ export class NextSegment {
   #batchBytes = 0;
 
   /** `spare` is the next segment, if it exists already. */
-  constructor(host: NextSegmentHost, spare: OpenSegment | undefined) {
-    this.#host = host;
+  constructor(deps: NextSegmentDeps, spare: OpenSegment | undefined) {
+    this.#deps = deps;
     this.#spare = spare === undefined ? { kind: "none" } : { kind: "ready", next: spare };
   }
 
@@ -106,7 +106,7 @@ export class NextSegment {
     makesDo: boolean,
   ): Promise<OpenSegment> {
     if (this.#spare.kind === "preparing") await this.#spare.done;
-    this.#host.lifecycle.check();
+    this.#deps.lifecycle.check();
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
     if (
       spare !== undefined &&
@@ -152,11 +152,11 @@ export class NextSegment {
 
   /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */
   async prepare(): Promise<boolean> {
-    this.#host.lifecycle.check();
+    this.#deps.lifecycle.check();
     const isDue = this.#isShortOfRoom && !this.#isMaking;
     if (this.#spare.kind === "none" && isDue) this.#makeSpare();
     if (this.#spare.kind === "preparing") await this.#spare.done;
-    this.#host.lifecycle.check();
+    this.#deps.lifecycle.check();
     return !this.#isShortOfRoom;
   }
 
@@ -169,7 +169,7 @@ export class NextSegment {
   }
 
   get #sequence(): number {
-    return (this.#host.segments.at(-1)?.header.sequence ?? 0) + 1;
+    return (this.#deps.segments.at(-1)?.header.sequence ?? 0) + 1;
   }
 
   /** Not before it has a batch: only one segment may follow the last batch. */
@@ -179,7 +179,7 @@ export class NextSegment {
 
   /** Only on a disk that is known to have plenty of room, and never if the length of segments is given. */
   get #staysSparse(): boolean {
-    const { least, most } = this.#host.lengths;
+    const { least, most } = this.#deps.lengths;
     const isRoomy = most <= this.limitBytes && this.limitBytes < Infinity && !this.#isShortOfRoom;
     return isRoomy && least < most && this.#batchBytes >= sparseBatchBytesMin;
   }
@@ -196,7 +196,7 @@ export class NextSegment {
 
   /** The header of the next segment. A log never goes back to an older version. */
   #header(): SegmentHeader {
-    const { identity, incarnation, segments, keepsVersion3 } = this.#host;
+    const { identity, incarnation, segments, keepsVersion3 } = this.#deps;
     const isOld = segments.at(-1)?.header.version !== segmentVersion && keepsVersion3();
     const version = isOld ? 3 : segmentVersion;
     return segmentHeaderOf({ version, sequence: this.#sequence, identity, incarnation });
@@ -204,14 +204,14 @@ export class NextSegment {
 
   /** The usual length of the next segment, if `waitingBytes` are about to be appended. */
   #usualBytes(waitingBytes: number): number {
-    const { lengths, segments } = this.#host;
+    const { lengths, segments } = this.#deps;
     const limited = { least: lengths.least, most: Math.min(lengths.most, this.limitBytes) };
     return nextLength(limited, usedBytesOf(segments) + waitingBytes, this.#isShortOfRoom);
   }
 
   /** Goes on with the spare `segment`: only a longer one had no room. */
   async #reopen(segment: Segment): Promise<void> {
-    const file = await this.#orFail(this.#host.disk.open(segment.name), "opening");
+    const file = await this.#orFail(this.#deps.disk.open(segment.name), "opening");
     this.#spare = { kind: "ready", next: { segment, file } };
     this.#isShortOfRoom = false;
   }
@@ -220,7 +220,7 @@ export class NextSegment {
     try {
       return await work;
     } catch (error) {
-      throw this.#host.lifecycle.fail(error, `${doing} ${segmentName(this.#sequence)} failed`);
+      throw this.#deps.lifecycle.fail(error, `${doing} ${segmentName(this.#sequence)} failed`);
     }
   }
 
@@ -240,7 +240,7 @@ export class NextSegment {
 
   /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
   async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
-    const { disk, kept } = this.#host;
+    const { disk, kept } = this.#deps;
     const file =
       kept.bytes === 0 ? undefined : await kept.take(least, Math.max(usual, this.limitBytes));
     for (const [place, size] of sizes.entries()) {
@@ -268,7 +268,7 @@ export class NextSegment {
       return await made;
     } catch (error) {
       if (isDiskFull(error)) throw error;
-      throw this.#host.lifecycle.fail(error, `creating ${segmentName(header.sequence)} failed`);
+      throw this.#deps.lifecycle.fail(error, `creating ${segmentName(header.sequence)} failed`);
     }
   }
 }

@@ -15,7 +15,7 @@ import type {
   SnapshotWriter,
   StoredSnapshot,
 } from "./store.ts";
-import { FileSnapshotWriter, type WriterHost } from "./writer.ts";
+import { FileSnapshotWriter, type WriterDeps } from "./writer.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
 import { withFile } from "../files/with-file.ts";
 
@@ -197,7 +197,7 @@ export class DiskSnapshotStore implements SnapshotStore {
     if (failed?.status === "rejected") throw failed.reason;
   }
 
-  #writerHost(): WriterHost {
+  #writerHost(): WriterDeps {
     return {
       disk: this.#disk,
       lend: (work) => this.#reserve.lend(work),

@@ -24,7 +24,7 @@ interface Piece {
 }
 
 /** What a reader needs from its owner. */
-export interface ReaderHost {
+export interface ReaderDeps {
   /** What to do about damage. */
   readonly remedy: string;
   /** Called when the file is no longer needed. */
@@ -35,15 +35,15 @@ export interface ReaderHost {
 export class FileSnapshotReader implements SnapshotReader {
   readonly #disk: Pick<Disk, "open">;
   readonly #place: SnapshotFile;
-  readonly #host: ReaderHost;
+  readonly #deps: ReaderDeps;
   readonly #serial = new SerialQueue();
   #file: DiskFile | undefined;
 
   /** Reads the snapshot in `place`. */
-  constructor(disk: Pick<Disk, "open">, place: SnapshotFile, host: ReaderHost) {
+  constructor(disk: Pick<Disk, "open">, place: SnapshotFile, deps: ReaderDeps) {
     this.#disk = disk;
     this.#place = place;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** Opens the file. Must be called first. Rejects with what the disk rejects with. */
@@ -52,7 +52,7 @@ export class FileSnapshotReader implements SnapshotReader {
       try {
         this.#file = await this.#disk.open(this.#place.name);
       } catch (error) {
-        this.#host.onClosed();
+        this.#deps.onClosed();
         throw error;
       }
     });
@@ -114,7 +114,7 @@ export class FileSnapshotReader implements SnapshotReader {
         await file.close();
       } finally {
         // Not before: a file that is removed while it is open keeps its room.
-        this.#host.onClosed();
+        this.#deps.onClosed();
       }
     });
   }
@@ -168,6 +168,6 @@ export class FileSnapshotReader implements SnapshotReader {
   /** The error for content that is not what was written, noticed at `offset` of the file. */
   #damaged(offset: number): unknown {
     const error = corrupt(this.#place.name, offset, "the content does not match its checksum");
-    return remedied(error, this.#host.remedy);
+    return remedied(error, this.#deps.remedy);
   }
 }

@@ -18,7 +18,7 @@ import type { SnapshotMetadata, SnapshotWriter, StoredSnapshot } from "./store.t
 import { SerialQueue } from "../files/serial-queue.ts";
 
 /** What a writer needs from its store. */
-export interface WriterHost {
+export interface WriterDeps {
   readonly disk: Disk;
   /** Does `work`, making room for it if there is none. */
   lend<T>(work: () => Promise<T>): Promise<T>;
@@ -51,7 +51,7 @@ const waitingCountMax = 16;
  * disk is busy. Created by a store.
  */
 export class FileSnapshotWriter implements SnapshotWriter {
-  readonly #host: WriterHost;
+  readonly #deps: WriterDeps;
   readonly #header: FileHeader;
   readonly #metadata: SnapshotMetadata;
   readonly #name: string;
@@ -85,8 +85,8 @@ export class FileSnapshotWriter implements SnapshotWriter {
   /** Why no more calls are accepted; undefined while they are. */
   #over: RaftError | undefined;
 
-  constructor(host: WriterHost, header: FileHeader, metadata: SnapshotMetadata) {
-    this.#host = host;
+  constructor(deps: WriterDeps, header: FileHeader, metadata: SnapshotMetadata) {
+    this.#deps = deps;
     this.#header = header;
     this.#metadata = metadata;
     this.#name = snapshotName(header.sequence);
@@ -105,8 +105,8 @@ export class FileSnapshotWriter implements SnapshotWriter {
   /** Creates the file. Must be called first. Rejects like `write`. */
   async begin(): Promise<void> {
     await this.#attempt(async () => {
-      const { disk } = this.#host;
-      this.#file = await this.#host.lend(() => disk.create(this.#temporary));
+      const { disk } = this.#deps;
+      this.#file = await this.#deps.lend(() => disk.create(this.#temporary));
       this.#isNamed = true;
       const head = encodeSnapshotHead(this.#header, this.#metadata);
       await this.#append([head]);
@@ -146,7 +146,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
       await this.#closeFile();
       await this.#rename();
       const stored: StoredSnapshot = { ...this.#metadata, ...content };
-      this.#host.onStored({
+      this.#deps.onStored({
         name: this.#name,
         sequence: this.#header.sequence,
         size: this.#end,
@@ -155,7 +155,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
         stored,
       });
       this.#over = new RaftError("closed", "the snapshot is stored already");
-      this.#host.onOver(this);
+      this.#deps.onOver(this);
       return stored;
     });
   }
@@ -167,7 +167,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
       await this.#untilIdle();
       // A failed write or sync ends the store, even if nobody waits for it.
       const step = this.#stepFailure;
-      const failed = step && this.#host.fail(step.error, `writing ${this.#name} failed`);
+      const failed = step && this.#deps.fail(step.error, `writing ${this.#name} failed`);
       const failure = (await this.#discard()) ?? (isDiskFull(failed) ? undefined : failed);
       if (failure !== undefined) throw failure;
     });
@@ -237,7 +237,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   async #append(chunks: readonly Uint8Array[]): Promise<void> {
     const file = this.#file;
     if (file === undefined) return;
-    await this.#host.lend(() => file.write(this.#end, chunks));
+    await this.#deps.lend(() => file.write(this.#end, chunks));
     for (const chunk of chunks) this.#end += chunk.length;
   }
 
@@ -249,7 +249,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
 
   /** Gives the file, which is complete and synced, its name. */
   async #rename(): Promise<void> {
-    const { disk } = this.#host;
+    const { disk } = this.#deps;
     await disk.rename(this.#temporary, this.#name);
     this.#isNamed = false;
     try {
@@ -264,12 +264,12 @@ export class FileSnapshotWriter implements SnapshotWriter {
   async #attempt<T>(work: () => Promise<T>): Promise<T> {
     return await this.#serial.take(async () => {
       if (this.#over !== undefined) throw this.#over;
-      this.#host.checkOpen();
+      this.#deps.checkOpen();
       try {
         this.#checkSteps();
         return await work();
       } catch (error) {
-        const failure = this.#host.fail(error, `writing ${this.#name} failed`);
+        const failure = this.#deps.fail(error, `writing ${this.#name} failed`);
         this.#over = failure;
         throw (await this.#discard()) ?? failure;
       }
@@ -280,17 +280,17 @@ export class FileSnapshotWriter implements SnapshotWriter {
   async #discard(): Promise<RaftError | undefined> {
     try {
       await this.#closeFile();
-      if (this.#isNamed) await this.#host.disk.remove(this.#temporary);
+      if (this.#isNamed) await this.#deps.disk.remove(this.#temporary);
       return undefined;
     } catch (cause) {
       const error = new RaftError("storage_failed", `removing ${this.#temporary} failed`, {
         cause,
       });
-      this.#over = this.#host.fail(error, error.message);
+      this.#over = this.#deps.fail(error, error.message);
       return this.#over;
     } finally {
       // Not before: a store that is closed waits only for the writers that it knows.
-      this.#host.onOver(this);
+      this.#deps.onOver(this);
     }
   }
 

@@ -8,7 +8,7 @@ import { electionMsOf, type Profile } from "../plan/plan.ts";
 import type { WholeWorld } from "../world/world.ts";
 
 /** How a `DamageNemesis` lets its choices happen. */
-export interface DamageHost extends Chooser {
+export interface DamageDeps extends Chooser {
   /** Draws how long a fault lasts, in milliseconds. */
   length(): number;
 }
@@ -16,15 +16,15 @@ export interface DamageHost extends Chooser {
 /** Damages one node, once: its disk is lost, or has the log of another group, or its state is altered. */
 export class DamageNemesis<Query, Answer> {
   readonly #world: WholeWorld<Query, Answer>;
-  readonly #host: DamageHost;
+  readonly #deps: DamageDeps;
   readonly #draw: Draw;
   /** Whether it happens as early as the group can bear it. */
   readonly #isEarly: boolean;
 
-  constructor(world: WholeWorld<Query, Answer>, draw: Draw, host: DamageHost) {
+  constructor(world: WholeWorld<Query, Answer>, draw: Draw, deps: DamageDeps) {
     this.#world = world;
     this.#draw = draw;
-    this.#host = host;
+    this.#deps = deps;
     this.#isEarly = new Draw(world.plan.seed, 25).chance(500);
   }
 
@@ -38,18 +38,18 @@ export class DamageNemesis<Query, Answer> {
   /** Waits until the node has any contents. */
   #damageLater(profile: Profile, node: NodeId): void {
     const { lengthMs } = this.#world.plan;
-    const downMs = this.#host.length();
+    const downMs = this.#deps.length();
     const delayMs = this.#draw.between(Math.floor(lengthMs / 4), lengthMs - 1);
-    this.#host.after(delayMs * usPerMs, () => {
-      if (profile === "stray") this.#host.perform({ kind: "stray", node });
-      else this.#whenKnown(node, () => this.#host.perform({ kind: "wipe", node, downMs }));
+    this.#deps.after(delayMs * usPerMs, () => {
+      if (profile === "stray") this.#deps.perform({ kind: "stray", node });
+      else this.#whenKnown(node, () => this.#deps.perform({ kind: "wipe", node, downMs }));
     });
   }
 
   /** As long as the others do not know a disk, they cannot know that it was replaced. */
   #whenKnown(node: NodeId, act: () => void): void {
     if (isKnown(this.#world, node)) act();
-    else this.#host.after(usPerMs, () => this.#whenKnown(node, act));
+    else this.#deps.after(usPerMs, () => this.#whenKnown(node, act));
   }
 
   /**
@@ -60,7 +60,7 @@ export class DamageNemesis<Query, Answer> {
     const { plan, founders, leaders } = this.#world;
     const [leader] = leaders;
     if (leader === undefined) {
-      this.#host.after(Math.ceil(plan.frameUsMax / 4), () => this.#wipeEarly());
+      this.#deps.after(Math.ceil(plan.frameUsMax / 4), () => this.#wipeEarly());
       return;
     }
     const electionMs = electionMsOf(plan);
@@ -69,23 +69,23 @@ export class DamageNemesis<Query, Answer> {
       2,
     );
     const links = linksOf(founders).filter(({ from, to }) => from === cutOff || to === cutOff);
-    this.#host.perform({ kind: "cut", links, forMs: 4 * electionMs });
+    this.#deps.perform({ kind: "cut", links, forMs: 4 * electionMs });
     const strike = (): void => {
-      this.#host.perform({ kind: "wipe", node: wiped, downMs: 1 });
-      this.#host.perform({ ...powerFailure, node: leader, downMs: 6 * electionMs });
+      this.#deps.perform({ kind: "wipe", node: wiped, downMs: 1 });
+      this.#deps.perform({ ...powerFailure, node: leader, downMs: 6 * electionMs });
     };
-    this.#host.after(2 * electionMs * usPerMs, () => this.#whenKnown(wiped, strike));
+    this.#deps.after(2 * electionMs * usPerMs, () => this.#whenKnown(wiped, strike));
   }
 
   /** Lets a node begin a group of its own, which may be the first that the others hear of it. */
   #partLater(node: NodeId): void {
     const { lengthMs } = this.#world.plan;
-    if (this.#isEarly) this.#host.perform({ ...powerFailure, node, downMs: lengthMs });
+    if (this.#isEarly) this.#deps.perform({ ...powerFailure, node, downMs: lengthMs });
     const part = (): void => {
-      if (hasBegun(this.#world, node)) this.#host.perform({ kind: "begin-alone", node });
-      else this.#host.after(usPerMs, part);
+      if (hasBegun(this.#world, node)) this.#deps.perform({ kind: "begin-alone", node });
+      else this.#deps.after(usPerMs, part);
     };
-    this.#host.after(Math.floor(lengthMs / 4) * usPerMs, part);
+    this.#deps.after(Math.floor(lengthMs / 4) * usPerMs, part);
   }
 }
 

@@ -3,7 +3,7 @@ import type { DiskFault, MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
 import type { CrashKind } from "../decisions/decision.ts";
 import { scatter } from "../ports/scatter.ts";
 import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
-import { type DiskCall, type DiskHost, isSlowCall } from "../ports/timed-disk.ts";
+import { type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { Running } from "./process.ts";
 import { takeSprung, type Trap } from "./trap.ts";
@@ -14,7 +14,7 @@ export interface Boot {
   readonly life: Life;
   readonly clock: SkewedClock;
   readonly random: SeededRandom;
-  readonly diskHost: DiskHost;
+  readonly diskHost: DiskDeps;
 }
 
 /** What one crash leaves behind. */

@@ -34,8 +34,8 @@ export class DurableStore {
   }
 }
 
-/** What a durable state machine needs from its host. */
-export interface DurableHost {
+/** What a durable state machine needs from its computer. */
+export interface DurableDeps {
   readonly store: DurableStore;
   readonly timeline: Timeline;
   readonly life: Life;
@@ -52,9 +52,9 @@ export interface DurableHost {
 export function durable<Query, Answer>(
   machine: StateMachine<Query, Answer>,
   inner: MemorySnapshots,
-  host: DurableHost,
+  deps: DurableDeps,
 ): StateMachine<Query, Answer> {
-  const { store, life } = host;
+  const { store, life } = deps;
   let count = 0;
   const keep = async (index: LogIndex): Promise<void> => {
     const chunks = await collect(inner.save());
@@ -65,17 +65,17 @@ export function durable<Query, Answer>(
       const results = await machine.apply(entries);
       const last = entries.at(-1);
       if (last !== undefined) await keep(last.index);
-      if (life.isAlive && host.choose(4, ++count) === 0) store.sync();
+      if (life.isAlive && deps.choose(4, ++count) === 0) store.sync();
       return results;
     },
     query: (query) => machine.query(query),
     ...digestOf(machine),
-    snapshots: durableSnapshots(inner, host),
+    snapshots: durableSnapshots(inner, deps),
   };
 }
 
-function durableSnapshots(inner: MemorySnapshots, host: DurableHost): DurableSnapshots {
-  const { store, timeline, life } = host;
+function durableSnapshots(inner: MemorySnapshots, deps: DurableDeps): DurableSnapshots {
+  const { store, timeline, life } = deps;
   let isLoaded = false;
   let restoreCount = 0;
   return {
@@ -88,7 +88,7 @@ function durableSnapshots(inner: MemorySnapshots, host: DurableHost): DurableSna
         if (store.synced.chunks.length > 0) await inner.restore(iterate(store.synced.chunks));
         return store.synced.index;
       }
-      timeline.add(host.syncUs, "apply", () => store.sync(), life);
+      timeline.add(deps.syncUs, "apply", () => store.sync(), life);
       return store.synced.index;
     },
     pin: async () => {
@@ -103,13 +103,13 @@ function durableSnapshots(inner: MemorySnapshots, host: DurableHost): DurableSna
     },
     restore: async (chunks, index) => {
       isLoaded = true;
-      if (life.isAlive && host.choose(2, 1000 + ++restoreCount) === 0) {
+      if (life.isAlive && deps.choose(2, 1000 + ++restoreCount) === 0) {
         store.written = nothing;
         store.sync();
       }
       await inner.restore(chunks);
       const saved = await collect(inner.save());
-      await new Promise<void>((resolve) => timeline.add(host.syncUs, "apply", resolve, life));
+      await new Promise<void>((resolve) => timeline.add(deps.syncUs, "apply", resolve, life));
       if (!life.isAlive) return;
       store.written = { index, chunks: saved };
       store.sync();

@@ -4,7 +4,7 @@ import { encodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { Trace } from "../../engine/trace.ts";
 import { FrameNetwork } from "./frame-network.ts";
-import type { FrameFate, Link, NetworkHost } from "./network-host.ts";
+import type { FrameFate, Link, NetworkDeps } from "./network-host.ts";
 import { type Life, Timeline } from "./timeline.ts";
 
 /** Three nodes, with everything that they were told, and the fates of the frames that they send. */
@@ -21,7 +21,7 @@ class Bench {
     this.network = new FrameNetwork(this.timeline, this.#host(lookupUs, isNarrow));
   }
 
-  #host(lookupUs: number, isNarrow: boolean): NetworkHost {
+  #host(lookupUs: number, isNarrow: boolean): NetworkDeps {
     return {
       ids: [1, 2, 3],
       deadConnectionUs: 1000,

@@ -2,7 +2,7 @@ import { assert, type NodeId } from "@quorate/core";
 import { type Introduction, type Network, PeerBook } from "@quorate/runtime";
 import { decodeFrame, type Frame } from "@quorate/wire";
 import { MtuBlackHoles } from "./mtu-black-holes.ts";
-import type { Link, NetworkHost } from "./network-host.ts";
+import type { Link, NetworkDeps } from "./network-host.ts";
 import { type Connection, type Port, Route } from "./route.ts";
 import { SlowNames } from "./slow-names.ts";
 import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline.ts";
@@ -15,15 +15,15 @@ import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline
  */
 export class FrameNetwork {
   readonly #timeline: Timeline;
-  readonly #host: NetworkHost;
+  readonly #deps: NetworkDeps;
   readonly #ports = new Map<NodeId, Port>();
   readonly #routes = new Map<number, Route>();
 
-  constructor(timeline: Timeline, host: NetworkHost) {
+  constructor(timeline: Timeline, deps: NetworkDeps) {
     this.#timeline = timeline;
-    this.#host = host;
-    for (const from of host.ids) {
-      for (const to of host.ids) {
+    this.#deps = deps;
+    for (const from of deps.ids) {
+      for (const to of deps.ids) {
         if (from !== to) this.#routes.set(keyOf(from, to), new Route(from, to));
       }
     }
@@ -39,12 +39,12 @@ export class FrameNetwork {
         // This may still be called by a process that was ended while it was starting.
         if (!life.isAlive) return;
         book.setIncarnation(incarnation);
-        const { deadConnectionUs, lookupUs } = this.#host;
+        const { deadConnectionUs, lookupUs } = this.#deps;
         const names = new SlowNames(this.#timeline, life, lookupUs);
         const blackHoles = new MtuBlackHoles(this.#timeline, life, deadConnectionUs / usPerMs);
         port = { life, receiver, incarnation, book, names, blackHoles };
         this.#ports.set(life.node, port);
-        for (const id of this.#host.ids) {
+        for (const id of this.#deps.ids) {
           this.#connectLater(life.node, id);
           this.#connectLater(id, life.node);
         }
@@ -65,7 +65,7 @@ export class FrameNetwork {
         if (port !== undefined && isOpen()) this.#introduce(port);
       },
       close: async () => {
-        if (isOpen()) this.end(life.node, this.#host.connectUs);
+        if (isOpen()) this.end(life.node, this.#deps.connectUs);
       },
     };
   }
@@ -98,7 +98,7 @@ export class FrameNetwork {
         if (!this.#isWhole(route)) this.#disconnect(route, "the peer fell silent");
       };
       // A connection needs both directions.
-      this.#timeline.add(this.#host.deadConnectionUs, "link", () => {
+      this.#timeline.add(this.#deps.deadConnectionUs, "link", () => {
         notice(this.#route(from, to));
         notice(this.#route(to, from));
       });
@@ -168,7 +168,7 @@ export class FrameNetwork {
   #answers(life: Life, to: NodeId, timeoutMs: number): Promise<boolean> {
     const route = this.#route(life.node, to);
     const isThere = this.#ports.has(to) && this.#isWhole(route) && route.clogs === 0;
-    const delay = isThere ? this.#host.connectUs : timeoutMs * usPerMs;
+    const delay = isThere ? this.#deps.connectUs : timeoutMs * usPerMs;
     return new Promise((resolve) => {
       this.#timeline.add(delay, "link", () => {
         this.#timeline.reach(life, "link", () => resolve(isThere));
@@ -182,26 +182,26 @@ export class FrameNetwork {
     if (route === undefined || connection === undefined) return false;
     const frame = decodeFrame(chunks);
     const number = ++route.sentCount;
-    this.#host.sent(route, frame, number);
+    this.#deps.sent(route, frame, number);
     if (connection.isStuck) {
-      this.#host.happened("frame-stuck", route);
+      this.#deps.happened("frame-stuck", route);
       return true;
     }
-    const fate = this.#host.fate(route, number);
+    const fate = this.#deps.fate(route, number);
     if (fate?.kind === "lost") {
-      this.#host.happened("frame-lost", route);
+      this.#deps.happened("frame-lost", route);
       return true;
     }
-    const delay = this.#host.delay(route, number);
+    const delay = this.#deps.delay(route, number);
     const arrive = (copy: Frame) => () => this.#arrive(route, connection.to, copy, number);
     if (fate?.kind === "late") {
-      this.#host.happened("frame-late", route);
+      this.#deps.happened("frame-late", route);
       this.#timeline.add(delay + fate.late, "frame", arrive(frame));
       return true;
     }
     this.#timeline.add(delay, "frame", arrive(frame));
     if (fate?.kind !== "twice") return true;
-    this.#host.happened("frame-duplicated", route);
+    this.#deps.happened("frame-duplicated", route);
     const copy = { type: frame.type, payload: frame.payload.slice() };
     this.#timeline.add(delay + fate.late, "frame", arrive(copy));
     return true;
@@ -209,28 +209,28 @@ export class FrameNetwork {
 
   #arrive(route: Route, port: Port, frame: Frame, number: number): void {
     if (route.cuts > 0) {
-      this.#host.happened("frame-cut-off", route);
+      this.#deps.happened("frame-cut-off", route);
       return;
     }
     if (route.clogs > 0) {
-      this.#host.happened("frame-clogged", route);
+      this.#deps.happened("frame-clogged", route);
       route.clogged.push(() => this.#arrive(route, port, frame, number));
       return;
     }
     if (this.#ports.get(route.to) !== port) return;
-    if (number < route.arrivedMax) this.#host.happened("frame-reordered", route);
+    if (number < route.arrivedMax) this.#deps.happened("frame-reordered", route);
     route.arrivedMax = Math.max(route.arrivedMax, number);
     this.#timeline.reach(port.life, "frame", () => {
       port.receiver.onFrame(route.from, frame);
-      this.#host.arrived?.(route, number);
+      this.#deps.arrived?.(route, number);
     });
   }
 
   #connectLater(from: NodeId, to: NodeId): void {
     const route = this.#routes.get(keyOf(from, to));
     if (route === undefined) return;
-    this.#timeline.add(this.#host.connectUs, "link", () => {
-      const gaveUp = (): void => this.#host.happened("lookup-given-up", route);
+    this.#timeline.add(this.#deps.connectUs, "link", () => {
+      const gaveUp = (): void => this.#deps.happened("lookup-given-up", route);
       this.#ports.get(from)?.names.dial(to, () => this.#connect(route), gaveUp);
     });
   }
@@ -253,7 +253,7 @@ export class FrameNetwork {
     if (isUnwanted || refusal !== undefined) {
       const areApart = from.book.isForeign(introductionOf(to)) || to.book.isForeign(introduction);
       const refused = refusal === undefined ? this.#route(route.to, route.from) : route;
-      this.#host.happened(areApart ? "groups-kept-apart" : "connection-refused", refused);
+      this.#deps.happened(areApart ? "groups-kept-apart" : "connection-refused", refused);
       this.#tellRefused(from, to);
       this.#tellRefused(to, from);
       return;
@@ -261,8 +261,8 @@ export class FrameNetwork {
     const { isNews, evicted } = to.book.admit(introduction);
     const connection: Connection = { from, to, isStuck: false };
     route.connection = connection;
-    this.#host.happened("connected", route);
-    if (this.#host.isNarrow(route)) {
+    this.#deps.happened("connected", route);
+    if (this.#deps.isNarrow(route)) {
       const isOpen = (): boolean => route.connection === connection;
       connection.isStuck = !from.blackHoles.begin(to.life, isOpen, (reason) => {
         this.#disconnect(route, reason);
@@ -285,7 +285,7 @@ export class FrameNetwork {
   /** Connects a process again to those that may not know yet where its group began. */
   #introduce(port: Port): void {
     const { node } = port.life;
-    for (const id of this.#host.ids) {
+    for (const id of this.#deps.ids) {
       if (id === node || port.book.isRecorded(id)) continue;
       this.#timeline.add(0, "link", () => {
         const route = this.#route(node, id);
@@ -300,7 +300,7 @@ export class FrameNetwork {
     const { book } = port;
     const { node } = port.life;
     const leaving: NodeId[] = [];
-    for (const id of this.#host.ids) {
+    for (const id of this.#deps.ids) {
       if (id === node) continue;
       this.#connectLater(node, id);
       this.#connectLater(id, node);
@@ -313,7 +313,7 @@ export class FrameNetwork {
         });
       }
     }
-    this.#timeline.add(this.#host.deadConnectionUs, "link", () => {
+    this.#timeline.add(this.#deps.deadConnectionUs, "link", () => {
       if (this.#ports.get(node) !== port) return;
       for (const id of leaving) {
         if (book.knows(id) || !this.#part(id, node, "it is no longer a peer")) continue;
@@ -335,7 +335,7 @@ export class FrameNetwork {
     const { connection } = route;
     if (connection === undefined) return;
     route.connection = undefined;
-    this.#host.happened("disconnected", route);
+    this.#deps.happened("disconnected", route);
     const { life, receiver, book } = connection.from;
     book.lose(route.to);
     this.#timeline.reach(life, "link", () => receiver.onDisconnected(route.to, reason));
@@ -345,7 +345,7 @@ export class FrameNetwork {
   #reportGone(route: Route): void {
     const port = this.#ports.get(route.from);
     if (port === undefined) return;
-    this.#host.happened("peer-gone", route);
+    this.#deps.happened("peer-gone", route);
     this.#timeline.reach(port.life, "link", () => port.receiver.onPeerGone?.(route.to));
   }
 

@@ -17,7 +17,7 @@ export interface Link {
 }
 
 /** What a world decides about its network, and what it is told. */
-export interface NetworkHost {
+export interface NetworkDeps {
   readonly ids: readonly NodeId[];
   /** How long frame `number` of a link travels. */
   delay(link: Link, number: number): Microseconds;

@@ -4,7 +4,7 @@ import { SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";
 import { Trace } from "../../engine/trace.ts";
 import { FrameNetwork } from "./frame-network.ts";
-import type { NetworkHost } from "./network-host.ts";
+import type { NetworkDeps } from "./network-host.ts";
 import { SkewedClock } from "./skewed-clock.ts";
 import { TimedDisk } from "./timed-disk.ts";
 import { type Life, Timeline } from "./timeline.ts";
@@ -40,7 +40,7 @@ for (const ratePerMille of [1000, 250, 4000]) {
 
 randomConformance(test, () => new SeededRandom(1, 2));
 
-const calmHost: NetworkHost = {
+const calmHost: NetworkDeps = {
   ids: [1, 2, 3],
   deadConnectionUs: 1000,
   connectUs: 100,

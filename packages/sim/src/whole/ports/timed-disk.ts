@@ -38,7 +38,7 @@ export function isSlowCall(call: DiskCall): boolean {
 }
 
 /** What a world decides about the disk of one process. */
-export interface DiskHost {
+export interface DiskDeps {
   /** How long call `number` of this process takes. */
   latency(call: DiskCall, number: number): Microseconds;
   /**
@@ -64,16 +64,16 @@ export class TimedDisk implements Disk {
   readonly #memory: MemoryDisk;
   readonly #timeline: Timeline;
   readonly #life: Life;
-  readonly #host: DiskHost;
+  readonly #deps: DiskDeps;
   readonly #inFlight = new Set<InFlight>();
   #madeCount = 0;
   #openCount = 0;
 
-  constructor(memory: MemoryDisk, timeline: Timeline, life: Life, host: DiskHost) {
+  constructor(memory: MemoryDisk, timeline: Timeline, life: Life, deps: DiskDeps) {
     this.#memory = memory;
     this.#timeline = timeline;
     this.#life = life;
-    this.#host = host;
+    this.#deps = deps;
   }
 
   /** How many calls are in progress. */
@@ -152,15 +152,15 @@ export class TimedDisk implements Disk {
     return new Promise((resolve, reject) => {
       const inFlight = { call, take };
       this.#inFlight.add(inFlight);
-      const latency = this.#host.latency(call, ++this.#madeCount);
+      const latency = this.#deps.latency(call, ++this.#madeCount);
       const complete = (): void => {
         this.#inFlight.delete(inFlight);
-        const fault = this.#host.before(call, name);
+        const fault = this.#deps.before(call, name);
         if (!this.#life.isAlive) return;
         this.#memory.intercept = () => fault;
         const taken = take();
         this.#memory.intercept = undefined;
-        this.#host.after(call, name);
+        this.#deps.after(call, name);
         if (this.#life.isAlive) taken.then(resolve, reject);
         else taken.catch(() => {});
       };
