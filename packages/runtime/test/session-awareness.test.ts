@@ -154,3 +154,28 @@ test("a state machine may pass its commands on to one that knows sessions", asyn
   expect(textOf(call.value.result)).toBe("1:a");
   await cluster.close();
 });
+
+test("a state machine with sessions that fails before it looks at one stops, and skips nothing", async () => {
+  let failingId: number | undefined;
+  let machineCount = 0;
+  const cluster = await clusterOf(() => {
+    const [id, inner] = [++machineCount, exactlyOnce(new Journal())];
+    return {
+      apply(entries) {
+        if (id === failingId) throw new Error("the database is away");
+        return inner.apply(entries);
+      },
+      query: (query) => inner.query(query),
+    };
+  });
+  await opening(cluster);
+  await cluster.run(500);
+  failingId = cluster.voters.find((id) => id !== cluster.leader.id) ?? 0;
+  await opening(cluster);
+  await cluster.run(500);
+  expect(cluster.member(failingId).replica.status()).toMatchObject({
+    state: "failed",
+    failure: expect.stringContaining("the database is away"),
+  });
+  await cluster.close();
+});

@@ -17,6 +17,8 @@ type Checking = Pick<StateMachine<never, unknown>, "apply" | "commandFlaw">;
  */
 export class SessionSupport {
   readonly #machine: Checking;
+  /** Whether the machine has decoded a command of a session while it applied, which proves that it has them. */
+  #hasSessions = false;
 
   constructor(machine: Checking) {
     this.#machine = machine;
@@ -56,15 +58,21 @@ export class SessionSupport {
    * The functions of `machine`, which is this one or measures it. Nodes of earlier versions propose to open
    * a session whether or not there are any. The machine always gets such a command, since it may have
    * carried it out before as one of its own. But if it fails without looking for a session, that changes
-   * nothing, and the command is skipped.
+   * nothing, and the command is skipped. A machine that has shown its sessions is never excused in this way:
+   * its replica would go on without a session that the others have.
    */
   surviving<Query, Answer>(machine: Used<Query, Answer>): Used<Query, Answer> {
     if (this.#machine instanceof ExactlyOnce) return machine;
     return {
       apply: (entries) => {
-        return entries.some(opensSession)
+        if (this.#hasSessions) return machine.apply(entries);
+        const { decodedCount } = sessionTraces;
+        const given = entries.some(opensSession)
           ? inTurn(stepsOf(entries, machine))
           : machine.apply(entries);
+        // No other machine can have run during this call, so the count speaks of this one.
+        this.#hasSessions = sessionTraces.decodedCount !== decodedCount;
+        return given;
       },
       query: (query) => machine.query(query),
       snapshots: machine.snapshots,

@@ -162,7 +162,7 @@ export class Troubles {
       apply: (entries) => {
         const name = this.isAfflicted(group, life.node) ? this.#current?.name : undefined;
         if (name === "machine-fails") {
-          // A replica skips the opening of a session if the state machine fails without having decoded it.
+          // A replica skips the opening of a session if its state machine has never decoded such a command.
           for (const { data } of entries) decodeSessionCommand(data);
           throw new Error("this state machine fails on purpose");
         }
