@@ -154,3 +154,21 @@ test("a state machine that fails while its removed copy closes is emptied for th
   await cluster.run(fresh.propose("new"));
   expect(machine.words).toEqual(["new"]);
 });
+
+test("a host that has forgotten a removal and is cut off does not claim to have lost the copy", async () => {
+  const { cluster } = await withGroup();
+  // A crash may lose what a host has learned of commits, but not the removal of a directory.
+  cluster.kill(5);
+  const catalog = found(cluster.disksOf(5).directories.get("catalog")).afterKill();
+  await cluster.start(5);
+  await cluster.run(cluster.host(1).remove("a"));
+  await cluster.until(() => cluster.directoriesOf(5).length === 0);
+  cluster.kill(5);
+  cluster.disksOf(5).directories.set("catalog", catalog);
+  for (const id of [1, 2, 3, 4]) cluster.hub.cut(id, 5);
+  await cluster.start(5);
+  await cluster.until(() => cluster.errors.some((error) => error.includes('the group "a"')));
+  expect(cluster.errors.filter((error) => error.includes('the group "a"'))).toEqual([
+    expect.stringMatching(/^5 unavailable: host 5 has no copy of the group "a", and cannot tell/),
+  ]);
+});

@@ -97,7 +97,7 @@ export class Copies {
 
   /** Acts on the groups that have waited too long. */
   onLook(): void {
-    const { id: host, electionMs, troubles, waiting } = this.#deps;
+    const { id: host, catalog, electionMs, troubles, waiting } = this.#deps;
     for (const group of [...waiting.keys()]) {
       const { waitsFor, name } = group;
       const timeouts = this.waitedMs(group) / electionMs;
@@ -107,7 +107,9 @@ export class Copies {
       else if (waitsFor === "room") group.retry();
       else if (waitsFor === "predecessor") {
         troubles.note("held", name, (groups) => heldBack(host, groups));
-      } else troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
+      } else if (catalog.isCurrent) {
+        troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
+      } else troubles.note("missing", name, (groups) => missing(host, groups));
     }
   }
 
@@ -177,6 +179,14 @@ function heldBack(host: number, groups: string): RaftError {
     "unavailable",
     `host ${host} has not begun its copy of ${groups}, since a removed group of that name is still in a ` +
       "call of its state machine there. If that call never ends, restart the host",
+  );
+}
+
+function missing(host: number, groups: string): RaftError {
+  return new RaftError(
+    "unavailable",
+    `host ${host} has no copy of ${groups}, and cannot tell whether the copy was removed or lost until it ` +
+      "reaches a majority of the hosts: start them, or check the network between them",
   );
 }
 
