@@ -205,7 +205,8 @@ test("a slow reader holds up a stream of JSON, which ends with an error when the
   expect(calls.bufferedBytes).toBeLessThan(300_000);
   const [heard, before] = [textOf(answer), sentCount];
   await expect.poll(() => sentCount, polling).toBeGreaterThan(before);
-  await close();
+  // The reader has megabytes to catch up on, however long that takes.
+  await close(600_000);
   expect((await heard).slice(-70)).toContain(
     '\n{"error":{"code":14,"message":"etcdserver: server stopped"}}\n',
   );

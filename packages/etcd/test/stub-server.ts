@@ -55,7 +55,7 @@ export async function openStage(stage: Stage = {}) {
     new Gateway(node, calls, { ...stage, metrics: async () => stage.metrics?.() ?? "up 1\n" }),
   );
   let closing: Promise<void> | undefined;
-  const close = (): Promise<void> => (closing ??= listeners.close());
+  const close = (graceMs?: number): Promise<void> => (closing ??= listeners.close(graceMs));
   onTestFinished(async () => {
     await close();
     await store.close();

@@ -39,16 +39,16 @@ export class Listeners {
     for (const place of metricsPlaces) this.metricsUrls.push(await this.#listen(place, tls, false));
   }
 
-  /** Stops listening, closes the calls, and then the connections. Call it once. */
-  async close(): Promise<void> {
+  /**
+   * Stops listening and closes the calls. Connections that are still open `graceMs` later are destroyed. Call
+   * it once.
+   */
+  async close(graceMs: number = shutdownGraceMs): Promise<void> {
     const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)));
     this.#credentials?.close();
     this.#mux.leave();
     await this.#calls.close();
-    const timer = setTimeout(
-      () => this.#sockets.forEach((socket) => socket.destroy()),
-      shutdownGraceMs,
-    );
+    const timer = setTimeout(() => this.#sockets.forEach((socket) => socket.destroy()), graceMs);
     await Promise.all(closed);
     clearTimeout(timer);
     this.#mux.close();
