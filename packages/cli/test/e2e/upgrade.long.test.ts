@@ -9,6 +9,13 @@ import { UpgradingGroup } from "../upgrading-group.ts";
 
 const programs = earlierPrograms();
 
+/**
+ * Why a node of any version turns down a snapshot that it understands: it still writes or restores another
+ * one, or the sender has lost an election meanwhile. The leader then sends the snapshot again.
+ */
+const snapshotPutOff =
+  /^"reason":"(busy: (the|another) snapshot|not_leader: the leader of term \d+ was deposed")/;
+
 test.for(programs)("a group of %s is upgraded node by node under load", async ([, packed]) => {
   const group = await UpgradingGroup.start(packed);
   const [one, two, three] = group.cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
@@ -44,8 +51,8 @@ test.for(programs)("a group of %s is upgraded node by node under load", async ([
   for (const node of group.cluster.nodes) {
     await group.kept.expectAt(node.url);
     expect(node.log).not.toMatch(/diverged|states_differ/);
-    // A node that still restores one snapshot puts off the next.
-    expect(node.log).not.toMatch(/"reason":"(?!busy: the snapshot).*message refused/);
+    const refusals = node.log.match(/"reason":.*message refused/g) ?? [];
+    expect(refusals.filter((refusal) => !snapshotPutOff.test(refusal))).toEqual([]);
   }
   await watchOldKey(group);
 });
