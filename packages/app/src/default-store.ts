@@ -23,22 +23,34 @@ import { misconfigured, type ProcessEnvironment, variable } from "./variables.ts
 export const claimWaitMs = 30_000;
 
 /**
- * What a program can add to the variables of its default store. `discover` counts if they name no group, and
- * `mayFound` unless they forbid a founding; both must be given before the store begins to open.
+ * Options of `defaultStore`, which add to what the environment variables say.
+ *
+ * `discover` is used only if the variables name no group, and `mayFound` only if they do not forbid
+ * founding one. Both must be given before the store begins to open.
  */
 export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError"> &
   Partial<Pick<DiscoverOptions, "discover" | "mayFound" | "onForming">>;
 
 /**
- * The store that the environment names: an instance of a group that forms itself with `QUORATE_DISCOVER`, a
- * fixed member with `QUORATE_CLUSTER`, or a client with `QUORATE_ENDPOINTS`. All calls return the same one
- * until it is closed, in every copy of this library. Rejects as `openStore` does: with `invalid_options` if
- * none is set, and with `locked` if other processes keep its directory.
+ * Opens the store that the environment variables describe:
+ *
+ * - With `QUORATE_DISCOVER`, this process is an instance of a group that forms itself.
+ * - With `QUORATE_CLUSTER`, it is a member of a group with a fixed list of members.
+ * - With `QUORATE_ENDPOINTS`, it is a client of a group that runs elsewhere.
+ *
+ * All calls return the same store until that store is closed, even if the process has loaded this
+ * library more than once. Rejects as `openStore` does: with `invalid_options` if none of the
+ * variables is set, and with `locked` if other processes still use the data directory after 30
+ * seconds.
  */
 export function defaultStore(): Promise<Store>;
 /**
- * The same. `onError` takes over the warnings of this store and of `schedule`, and `onForming` its events,
- * whenever they are given.
+ * Opens the store that the environment variables describe, as `defaultStore()` does, with options
+ * that variables cannot express.
+ *
+ * `onError` receives the warnings of this store and of `schedule`, and `onForming` receives the
+ * events of a group that forms itself. These two take effect in whichever call they are given, even
+ * if the store is already open.
  */
 export function defaultStore(options: DefaultStoreOptions): Promise<Store>;
 export async function defaultStore(options?: DefaultStoreOptions): Promise<Store> {

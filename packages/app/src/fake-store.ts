@@ -2,12 +2,15 @@ import type { Store } from "@quorate/coordinate";
 import { shown } from "@quorate/core";
 import { disposable, invalid, type Untyped } from "@quorate/store";
 
-/** A method without its type parameters, so that a fake may answer with values of one type. */
+/**
+ * The type of a method without its type parameters, so that a fake may return values of a single
+ * type.
+ */
 type Plain<Member> = Member extends (...args: infer Args) => infer Result
   ? (...args: Args) => Result
   : Member;
 
-/** Those members of a store that a test cares about. */
+/** The methods and properties of a `Store` that a test wants to replace. */
 type FakeMethods<Value> = { readonly [Name in keyof Store<Value>]?: Plain<Store<Value>[Name]> };
 
 /** The compiler demands that this names every method of a store. */
@@ -21,9 +24,12 @@ const everyMethod: Record<Exclude<keyof Store, "raw" | symbol>, true> = {
 };
 
 /**
- * A whole `Store` that has the given `methods`, for tests. Its other methods pass on to `rest`. Without
- * `rest` they throw `invalid_argument`, except that `close` does nothing. Views from `as` have the same
- * `methods`. A fake that is made this way goes on compiling when stores gain methods.
+ * Creates a complete `Store` for tests from the given `methods`. A fake that is made this way still
+ * compiles when `Store` gains methods.
+ *
+ * Every other method is forwarded to the store `rest`. Without `rest`, the other methods throw
+ * `invalid_argument`, except for `close`, which does nothing. The views that `as` returns use the
+ * same `methods`.
  *
  * @example
  * ```ts

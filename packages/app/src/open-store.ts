@@ -30,33 +30,53 @@ import { show } from "./shown-member.ts";
 
 type ReplicaSettings = StartOptions<KvQuery, KvAnswer>;
 
-/** The options of `openStore`, wherever its data is. */
+/** The options of `openStore` that apply both to a store on disk and to one in memory. */
 export interface StoreSettings extends Omit<
   ReplicaSettings,
   "id" | "cluster" | "dataDir" | "stateMachine" | "companion" | "onError"
 > {
-  /** The id of this member, which `cluster` needs. @default 1 */
+  /** The node id of this member. It is required if `cluster` is given. @default 1 */
   readonly id?: NodeId | undefined;
-  /** The address of each member, as for `startReplica`. @default a group of one that opens no port */
+  /**
+   * The address of each member of the group, as in the options of `startReplica`.
+   *
+   * @default a group of one member, which opens no port
+   */
   readonly cluster?: ReplicaSettings["cluster"] | undefined;
-  /** How much history the group keeps for watches and older reads; the same on every member. */
+  /**
+   * How much history the group keeps for watches and for reads of older revisions. Give every
+   * member the same limits.
+   */
   readonly history?: Partial<HistoryLimits> | undefined;
-  /** The newest format that this member agrees to, during an upgrade. @default the newest that it knows */
+  /**
+   * The newest format of the store's data that this member agrees to use. Set it during an upgrade
+   * to keep the way back open.
+   *
+   * @default the newest format that this version knows
+   */
   readonly formatMax?: number | undefined;
   /**
-   * Told what makes no progress, once, with the remedy, and the errors of each `job` that has no `onError`.
+   * Receives a warning when something makes no progress. Each warning comes once, and says what to
+   * do. Also receives the errors of every job that has no `onError` of its own, with `job` naming
+   * the job.
    *
-   * @default they are printed on standard error
+   * @default warnings and errors are printed on standard error
    */
   readonly onError?: ((error: Error, job?: JobTrouble) => unknown) | undefined;
 }
 
-/** The options of `openStore`: those of `startReplica`, and the store's own. */
+/**
+ * The options of `openStore` for a group with fixed members: those of `startReplica`, and the
+ * store's own.
+ */
 export type OpenStoreOptions = StoreSettings &
   (
     | (Pick<ReplicaSettings, "dataDir"> & { readonly inMemory?: false | undefined })
     | {
-        /** For tests: a group of one without files, whose data is gone once it is closed. */
+        /**
+         * Opens a group of one member that writes no files, for tests. Its data is lost when the
+         * store is closed.
+         */
         readonly inMemory: true;
         readonly dataDir?: undefined;
         readonly cluster?: undefined;
@@ -68,13 +88,16 @@ export type InstanceStoreOptions = DiscoverOptions &
   Pick<ReplicaSettings, "dataDir"> &
   Omit<StoreSettings, "join" | keyof DiscoverOptions>;
 
-/** The store of a member of the group. */
+/** A `Store` in a process that is a member of the group, as `openStore` returns it. */
 export interface MemberStore extends Store {
-  /** The same store in terms of bytes, which `createHttpServer` can serve. */
+  /** The interface of this store that works with bytes. `createHttpServer` can serve it. */
   readonly raw: StoreMember;
-  /** For members, leadership, snapshots and events. */
+  /** The replica underneath this store, for membership, leadership, snapshots and events. */
   readonly replica: Replica<KvQuery, KvAnswer>;
-  /** The revision, the numbers of keys, leases and watches, and the format, as this member knows them. */
+  /**
+   * Returns the revision, the format, and the numbers of keys, leases and watches, as this member
+   * knows them.
+   */
   status(): StoreStatus;
 }
 
@@ -82,11 +105,13 @@ export interface MemberStore extends Store {
 const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
 
 /**
- * Opens a store in this process: a member of `cluster`, or without that a group of one. Calls wait for a
- * leader. A group of one lets the program end once nothing is under way. Rejects as `startReplica` does.
+ * Opens a store in this process. The process becomes a member of the group that `cluster` lists or,
+ * without `cluster`, the only member of its own group. Calls to the store wait until there is a
+ * leader. A group of one lets the program exit once nothing is in progress. Rejects as
+ * `startReplica` does.
  *
- * With `discover`, it is one of any number of instances that form a group by themselves, and resolves once it
- * has joined and caught up.
+ * With `discover`, the process is one of any number of instances that form a group by themselves.
+ * The promise then resolves once this instance has joined the group and caught up.
  *
  * @example
  * ```ts
@@ -99,7 +124,10 @@ const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
  * ```
  */
 export function openStore(options: OpenStoreOptions | InstanceStoreOptions): Promise<MemberStore>;
-/** The same for a fixed member. Types that are derived from this function are those of this form. */
+/**
+ * Opens a store in this process, as a member of a group with fixed members. Types that are derived
+ * from `openStore`, such as `Parameters<typeof openStore>`, refer to this overload.
+ */
 export function openStore(options: OpenStoreOptions): Promise<MemberStore>;
 export async function openStore(
   options: OpenStoreOptions | InstanceStoreOptions,

@@ -16,11 +16,14 @@ const thisCopy = {};
 const nothing = (): Promise<void> => Promise.resolve();
 
 /**
- * Runs `work` at the times of `cron`, in one of all the processes that schedule `name`: `schedule` of the
- * `defaultStore`. Throws `invalid_argument`, and `invalid_options` unless the environment names a group. If
- * the store cannot be opened, that goes to `onError`, and it is tried again.
+ * Runs `work` at the times that `cron` describes, each time in one of the processes that schedule
+ * the job `name`. This is the method `schedule` of the store that `defaultStore` opens.
  *
- * A module that is evaluated twice replaces its job. Another job needs another name.
+ * Throws `invalid_argument` for a wrong argument, and `invalid_options` if the environment names no
+ * group. If the store cannot be opened, the error goes to `onError`, and opening is tried again.
+ *
+ * If a module is evaluated twice, its second call replaces the job of the first. A different job
+ * needs a different name.
  *
  * @example
  * ```ts

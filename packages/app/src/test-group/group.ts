@@ -12,50 +12,61 @@ import { lastingStore } from "./lasting-store.ts";
 import { durationOf, type GroupSettings, settingsOf, type TestGroupOptions } from "./options.ts";
 
 /**
- * Instances of an application in one process, with a clock of their own. An `instance` is a place in
- * `stores`. A duration is a number of milliseconds, or a text such as `"500ms"`, `"10s"`, `"1h30m"` or
- * `"7d"`. Methods reject with `invalid_argument`, and with `closed` after `close`.
+ * Several instances of an application that run in one process, on a simulated clock.
+ *
+ * An `instance` argument is an index into `stores`. A duration is a number of milliseconds, or a
+ * text such as `"500ms"`, `"10s"`, `"1h30m"` or `"7d"`. Methods reject with `invalid_argument` for
+ * a wrong argument, and with `closed` after `close`.
  */
 export interface TestGroup extends Disposes {
   /**
-   * The store of each instance, also across restarts. A call that cannot end without time passing, as during
-   * an election or without a majority, moves the clock as far as it needs.
+   * The store of each instance, which stays valid across restarts. If a call cannot finish unless
+   * time passes, as during an election or without a majority, the call moves the clock as far as it
+   * needs.
    */
   readonly stores: readonly [Store, Store, Store, ...Store[]];
-  /** The group's time, in milliseconds since 1970. */
+  /** The time on the group's clock, in milliseconds since 1970. */
   readonly now: number;
 
-  /** Lets time pass. Resolves when all that was due has happened, and the work of jobs has ended. */
+  /**
+   * Moves the clock forward by `duration`. Resolves when everything that was due has happened, and
+   * the work of jobs has ended.
+   */
   advance(duration: number | string): Promise<void>;
   /**
-   * For work that takes time: resolves when the clock has been moved by `duration`, which it does not do
-   * itself. In the work of a job, a lock or a lead, it is paused with its instance, and never resolves after
-   * its end.
+   * Resolves when the clock has moved by `duration`, but does not move the clock itself. Use it to
+   * simulate work that takes time.
+   *
+   * Within the work of a job, a lock or a leader, the sleep pauses while its instance is paused,
+   * and never resolves once that instance has ended.
    */
   sleep(duration: number | string): Promise<void>;
 
   /**
-   * Ends an instance without a word to the others: its locks last until their leases run out. Its signals
-   * abort, and its calls reject with `closed`.
+   * Ends an instance without notifying the others, so its locks stay held until their leases
+   * expire. The signals of the instance abort, and its calls reject with `closed`.
    */
   crash(instance: number): Promise<void>;
   /**
-   * Starts an instance again with its data, but without its jobs, locks and watches. If it runs, its store is
-   * closed first, as in a deploy.
+   * Starts an instance again with its data, but without its jobs, locks and watches. If the
+   * instance is still running, its store is closed first, as in a deploy.
    */
   restart(instance: number): Promise<void>;
   /** Freezes an instance, as a blocked event loop would: none of its timers fire, and it answers nobody. */
   pause(instance: number): Promise<void>;
-  /** Undoes `pause`. */
+  /** Lets an instance continue that `pause` has frozen. */
   resume(instance: number): Promise<void>;
-  /** Cuts an instance off from all others, also across restarts. It goes on running. */
+  /**
+   * Disconnects an instance from all others until `reconnect`, even if it restarts. The instance
+   * keeps running.
+   */
   cutOff(instance: number): Promise<void>;
-  /** Undoes `cutOff`. */
+  /** Connects an instance again that `cutOff` has disconnected. */
   reconnect(instance: number): Promise<void>;
 
   /**
-   * Points `defaultStore` and `schedule` at an instance, by default 0, until the group is closed. Throws
-   * `invalid_options` if there is a default store already.
+   * Makes `defaultStore` and `schedule` use the store of `instance`, by default 0, until the group
+   * is closed. Throws `invalid_options` if there is a default store already.
    */
   useAsDefault(instance?: number): void;
   /** Ends all instances at once, as `crash` does. Safe to call again. */
@@ -66,8 +77,9 @@ export interface TestGroup extends Disposes {
 const formingMs = 60_000;
 
 /**
- * Starts a group for a test. It runs the real code without ports, files or real timers, so it works beside
- * any test runner's fake timers, and keeps no process alive. Rejects with `invalid_options`.
+ * Starts a group for a test. The group runs the real code without ports, files or real timers, so
+ * it works beside the fake timers of any test runner, and does not keep the process alive. Rejects
+ * with `invalid_options` for a wrong option.
  *
  * @example
  * ```ts

@@ -5,34 +5,44 @@ import { checkFields, checkWhole, invalid } from "@quorate/store";
 
 /** Options of `testGroup`. */
 export interface TestGroupOptions {
-  /** How many instances there are, 1 to 9. Each is a member that votes. @default 3 */
+  /** The number of instances, from 1 to 9. Each instance is a voter. @default 3 */
   readonly instances?: number | undefined;
   /**
-   * The time at the start: a `Date`, milliseconds since 1970, or ISO 8601 with a zone or an offset.
+   * The time at which the group's clock starts: a `Date`, milliseconds since 1970, or ISO 8601 with
+   * a zone or an offset.
    *
    * @default "2030-01-01T00:00:00Z"
    */
   readonly now?: Date | number | string | undefined;
-  /** Decides all that is left to chance, such as who is elected: 0 to 2^32 - 1. @default 1 */
+  /**
+   * The seed of all random choices, such as which instance is elected: an integer from 0 to 2^32 -
+   * 1.
+   *
+   * @default 1
+   */
   readonly seed?: number | undefined;
   /**
-   * How long the clock stands still for work that waits for something outside the group, in real
-   * milliseconds. Then time goes on beside it.
+   * How long the group's clock stands still while work waits for something outside the group, in
+   * real milliseconds. After that, the clock moves on while the work continues.
    *
-   * @default 2000, with a warning when they are over
+   * @default 2000, with a warning when this time is exceeded
    */
   readonly workWaitMs?: number | undefined;
-  /** Called with the time at the start and whenever it has moved: to set a test runner's `Date`. */
+  /**
+   * Called with the group's time at the start, and whenever the clock has moved. Use it to set the
+   * fake `Date` of a test runner.
+   */
   readonly onTime?: ((now: number) => unknown) | undefined;
   /**
-   * Told the warnings of all instances, and the errors of each `job` that has no `onError`.
+   * Receives the warnings of all instances, and the errors of every job that has no `onError` of
+   * its own, with `job` naming the job.
    *
-   * @default they are printed on standard error
+   * @default warnings and errors are printed on standard error
    */
   readonly onError?: ((error: Error, job?: JobTrouble) => unknown) | undefined;
 }
 
-/** The same with their defaults. */
+/** The options of `testGroup`, with their defaults filled in. */
 export interface GroupSettings {
   readonly instanceCount: number;
   readonly startMs: number;
