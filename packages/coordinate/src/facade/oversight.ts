@@ -13,44 +13,64 @@ import type {
 } from "../locks/status.ts";
 
 /**
- * What all processes do with jobs, locks, leaders, presence and leases, for any process to see and to steer.
- * A call that changes a job rejects with `key_not_found` if there is none of that name.
+ * The methods with which any process can inspect the jobs, locks, leaders, presence and leases of
+ * the whole group, and control its jobs. A method that changes a job rejects with `key_not_found`
+ * if there is no job of that name.
  */
 export interface Oversight {
-  /** All jobs of the group, with their recent runs, their next slot, and what is wrong with them. */
+  /**
+   * Lists all jobs of the group, each with its recent runs, its next slot, and what is wrong with
+   * it.
+   */
   jobs(options?: CallOptions): Promise<JobStatus[]>;
 
-  /** One of them; undefined if there is none of that name. */
+  /** Reads the status of the job `name`. Resolves with undefined if there is no such job. */
   job(name: string, options?: CallOptions): Promise<JobStatus | undefined>;
 
   /**
-   * Asks for one more run, in one process, as soon as `overlap` allows; also during a pause. Resolves with
-   * its slot, without waiting for it. Rejects with `precondition_failed` if no process schedules the job, and
-   * with `busy` if `overlap` is "skip" and a run is under way.
+   * Requests one extra run of a job. The run starts in one process as soon as the job's `overlap`
+   * allows, even if the job is paused. Resolves with the slot of the run, without waiting for the
+   * run.
+   *
+   * Rejects with `precondition_failed` if no process schedules the job, and with `busy` if
+   * `overlap` is "skip" and a run is in progress.
    */
   runJob(name: string, options?: CallOptions): Promise<number>;
 
   /**
-   * Lets no slot start, in any process, until `resumeJob`. A run that has begun goes on, with its retries.
+   * Pauses a job, so that no slot starts in any process until `resumeJob`. A run that has already
+   * begun continues, and so do its retries.
    */
   pauseJob(name: string, options?: CallOptions): Promise<JobStatus>;
 
-  /** Goes on with the next slot from now. Those in between are neither run nor reported. */
+  /**
+   * Resumes a paused job with its next slot from now on. The slots that fell into the pause are
+   * neither run nor reported as missed.
+   */
   resumeJob(name: string, options?: CallOptions): Promise<JobStatus>;
 
-  /** Deletes all that is known of a job. Rejects with `precondition_failed` while a process schedules it. */
+  /**
+   * Deletes everything that the group has stored about a job. Rejects with `precondition_failed`
+   * while a process still schedules the job.
+   */
   forgetJob(name: string, options?: CallOptions): Promise<void>;
 
-  /** The locks that are held: by whom, since when, and who waits. */
+  /** Lists the locks that are held, each with who holds it, since when, and who waits for it. */
   locks(options?: StatusPageOptions): Promise<StatusPage<LockStatus>>;
 
-  /** The same for the names of `lead`: the holder leads, and the waiters campaign. */
+  /**
+   * Lists the names for which processes have called `lead`. In each item, the holder is the leader
+   * and the waiters are the other candidates.
+   */
   leaders(options?: StatusPageOptions): Promise<StatusPage<LockStatus>>;
 
-  /** The names of `join`, with those that have joined. */
+  /**
+   * Lists the names for which processes have called `join`, each with the processes that have
+   * joined.
+   */
   presence(options?: StatusPageOptions): Promise<StatusPage<PresenceStatus>>;
 
-  /** The leases, with the time that they have left. */
+  /** Lists the leases, each with the time that it has left. */
   leases(options?: StatusPageOptions): Promise<StatusPage<LeaseStatus>>;
 }
 

@@ -36,15 +36,20 @@ import type { Coordination } from "../locks/coordination.ts";
 import type { Oversight } from "./oversight.ts";
 
 /**
- * Ordered keys with values and revisions, the same for a member of the group and for a client. Values are
- * JSON, unless `as` says otherwise. Calls reject with a `RaftError`, whose `outcome` says whether a write may
- * have taken effect.
+ * A replicated store of ordered keys with values and revisions. A member of the group and a client
+ * have this same interface.
+ *
+ * Values are JSON, unless `as` chooses another encoding. Calls reject with a `RaftError`, whose
+ * `outcome` says whether a write may have taken effect.
  */
 export interface Store<Value = Untyped> extends Coordination, Oversight, Disposes {
-  /** The same store in terms of bytes. */
+  /** The interface of this store that works with bytes instead of decoded values. */
   readonly raw: RawStore;
 
-  /** Reads a key; undefined if there is none. Rejects with `malformed` if its value cannot be decoded. */
+  /**
+   * Reads a key. Resolves with undefined if the key does not exist, and rejects with `malformed` if
+   * its value cannot be decoded.
+   */
   get<T extends Value = Value>(
     key: StoreKey,
     options?: StoreGetOptions,
@@ -53,12 +58,17 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   /** Sets the value of a key. */
   put(key: StoreKey, value: Value, options?: StorePutOptions): Promise<StorePut<Value>>;
 
-  /** Deletes one key, or a selection at one revision. It is no error if there is none. */
+  /**
+   * Deletes one key, or a selection of keys in a single revision. It is not an error if no such key
+   * exists.
+   */
   delete(keys: StoreKey | KeySelection, options?: StoreDeleteOptions): Promise<StoreDeleted<Value>>;
 
   /**
-   * Reads a key, and puts what `change` makes of its value; again if somebody else was faster, by default
-   * for up to 30 s. If `change` throws, nothing is written. Without `ttlMs`, the key keeps its lease.
+   * Reads a key, passes its value to `change`, and writes the result. If another writer has changed
+   * the key in between, the update starts over, by default for up to 30 seconds.
+   *
+   * If `change` throws, nothing is written. Without `ttlMs`, the key keeps its lease.
    */
   update<T extends Value = Value>(
     key: StoreKey,
@@ -67,36 +77,42 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   ): Promise<StoreEntry<T>>;
 
   /**
-   * Adds an integer, by default 1, to the one that a key holds as JSON, and resolves with the sum. A missing
-   * key counts as 0. Rejects with `malformed` if the key holds anything else.
+   * Adds the integer `by`, by default 1, to the integer that a key holds as JSON, and resolves with
+   * the sum. A missing key counts as 0. Rejects with `malformed` if the key holds anything but an
+   * integer.
    */
   increment(key: StoreKey, by?: number, options?: IncrementOptions): Promise<number>;
 
   /**
-   * Counts a call in `key`, unless the whole group has made `limit` of them in the current window. Deleting
-   * the key ends its window.
+   * Checks one call against a rate limit that the whole group shares. The call is allowed, and
+   * counted in `key`, unless it would exceed `limit` in the current window. Deleting the key ends
+   * its window.
    */
   rateLimit(key: StoreKey, options: RateLimitOptions): Promise<RateLimit>;
 
-  /** Lists the keys with a prefix, or a selection; by default all. */
+  /** Lists the keys that have a prefix or are in a selection. By default, lists all keys. */
   list<T extends Value = Value>(
     prefix?: StoreKey | KeySelection,
     options?: StoreListOptions & { readonly keysOnly?: false | undefined },
   ): Listing<T>;
   list(prefix: StoreKey | KeySelection, options: StoreListOptions): Listing<Value | undefined>;
 
-  /** Counts the keys with a prefix, or a selection; by default all. */
+  /** Counts the keys that have a prefix or are in a selection. By default, counts all keys. */
   count(prefix?: StoreKey | KeySelection, options?: StoreGetOptions): Promise<number>;
 
-  /** Compares, reads and writes several keys: at one revision, or not at all. */
+  /**
+   * Compares, reads and writes several keys atomically: the transaction takes effect in a single
+   * revision, or not at all.
+   */
   transaction(
     transaction: StoreTransaction<Value>,
     options?: StoreWriteOptions,
   ): Promise<TransactionResult<Value>>;
 
   /**
-   * Watches the keys with a prefix, or a selection; by default all. It sees every write that is made through
-   * this store after the call, whenever its loop begins.
+   * Watches the keys that have a prefix or are in a selection, by default all keys. The watch sees
+   * every write that is made through this store after this call, however late the loop over the
+   * watch begins.
    */
   watch<T extends Value = Value>(
     prefix?: StoreKey | KeySelection,
@@ -108,8 +124,11 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   ): Watch<StoreChange<T> | UpToDate>;
 
   /**
-   * Reads the keys with a prefix into a map that keeps itself current, and is read without `await`. Its keys
-   * lack the prefix. The signal and the timeout apply until it is loaded. Rejects with `too_large`.
+   * Loads the keys that have a prefix into a local map that keeps itself current, and can be read
+   * without `await`. The keys of the map do not include the prefix.
+   *
+   * The signal and the timeout apply only until the map is loaded. Rejects with `too_large` if the
+   * keys and values exceed `bytesMax`.
    *
    * @example
    * ```ts
@@ -124,36 +143,53 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   mirror<T extends Value = Value>(
     prefix: string,
     options?: CallOptions & {
-      /** The most bytes of keys and values, with 128 more for each key. @default 16 MiB */
+      /**
+       * The maximum size of the mirror in bytes: its keys and values, plus 128 for each key.
+       *
+       * @default 16 MiB
+       */
       readonly bytesMax?: number | undefined;
     },
   ): Promise<Mirror<T>>;
 
-  /** Takes a lease, and renews it until it is revoked or lost, or the store is closed. */
+  /** Creates a lease, and keeps renewing it until it is revoked or lost, or the store is closed. */
   lease(options?: LeaseOptions): Promise<Lease>;
 
   /**
-   * Runs `work` at the times of `cron`, in one of all the processes that schedule `name`. Without `retries`,
-   * no slot starts twice. Throws `invalid_argument` or `closed`; later errors go to `onError`.
+   * Runs `work` at the times that `cron` describes, each time in one of the processes that schedule
+   * the job `name`. Each such time is a *slot*. Without `retries`, no slot starts twice.
+   *
+   * Throws `invalid_argument` for a wrong argument, and `closed` if the store is closed. Later
+   * errors go to `onError`.
    */
   schedule(cron: string, name: string, work: JobWork, options?: JobOptions): Job;
 
-  /** Forgets the history before `revision`. Rejects with `compacted` if it is gone, or `future_revision`. */
+  /**
+   * Discards the history before `revision`. Rejects with `compacted` if that history is already
+   * gone, and with `future_revision` if the store has not reached `revision`.
+   */
   compact(revision: Revision, options?: StoreWriteOptions): Promise<void>;
 
   /** Sets how much history the whole group keeps. */
   limitHistory(limits: HistoryLimits, options?: StoreWriteOptions): Promise<void>;
 
-  /** A view of the same keys with other values. Closing a view closes the store. */
+  /**
+   * Returns a view of the same keys whose values are encoded differently. Closing a view closes the
+   * store.
+   */
   as(format: "text"): Store<string>;
   as(format: "bytes"): Store<Uint8Array>;
-  /** JSON, which a Standard Schema checks when it is written and when it is read. */
+  /**
+   * Returns a view of the same keys whose JSON values a Standard Schema validates, both when they
+   * are written and when they are read. Closing a view closes the store.
+   */
   as<T>(schema: ArgumentSchema<T>): Store<T>;
   as<T = Untyped>(format: "json" | ValueCodec<T>): Store<T>;
 
   /**
-   * Ends all watches and calls, and revokes this store's leases. A member stops, but first stays for up to
-   * 25 s while others need it for a majority to finish their work. Safe to call again.
+   * Closes the store: ends all its watches and calls, and revokes its leases. A member also stops
+   * its replica, but first stays for up to 25 seconds while other members need it for a majority to
+   * finish their work. Safe to call again.
    */
   close(): Promise<void>;
 }

@@ -1,104 +1,156 @@
 import type { Finding } from "@quorate/runtime";
 import type { Disposes, PlatformSignal } from "@quorate/store";
 
-/** What the work of a job is told. */
+/** The argument that the work of a job receives for each attempt. */
 export interface JobRun {
-  /** The time for which it was scheduled, as from `Date.now()`. The same in every attempt. */
+  /**
+   * The time for which this run was scheduled, in milliseconds since 1970. All attempts at a slot
+   * have the same value.
+   */
   readonly slot: number;
-  /** Counts from 1. */
+  /** The number of this attempt at the slot, counted from 1. */
   readonly attempt: number;
-  /** Aborts before the group can take this run for lost, at its timeout, and when the store is closed. */
+  /**
+   * Aborts before the group can consider this run lost. Also aborts when the run times out, and
+   * when the store is closed.
+   */
   readonly signal: PlatformSignal;
 }
 
-/** The work of a job. What it returns is recorded, if JSON holds that in at most 1024 characters. */
+/** The function that a job runs. Its result is recorded if its JSON has at most 1024 characters. */
 export type JobWork = (run: JobRun) => unknown;
 
-/** Options of `schedule`; the same in all processes. Times are in milliseconds. */
+/**
+ * Options of `schedule`. Give every process the same options for a job. Times are in milliseconds.
+ */
 export interface JobOptions {
-  /** Such as `Europe/Berlin`. @default "UTC", whatever the zone of the machine */
+  /**
+   * The time zone of the cron expression, such as `Europe/Berlin`.
+   *
+   * @default "UTC", whatever the zone of the machine
+   */
   readonly timezone?: string | undefined;
   /**
-   * Whether a day must match `either` the day of the month or the weekday, as in crontab, or `both`, as in
-   * node-cron. That matters only if the expression restricts both.
+   * Whether a day must match `either` the day of the month or the weekday, as in crontab, or
+   * `both`, as in node-cron. This option matters only if the expression restricts both.
    *
    * @default "either", with a warning
    */
   readonly days?: "either" | "both" | undefined;
-  /** What becomes of a slot while an earlier one runs, or waits for a retry. @default "wait" */
+  /**
+   * What happens to a slot that becomes due while an earlier slot still runs or waits for a retry:
+   * the new slot waits, is skipped, or is allowed to run concurrently.
+   *
+   * @default "wait"
+   */
   readonly overlap?: "wait" | "skip" | "allow" | undefined;
-  /** How often a slot starts again after it has failed, or its process was lost. @default 0 */
+  /**
+   * How many times a slot is started again after its work has failed or its process was lost.
+   *
+   * @default 0
+   */
   readonly retries?: number | undefined;
-  /** @default 5000 */
+  /** How long to wait before a retry, in milliseconds. @default 5000 */
   readonly retryDelayMs?: number | undefined;
-  /** A slot that could not start for so long is missed. @default 60000 */
+  /**
+   * How late a slot may start, in milliseconds. A slot that could not start within this time is
+   * missed.
+   *
+   * @default 60000
+   */
   readonly lateMsMax?: number | undefined;
-  /** Whether the newest slot that is due starts however late it is. @default false */
+  /**
+   * Whether the newest slot that is due is started even if it is later than `lateMsMax`.
+   *
+   * @default false
+   */
   readonly catchUp?: boolean | undefined;
-  /** After so long, a run's signal aborts, and it counts as failed. @default never */
+  /**
+   * How long a run may take, in milliseconds. After this time its signal aborts, and the run counts
+   * as failed.
+   *
+   * @default no limit
+   */
   readonly timeoutMs?: number | undefined;
-  /** After so long without a sign of life, the run of a process counts as lost. @default 10000 */
+  /**
+   * How long a process may give no sign of life before its run counts as lost, in milliseconds.
+   *
+   * @default 10000
+   */
   readonly ttlMs?: number | undefined;
   /**
-   * Hears of each failed or lost run and each miss, and once of other trouble, such as a group out of reach.
+   * Called for every run that fails or is lost, and for every missed slot. Other problems, such as
+   * a group that cannot be reached, are reported once.
    *
-   * @default the store's, which hears each kind of trouble once
+   * @default the `onError` of the store, which receives each kind of problem once
    */
   readonly onError?: ((error: unknown, job: JobTrouble) => unknown) | undefined;
 }
 
-/** What an error is about. */
+/** Identifies the job that an error is about and, if there is one, the slot. */
 export interface JobTrouble {
   readonly name: string;
   readonly slot?: number | undefined;
 }
 
-/** This process's part in a job. */
+/** This process's participation in a job, as `schedule` returns it. */
 export interface Job extends Disposes {
   readonly name: string;
-  /** Leaves further slots to the others, and waits for the runs here: so the work must not await it. */
+  /**
+   * Stops scheduling the job in this process, and leaves further slots to the other processes.
+   * Resolves once the runs in this process have ended, so the job's own work must not await it.
+   */
   stop(): Promise<void>;
 }
 
-/** One attempt at a slot. */
+/** One attempt to run a slot of a job. */
 export interface JobAttempt {
   readonly slot: number;
   readonly attempt: number;
-  /** The host name and the process id. */
+  /** The host name and process id of the process that made the attempt. */
   readonly process: string;
-  /** By the clock of that process. */
+  /** When the attempt started, in milliseconds since 1970 by the clock of its process. */
   readonly startedAt: number;
-  /** Of a `lost` attempt, nobody knows how far it got. */
+  /** The state of the attempt. If it is `lost`, nobody knows how far the work got. */
   readonly outcome: "running" | "succeeded" | "failed" | "lost";
   readonly durationMs?: number | undefined;
   readonly result?: unknown;
   readonly error?: string | undefined;
-  /** Present if `runJob` asked for it. Its slot is then the time of that call. */
+  /** Present if `runJob` requested this run. `slot` is then the time of that request. */
   readonly isManual?: true | undefined;
 }
 
 /** What the group knows of a job. */
 export interface JobStatus {
   readonly name: string;
-  /** Both are empty if a foreign value has replaced the job's own: see `findings`. */
+  /**
+   * The job's cron expression. Both `cron` and `timezone` are empty if something else has
+   * overwritten the job's stored state, which `findings` then reports.
+   */
   readonly cron: string;
   readonly timezone: string;
-  /** Undefined while it is paused, and if the expression has no more slots. */
+  /**
+   * The time of the next slot. Undefined while the job is paused, and if its expression has no
+   * further slots.
+   */
   readonly nextSlot: number | undefined;
   readonly running: readonly JobAttempt[];
   /** The attempt that ended last. */
   readonly last: JobAttempt | undefined;
-  /** Those that schedule the job now. */
+  /** The processes that currently schedule the job. */
   readonly processes: readonly string[];
   /**
-   * Up to ten attempts that have ended, from `last` backwards. The others have no result, and less of an
-   * error.
+   * Up to ten attempts that have ended, newest first, beginning with `last`. The older attempts
+   * have no `result`, and their `error` is shortened.
    */
   readonly recent: readonly JobAttempt[];
-  /** When it was paused; undefined unless it is. */
+  /** When the job was paused. Undefined if the job is not paused. */
   readonly pausedAt: number | undefined;
-  /** The slots of the runs that `runJob` has asked for, and that have yet to start. */
+  /** The slots of the runs that `runJob` has requested and that have not started yet. */
   readonly requested: readonly number[];
-  /** What is wrong with it, most serious first. The codes begin with `job_`, and the subject is its name. */
+  /**
+   * What is wrong with the job, most serious first. The code of each finding begins with `job_`,
+   * and its subject is the job's name.
+   */
   readonly findings: readonly Finding[];
 }

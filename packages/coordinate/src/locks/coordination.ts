@@ -2,51 +2,74 @@ import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
 import type { Disposes, PlatformSignal, Untyped } from "@quorate/store";
 
-/** What the holder of a lock, or a leader, works with. */
+/** One period of holding a lock or of being the leader, as the work sees it. */
 export interface Tenure {
   /**
-   * Aborts before anybody else can take this place, unless its key or lease is deleted by hand. `aborted` and
-   * `throwIfAborted()` look at the clock, so they are right even just after a pause.
+   * Aborts before anybody else can take over the lock or the leadership, unless the key or its
+   * lease is deleted by hand. `aborted` and `throwIfAborted()` check the clock, so they are right
+   * even immediately after the process was paused.
    */
   readonly signal: PlatformSignal;
-  /** Greater than that of everyone who was let in before. Let other systems refuse smaller ones. */
+  /**
+   * The fencing token, which is greater than that of every earlier holder. Pass it to other
+   * systems, and let them refuse smaller tokens.
+   */
   readonly fence: number;
-  /** Exists until the place is given up or lost, and never again: a condition for transactions. */
+  /**
+   * A key of the store that exists until this tenure is given up or lost, and never again. Use it
+   * as a condition in transactions.
+   */
   readonly key: string;
 }
 
-/** A lock that was taken. */
+/** A lock that this process has acquired. */
 export interface Lock extends Tenure, Disposes {
   /**
-   * Aborts the signal, and lets the next one in. Never rejects: if the group does not answer within a second,
-   * the store goes on trying by itself. Safe to call again.
+   * Releases the lock: aborts `signal`, and lets the next waiter acquire the lock. Never rejects.
+   * If the group does not answer within a second, the store keeps trying in the background. Safe to
+   * call again.
    */
   release(): Promise<void>;
 }
 
 /** Options of `lock`, `tryLock` and `withLock`. */
 export interface LockOptions {
-  /** How many may hold it at once, up to 1000. Give all callers the same number. @default 1 */
+  /**
+   * How many callers may hold the lock at once, up to 1000. Give all callers the same number.
+   *
+   * @default 1
+   */
   readonly holders?: number | undefined;
   /**
-   * How long the lock outlasts a process that has died, in milliseconds; at least 100.
+   * How long the lock stays held after its process has died, in milliseconds. The minimum is 100. A
+   * process that is proved to be gone loses the lock sooner.
    *
-   * @default 10000, and less where the process is proved to be gone
+   * @default 10000
    */
   readonly ttlMs?: number | undefined;
-  /** How long to wait, in milliseconds, or `Infinity`. @default 60000, and 5000 for `tryLock` */
+  /**
+   * How long to wait for the lock, in milliseconds, or `Infinity`.
+   *
+   * @default 60000, and 5000 for `tryLock`
+   */
   readonly timeoutMs?: number | undefined;
-  /** Ends the wait. It has no effect on a lock that is held. */
+  /** Aborts the wait for the lock. The signal has no effect once the lock is held. */
   readonly signal?: AbortSignalLike | undefined;
 }
 
 /** Options of `lead`. */
 export interface LeadOptions {
-  /** A leader hands over, once its work has ended, to a process with a higher number. @default 0 */
+  /**
+   * The priority of this candidate. A leader hands over to a candidate with a higher priority, once
+   * its own work has ended.
+   *
+   * @default 0
+   */
   readonly priority?: number | undefined;
   /**
-   * How long nobody leads after the leader has fallen silent, in milliseconds; at least 100. A process that
-   * stalls for about half as long loses the lead. One that is proved to be gone is replaced at once.
+   * How long nobody leads after the leader has fallen silent, in milliseconds. The minimum is 100.
+   * A leader that stalls for about half this time loses the leadership. A leader that is proved to
+   * be gone is replaced at once.
    *
    * @default 5000
    */
@@ -58,65 +81,95 @@ export interface LeadOptions {
 /** Options of `join`. The signal and the timeout apply until the process is listed. */
 export interface JoinOptions extends CallOptions {
   /**
-   * How long a process that has died stays listed, in milliseconds; at least 100.
+   * How long a process stays listed after it has died, in milliseconds. The minimum is 100. A
+   * process that is proved to be gone is removed sooner.
    *
-   * @default 5000, and less where the process is proved to be gone
+   * @default 5000
    */
   readonly ttlMs?: number | undefined;
 }
 
-/** This process in a list of `members`. If it drops out, it joins again as soon as it can. */
+/**
+ * This process's entry in a list that `members` reads. If the process drops out of the list, it
+ * joins again as soon as it can.
+ */
 export interface Presence extends Disposes {
   readonly id: string;
-  /** Leaves the list. Like the release of a lock, it never rejects. */
+  /** Removes this process from the list. Like the release of a lock, this call never rejects. */
   leave(): Promise<void>;
 }
 
-/** One that has joined. */
+/** A process that has joined a name with `join`. */
 export interface Participant<Value = Untyped> {
   readonly id: string;
-  /** Using it throws `malformed` if there is an `error`. */
+  /**
+   * The value that the process passed to `join`. Reading it throws `malformed` if `error` is set.
+   */
   readonly value: Value;
-  /** Why the value cannot be decoded: `join` has not written it. */
+  /**
+   * Why the value cannot be decoded. That happens only if something other than `join` has written
+   * it.
+   */
   readonly error?: RaftError;
 }
 
-/** Those that are alive, from the oldest to the newest. */
+/**
+ * The live processes that have joined a name, from the oldest to the newest. Await the list, or
+ * watch it.
+ */
 export interface Participants<Value = Untyped> extends Promise<Participant<Value>[]> {
-  /** The whole list, now and whenever it has changed, until the signal aborts or the store is closed. */
+  /**
+   * Yields the whole list now and after every change, until the signal aborts or the store is
+   * closed.
+   */
   watch(): AsyncIterable<Participant<Value>[]>;
 }
 
-/** Locks, leaders and presence. Each has its own names, of 1 to 256 bytes. */
+/**
+ * The methods of a store for locks, leader election and presence. Each of the three has its own
+ * namespace, and a name has 1 to 256 bytes.
+ */
 export interface Coordination {
   /**
-   * Waits for a lock, in the order of arrival. Rejects with `unavailable` when the time is over, and names
-   * the holder. It is not re-entrant: a second call waits for the first to release, also in the same process.
+   * Acquires the lock `name`. Waiters get the lock in the order of their arrival. If the timeout
+   * passes first, rejects with `unavailable`, and the error names the holder.
+   *
+   * Locks are not re-entrant: a second call waits until the first lock is released, even in the
+   * same process.
    */
   lock(name: string, options?: LockOptions): Promise<Lock>;
 
-  /** Takes a lock if it is free; undefined if it is not. */
+  /** Acquires the lock `name` if it is free. Resolves with undefined if it is not. */
   tryLock(name: string, options?: LockOptions): Promise<Lock | undefined>;
 
   /**
-   * Holds a lock while `work` runs. If it was lost meanwhile, rejects with the reason of its signal. A call
-   * for the same lock from within `work` waits like any other.
+   * Holds the lock `name` while `work` runs. If the lock was lost in the meantime, rejects with the
+   * reason of the lock's signal. A call for the same lock from within `work` waits like any other
+   * call.
    */
   withLock<T>(name: string, work: Work<T>, options?: LockOptions): Promise<T>;
 
   /**
-   * Runs `work` once this process leads `name`, and leads until it ends; then settles as it did. If the lead
-   * is lost, waits for `work` to end, and campaigns to run it again. Resolves with undefined if it is ended
-   * by `options.signal`, or by closing the store.
+   * Campaigns to lead `name`, and runs `work` once this process is the leader. The process leads
+   * until `work` ends, and the promise then settles as `work` did.
+   *
+   * If the leadership is lost, waits for `work` to end, and campaigns to run it again. Resolves
+   * with undefined if `options.signal` aborts or the store is closed.
    */
   lead<T>(name: string, work: Work<T>, options?: LeadOptions): Promise<T | undefined>;
 
-  /** Lists this process among the `members` of `name` while it lives, with a value of JSON. */
+  /**
+   * Adds this process, with a JSON value, to the list that `members(name)` reads, for as long as
+   * the process lives.
+   */
   join(name: string, value?: unknown, options?: JoinOptions): Promise<Presence>;
 
-  /** Those that have joined `name`. */
+  /** Lists the live processes that have joined `name`. */
   members<T = Untyped>(name: string, options?: CallOptions): Participants<T>;
 }
 
-/** What is done during a tenure. It should end soon after the signal aborts. */
+/**
+ * The function that runs while a process holds a lock or leads. It should end soon after the signal
+ * of its tenure aborts.
+ */
 export type Work<T> = (tenure: Tenure) => T | PromiseLike<T>;

@@ -1,65 +1,78 @@
 import type { CallOptions } from "@quorate/runtime";
 import type { LeaseId, Untyped } from "@quorate/store";
 
-/** Which part of a list to read. */
+/** Options that choose which page of a list of locks, leaders, presence or leases to read. */
 export interface StatusPageOptions extends CallOptions {
-  /** Only this name, or the lease with this id. */
+  /** Lists only the item with this name, or the lease with this id. */
   readonly name?: string | undefined;
-  /** Only the names, or the ids of leases, that begin with this. */
+  /** Lists only the items whose names begin with this prefix, or the leases whose ids do. */
   readonly prefix?: string | undefined;
-  /** At most so many, up to 1000. @default 100 */
+  /** The maximum number of items on the page, up to 1000. @default 100 */
   readonly limit?: number | undefined;
-  /** That of the page before. */
+  /** The `cursor` of the previous page, after which this page continues. */
   readonly cursor?: string | undefined;
 }
 
-/** A part of a list, in the order of its keys. */
+/** One page of a list, in the order of the keys. */
 export interface StatusPage<Item> {
   readonly items: readonly Item[];
-  /** Whether the list is cut here. A page that is cut may have fewer items than its limit. */
+  /**
+   * Whether the list continues after this page. Even then, the page may have fewer items than its
+   * limit.
+   */
   readonly more: boolean;
-  /** Where the next page begins; undefined unless there is `more`. */
+  /** The cursor with which to read the next page. Undefined unless `more` is true. */
   readonly cursor: string | undefined;
 }
 
-/** One that holds a lock or leads, or waits for that. */
+/** A place in the queue of a lock or an election: a holder, a leader, or a waiter. */
 export interface LockPlace {
-  /** The host name and the process id; undefined for a process of 0.2.0, and for a foreign value. */
+  /**
+   * The host name and process id of the holder or waiter. Undefined if that process runs version
+   * 0.2.0, or if something other than Quorate has written the value.
+   */
   readonly process: string | undefined;
   /**
-   * Since when it holds or waits, to a second, by its own clock. For a holder of 0.2.0, since when it has
-   * asked. Undefined for a foreign key.
+   * Since when the process has been holding or waiting, by its own clock and accurate to a second.
+   * For a holder that runs version 0.2.0, this is when it asked for the lock. Undefined if
+   * something other than Quorate has written the key.
    */
   readonly since: number | undefined;
-  /** The fence that it has, or will have. */
+  /** The fencing token that the holder has, or that the waiter will get. */
   readonly fence: number;
-  /** To delete this key breaks the lock. */
+  /** The key of this place in the store. Deleting a holder's key breaks the lock. */
   readonly key: string;
-  /** Empty for a key without one, which stays until it is deleted. */
+  /**
+   * The lease of the key. Empty if the key has no lease, in which case it stays until it is
+   * deleted.
+   */
   readonly lease: LeaseId;
-  /** That of a candidate for a lead. */
+  /** The priority that the candidate passed to `lead`. */
   readonly priority?: number | undefined;
 }
 
 /** A lock that is held, or a name that has a leader. */
 export interface LockStatus {
   readonly name: string;
-  /** The first 20 of each, in the order of their arrival. */
+  /** The first 20 holders, in the order of their arrival. */
   readonly holders: readonly LockPlace[];
+  /** The first 20 waiters, in the order of their arrival. */
   readonly waiters: readonly LockPlace[];
   readonly holderCount: number;
   readonly waiterCount: number;
 }
 
-/** One that has joined. */
+/** A process that has joined a name, as `presence` lists it. */
 export interface PresentMember {
   readonly id: string;
-  /** Undefined if it is no JSON, or has more than 1024 bytes. */
-  readonly value: Untyped;
   /**
-   * The host name and the process id, and when it joined by its own clock; undefined for a process of 0.2.0.
+   * The value that the process passed to `join`. Undefined if it is not JSON, or has more than 1024
+   * bytes.
    */
+  readonly value: Untyped;
+  /** The host name and process id. Undefined if the process runs version 0.2.0. */
   readonly process: string | undefined;
+  /** When the process joined, by its own clock. Undefined if it runs version 0.2.0. */
   readonly since: number | undefined;
   readonly lease: LeaseId;
 }
@@ -67,7 +80,7 @@ export interface PresentMember {
 /** A name that processes have joined. */
 export interface PresenceStatus {
   readonly name: string;
-  /** The oldest, up to 20. */
+  /** The processes that joined first, up to 20. */
   readonly members: readonly PresentMember[];
   readonly memberCount: number;
 }
@@ -76,6 +89,6 @@ export interface PresenceStatus {
 export interface LeaseStatus {
   readonly id: LeaseId;
   readonly ttlMs: number;
-  /** About how long it has left unless it is renewed. */
+  /** Roughly how many milliseconds the lease has left unless it is renewed. */
   readonly leftMs: number;
 }
