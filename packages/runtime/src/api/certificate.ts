@@ -1,17 +1,23 @@
 /** A certificate that a node uses: one that it presents, or one that it trusts. */
 export interface UsedCertificate {
-  /** Which connections need it: those between nodes, or those of clients. */
+  /** Which connections need the certificate: those between nodes, or those of clients. */
   readonly use: "peers" | "clients";
-  /** What it is: the node's own one, one between that and its authority, or a trusted authority. */
+  /**
+   * The certificate's place in its chain: the node's own certificate, an intermediate one, or a
+   * trusted authority.
+   */
   readonly part: "own" | "intermediate" | "authority";
-  /** Whom it names, on one line. */
+  /** The subject of the certificate, on one line. */
   readonly subject: string;
-  /** Its serial number, in hexadecimal: an old and a new certificate often have the same subject. */
+  /**
+   * The serial number, in hexadecimal. It tells an old certificate from a new one, which often has
+   * the same subject.
+   */
   readonly serial: string;
-  /** The last moment at which it is valid, in ISO 8601 (UTC). */
+  /** The last moment at which the certificate is valid, in ISO 8601 (UTC). */
   readonly validTo: string;
-  /** How long it is still valid, in milliseconds; negative if it has expired. */
+  /** How much longer the certificate is valid, in milliseconds. Negative if it has expired. */
   readonly leftMs: number;
-  /** How long it is valid in total, in milliseconds. */
+  /** The whole period of validity of the certificate, in milliseconds. */
   readonly lifeMs: number;
 }

@@ -2,17 +2,22 @@ import type { LogIndex, NodeId, RaftError, RaftNode } from "@quorate/core";
 import type { Replica } from "./replica.ts";
 
 /**
- * The part of a service that is not replicated: it runs beside the state machine on every member, may use
- * the clock, and can talk to its counterparts without the log. The store's keeps the time of its leases.
+ * The part of a service that is not replicated. A companion runs beside the state machine on every
+ * member, may use the clock, and can talk to the companions of other members without the log. For
+ * example, the store's companion keeps the time of its leases.
  */
 export interface Companion<Query, Answer> {
-  /** Whether followers should learn of each commit at once. A lone entry then costs twice the messages. */
+  /**
+   * Whether followers should learn of each commit at once. An entry that no other follows then
+   * costs twice as many messages.
+   */
   readonly awaitsCommits?: boolean;
   /** Called once, when the replica begins to work. Must not throw. */
   start(host: CompanionHost<Query, Answer>): void;
   /**
-   * Answers the companion of a member, possibly this one. The asker gets a `RaftError` that this rejects
-   * with; any other error stops the replica.
+   * Answers a request from the companion of a member, which may be this member itself. If the
+   * promise rejects with a `RaftError`, the asking companion gets that error. Any other error stops
+   * the replica.
    */
   answer(request: Uint8Array): Promise<Uint8Array>;
   /** Called once, when a replica that had begun to work ends, for whatever reason. Must not throw. */
@@ -22,48 +27,67 @@ export interface Companion<Query, Answer> {
 /** What a replica offers its companion. */
 export interface CompanionHost<Query, Answer> {
   readonly replica: Replica<Query, Answer>;
-  /** The node's place in the group at this very moment, at no cost. */
+  /** The node's current role, term, leader and configuration. Reading them costs nothing. */
   readonly node: Pick<RaftNode, "id" | "role" | "term" | "leader" | "confState" | "confIndex">;
-  /** The disk space that is set aside for a snapshot on a full disk: see `ReplicaOptions`. */
+  /**
+   * The disk space that is set aside for a snapshot on a full disk, in bytes. See
+   * `ReplicaOptions.reserveBytes`.
+   */
   readonly reserveBytes: number;
   /**
-   * Asks the companion of the member `to`, once. Rejects at once with `unavailable` if that member is not
-   * connected, and with `unknown_message` if it has no companion.
+   * Sends `request` to the companion of the member `to`, without retrying, and resolves with its
+   * answer. Rejects at once with `unavailable` if that member is not connected, and with
+   * `unknown_message` if it has no companion.
    */
   ask(to: NodeId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
 }
 
-/** A companion as the library sees it. Only its own have these methods, which are not published. */
+/**
+ * A companion of this library. Only these companions have the following methods, which are not
+ * published.
+ */
 export interface LibraryCompanion<Query, Answer> extends Companion<Query, Answer> {
   /**
-   * Why the learner `id` must not become a voter, or `wait` to be asked again soon; undefined if it may. The
-   * leader asks while it promotes a learner that has taken entries. Must not throw.
+   * Returns an error if the learner `id` must not become a voter, "wait" to be asked again soon,
+   * and undefined if it may become one. The leader asks while it promotes a learner that has
+   * accepted entries. Must not throw.
    */
   checkVoter?(id: NodeId): RaftError | "wait" | undefined;
   /**
-   * In a group that forms itself, one companion outlasts several replicas. This one has been closed, and the
-   * state machine is about to be restored to its beginning. Calls wait, and `onReplaced` follows. Until
-   * then, this may be called again.
+   * Called when the replica has been closed and another will replace it, since in a group that
+   * forms itself one companion outlasts several replicas. The state machine is about to be restored
+   * to its beginning. Calls wait until `onReplaced`, before which this method may be called again.
    */
   onReplacing?(): void;
-  /** The next one has caught up, under another id: in the same group, or in one with another history. */
+  /**
+   * Called when the new replica has caught up under another id, either in the same group or in a
+   * group with another history.
+   */
   onReplaced?(isSameGroup: boolean): void;
-  /** The format that the state has, and the newest that it can have here. Those with an older cannot join. */
+  /**
+   * Returns the format that the state has, and the newest format that this member supports. An
+   * instance that supports only older formats than the state's cannot join.
+   */
   format?(): { readonly used: number; readonly newest: number };
 }
 
-/** What those are offered, which is not published either. */
+/** What a replica offers the companions of this library, beyond the published `CompanionHost`. */
 export interface LibraryHost<Query, Answer> extends CompanionHost<Query, Answer> {
-  /** The last entry that the group took over from another one, if a restore or a recovery made it. */
+  /**
+   * Returns the index of the last entry that this group took over from another group, if it was
+   * made by a restore or a recovery.
+   */
   restoredIndex?(): LogIndex | undefined;
-  /** In a group that forms itself: gives up this member's seat, and resolves once that is done. */
+  /** Gives up this member's place in a group that forms itself, and resolves once that is done. */
   leave?(): Promise<void>;
 }
 
-/** The same within this package, where a companion sees the whole node. */
+/** What a replica offers an `InnerCompanion`, which sees the whole node. */
 export interface InnerHost<Query, Answer> extends LibraryHost<Query, Answer> {
   readonly node: RaftNode;
-  /** The same as in a status, without the cost of one. */
+  /**
+   * Returns the connected peers, as `ReplicaStatus.connected` does, without the cost of a status.
+   */
   readonly connected: () => readonly NodeId[];
   /** On the leader: whether the learner `id` is known to be refused as a voter. */
   readonly isUnfit: (id: NodeId) => boolean;
@@ -71,12 +95,15 @@ export interface InnerHost<Query, Answer> extends LibraryHost<Query, Answer> {
   readonly prepareSnapshot: () => Promise<void>;
 }
 
-/** One of those. */
+/** The companion with which an instance of a group that forms itself takes part in its replica. */
 export interface InnerCompanion<Query, Answer> extends Pick<
   LibraryCompanion<Query, Answer>,
   "answer" | "stop" | "checkVoter"
 > {
   readonly start: (host: InnerHost<Query, Answer>) => void;
-  /** Whether all members are well and none is leaving, as far as it knows. Must cost next to nothing. */
+  /**
+   * Whether all members are healthy and none is leaving, as far as this instance knows. Must be
+   * very cheap.
+   */
   readonly isCalm: () => boolean;
 }

@@ -8,8 +8,9 @@ export interface ReplicaCounters {
   /** How often a leader became known: a different one, or the same one in another term. */
   readonly leaderChanges: number;
   /**
-   * What was handed to connections. A frame carries several messages of the core, a forwarded command, or a
-   * piece of a snapshot. It is dropped if there is no connection, or no room in the queue.
+   * What this replica has handed to its connections. A frame carries several messages of the core,
+   * a forwarded command, or a piece of a snapshot. A frame is dropped if there is no connection, or
+   * no room in the queue.
    */
   readonly sent: {
     readonly frames: number;
@@ -17,7 +18,7 @@ export interface ReplicaCounters {
     readonly bytes: number;
     readonly droppedFrames: number;
   };
-  /** What other nodes sent. Bytes are those of payloads. */
+  /** What this replica has received from other nodes. `bytes` counts only payloads. */
   readonly received: { readonly frames: number; readonly bytes: number };
   /** Snapshots of this replica's own state, and those sent to or received from others. */
   readonly snapshots: {
@@ -29,8 +30,9 @@ export interface ReplicaCounters {
     readonly restored: number;
   };
   /**
-   * The outcome of the proposals made on this replica; those that other nodes forwarded here count there.
-   * The outcome is that of their error. Proposals refused because the replica was closed do not count.
+   * The outcomes of the proposals that were made on this replica. A failed proposal counts by the
+   * `outcome` of its error. A forwarded proposal counts on the node that forwarded it, and one that
+   * was refused because the replica was closed does not count.
    */
   readonly proposals: {
     readonly applied: number;
@@ -44,11 +46,12 @@ export interface ReplicaCounters {
 /** What a replica measures for each other member. */
 export interface LinkFigures {
   readonly id: NodeId;
-  /** Bytes that wait to be sent; 0 if there is no connection. */
+  /** The bytes that wait to be sent to the member, or 0 if there is no connection. */
   readonly queuedBytes: number;
   /**
-   * Bytes of entries that this leader has applied and the peer is not known to have; may be too high by up
-   * to 1/64 of the smallest limit of `SnapshotOptions`. 0 on other replicas.
+   * The bytes of entries that this leader has applied and that the member is not known to have. The
+   * figure may be too high by up to 1/64 of the smallest limit in `SnapshotOptions`. It is 0 on a
+   * replica that does not lead.
    */
   readonly lagBytes: number;
 }
@@ -56,7 +59,7 @@ export interface LinkFigures {
 /** What a replica measures, in addition to the state of its core. */
 export interface ReplicaFigures {
   readonly counters: ReplicaCounters;
-  /** The other members, by id. */
+  /** The figures for each other member, ordered by id. */
   readonly links: readonly LinkFigures[];
   /** The total length of the log's files, in bytes. Files are allocated ahead, so it grows in steps. */
   readonly logBytes: number;

@@ -1,14 +1,18 @@
 import type { LogIndex, NodeId } from "@quorate/core";
 
 /**
- * How serious a finding is. `error`: something does not work. `warning`: it works, but less well or less
- * safely than it should. `info`: it will pass by itself, or somebody wanted it that way.
+ * How serious a finding is:
+ *
+ * - `error`: something does not work.
+ * - `warning`: everything works, but less well or less safely than it should.
+ * - `info`: the condition will pass by itself, or somebody wanted it.
  */
 export type Severity = "error" | "warning" | "info";
 
 /**
- * All finding codes, most likely root cause first, so that a cause is listed above its consequences. Stable:
- * programs and alerts rely on them. `docs/guides/operate.md` explains each.
+ * All finding codes, most likely root cause first, so that a cause is listed above its
+ * consequences. The codes are stable, since programs and alerts rely on them.
+ * `docs/guides/operate.md` explains each.
  */
 export const findingCodes = [
   // What stops a replica, or must never happen.
@@ -93,15 +97,18 @@ export type FindingCode = (typeof findingCodes)[number];
 export interface Finding {
   readonly code: FindingCode;
   readonly severity: Severity;
-  /** What is the case, and why: whole sentences that name the reporting node. */
+  /** What is the case and why, in whole sentences that name the reporting node. */
   readonly message: string;
-  /** What to do; empty if there is nothing to do. */
+  /** What to do about the finding. Empty if there is nothing to do. */
   readonly remedy: string;
-  /** The nodes that it is about, unless it is only about the reporting node. */
+  /** The nodes that the finding is about. Absent if it is only about the reporting node. */
   readonly peers?: readonly NodeId[];
-  /** The entry that it is about. */
+  /** The index of the entry that the finding is about. */
   readonly index?: LogIndex;
-  /** Tells it apart from others with the same code, if it is about neither nodes nor an entry. */
+  /**
+   * Distinguishes the finding from others with the same code, if it is about neither nodes nor an
+   * entry.
+   */
   readonly subject?: string;
 }
 
@@ -114,7 +121,7 @@ export function ranked<F extends Finding>(findings: readonly F[]): F[] {
   return findings.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** Identifies a finding even when the numbers in its text have changed. */
+/** Returns a key that identifies a finding even when the numbers in its message have changed. */
 export function findingKey({ code, peers = [], subject = "" }: Finding): string {
   return [code, ...peers, subject].join(" ").trimEnd();
 }

@@ -5,8 +5,9 @@ import type { ReplicaEvent } from "./replica-event.ts";
 import type { ReplicaStatus } from "./status.ts";
 
 /**
- * What one member has gathered about its whole group, as JSON. A server streams these. Times are those of
- * the reporter's wall clock, in milliseconds since 1970, whichever member they are about.
+ * What one member, the *reporter*, has gathered about its whole group, as JSON. A server sends a
+ * stream of these updates. All times are on the reporter's wall clock, in milliseconds since 1970,
+ * whichever member they are about.
  */
 export interface GroupUpdate {
   readonly clusterId: string;
@@ -14,24 +15,33 @@ export interface GroupUpdate {
   readonly atMs: number;
   /** Whether the receiver of this stream may change anything. */
   readonly mayWrite: boolean;
-  /** While the store controls access: as whom the receiver is logged in, if at all. */
+  /**
+   * The user as whom the receiver is logged in, if any. Present only while the store has access
+   * control enabled.
+   */
   readonly login?: { readonly user: string | undefined; readonly isRoot: boolean } | undefined;
-  /** Ordered by id. The reporter is among them, even if it is no member. */
+  /** The members, ordered by id. The reporter is listed even if it is not a member. */
   readonly members: readonly MemberUpdate[];
-  /** What `quorate status` would say: most important first. */
+  /** The findings that `quorate status` would print, most important first. */
   readonly findings: readonly Finding[];
 }
 
 /** One member in an update. */
 export interface MemberUpdate extends Pick<MemberView, "id" | "address" | "priority"> {
   readonly role: MemberView["role"] | "none";
-  /** Its latest answer, of `heardAtMs`; absent if it has given none. */
+  /**
+   * The member's latest status, which arrived at `heardAtMs`. Absent if the member has never
+   * answered.
+   */
   readonly status?: ReplicaStatus | undefined;
   readonly version?: string | undefined;
   readonly heardAtMs?: number | undefined;
-  /** Why `status` is not of the present; absent if it is. */
+  /** Why `status` is out of date. Absent if `status` is current. */
   readonly silence?: MemberSilence | undefined;
-  /** What the stream has not told yet, oldest first. Its first update has the last minutes. */
+  /**
+   * The samples that this stream has not delivered yet, oldest first. The first update of a stream
+   * has those of the last few minutes.
+   */
   readonly samples: readonly LoadSample[];
   readonly events: readonly ReportedEvent[];
 }
@@ -39,24 +49,32 @@ export interface MemberUpdate extends Pick<MemberView, "id" | "address" | "prior
 /** Why a member does not answer. */
 export interface MemberSilence {
   /**
-   * `down`: no member that answers hears from it. `unseen`: it is alive, but the reporter cannot ask it, or
-   * its version cannot answer.
+   * The kind of silence:
+   *
+   * - `down`: none of the members that answer hears from this member.
+   * - `unseen`: the member is alive, but the reporter cannot ask it, or its version cannot answer.
    */
   readonly kind: "down" | "unseen";
-  /** A whole sentence. */
+  /** An explanation for people, as a whole sentence. */
   readonly reason: string;
 }
 
 /** What one member did in one second. A duration is absent if nothing was measured. */
 export interface LoadSample {
-  /** When the second began: a multiple of 1000. */
+  /** When the second began, in milliseconds since 1970. Always a multiple of 1000. */
   readonly atMs: number;
-  /** How many entries it applied. */
+  /** How many entries the member applied. */
   readonly appliedCount: number;
-  /** How long writes took until they were answered, while it led: the median and the longest. */
+  /**
+   * The median time until a write was answered, while the member led. `writeMsMax` is the longest
+   * such time.
+   */
   readonly writeMs?: number | undefined;
   readonly writeMsMax?: number | undefined;
-  /** How long writes to its log took, with their data sync: the median and the longest. */
+  /**
+   * The median time of a write to the member's log, including its data sync. `syncMsMax` is the
+   * longest such time.
+   */
   readonly syncMs?: number | undefined;
   readonly syncMsMax?: number | undefined;
 }
@@ -66,6 +84,6 @@ export interface ReportedEvent {
   readonly atMs: number;
   readonly kind: ReplicaEvent["kind"];
   readonly severity: Severity;
-  /** A whole sentence that names the member. */
+  /** A description of the event, as a whole sentence that names the member. */
   readonly text: string;
 }

@@ -1,6 +1,9 @@
 import type { ConfChange, ConfState, NodeId } from "@quorate/core";
 
-/** Something to consider before taking a step. It does not prevent the step. */
+/**
+ * Something to consider before taking a step of a membership change. A warning does not prevent the
+ * step.
+ */
 export interface PlanWarning {
   /**
    * - `no-faults-tolerated`: the failure of one voter stops the group, during the step or after it.
@@ -22,18 +25,18 @@ export interface PlannedStep {
   /** The configuration after the step. */
   readonly confState: ConfState;
   /**
-   * How many voters may fail, whichever they are, without stopping the group while it is joint; undefined if
-   * the change is simple.
+   * How many voters may fail, whichever they are, without stopping the group while it is in the
+   * joint configuration. Undefined if the change is simple.
    */
   readonly faultsToleratedJoint: number | undefined;
-  /** The same, after the step. */
+  /** How many voters may fail after the step, whichever they are, without stopping the group. */
   readonly faultsTolerated: number;
   readonly warnings: readonly PlanWarning[];
 }
 
 /** The steps from the current configuration to the desired one. */
 export interface MemberPlan {
-  /** In order. Empty if nothing has to change. */
+  /** The steps, in order. Empty if nothing has to change. */
   readonly steps: readonly PlannedStep[];
   /** The final configuration. */
   readonly confState: ConfState;

@@ -5,10 +5,13 @@ import { addressFlaw, priorityMax } from "@quorate/wire";
 export interface NewMember {
   /** An id that no node of the group has ever had; at least 1. */
   readonly id: NodeId;
-  /** Where the others can reach it, in the network's notation: at most 255 bytes; empty if unknown. */
+  /**
+   * The address at which the other members can reach the node, in the network's notation. It has at
+   * most 255 bytes, and is empty if unknown.
+   */
   readonly address: string;
   /**
-   * Its priority for becoming leader: an integer from 0 to 1000, higher is preferred.
+   * The node's priority for becoming leader: an integer from 0 to 1000, where higher is preferred.
    *
    * @default 0, or the priority of the node that it replaces
    */
@@ -19,8 +22,8 @@ export interface NewMember {
 export type MemberOrNew = NodeId | NewMember;
 
 /**
- * A change that is wanted in the members of a group. It describes the result, so it is no error if that is
- * already the case: a wish can be repeated when its outcome is unknown.
+ * A desired change to the members of a group. A wish describes the result, and it is not an error
+ * if that result already holds. So a wish can be repeated when its outcome is unknown.
  */
 export type MemberWish =
   /**
@@ -40,7 +43,7 @@ export type MemberWish =
   | {
       readonly kind: "set";
       readonly voters: readonly MemberOrNew[];
-      /** @default none */
+      /** The learners that the group should have. @default none */
       readonly learners?: readonly MemberOrNew[] | undefined;
     }
   /** Changes a member's address or priority. What is left out stays as it is. */

@@ -8,11 +8,11 @@ export interface MemberView {
    * configuration is left, and then becomes a learner or is removed.
    */
   readonly role: "voter" | "learner" | "outgoing";
-  /** Where the others can reach it; empty if unknown. */
+  /** The address at which the other members can reach this member. Empty if unknown. */
   readonly address: string;
-  /** Its priority for becoming leader, from 0 to 1000; higher is preferred. */
+  /** The member's priority for becoming leader, from 0 to 1000, where higher is preferred. */
   readonly priority: number;
-  /** Identifies its log: 16 bytes; undefined until the group has learned it. */
+  /** The 16 bytes that identify the member's log. Undefined until the group has learned them. */
   readonly incarnation: Uint8Array | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface MembersView {
    */
   readonly index: LogIndex;
   readonly confState: ConfState;
-  /** Ordered by id. */
+  /** The current members, ordered by id. */
   readonly members: readonly MemberView[];
   /** The ids of removed members, ascending. They can never be used again. */
   readonly removed: readonly NodeId[];

@@ -7,7 +7,7 @@ export interface Observations {
   readonly runningMs: number;
   /** The minimum time that a follower waits for its leader, in milliseconds. */
   readonly electionTimeoutMs: number;
-  /** The other members, by id. */
+  /** The contact with each other member, ordered by id. */
   readonly peers: readonly PeerContact[];
   /** The last leader that this replica heard from, and how long ago; undefined if it has followed nobody. */
   readonly leaderHeard: { readonly leader: NodeId; readonly agoMs: number } | undefined;
@@ -19,43 +19,55 @@ export interface Observations {
   readonly limits: ProposalLoad;
   /** The membership change that this leader is making; undefined if there is none. */
   readonly memberChange: MemberChangeReport | undefined;
-  /** Where this replica's group began; undefined until its log says so. */
+  /** The origin of this replica's group. Undefined until the replica's log records it. */
   readonly origin: GroupOrigin | undefined;
-  /** The members that turned out to belong to another group of the same name, by id. */
+  /** The members that turned out to belong to another group of the same name, ordered by id. */
   readonly apart: readonly PeerApart[];
 }
 
-/** Where a group began. Only one group ever has this id. */
+/**
+ * The origin of a group: an id that is drawn when the group begins, and that no other group ever
+ * has.
+ */
 export interface GroupOrigin {
-  /** Hexadecimal, 32 digits. */
+  /** The id, as 32 hexadecimal digits. */
   readonly id: string;
-  /** The voters that it began with; empty if that is not known. */
+  /** The voters with which the group began. Empty if they are not known. */
   readonly founders: readonly NodeId[];
 }
 
-/** A node with the id of a member that belongs to another group of the same name. */
+/** A node that has the id of a member, but belongs to another group of the same name. */
 export interface PeerApart {
   readonly id: NodeId;
-  /** Where its group began; undefined if it does not say. */
+  /** The origin of that node's group. Undefined if the node does not report it. */
   readonly origin: GroupOrigin | undefined;
 }
 
 /** What a replica knows about its connection to another member. */
 export interface PeerContact {
   readonly id: NodeId;
-  /** Whether frames sent to it may arrive. */
+  /** Whether there is a connection, so that frames sent to the peer may arrive. */
   readonly connected: boolean;
-  /** How long it has been connected or disconnected, in milliseconds; at most since this replica started. */
+  /**
+   * How long the peer has been connected or disconnected, in milliseconds. The time counts at most
+   * from the start of this replica.
+   */
   readonly forMs: number;
   /** The last problem: why the connection ended, or could not be made. Undefined if none is known. */
   readonly lostReason: string | undefined;
-  /** How long ago it last sent anything, in milliseconds; undefined if it has not yet. */
+  /**
+   * How long ago the peer last sent anything, in milliseconds. Undefined if it has sent nothing
+   * yet.
+   */
   readonly heardAgoMs: number | undefined;
-  /** True if only small packets seem to reach it, so that large entries take long; otherwise absent. */
+  /**
+   * True if only small packets seem to reach the peer, so that large entries take long; otherwise
+   * absent.
+   */
   readonly isNarrow?: true;
   /**
-   * How long it has been behind this leader's log without catching up at all, in milliseconds; 0 if it is
-   * not behind, or this replica is not the leader.
+   * How long the peer has been behind this leader's log without making any progress, in
+   * milliseconds. 0 if the peer is not behind, or if this replica is not the leader.
    */
   readonly stalledMs: number;
 }
@@ -64,9 +76,9 @@ export interface PeerContact {
 export interface ElectionReport {
   /** `pre-vote` asks whether a campaign would win (thesis §9.6); `vote` is the campaign. */
   readonly kind: "pre-vote" | "vote";
-  /** The term of the election, or the one that it would have. */
+  /** The term of the election or, for a pre-vote, the term that the election would have. */
   readonly term: Term;
-  /** How long ago it started, in milliseconds. */
+  /** How long ago the election started, in milliseconds. */
   readonly agoMs: number;
   /** How many elections this replica has started since it last followed a leader or led. */
   readonly count: number;
@@ -81,15 +93,21 @@ export interface ElectionReport {
 export interface VoteRefusal {
   readonly voter: NodeId;
   /**
-   * `log-ahead`: the voter has entries that the candidate lacks (§5.4.1). `newer-term`: the voter is in a
-   * later term. `vote-given`: the voter follows or voted for another node, or its log is ahead.
+   * Why the vote was refused:
+   *
+   * - `log-ahead`: the voter has entries that the candidate lacks (§5.4.1).
+   * - `newer-term`: the voter is in a later term.
+   * - `vote-given`: the voter follows or voted for another node, or its log is ahead.
    */
   readonly reason: "log-ahead" | "newer-term" | "vote-given";
 }
 
-/** What is taking long on a replica. Times are in milliseconds, and 0 while it is not waiting. */
+/**
+ * What is taking long on a replica. Each time is in milliseconds, and is 0 while the replica is not
+ * waiting for that thing.
+ */
 export interface Strain {
-  /** How long it has known no leader. */
+  /** How long the replica has known no leader. */
   readonly leaderlessMs: number;
   /** How long this leader has committed nothing, although there is something to commit. */
   readonly commitStalledMs: number;
@@ -100,7 +118,8 @@ export interface Strain {
   /** How long the current write to the log has taken, counted in ticks. */
   readonly writingMs: number;
   /**
-   * Whether that is so long that this replica does not campaign, and transfers its leadership if it leads.
+   * Whether the current write has taken so long that this replica does not campaign, and transfers
+   * its leadership if it leads.
    */
   readonly diskIsStuck: boolean;
   /** How long the disk has been full. */
@@ -109,7 +128,7 @@ export interface Strain {
   readonly loopLateMs: number;
 }
 
-/** How much may be in progress at once; see the options of the same names. */
+/** The limits on how much may be in progress at once. See the options of the same names. */
 export interface ProposalLoad {
   readonly proposalCountMax: number;
   readonly proposalBytesMax: number;
@@ -127,11 +146,14 @@ export interface MemberChangeReport {
 
 /** What a membership change is waiting for. */
 export type MemberChangeWait =
-  /** Its turn. `reason` says why the core accepts no change at present, if that is known. */
+  /**
+   * The change waits for its turn. `reason` says why the core accepts no change at present, if that
+   * is known.
+   */
   | { readonly kind: "turn"; readonly reason: string | undefined }
   /** New members that are catching up; `reason` says how far they are. */
   | { readonly kind: "catching-up"; readonly ids: readonly NodeId[]; readonly reason: string }
-  /** The entry of its current step must be committed and applied. */
+  /** The entry of the change's current step must be committed and applied. */
   | { readonly kind: "applied"; readonly index: LogIndex }
   /** A majority must learn that this leader was excluded. */
   | { readonly kind: "retired" };

@@ -4,7 +4,7 @@ import type { UsedCertificate } from "./certificate.ts";
 
 export type { Disk, DiskFile } from "@quorate/wal";
 
-/** Time, as the replica sees it. */
+/** The source of time and timers for a replica. */
 export interface Clock {
   /** Monotonic time in milliseconds, from an arbitrary origin; may have a fraction. */
   now(): number;
@@ -26,7 +26,10 @@ export interface Clock {
 /** A timer that can be cancelled. */
 export interface Timer {
   cancel(): void;
-  /** Says whether the process must go on for this timer, as it must at first. A clock need not offer this. */
+  /**
+   * Sets whether this timer keeps the process alive, which a new timer does. A clock need not offer
+   * this method.
+   */
   keepAlive?(keeps: boolean): void;
 }
 
@@ -39,38 +42,40 @@ export interface Random {
 /** Another node of the group, as the group knows it. */
 export interface Peer {
   readonly id: NodeId;
-  /** Where to reach it, in the network's own notation; empty if that is not known. */
+  /** The peer's address, in the network's own notation. Empty if it is not known. */
   readonly address: string;
-  /** Identifies its log: 16 bytes; undefined until the group has learned it. */
+  /** The 16 bytes that identify the peer's log. Undefined until the group has learned them. */
   readonly incarnation: Uint8Array | undefined;
 }
 
 /** What a node says about itself when it connects. */
 export interface Introduction {
   readonly id: NodeId;
-  /** Where it says it can be reached; empty if it does not say. */
+  /** The address at which the node says it can be reached. Empty if it gives none. */
   readonly address: string;
   readonly incarnation: Uint8Array;
-  /** Where its group began; undefined if its log does not say so yet. */
+  /** The origin of the node's group. Undefined if the node's log does not record one yet. */
   readonly origin?: Origin | undefined;
 }
 
 /**
- * Carries frames between the replicas of a group. It may lose, repeat and reorder frames, but never alters
- * one or mistakes its sender: identity was proved when the connection was made. What was sent to one run of
- * a replica never reaches a later run, which would not recognize a forwarded command that it has already
- * taken.
+ * Carries frames between the replicas of a group. It may lose, repeat and reorder frames, but never
+ * alters one or mistakes its sender: identity was proved when the connection was made. What was
+ * sent to one run of a replica never reaches a later run, which would not recognize a forwarded
+ * command that it has already taken.
  *
- * Which nodes it connects with depends on what this node knows of its group, which may be out of date:
+ * Which nodes the network connects with depends on what this node knows of its group, which may be
+ * out of date:
  *
- * - A *peer* is connected in both directions. It must present the log that the group knows it by. Otherwise
- *   it is refused as `wrong_identity`, since it may have made promises that it no longer remembers.
+ * - A *peer* is connected in both directions. It must present the log that the group knows it by.
+ *   Otherwise it is refused as `wrong_identity`, since it may have made promises that it no longer
+ *   remembers.
  * - A *removed* node is always refused as `removed`, which tells it that it was removed.
- * - Any other node of the same cluster is *unknown*. A limited number of these may connect, and they are
- *   then connected in both directions: they may have joined in the meantime.
+ * - Any other node of the same cluster is *unknown*. A limited number of these may connect, and
+ *   they are then connected in both directions: they may have joined in the meantime.
  *
- * Groups can have the same name and begin apart: each has an *origin* of its own. Both sides refuse a node of
- * another origin, unless it presents the log by which the group knows it.
+ * Groups can have the same name and begin apart: each has an *origin* of its own. Both sides refuse
+ * a node of another origin, unless it presents the log by which the group knows it.
  */
 export interface Network {
   /**
@@ -80,9 +85,11 @@ export interface Network {
    */
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void>;
   /**
-   * Takes one encoded frame, in `chunks`, for `to`. Returns false if it was dropped because the peer is not
-   * connected or its queue is full. Never waits and never throws. The bytes must not change afterwards,
-   * until the network calls `onSent`. It need not do that, and may only once, for a frame that it has taken.
+   * Queues one encoded frame, given in `chunks`, for the peer `to`. Returns false if the frame was
+   * dropped because the peer is not connected or its queue is full. Never waits and never throws.
+   *
+   * The caller must not change the bytes until the network calls `onSent`. The network need not
+   * call `onSent` at all. It may call it at most once, and only for a frame that it has accepted.
    */
   send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean;
   /**
@@ -93,7 +100,10 @@ export interface Network {
   answers?(peer: NodeId, timeoutMs: number): Promise<boolean>;
   /** Bytes that were accepted for `peer` but not sent yet. A network that cannot tell leaves this out. */
   queuedBytes?(peer: NodeId): number;
-  /** The certificates on which its connections depend. A network that uses none leaves this out. */
+  /**
+   * Returns the certificates on which the network's connections depend. A network that uses none
+   * leaves this method out.
+   */
   certificates?(): readonly UsedCertificate[];
   /**
    * Whether only small packets seem to reach `peer`, so that large frames take long. A network that cannot
@@ -109,16 +119,21 @@ export interface Network {
    * still goes out, so that it can learn what became of it.
    */
   setPeers(peers: readonly Peer[]): void;
-  /** Replaces the set of removed nodes, which takes precedence over `setPeers`. Otherwise like `setPeers`. */
+  /**
+   * Replaces the set of removed nodes, which takes precedence over the set of peers. The rules of
+   * `setPeers` apply to this method too.
+   */
   setRemoved(ids: readonly NodeId[]): void;
   /**
-   * Where this node's group began, as soon as its log says so. Otherwise like `setPeers`. A network that
-   * leaves this out does not tell groups of the same name apart.
+   * Sets the origin of this node's group, as soon as the log records it. The rules of `setPeers`
+   * apply to this method too. A network that leaves it out cannot tell groups of the same name
+   * apart.
    */
   setOrigin?(origin: Origin): void;
   /**
-   * Before `open`: this node is a host of many groups, and must connect with no plain replica. A network that
-   * can meet none leaves this out.
+   * Declares, before `open`, that this node is a host of many groups and must not connect with a
+   * plain replica. A network that can never meet one leaves this method out.
+   *
    * @internal
    */
   setHost?(): void;
@@ -128,11 +143,14 @@ export interface Network {
 
 /** Receives what the network delivers. */
 export interface Receiver {
-  /** A whole frame, its checksum verified. The receiver owns the payload from now on. */
+  /**
+   * Called with a whole frame whose checksum has been verified. The receiver owns the payload from
+   * now on.
+   */
   onFrame(from: NodeId, frame: Frame): void;
   /**
-   * A connection to `peer` was made: frames sent from now on may arrive.
-   * `incarnation` is the log of the node that answered, if the network can tell.
+   * A connection to `peer` was made: frames sent from now on may arrive. `incarnation` identifies
+   * the log of the node that answered, if the network can tell.
    */
   onConnected(peer: NodeId, incarnation?: Uint8Array): void;
   /** The connection to `peer` was lost: frames sent before may be lost. */
@@ -140,19 +158,25 @@ export interface Receiver {
   /** No connection to `peer` could be made; another attempt follows. A network need not report this. */
   onConnectFailed?(peer: NodeId, reason: string): void;
   /**
-   * The process of `peer` has ended, as far as its machine can tell: all connections with it were lost, in
-   * both directions, and where it was connected, new ones are refused. Reported at every attempt. Anything in
-   * between may say so without knowing, so this is a reason to ask the others, not a fact. A network that
-   * cannot tell leaves this out.
+   * Called when the process of `peer` has ended, as far as its machine can tell: all connections
+   * with the peer were lost, in both directions, and its address refuses new ones. Reported at
+   * every attempt to connect.
+   *
+   * Anything between the two machines may refuse a connection without knowing about the process, so
+   * this call is a reason to ask the other members, not a fact. A network that cannot tell leaves
+   * it out.
    */
   onPeerGone?(peer: NodeId): void;
-  /** `by` refused this node because it was removed from the group. Reported at every attempt. */
+  /**
+   * Called when the node `by` has refused this node because the group has removed it. Reported at
+   * every attempt to connect.
+   */
   onRemoved(by: NodeId): void;
   /**
    * A node connected and said something about itself that `setPeers` did not: it is unknown, or has moved,
    * or the group has not learned its incarnation. The network uses the new information from then on.
    */
   onPeerSeen(node: Introduction): void;
-  /** A node was refused, or would have to be, because its group began elsewhere. */
+  /** Called when a node was refused, or would have to be, because its group has another origin. */
   onForeignSeen?(node: Introduction): void;
 }

@@ -1,16 +1,19 @@
 import type { NodeId } from "@quorate/core";
 import type { MissingEntries } from "@quorate/wal";
 
-/** Damage that was repaired. */
+/** Describes damage in the log that was repaired. */
 export interface Mended {
-  /** The file and the byte. */
+  /** Where the damage was: the file and the byte offset. */
   readonly place: string;
-  /** Which entries came from another member, and from which one; undefined if none were needed. */
+  /**
+   * The entries that were fetched from another member, and the id of that member. Undefined if the
+   * repair needed none.
+   */
   readonly lent: (MissingEntries & { readonly by: NodeId }) | undefined;
 }
 
 /** Entries that this node has lost, and that it must get from other members. */
 export interface Missing extends MissingEntries {
-  /** The file and the byte where they were. */
+  /** Where the entries were: the file and the byte offset. */
   readonly place: string;
 }

@@ -1,6 +1,6 @@
 /** A write to the log that became durable. */
 export interface PersistedBatch {
-  /** How many entries it had, and the bytes of their data. */
+  /** How many entries the write had. `bytes` is the size of their data. */
   readonly entryCount: number;
   readonly bytes: number;
   /** How long the write and its data sync took, in milliseconds. */
@@ -18,9 +18,9 @@ export interface AppliedBatch {
 export interface CommittedBatch {
   readonly entryCount: number;
   /**
-   * From when they were handed to the disk (and, by a leader, to the network) until all were committed and
-   * given to the state machine, in milliseconds. On a leader this is a round trip of replication, disks
-   * included; a follower learns of it later.
+   * The time from when the entries were handed to the disk (and, by a leader, to the network) until
+   * all were committed and given to the state machine, in milliseconds. On a leader this is one
+   * round trip of replication, disks included. A follower learns of the commit later.
    */
   readonly ms: number;
 }
@@ -30,28 +30,36 @@ export interface CommittedBatch {
  * of `propose`, on the replica that led, until the answer.
  */
 export interface ProposalStages {
-  /** Until the core accepted it: it waited for a leader. */
+  /** The time until the core accepted the command, during which it waited for a leader. */
   readonly queuedMs: number;
-  /** Until it was durable here. */
+  /** The further time until the command was durable on this replica. */
   readonly persistedMs: number;
-  /** Until it was committed and given to the state machine; 0 if others were faster than this disk. */
+  /**
+   * The further time until the command was committed and given to the state machine. 0 if other
+   * members were faster than this replica's disk.
+   */
   readonly committedMs: number;
-  /** Until it was applied and answered. */
+  /** The further time until the command was applied and answered. */
   readonly appliedMs: number;
 }
 
 /**
- * Watches how a replica works. Methods that are left out cost nothing, and what they would report is not
- * measured. None is called per entry. A method must not throw, or call the replica.
+ * Receives measurements of how a replica works. A method that is left out costs nothing, because
+ * what it would report is not measured. No method is called for every entry. A method must not
+ * throw, or call the replica.
  */
 export interface ReplicaObserver {
   onPersisted?(batch: PersistedBatch): void;
   onApplied?(batch: AppliedBatch): void;
-  /** At most 64 batches are watched at a time. */
+  /**
+   * Called when entries that were written together are committed. At most 64 batches are tracked at
+   * a time.
+   */
   onCommitted?(batch: CommittedBatch): void;
   /**
-   * A command that was proposed on this replica while it led was answered. One command is followed at a
-   * time: once it is answered, the next one that arrives.
+   * Called when a command that was proposed on this replica, while it led, has been answered. Only
+   * one command is tracked at a time: once it is answered, the next command that arrives is
+   * tracked.
    */
   onProposal?(stages: ProposalStages): void;
 }

@@ -8,8 +8,8 @@ import type { ReplicaStatus } from "./status.ts";
 /** Options of every call. */
 export interface CallOptions {
   /**
-   * Gives up on the call when aborted: it rejects with `aborted`. A command that was already handed over may
-   * still take effect, which the `outcome` of the error says.
+   * Aborts the call, which then rejects with `aborted`. A command that was already handed over may
+   * still take effect; the `outcome` of the error says whether that is possible.
    */
   readonly signal?: AbortSignalLike | undefined;
   /**
@@ -65,8 +65,8 @@ export interface ChangeOptions extends CallOptions {
    */
   readonly ifIndex?: LogIndex | undefined;
   /**
-   * How long the change may take, including the time to catch up, in milliseconds. More than 0, at most 2^31
-   * - 1.
+   * How long the change may take, including the time to catch up, in milliseconds. It must be more
+   * than 0, and less than 2^31.
    *
    * @default `ReplicaOptions.memberTimeoutMs`
    */
@@ -77,13 +77,16 @@ export interface ChangeOptions extends CallOptions {
 export interface Applied {
   /** The command's position in the log: any read with this as `atLeast` sees it. */
   readonly index: LogIndex;
-  /** What the state machine returned for it. The bytes belong to the caller. */
+  /** What the state machine returned for the command. The bytes belong to the caller. */
   readonly result: Uint8Array;
 }
 
 /** An answered read. */
 export interface Answered<Answer> {
-  /** How far the answering replica had applied the log: a read with this as `atLeast` sees no less. */
+  /**
+   * How far the answering replica had applied the log: a read with this as `atLeast` sees at least
+   * the same state.
+   */
   readonly index: LogIndex;
   readonly answer: Answer;
 }
@@ -94,7 +97,10 @@ export interface AbortSignalLike {
   readonly reason?: unknown;
   addEventListener(type: "abort", listener: () => void): void;
   removeEventListener(type: "abort", listener: () => void): void;
-  /** @internal Whether a listener costs it little, and it takes any number of them without a warning. */
+  /**
+   * @internal Whether listeners are cheap for this signal, and it takes any number of them without
+   * a warning.
+   */
   readonly isLight?: boolean;
 }
 
@@ -114,13 +120,16 @@ export interface AbortSignalLike {
  * again continues from there). `aborted` can have either.
  */
 export interface ReplicaMembers {
-  /** The members, according to what this replica has applied. A deposed leader may not know that it is. */
+  /**
+   * Returns the members, according to what this replica has applied. The list may be out of date,
+   * even on a leader, which may not know that it was deposed.
+   */
   list(): MembersView;
 
   /**
-   * What `change` would do for `wish`, according to what this replica has applied: the steps, how many
-   * failed voters each one tolerates, and warnings. Changes nothing. Throws `invalid_change`,
-   * `invalid_argument` or `configuration_changed`, as the change would.
+   * Returns what `change` would do for `wish`, according to what this replica has applied: the
+   * steps, how many failed voters each one tolerates, and warnings. Changes nothing. Throws
+   * `invalid_change`, `invalid_argument` or `configuration_changed`, as the change would.
    */
   plan(wish: MemberWish, options?: Pick<ChangeOptions, "ifIndex">): MemberPlan;
 
@@ -161,7 +170,7 @@ export interface ReplicaMembers {
   set(
     members: {
       readonly voters: readonly MemberOrNew[];
-      /** @default none */
+      /** The learners that the group should have. @default none */
       readonly learners?: readonly MemberOrNew[] | undefined;
     },
     options?: ChangeOptions,
@@ -180,7 +189,10 @@ export interface ReplicaMembers {
     options?: ChangeOptions,
   ): Promise<MembersView>;
 
-  /** Makes any of these changes, for programs that have it as a value. */
+  /**
+   * Makes the change that `wish` describes. This is for programs that have the change as a value;
+   * the other methods each make one kind of change.
+   */
   change(wish: MemberWish, options?: ChangeOptions): Promise<MembersView>;
 }
 
@@ -211,10 +223,13 @@ export interface ReplicaLeadership {
 
 /** A snapshot that is durable. */
 export interface SnapshotTaken {
-  /** The last entry that it covers. */
+  /** The index of the last entry that the snapshot covers. */
   readonly index: LogIndex;
   readonly term: Term;
-  /** The length of the state, as stored here; 0 if the state machine keeps it itself. */
+  /**
+   * The size of the state as it is stored on this replica, in bytes. 0 if the state machine is
+   * durable by itself.
+   */
   readonly bytes: number;
 }
 
@@ -229,8 +244,9 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   readonly members: ReplicaMembers;
 
   /**
-   * Not for calls. It lets an implementation that was written for bytes alone compile: there, a `command`
-   * without a type is `any`. In a new one, write `command: Uint8Array | string`.
+   * Do not call this overload. It exists so that an implementation of `Replica` that was written
+   * for bytes alone still compiles, because its untyped `command` is then `any`. In a new
+   * implementation, write `command: Uint8Array | string`.
    */
   // oxlint-disable-next-line typescript/no-explicit-any -- no other type fits programs of both kinds
   propose(command: any, options: never): Promise<Applied>;
@@ -255,13 +271,13 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   read(query: Query, options?: ReadOptions): Promise<Answered<Answer>>;
 
   /**
-   * Takes a snapshot of everything applied here so far, whether or not the options say that one is due.
-   * Resolves once it is durable; then the log is compacted. If the state machine is durable by itself, the
-   * snapshot covers the commands so far, once they are durable there.
+   * Takes a snapshot of everything applied here so far, whether or not the options say that one is
+   * due. Resolves once it is durable; then the log is compacted. If the state machine is durable by
+   * itself, the snapshot covers the commands so far, once they are durable there.
    *
-   * Rejects with `snapshot_failed` (the state machine does not support snapshots, or failed to take one; or
-   * it is durable by itself, and members changed since the last command), `disk_full`, `unavailable` or
-   * `closed`. It affects only this replica's own disk.
+   * Rejects with `snapshot_failed` (the state machine does not support snapshots, or failed to take
+   * one; or it is durable by itself, and members changed since the last command), `disk_full`,
+   * `unavailable` or `closed`. A snapshot affects only this replica's own disk.
    */
   snapshot(options?: CallOptions): Promise<SnapshotTaken>;
 

@@ -25,9 +25,10 @@ export interface StateMachine<Query, Answer> {
    */
   query(query: Query): Answer | Promise<Answer>;
   /**
-   * What is wrong with `command`, if `apply` could only throw at it; undefined if nothing is. Called before a
-   * command gets into the log, which is the last chance: `propose` then rejects with `invalid_argument`, and
-   * nothing happens. Must depend only on the bytes, and be fast.
+   * Returns what is wrong with `command` if `apply` could only throw at it, and undefined
+   * otherwise. It is called before a command enters the log, which is the last chance to refuse it:
+   * `propose` then rejects with `invalid_argument`, and nothing happens. Must depend only on the
+   * bytes, and be fast.
    */
   commandFlaw?(command: Uint8Array): string | undefined;
   /**
@@ -46,17 +47,19 @@ export interface StateMachine<Query, Answer> {
    */
   digest?(): Uint8Array | Promise<Uint8Array>;
   /**
-   * How much memory the state takes, in bytes, roughly: everything that `apply` and `restore` have created.
-   * Compared with `ReplicaOptions.memoryBytesMax` all the time, so keep it up to date rather than compute it.
+   * Returns roughly how much memory the state takes, in bytes: everything that `apply` and
+   * `restore` have created. The replica compares this with `ReplicaOptions.memoryBytesMax` very
+   * often, so keep a running total rather than compute it here.
    *
-   * Without this method, the size of a snapshot is taken for that of the state.
+   * Without this method, the size of a snapshot is used as the size of the state.
    */
   memoryBytes?(): number;
   /**
-   * Whether the effect of `command` takes no memory, so that it is accepted even if there is none left: the
-   * state can then become smaller again. Do not change its bytes, and do not keep them.
+   * Whether applying `command` takes no additional memory. Such a command is accepted even when no
+   * memory is left, so that the state can become smaller again. Do not change or keep the bytes of
+   * the command.
    *
-   * Without this method, no command is accepted then.
+   * Without this method, no command is accepted when no memory is left.
    */
   frees?(command: Uint8Array): boolean;
   /**
@@ -108,13 +111,17 @@ export interface DurableSnapshots {
    */
   pin(): Promise<PinnedState>;
   /**
-   * As for `MemorySnapshots`, but `appliedIndex` may be called meanwhile. When it resolves, the new state
-   * must be durable together with `index`, which `appliedIndex` returns from then on.
+   * Replaces the state with the one in `chunks`, as `MemorySnapshots.restore` does, except that
+   * `appliedIndex` may be called meanwhile. When the promise resolves, the new state must be
+   * durable together with `index`, which `appliedIndex` returns from then on.
    */
   restore(chunks: AsyncIterable<Uint8Array>, index: LogIndex): Promise<void>;
 }
 
-/** A pinned state. */
+/**
+ * The state of a durable state machine at one moment, which can be read while later commands are
+ * applied.
+ */
 export interface PinnedState {
   /** The state, in chunks of any length. If called again, it must give the same bytes from the start. */
   chunks(): AsyncIterable<Uint8Array>;

@@ -42,11 +42,11 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
    * Which members have the same state as this replica; undefined as long as there is no digest of its state.
    */
   readonly digest: DigestStatus | undefined;
-  /** What the disk has no room for; undefined unless `state` is "full". */
+  /** What the full disk has no room for; undefined unless `state` is "full". */
   readonly diskLacks: DiskLack | undefined;
   /** How much memory the state and the log take. */
   readonly memory: MemoryUse;
-  /** Undefined unless the group forms itself. */
+  /** The status of this replica's instance. Undefined unless the group forms itself. */
   readonly forming?: FormingStatus | undefined;
   /** The format of typed state; undefined for other state machines. A store has a status of its own. */
   readonly format?: FormatStatus | undefined;
@@ -55,22 +55,25 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
 /** Which format a group uses, as one of its members sees it. */
 export interface FormatStatus {
   readonly used: number;
-  /** The newest that this member agrees to. */
+  /** The newest format that this member agrees to use. */
   readonly newest: number;
-  /** The members that keep the group from using it, each with its own newest; 0 if it does not answer. */
+  /**
+   * The members that keep the group from using the format `newest`. Each is listed with the newest
+   * format that it agrees to, or with 0 if it does not answer.
+   */
   readonly waitsFor: readonly { readonly id: NodeId; readonly newest: number }[];
 }
 
 /** The latest digest of a replica's state, and how it compares with those of the other members. */
 export interface DigestStatus {
-  /** The digest is of the state after this entry. */
+  /** The index of the entry after which the digest was computed. */
   readonly index: LogIndex;
   readonly term: Term;
-  /** Hexadecimal. */
+  /** The digest, in hexadecimal. */
   readonly digest: string;
   /** The members whose state was the same, at the latest index for which both have a digest. */
   readonly agree: readonly NodeId[];
-  /** The members whose state was different there. */
+  /** The members whose state was different, at the latest index for which both have a digest. */
   readonly differ: readonly NodeId[];
   /** The members without a digest to compare with: they are behind, not connected, or do not compute one. */
   readonly unknown: readonly NodeId[];
@@ -80,21 +83,23 @@ export interface DigestStatus {
 export type LeadershipEnd =
   /** Another node is in a newer term. */
   | "newer-term"
-  /** It had not heard from a majority for an election timeout. */
+  /** The leader had not heard from a majority for an election timeout. */
   | "no-quorum"
-  /** The configuration excluded it. */
+  /** The configuration excluded the leader. */
   | "removed"
-  /** The code that drives the core asked it to. */
+  /** The code that drives the core asked the leader to step down. */
   | "asked"
-  /** A write to its disk took too long. */
+  /** A write to the leader's disk took too long. */
   | "disk-stuck"
-  /** Its event loop was repeatedly late, by more than followers wait. */
+  /** The leader's event loop was repeatedly late, by more than followers wait. */
   | "event-loop-lag"
-  /** Its disk was full, and another took over. */
+  /** The leader's disk was full, and another member took over. */
   | "disk-full"
-  /** It is being closed. */
+  /** The replica is being closed. */
   | "shutting-down"
-  /** Its leadership was transferred: by `transferLeadership`, or to a member with a higher priority. */
+  /**
+   * The leadership was transferred: by `transferLeadership`, or to a member with a higher priority.
+   */
   | "transferred";
 
 /** What a full disk has no room for. */
@@ -119,7 +124,7 @@ export interface MemoryUse {
   readonly stateBytes: number;
   /** The size of the log in memory, in bytes. */
   readonly logBytes: number;
-  /** The limit for both together; undefined if there is none. */
+  /** The limit for `stateBytes` and `logBytes` together. Undefined if there is none. */
   readonly bytesMax: number | undefined;
   /** Whether the process has next to no memory left, whatever the state and the log take. */
   readonly isExhausted: boolean;
@@ -129,7 +134,10 @@ export interface MemoryUse {
 export interface SnapshotSending {
   readonly peer: NodeId;
   readonly index: LogIndex;
-  /** How much the follower has, and the total length (0 if unknown), in bytes. */
+  /**
+   * How many bytes the follower has acknowledged. `bytes` is the total length, or 0 if that is
+   * unknown.
+   */
   readonly ackedBytes: number;
   readonly bytes: number;
 }
@@ -138,7 +146,7 @@ export interface SnapshotSending {
 export interface SnapshotReceiving {
   readonly from: NodeId;
   readonly index: LogIndex;
-  /** How much has been written, and the total length (0 if unknown), in bytes. */
+  /** How many bytes have been written. `bytes` is the total length, or 0 if that is unknown. */
   readonly receivedBytes: number;
   readonly bytes: number;
 }

@@ -3,25 +3,42 @@ import type { CallOptions } from "../api/replica.ts";
 
 /** What the parts of a replica may ask of its loop. */
 export interface LoopControl {
-  /** The core has new work: a pump must be scheduled. */
+  /** Schedules a pump, because the core has new work. */
   wake(): void;
-  /** Runs `work`, which something outside delayed, as a separate event. */
+  /**
+   * Runs `work` as a separate event of the loop. Use it for work that continues after a timer or
+   * I/O.
+   */
   resume(work: () => void): void;
-  /** The same, and if that needs a pump, it follows at once: nothing more is expected to come with it. */
+  /**
+   * Runs `work` as `resume` does. If the work needs a pump, the pump runs immediately, because no
+   * further events are expected to arrive with it.
+   */
   resumeAtOnce(work: () => void): void;
-  /** Messages wait in the outbox. */
+  /** Makes sure that a pump flushes the messages that wait in the outbox. */
   send(): void;
-  /** The replica cannot continue. */
+  /** Stops the replica with `error`, because it cannot continue. */
   fail(error: Error): void;
   onPersisted(number: number, messages: readonly Message[]): void;
   onFull(): void;
   onRecovered(): void;
-  /** Why no command or change is accepted now; undefined if it is. */
+  /**
+   * Returns why the replica accepts no command or membership change now, or undefined if it accepts
+   * them.
+   */
   proposalRefusal(): RaftError | undefined;
-  /** Why no call is accepted now, or not one with these options; undefined if it is. */
+  /**
+   * Returns why the replica does not accept a call with `options` now, or undefined if it accepts
+   * the call.
+   */
   refusalOf(options: CallOptions): RaftError | undefined;
-  /** Whether this leader starts no reads. */
+  /**
+   * Whether this node is a leader with a full disk that has fallen silent so that another can take
+   * over. Such a leader starts no reads.
+   */
   isSilent(): boolean;
-  /** Whether answers may still be sent. */
+  /**
+   * Whether answers may still be sent to other nodes, which is so unless the replica has failed.
+   */
   maySend(): boolean;
 }

@@ -1,4 +1,4 @@
-// Makes the parts of `disk/`, and connects them to the others.
+// This file creates the parts of `disk/`, and connects them to the other parts.
 import { none } from "@quorate/core";
 import type { Runs } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
@@ -23,7 +23,7 @@ interface Neighbours {
   readonly receiver: SnapshotReceiver;
 }
 
-/** Writes what the core wants durable. */
+/** Creates the queue that writes to the log what the core needs to be durable. */
 export function newDiskQueue<Query, Answer>(
   { options, loop, parts }: Wiring<Query, Answer, Neighbours>,
   instrumentation: Instrumentation | undefined,
@@ -41,7 +41,7 @@ export function newDiskQueue<Query, Answer>(
   });
 }
 
-/** Keeps the replica going on a disk that is full, or about to be. */
+/** Creates the part that keeps the replica working on a disk that is full, or about to be. */
 export function newDiskGuard<Query, Answer>(wiring: Wiring<Query, Answer, Neighbours>): DiskGuard {
   const { options, opened, loop, parts } = wiring;
   const { node, log, store, reserve } = opened;

@@ -1,4 +1,5 @@
-// Makes the part that holds the ticks of an idle group, and connects it to all that count them.
+// This file creates the part that withholds the ticks of an idle group, and connects it to all
+// parts that count ticks.
 import type { ReplicaStatus } from "../api/status.ts";
 import type { MemoryGuard } from "../calls/memory-guard.ts";
 import type { DiskGuard } from "../disk/guard.ts";
@@ -21,7 +22,10 @@ interface Neighbours {
   readonly pending: ReplicaStatus["pending"];
 }
 
-/** Undefined unless the replica runs on a host. A part that needs ticks or pumps must be named here. */
+/**
+ * Creates the `IdleGroup` of a replica that runs on a host, and returns undefined for any other
+ * replica. Every part that can need ticks or pumps must be checked in `isBusy` below.
+ */
 export function newIdleGroup<Query, Answer>({
   options,
   opened,

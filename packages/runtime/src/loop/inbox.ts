@@ -34,8 +34,9 @@ import type { SnapshotSender } from "../snapshots/sender.ts";
 import type { CommandGate } from "../versions/gate.ts";
 
 /**
- * What the core must not hear from the network: of a snapshot before its state is stored, of a proposal
- * before it was admitted, or of a transfer that was not asked for here.
+ * The kinds of message that the core must not receive directly from the network. It may learn of a
+ * snapshot only once the state is stored, of a proposal only once that was admitted, and of a
+ * leadership transfer only if that was requested through this replica.
  */
 const withFrames: ReadonlySet<MessageKind> = new Set<MessageKind>([
   "install-snapshot",
@@ -43,10 +44,13 @@ const withFrames: ReadonlySet<MessageKind> = new Set<MessageKind>([
   "transfer-leader",
 ]);
 
-/** What the inbox works with. */
+/** The dependencies of `Inbox`. */
 export interface InboxDeps {
   readonly node: RaftNode;
-  /** Gets the records of the entries that arrive. */
+  /**
+   * Receives the encoded records of the entries that arrive, so that they need not be encoded
+   * again.
+   */
   readonly runs: Runs;
   readonly events: Events;
   readonly forwarding: Forwarding;
@@ -57,34 +61,46 @@ export interface InboxDeps {
   readonly digests: Digests;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
-  /** A message was accepted. */
+  /** Called for each message that was accepted. */
   onMessage(message: Message): void;
   /** Whether so much waits for the disk or the state machine that appends must be dropped. */
   isBehind(): boolean;
-  /** Whether this leader starts no reads: whoever asked will ask again. */
+  /**
+   * Whether this node is a leader that starts no reads. It drops requests for a read index, which
+   * their senders will repeat.
+   */
   isSilent(): boolean;
-  /** Whether `message` is a candidacy that would begin another group than the one that there is. */
+  /**
+   * Whether `message` belongs to a candidacy that would found a second group beside the existing
+   * one.
+   */
   isFutile(message: Message): boolean;
   /** Whether the node that forwarded a command may still be told its outcome. */
   maySend(): boolean;
-  /** The time in milliseconds. */
+  /** Returns the monotonic time in milliseconds. */
   now(): number;
   /** How long a leader may contradict this node's log before this node stops, in milliseconds. */
   readonly contradictionMsMax: number;
-  /** Entries that this node has acknowledged are gone from its disk, or the group has others. */
+  /**
+   * Called when entries that this node has acknowledged are gone from its disk, or the group has
+   * different entries in their place.
+   */
   onLogLost(error: RaftError): void;
-  /** The core has new work. */
+  /** Schedules a pump, because the core has new work. */
   wake(): void;
 }
 
 /**
- * Processes the frames of other nodes, both members and nodes that this one does not know yet. Anything
- * unacceptable is reported as an event and dropped: it changes nothing, and does not affect the messages
- * that came with it.
+ * Processes the frames that arrive from other nodes, whether they are members or not yet known to
+ * this node. A frame or message that is unacceptable is reported as an event and dropped. It
+ * changes nothing, and does not affect the messages that came with it.
  */
 export class Inbox {
   readonly #deps: InboxDeps;
-  /** The term whose leader has a log that contradicts that of this node, and since when it is known. */
+  /**
+   * The term whose leader has a log that contradicts this node's log, and when this node first
+   * noticed.
+   */
   #contradiction: { readonly term: Term; readonly sinceMs: number } | undefined;
 
   constructor(deps: InboxDeps) {
@@ -146,7 +162,10 @@ export class Inbox {
     }
   }
 
-  /** Only members may make requests: the leader knows them all. */
+  /**
+   * Throws `stranger` unless `from` is a member. Only members may make requests, and the leader
+   * knows all members.
+   */
   #checkMember(from: NodeId): void {
     if (isMember(this.#deps.node.confState, from)) return;
     throw new RaftError("stranger", `node ${from} is not a member of this group`);
@@ -178,8 +197,10 @@ export class Inbox {
   }
 
   /**
-   * A node that has lost acknowledged entries must not vote: together with others that never had them, it
-   * could elect a leader without them. A non-member may be lying.
+   * Passes a message to the core, and stops the replica if the message shows that this node has
+   * lost acknowledged entries. Such a node must not vote: together with nodes that never had those
+   * entries, it could elect a leader without them. Only members are believed, since a non-member
+   * may be lying.
    */
   #step(message: Message): void {
     const { node } = this.#deps;
@@ -197,8 +218,9 @@ export class Inbox {
   }
 
   /**
-   * Whether the leader of `term` has contradicted the log of this node for so long that it must have a
-   * majority: a deposed leader may not have all that this node knows to be committed, but soon steps down.
+   * Whether the leader of `term` has contradicted this node's log for so long that it must have a
+   * majority. A deposed leader may also lack entries that this node knows to be committed, but it
+   * soon steps down.
    */
   #lasts(term: Term): boolean {
     const now = this.#deps.now();
@@ -211,7 +233,8 @@ export class Inbox {
       this.#deps.digests.onTold(from, call.payload);
       return;
     }
-    // A node that joins is asked before it knows the members: for its commands, and by its leader.
+    // A joining node is asked two things before it knows the members: any node may ask which
+    // commands it has, and its leader may ask its companion.
     if (call.method === methods.listCommands && this.#deps.gate !== undefined) {
       this.#deps.gate.onCall(from, call);
       return;
@@ -230,7 +253,10 @@ export class Inbox {
     });
   }
 
-  /** Reports why something from `from` is dropped. Any other error is a broken invariant, and is thrown. */
+  /**
+   * Reports the `RaftError` for which a frame or message from `from` is dropped. Any other error
+   * means a broken invariant, and is thrown again.
+   */
   #refuse(from: NodeId, error: unknown): void {
     if (!(error instanceof RaftError)) throw error;
     this.#deps.events.refuse(from, error);

@@ -1,4 +1,4 @@
-// Makes the parts of `leadership/`, and connects them to the others.
+// This file creates the parts of `leadership/`, and connects them to the other parts.
 import type { ReplicaStatus } from "../api/status.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import { FastFailover } from "../leadership/fast-failover.ts";
@@ -20,7 +20,7 @@ interface Neighbours {
   readonly pending: ReplicaStatus["pending"];
 }
 
-/** Hands leadership over, or gives it up. */
+/** Creates the part that transfers leadership, or gives it up. */
 export function newLeadership<Query, Answer>({
   options,
   opened,
@@ -40,7 +40,7 @@ export function newLeadership<Query, Answer>({
   });
 }
 
-/** Holds an election as soon as the leader is gone. */
+/** Creates the part that holds an election as soon as the leader is gone. */
 export function newFastFailover<Query, Answer>({
   options,
   opened,
@@ -58,7 +58,7 @@ export function newFastFailover<Query, Answer>({
   });
 }
 
-/** Finds out that the leader is gone. */
+/** Creates the part that detects that the leader is gone. */
 export function newLeaderMonitor<Query, Answer>({
   options,
   opened,
@@ -77,7 +77,10 @@ export function newLeaderMonitor<Query, Answer>({
   });
 }
 
-/** Lets another member lead, and calls finish, before the replica stops. */
+/**
+ * Creates the part that, before the replica stops, lets another member take over the leadership and
+ * lets pending calls finish.
+ */
 export function newGracefulShutdown<Query, Answer>({
   options,
   parts,

@@ -48,20 +48,32 @@ const noOptions: ProposalOptions = {};
  *          │                     │      └───► reads
  *          └─────────────────────┴── persisted, applied, results
  *
- * Every event changes the core at once and requests one pump, which runs after the events that are already
- * waiting. So what arrives together is written, sent and applied together. Messages and finished writes are
- * batches already, and their pump follows at once. There is never an `await` between checking a condition and
- * acting on it.
+ * Every event changes the core at once and requests a *pump*: one pass that takes the core's Readys
+ * and hands their contents to the parts. The pump runs after the events that are already waiting,
+ * so what arrives together is written, sent and applied together. A frame of messages and a finished
+ * write are batches already, so their pump follows at once. There is never an `await` between
+ * checking a condition and acting on it.
  *
- * While the disk is full (see `DiskGuard`), proposals are refused. The core receives no ticks for a while, so
- * that a replica with room can take over (see `isSilent`), and as long as nothing can be written: a leader
- * falls silent, and a follower does not campaign. Messages are still answered, unless the answer would
- * promise something about the disk.
+ * The pump passes through these states:
+ *
+ * - Idle: an event calls `#wake`, which makes the pump due.
+ * - Due (`#pumpIsDue`): the pump is scheduled, or held by an event that will run it at its end.
+ * - Handing out: the pump takes Readys until the core has none left.
+ * - Flushing: the pump starts the sends, the write and the applies. Afterwards it is idle, or due
+ *   again if the core has new work.
+ *
+ * The replica as a whole is `running`, `full`, `removed`, `failed` or `closed`. `ReplicaState` lists
+ * the transitions.
+ *
+ * While the disk is full (see `DiskGuard`), proposals are refused. The core then receives no ticks as
+ * long as nothing can be written, and also for a while so that a replica with room can take over.
+ * Without ticks, a leader falls silent and a follower does not campaign. Messages are still
+ * answered, unless the answer would promise something about the disk.
  */
 export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   readonly id: NodeId;
   readonly members: ReplicaMembers;
-  /** Receives what the network delivers. */
+  /** The handlers for what the network delivers. */
   readonly receiver: Receiver = {
     onFrame: (from, frame) => this.#onFrame(from, frame),
     onConnected: (peer, incarnation) => this.#event(() => this.#onConnected(peer, incarnation)),
@@ -79,11 +91,20 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   readonly #parts: ReplicaParts<Query, Answer>;
   #ticker: Ticker | undefined;
   #state: ReplicaState = { kind: "running" };
-  /** The node that says that this one was removed, while this one still leads, or `none`. */
+  /**
+   * The node that has reported this node's removal, or `none`. The replica ends as `removed` once
+   * it no longer leads.
+   */
   #removedBy: NodeId = none;
-  /** True until `start`, as if a pump were already scheduled: nothing is sent before the network is open. */
+  /**
+   * Whether a pump is scheduled. It is true until `start`, so that nothing is sent before the
+   * network is open.
+   */
   #pumpIsDue = true;
-  /** What the pump is doing. While it `hands out` Readys, it will yet see to all that the core has to say. */
+  /**
+   * The phase of the running pump, or undefined between pumps. While the pump "hands out" Readys,
+   * it will still pick up any new work of the core, so no further pump is needed.
+   */
   #pumping: "hands out" | "flushes" | undefined;
   #closing: Promise<void> | undefined;
   readonly #roleMonitor: RoleMonitor;
@@ -105,11 +126,11 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#parts = new ReplicaParts(options, opened, read, this.#control());
     if (this.#parts.diskGuard.isFull) this.#state = { kind: "full" };
     this.members = this.#parts.membersCalls;
-    // The network must know the members before it is opened.
+    // The network must be told the members before it is opened.
     this.#parts.members.start();
   }
 
-  /** Starts to work. Called once, when the network is open. */
+  /** Starts the ticks, the companions and the first pump. Called once, when the network is open. */
   start(): void {
     const { clock, tickMs, tickCatchUpMax } = this.#options;
     if (isOver(this.#state)) return;
@@ -212,7 +233,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     await this.#shutDown(stopped);
   }
 
-  /** What the parts may ask of the loop. */
+  /** Returns the interface through which the parts use the loop. */
   #control(): LoopControl {
     return {
       wake: () => this.#wake(),
@@ -232,7 +253,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   // Events: each one changes the core and requests a pump.
 
-  /** Runs one event. Proposals and frames, the most frequent ones, do the same without a closure. */
+  /**
+   * Runs `work` as one event. Proposals and frames, which are the most frequent events, repeat this
+   * code inline to avoid a closure.
+   */
   #event(work: () => void): void {
     try {
       work();
@@ -248,7 +272,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     if (isHeld) this.#pumpEvent();
   }
 
-  /** An error that an event throws is a broken invariant: the replica stops. */
+  /** Stops the replica because an event has thrown, which means that an invariant is broken. */
   #onBroken(error: unknown): void {
     this.#end({ kind: "failed", error: asError(error) });
   }
@@ -279,7 +303,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #onFrame(from: NodeId, frame: Frame): void {
     if (isOver(this.#state)) return;
     const { inbox, observer, leaderMonitor, shutdown } = this.#parts;
-    // Its sender has already joined what belongs together.
+    // The sender has already batched the messages that belong together, so the pump follows at
+    // once.
     const isHeld = frame.type === "raft" && this.#holdPump();
     try {
       inbox.take(from, frame);
@@ -311,7 +336,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#parts.idleGroup?.stir();
   }
 
-  // The pump: passes the core's decisions to the parts that carry them out.
+  // The pump passes the core's decisions to the parts that carry them out.
 
   #wake(): void {
     if (this.#pumpIsDue || isOver(this.#state)) return;
@@ -323,7 +348,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     if (this.#pumping !== "hands out") this.#wake();
   }
 
-  /** Keeps a pump from being scheduled, unless one is, or is running. If so, the caller must run it. */
+  /**
+   * Prevents a pump from being scheduled, and returns true. The caller must then run the pump
+   * itself. Returns false, and changes nothing, if a pump is already scheduled or running.
+   */
   #holdPump(): boolean {
     if (this.#pumpIsDue || this.#pumping !== undefined) return false;
     this.#pumpIsDue = true;
@@ -346,7 +374,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       this.#handOut(ready);
       this.#observe();
     }
-    // A listener may have closed the replica.
+    // A listener for events may have closed the replica.
     if (isOver(this.#state)) return;
     this.#pumping = "flushes";
     outbox.flush();
@@ -389,23 +417,28 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     calls.retry();
   }
 
-  // Limits, and how a replica ends.
+  // The remaining methods enforce limits, and end the replica.
 
-  /** Whether this leader starts no reads, so that its heartbeats stop. */
+  /**
+   * Whether this node is a leader that gives way because its disk is full. It then starts no reads,
+   * since they would send heartbeats.
+   */
   #isSilent(): boolean {
     return this.#node.role === "leader" && this.#parts.diskGuard.givesWay;
   }
 
-  /** Why no call can be accepted now, or not this one. */
+  /** Returns why a call with `options` cannot be accepted now, or undefined if it can. */
   #refusalOf(options: CallOptions): RaftError | undefined {
     const state = this.#parts.shutdown.isWaiting ? ({ kind: "closed" } as const) : this.#state;
     return refusalIn(state) ?? checkCallOptions(options);
   }
 
-  /** Why no command can be handed over now. */
+  /**
+   * Returns why no command can be passed to the core or the leader now, or undefined if one can.
+   */
   #proposalRefusal(): RaftError | undefined {
     const { diskQueue, applyBacklog } = this.#parts;
-    // A follower forwards commands, whatever the state of its own state machine.
+    // A follower only forwards commands, so the backlog of its own state machine does not matter.
     const unappliedBytes = this.#node.role === "leader" ? applyBacklog.bytes : 0;
     return proposalRefusalIn(
       this.#state,
@@ -415,7 +448,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     );
   }
 
-  /** The replica stops because of an error, or because it was removed. */
+  /** Stops the replica because of an error, or because the group has removed it. */
   #end(state: Extract<ReplicaState, { readonly kind: "failed" | "removed" }>): void {
     if (isOver(this.#state)) return;
     this.#state = state;
@@ -427,7 +460,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#parts.events.emit(state);
   }
 
-  /** Settles every call and frees everything. Never rejects: errors can do no more harm now. */
+  /**
+   * Settles every call and frees all resources. Never rejects, because an error can do no more harm
+   * at this point.
+   */
   async #shutDown(pending: RaftError): Promise<void> {
     const closed = new RaftError("closed", "the replica closed before the call was handed over");
     this.#ticker?.stop();

@@ -36,8 +36,8 @@ import { StartDisk } from "../start/disk.ts";
 import type { LoopOptions, Opened } from "./opened.ts";
 
 /**
- * Starts a replica from its disk, or as a new member if the disk is empty, and resolves once it takes part
- * in the group. There may be no known leader yet: calls wait for one.
+ * Starts a replica from its disk, or as a new member if the disk is empty, and resolves once it
+ * takes part in the group. There may be no known leader yet: calls wait for one.
  *
  * If the log is damaged, it is repaired first, with the help of other members if necessary
  * (`repairTimeoutMs`).
@@ -47,9 +47,9 @@ import type { LoopOptions, Opened } from "./opened.ts";
  * - `invalid_options`;
  * - `aborted` if `signal` is aborted;
  * - `corrupt`, `wrong_identity` or `unsupported_version` if the disk cannot be trusted;
- * - `diverged` if its state was found to differ from the group's;
+ * - `diverged` if the replica's state was found to differ from the group's;
  * - `log_lost` if the state machine has applied more than the log holds;
- * - `snapshot_failed`, or the state machine's own error, if it cannot be restored;
+ * - `snapshot_failed`, or the state machine's own error, if the state machine cannot be restored;
  * - any error of the disk or the network.
  *
  * Nothing is left running after a rejection.
@@ -60,7 +60,10 @@ export async function openReplica<Query, Answer>(
   return open(validateReplicaOptions(options));
 }
 
-/** The same for a member of a group that forms itself, with the companion that its `instance` has for it. */
+/**
+ * Opens a replica as `openReplica` does, for a member of a group that forms itself. `instance` is
+ * the companion through which the instance takes part.
+ */
 export async function openInstanceReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
   instance: InnerCompanion<Query, Answer>,
@@ -68,7 +71,10 @@ export async function openInstanceReplica<Query, Answer>(
   return open({ ...validateReplicaOptions(options), instance });
 }
 
-/** The same for a copy on a host, which takes no ticks while `liveness` stands in for its heartbeats. */
+/**
+ * Opens a replica as `openReplica` does, for a copy on a host. The replica takes no ticks while
+ * `liveness` stands in for its heartbeats.
+ */
 export async function openHostedReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
   liveness: Liveness,
@@ -97,15 +103,16 @@ async function open<Query, Answer>(
     if (loop === undefined) {
       await Promise.allSettled([wal.wal.abandon(), wal.snapshots.close(), network.close()]);
     } else await loop.close();
-    // The state machine may have thrown another error when its chunks ended because of the abort.
+    // An abort is reported as such, even if the state machine threw another error when the abort
+    // ended its chunks.
     checkWanted(signal);
     throw error;
   }
 }
 
 /**
- * Writes the log that `openReplica` would begin with, unless there is one, and leaves the replica closed: it
- * has promised nothing.
+ * Creates the log that `openReplica` would begin with, unless the disk already has one. No replica
+ * is started, so the node has made no promise to anybody.
  */
 export async function createLog<Query, Answer>(
   options: Omit<ReplicaOptions<Query, Answer>, "network">,
@@ -132,7 +139,10 @@ function walOptionsOf<Query, Answer>(
   };
 }
 
-/** What an empty disk starts with: the first configuration, or none if this replica joins. */
+/**
+ * Returns what an empty disk starts with: the first configuration, or no members if this replica
+ * joins.
+ */
 function startOf<Query, Answer>({
   voters,
   join,
@@ -157,7 +167,10 @@ async function begin<Query, Answer>(
   return { node, log, store, reserve, membership };
 }
 
-/** A state that is ahead of the log has outlived it: the node has forgotten its promises. */
+/**
+ * Throws `log_lost` if the state machine is ahead of the log. The state has then outlived its log,
+ * so the node has forgotten its promises.
+ */
 function checkHolds({ base, entries }: Storage, appliedIndex: LogIndex): void {
   const lastIndex = base.index + entries.length;
   if (appliedIndex <= lastIndex) return;

@@ -6,15 +6,19 @@ import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 
-/** The options of a replica, and what it has beyond them in a group that forms itself, or on a host. */
+/**
+ * The options of a replica, with the additions for a member of a group that forms itself
+ * (`instance`) and for a copy on a host (`liveness`).
+ */
 export interface LoopOptions<Query, Answer> extends CompleteReplicaOptions<Query, Answer> {
   readonly instance?: InnerCompanion<Query, Answer> | undefined;
   readonly liveness?: Liveness | undefined;
 }
 
 /**
- * What a replica created from its disk. It is kept as long as the replica runs, so the entries that were read
- * are no part of it: they must leave the memory when they leave the log.
+ * The objects that a replica creates from its disk when it opens. They are kept as long as the
+ * replica runs. The entries that were read are therefore not among them: those must leave memory
+ * when they leave the log.
  */
 export interface Opened {
   readonly node: RaftNode;
@@ -27,5 +31,8 @@ export interface Opened {
   readonly network: CountedNetwork;
 }
 
-/** The entries that were read from the disk, some of which may be applied. No closure may use them. */
+/**
+ * The entries that were read from the disk, some of which may already be applied. No closure may
+ * capture this array, since that would keep the entries in memory.
+ */
 export type Entries = readonly Entry[];

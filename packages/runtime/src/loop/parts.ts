@@ -61,21 +61,22 @@ import {
 import { newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
 
 /**
- * The parts of a replica, connected to one another: each part knows only what it may ask of the others. The
- * loop drives them. This file connects those that a call passes through, and `*-parts.ts` the rest.
+ * Creates the parts of a replica and connects them, so that each part knows only what it may ask of
+ * the others. The loop drives the parts. This file connects the parts that a call passes through,
+ * and the files `*-parts.ts` connect the rest.
  */
 export class ReplicaParts<Query, Answer> {
   readonly deadlines: Deadlines;
-  /** The records of the entries that have yet to be sent or written. */
+  /** The encoded records of the entries that have yet to be sent or written. */
   readonly runs: Runs = new Runs();
   readonly events: Events;
   readonly observer: Observer;
   readonly outbox: Outbox;
-  /** Only in a group that forms itself. */
+  /** Thins out heartbeats. Present only in a group that forms itself. */
   readonly heartbeats: HeartbeatFilter | undefined;
-  /** Only on a host. */
+  /** Withholds ticks while the group is idle. Present only on a host. */
   readonly idleGroup: IdleGroup | undefined;
-  /** Only with a companion that awaits commits. */
+  /** Tells followers of commits at once. Present only if the companion has `awaitsCommits`. */
   readonly commitNotifier: CommitNotifier | undefined;
   readonly leadership: Leadership;
   readonly failover: FastFailover;
@@ -86,7 +87,9 @@ export class ReplicaParts<Query, Answer> {
   readonly applyQueue: ApplyQueue<Query, Answer>;
   readonly applyBacklog: ApplyBacklog;
   readonly calls: Calls;
-  /** That of the user, and that of the instance in a group that forms itself. */
+  /**
+   * The links to two companions: the user's, and that of the instance in a group that forms itself.
+   */
   readonly companions: readonly [CompanionLink<Query, Answer>, CompanionLink<Query, Answer>];
   readonly members: Members;
   readonly bootstrap: Bootstrap;
@@ -107,9 +110,12 @@ export class ReplicaParts<Query, Answer> {
   readonly #instrumentation: Instrumentation | undefined;
   readonly #schedule: TickSchedule | undefined;
   readonly #sessionSupport: SessionSupport;
-  /** The snapshot that the state machine was restored from, until the core is told. */
+  /**
+   * The snapshot from which the state machine was just restored. It is kept until `#onApplied` has
+   * told the core.
+   */
   #restored: Restorable | undefined;
-  /** Whether the entries that were applied last were all commands. */
+  /** Whether the last batch of applied entries consisted only of commands. */
   #wereCommands = false;
 
   constructor(
@@ -182,7 +188,10 @@ export class ReplicaParts<Query, Answer> {
     return { proposals: proposals.count, reads: reads.count, calls: calls.count };
   }
 
-  /** Why the learner `id` must not become a voter, or that it is too early to say; undefined if it may. */
+  /**
+   * Returns an error if the learner `id` must not become a voter, "wait" if that is not known yet,
+   * and undefined if it may become one.
+   */
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     return this.gate?.checkVoter(id) ?? this.companions[0].checkVoter(id);
   }
@@ -193,12 +202,18 @@ export class ReplicaParts<Query, Answer> {
     this.#loop.wake();
   }
 
-  /** How many ticks the loop is to take at a time. */
+  /**
+   * How many ticks the loop should take at a time. An idle group takes several, so that it wakes
+   * less often.
+   */
   get stride(): number {
     return this.#schedule?.stride(this.#isCalm) ?? 1;
   }
 
-  /** Tells the parts that count ticks. Returns how many the core is to get. */
+  /**
+   * Tells the parts that count ticks that `count` ticks have passed. Returns how many of them the
+   * core should receive.
+   */
   onTicks(count: number): number {
     this.outbox.onTicks();
     this.heartbeats?.onTicks(count, this.#isCalm);
@@ -241,7 +256,10 @@ export class ReplicaParts<Query, Answer> {
     this.events.emit({ kind: "peer-disconnected", peer, reason });
   }
 
-  /** Settles every call and stops everything. Resolves when nothing but the log is left running. */
+  /**
+   * Settles every call and stops all parts. Calls that cannot have taken effect fail with
+   * `untouched`, and the others with `pending`. Resolves when nothing but the log is left running.
+   */
   async stop(untouched: RaftError, pending: RaftError): Promise<void> {
     this.proposals.stop(untouched, pending);
     this.reads.stop(untouched);
@@ -252,7 +270,8 @@ export class ReplicaParts<Query, Answer> {
     this.idleGroup?.stop();
     this.commitNotifier?.stop();
     this.deadlines.clear();
-    // First comes whatever waits for its turn at the state machine, so that its queue can finish.
+    // The parts that wait for their turn at the state machine stop first, so that the apply queue
+    // can finish.
     await Promise.all([
       this.bootstrap.stop(),
       this.digests.stop(),
@@ -297,8 +316,8 @@ export class ReplicaParts<Query, Answer> {
   }
 
   /**
-   * The state machine has applied everything up to `index`: tells the core, and then does what follows from
-   * that.
+   * Tells the core, and then the other parts, that the state machine has applied everything up to
+   * `index`.
    */
   #onApplied(index: LogIndex): void {
     const { node } = this.#opened;
@@ -312,7 +331,7 @@ export class ReplicaParts<Query, Answer> {
     this.memory.measure();
     this.commitNotifier?.onApplied();
     this.gate?.observe();
-    // Commands concern no part that waits for a pump.
+    // If only commands were applied and the core has no work, no part needs a pump.
     if (restored !== undefined || !this.#wereCommands || node.hasReady) this.#loop.wake();
   }
 
@@ -438,7 +457,10 @@ export class ReplicaParts<Query, Answer> {
   #newBootstrap(): Bootstrap {
     const { node, store } = this.#opened;
     const start = store.newest;
-    /** Whether neither the log nor a later snapshot says more about the members than the first snapshot. */
+    /**
+     * Whether the first snapshot is still the latest word on the members: neither the log nor a
+     * later snapshot has changed them.
+     */
     const isAtStart = (): boolean =>
       node.confIndex === start?.snapshot.index && store.newest?.snapshot.index === node.confIndex;
     return new Bootstrap(this.members.isFirst, {

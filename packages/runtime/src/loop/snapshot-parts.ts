@@ -1,4 +1,4 @@
-// Makes the parts of `snapshots/`, and connects them to the others.
+// This file creates the parts of `snapshots/`, and connects them to the other parts.
 import { RaftError } from "@quorate/core";
 import { encodeMembers } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
@@ -23,7 +23,7 @@ interface Neighbours {
   interrupt(task: ExclusiveTask): void;
 }
 
-/** Takes snapshots, and compacts the log. */
+/** Creates the part that takes snapshots and compacts the log. */
 export function newSnapshotter<Query, Answer>(
   { options, opened, loop, parts }: Wiring<Query, Answer, Neighbours>,
   read: Entries,
@@ -45,7 +45,7 @@ export function newSnapshotter<Query, Answer>(
       neededIndex: () => parts.sender.neededIndex,
       onProgress: () => parts.diskGuard.onSnapshotProgress(),
       onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) => {
-        // A tick finds out how much memory that has freed.
+        // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
         parts.idleGroup?.stir();
         parts.events.emit({ kind: "snapshot-taken", index, bytes, ms });
       },
@@ -57,7 +57,9 @@ export function newSnapshotter<Query, Answer>(
   );
 }
 
-/** Sends snapshots to members that the log no longer serves. */
+/**
+ * Creates the part that sends snapshots to members which need entries that the log no longer has.
+ */
 export function newSender<Query, Answer>({
   options,
   opened,
@@ -78,7 +80,7 @@ export function newSender<Query, Answer>({
     onSent: (peer, index, ms) => parts.events.emit({ kind: "snapshot-sent", peer, index, ms }),
     onGivenUp: (peer, error) => {
       const failure = error instanceof RaftError ? error : failureOf("snapshot_failed", error);
-      // A damaged snapshot is of no use to anybody: a new one replaces it.
+      // A damaged snapshot is of no use to anybody, so a new one is taken to replace it.
       if (failure.code === "corrupt") parts.snapshotter.need();
       parts.events.emit({ kind: "snapshot-given-up", peer, error: failure });
     },
@@ -88,7 +90,7 @@ export function newSender<Query, Answer>({
   });
 }
 
-/** Stores the snapshots that a leader sends. */
+/** Creates the part that stores the snapshots which a leader sends. */
 export function newReceiver<Query, Answer>({
   options,
   opened,

@@ -1,6 +1,17 @@
 import { type NodeId, RaftError } from "@quorate/core";
 
-/** What a replica can still do. The last three are final. */
+/**
+ * The state of a replica:
+ *
+ * - `running`: the replica accepts calls. It becomes `full` when its disk runs out of room.
+ * - `full`: the replica refuses proposals. It is `running` again once the disk has room. A replica
+ *   may also start in this state.
+ * - `removed`: the group has removed this node.
+ * - `failed`: an error has stopped the replica.
+ * - `closed`: the program has closed the replica.
+ *
+ * Both `running` and `full` can change to any of the last three states, which are final.
+ */
 export type ReplicaState =
   | { readonly kind: "running" }
   /** The disk has no room, or not enough for the whole reserve. */
@@ -14,7 +25,10 @@ export function isOver({ kind }: ReplicaState): boolean {
   return kind === "removed" || kind === "failed" || kind === "closed";
 }
 
-/** Why no command is handed over in this state, with so many bytes waiting; undefined if one is. */
+/**
+ * Returns why a replica in this state, with so many bytes waiting for the disk and the state
+ * machine, accepts no command. Returns undefined if it accepts one.
+ */
 export function proposalRefusalIn(
   { kind }: ReplicaState,
   unpersistedBytes: number,
@@ -34,7 +48,7 @@ export function proposalRefusalIn(
   return undefined;
 }
 
-/** Why no call can be accepted in this state; undefined if one can. */
+/** Returns why a replica in `state` accepts no call, or undefined if it accepts calls. */
 export function refusalIn(state: ReplicaState): RaftError | undefined {
   switch (state.kind) {
     case "removed":

@@ -22,7 +22,7 @@ type StatusParts = Pick<
   | "sender"
 >;
 
-/** The status of a replica: that of its core, its state and its parts, and its figures. */
+/** Assembles the status of a replica from its core, its state, its parts and its figures. */
 export function replicaStatusOf(
   clusterId: string,
   node: RaftNode,

@@ -1,7 +1,9 @@
 import { RaftError } from "@quorate/core";
 import type { AbortSignalLike } from "../api/replica.ts";
 
-/** Whether `signal`, which may come from JavaScript, is what its type says. */
+/**
+ * Whether `signal`, which may come from untyped JavaScript, has the methods of an `AbortSignal`.
+ */
 export function isSignal(signal: unknown): boolean {
   return (
     typeof signal === "object" &&
@@ -23,8 +25,8 @@ interface AbortListeners {
 const audiences = new WeakMap<AbortSignalLike, AbortListeners>();
 
 /**
- * Calls `onAbort` when `signal` is aborted, until the returned function is called. Both throw what the signal
- * throws.
+ * Calls `onAbort` when `signal` is aborted, until the returned function is called. This function
+ * and the returned one pass on any error that the signal's own methods throw.
  */
 export function whenAborted(signal: AbortSignalLike, onAbort: () => void): () => void {
   if (signal.isLight === true) {

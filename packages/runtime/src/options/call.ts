@@ -10,7 +10,10 @@ export interface ProposalOptions extends CallOptions {
 }
 import { callTimeoutMsMax } from "./replica.ts";
 
-/** Why a call with these options cannot be accepted in any state of the replica; undefined if it can. */
+/**
+ * Returns the error for `options` that no replica could accept, whatever its state. Returns
+ * undefined if the options are valid and their signal has not aborted.
+ */
 export function checkCallOptions(options: CallOptions): RaftError | undefined {
   if (typeof options !== "object" || options === null) {
     return invalid(`options must be an object, such as { timeoutMs: 5000 }: got ${shown(options)}`);

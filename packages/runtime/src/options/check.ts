@@ -17,7 +17,7 @@ export function atLeast(least: number, name: string, value: unknown): number {
   return refuse(`${name} must be an integer of at least ${least}: got ${shownForNumber(value)}`);
 }
 
-/** Throws `invalid_options`. */
+/** Throws `invalid_options` with `message`. */
 export function refuse(message: string): never {
   throw new RaftError("invalid_options", message);
 }

@@ -5,10 +5,12 @@ import type { StateMachine } from "../api/state-machine.ts";
 /** How often the states of replicas are compared. */
 export interface DigestOptions {
   /**
-   * The interval of comparison for state machines with `digest`: their states are compared after every log
-   * entry whose index is divisible by this number, a power of two from 1 to 2^30. Up to the default, a young
-   * group also compares after entries 1, 2, 4, 8 and so on. Replicas with different values compare at what
-   * they have in common.
+   * How often the states are compared, if the state machine has `digest`. They are compared after
+   * every log entry whose index is divisible by this number, which must be a power of two from 1 to
+   * 2^30.
+   *
+   * With a value up to the default, a young group also compares after entries 1, 2, 4, 8 and so on.
+   * Replicas with different values compare at the indexes that they have in common.
    *
    * @default 4096
    */

@@ -26,12 +26,12 @@ export interface LeadershipOptions {
   readonly handOverTimeoutMs?: number;
 
   /**
-   * Whether a leader is replaced as soon as its process has ended, or its machine no longer answers, and not
-   * only after an election timeout. Needs a network that can tell: see `Receiver.onPeerGone` and
-   * `Network.answers`. Whatever that says, a leader that a majority still hears from keeps leading. With
-   * `leaseReads`, its leases run out first.
+   * Whether a leader is replaced as soon as its process has ended, or its machine no longer
+   * answers, and not only after an election timeout. Needs a network that can tell: see
+   * `Receiver.onPeerGone` and `Network.answers`. Whatever the network says, a leader that a
+   * majority still hears from keeps leading. With `leaseReads`, its leases run out first.
    *
-   * @default true, unless `preVote` or `checkQuorum` is off, which it needs
+   * @default true, unless `preVote` or `checkQuorum` is off, since early elections need both
    */
   readonly earlyElections?: boolean;
 

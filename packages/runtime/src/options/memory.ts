@@ -5,36 +5,41 @@ import type { CompleteSnapshotOptions } from "./snapshots.ts";
 /** How much memory a replica may use. */
 export interface MemoryOptions {
   /**
-   * How many bytes the state and the log may take in memory together. While the log takes the room, commands
-   * wait for a snapshot, at most for their timeout. Once the state does, they are refused as `busy` unless
-   * they free memory (see `StateMachine.frees`). Everything else continues, and so does what was already
-   * accepted. Snapshots are taken more often if necessary, so that the log takes little of it. At least 1.
+   * How many bytes the state and the log may take in memory together, at least 1.
+   *
+   * While it is the log that fills this limit, commands wait for a snapshot, at most until their
+   * timeout. Once the state fills it, commands are refused as `busy` unless they free memory (see
+   * `StateMachine.frees`). Other calls continue, and so do commands that were already accepted.
+   * Snapshots are taken more often if necessary, so that the log takes only a small part of the
+   * limit.
    *
    * @default no limit
    */
   readonly memoryBytesMax?: number | undefined;
 
   /**
-   * How many entries the log may have in memory before commands wait for a snapshot. Each is an object, so
-   * this protects a heap that is much smaller than `memoryBytesMax`. Has no effect if the state machine has
-   * no `snapshots`. At least 1.
+   * How many entries the log may have in memory before commands wait for a snapshot. Each entry is
+   * an object, so this limit protects a heap that is much smaller than `memoryBytesMax`. Has no
+   * effect if the state machine has no `snapshots`. At least 1.
    *
    * @default no limit; on Node.js, as many as take an eighth of the heap
    */
   readonly logCountMax?: number | undefined;
 
   /**
-   * Whether the process has next to no memory left, however much the replica counts: commands then wait or
-   * are refused as above. Called at every tick, and after each mebibyte of commands. Must not throw.
+   * Returns whether the process has almost no memory left, whatever the replica has counted.
+   * Commands then wait or are refused as they do at `memoryBytesMax`. Called at every tick, and
+   * after each mebibyte of commands. Must not throw.
    *
-   * @default nobody can tell
+   * @default the memory of the process is not checked
    */
   readonly isMemoryFull?: (() => boolean) | undefined;
 
   /**
-   * Told what the state and the log take whenever they are measured, for replicas that share a limit.
+   * Called with the sizes of the state and the log whenever they are measured, for replicas that
+   * share a limit.
    *
-   * @default nobody is told
+   * @default nothing is called
    * @internal
    */
   readonly onMemoryUse?: ((stateBytes: number, logBytes: number) => void) | undefined;
@@ -44,9 +49,9 @@ export interface MemoryOptions {
 export interface CompleteMemoryOptions {
   /** @internal */
   readonly onMemoryUse?: MemoryOptions["onMemoryUse"];
-  /** `Infinity` for no limit. */
+  /** The limit on memory in bytes, or `Infinity` for no limit. */
   readonly memoryBytesMax: number;
-  /** Undefined for no limit. */
+  /** The limit on entries in memory, or undefined for no limit. */
   readonly logCountMax?: number | undefined;
   readonly isMemoryFull: () => boolean;
 }

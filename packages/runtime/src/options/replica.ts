@@ -36,12 +36,16 @@ import type { StateMachine } from "../api/state-machine.ts";
 /** The parts and limits of a replica. Only the first eight options are required. */
 export interface ReplicaOptions<Query, Answer>
   extends SnapshotOptions, LeadershipOptions, DigestOptions, MemoryOptions {
-  /** The id of this replica. Keep it as long as its disk: never reuse an id with an empty disk. */
+  /**
+   * The node id of this replica. Keep the id as long as the replica's disk, and never reuse an id
+   * with an empty disk.
+   */
   readonly id: NodeId;
 
   /**
-   * All voters that the group starts with, including `id`, each once; the same on every replica. Used only
-   * on an empty disk: otherwise the disk knows the members. Empty for a replica that joins.
+   * All voters that the group starts with, including `id`, each listed once. Give every replica the
+   * same list, except that it is empty for a replica that joins. The list is used only on an empty
+   * disk, since any other disk records the members.
    */
   readonly voters: readonly NodeId[];
 
@@ -49,15 +53,16 @@ export interface ReplicaOptions<Query, Answer>
   readonly clusterId: string;
 
   /**
-   * What is replicated. At every start, it is restored from the latest snapshot, if there is one, and the
-   * rest of the log is applied to it. So it must start empty, unless it is durable by itself.
+   * The state machine that the group replicates. At every start, it is restored from the latest
+   * snapshot, if there is one, and the rest of the log is applied to it. So it must start empty,
+   * unless it is durable by itself.
    */
   readonly stateMachine: StateMachine<Query, Answer>;
 
-  /** Where the log is kept. Nothing else may use it. */
+  /** The disk on which the log is kept. Nothing else may use it. */
   readonly disk: Disk;
 
-  /** Carries frames to the other members. The replica opens it and closes it. */
+  /** The network that carries frames to the other members. The replica opens and closes it. */
   readonly network: Network;
 
   /** The source of time. */
@@ -107,8 +112,8 @@ export interface ReplicaOptions<Query, Answer>
   readonly callTimeoutMs?: number;
 
   /**
-   * The default timeout of a membership change, including the time to catch up, in milliseconds, 1 to 2^31
-   * - 1.
+   * The default timeout of a membership change, including the time to catch up, in milliseconds. It
+   * must be at least 1, and less than 2^31.
    *
    * @default 60000
    */
@@ -163,9 +168,9 @@ export interface ReplicaOptions<Query, Answer>
   readonly unpersistedBytesMax?: number;
 
   /**
-   * How many bytes of committed entries may wait for the state machine. Beyond that, a leader refuses
-   * proposals as `busy`, and a follower drops appends as above. Does not include what was in the log at
-   * startup. At least 1.
+   * How many bytes of committed entries may wait for the state machine. Beyond that, a leader
+   * refuses proposals as `busy`, and a follower drops appends, which the leader sends again. The
+   * count does not include what was in the log at startup. At least 1.
    *
    * @default 64 MiB
    */
@@ -188,18 +193,18 @@ export interface ReplicaOptions<Query, Answer>
   readonly repairTimeoutMs?: number;
 
   /**
-   * Called when entries are missing from the log, before other members are asked for them, which can take up
-   * to `repairTimeoutMs`. `onMended` follows once they are restored. Must not throw.
+   * Called when entries are missing from the log, before other members are asked for them, which
+   * can take up to `repairTimeoutMs`. `onMended` follows once they are restored. Must not throw.
    *
-   * @default `startReplica` and hosts tell their `onError`; `openReplica` tells nobody
+   * @default `startReplica` and hosts report to their `onError`; `openReplica` reports nothing
    */
   readonly onMissing?: (missing: Missing) => void;
 
   /**
-   * Called for each damaged place in the log that was repaired before the replica starts. A disk that loses
-   * data should be replaced. Must not throw.
+   * Called for each damaged place in the log that was repaired before the replica starts. A disk
+   * that loses data should be replaced. Must not throw.
    *
-   * @default nobody is told
+   * @default repairs are not reported
    */
   readonly onMended?: (mended: Mended) => void;
 
@@ -213,21 +218,26 @@ export interface ReplicaOptions<Query, Answer>
   readonly signal?: AbortSignalLike | undefined;
 
   /**
-   * Watches how the replica works, for metrics.
+   * Receives measurements of how the replica works, for metrics.
    *
    * @default none, and nothing is measured
    */
   readonly observer?: ReplicaObserver | undefined;
 
-  /** What runs beside the state machine, if anything does. */
+  /**
+   * The part of the service that runs beside the state machine without being replicated, if there
+   * is one.
+   */
   readonly companion?: Companion<Query, Answer> | undefined;
 
   /**
-   * How much disk space to reserve, in bytes, at least 0, for when the log fills the disk: it then holds a
-   * snapshot, so that the log can be compacted. Should be at least as large as the state, as given by
-   * `save`. The reserve is restored before proposals are accepted again. 0 reserves nothing.
+   * How much disk space to set aside, in bytes. When the log fills the disk, this reserve makes
+   * room for a snapshot, so that the log can be compacted. It should be at least as large as the
+   * state that `save` produces. The reserve is restored before proposals are accepted again. 0
+   * reserves nothing.
    *
-   * @default `segmentBytes`; without that, as much as the newest snapshot and the log, up to 64 MiB
+   * @default `segmentBytes` if that is given; otherwise as much as the newest snapshot and the log,
+   * up to 64 MiB
    */
   readonly reserveBytes?: number;
 
@@ -252,7 +262,9 @@ export interface CompleteReplicaOptions<Query, Answer>
     CompleteMemoryOptions,
     CompleteLeadershipOptions {
   readonly segmentBytes: number | undefined;
-  /** Whether `reserveBytes` is only the most. @internal */
+  /**
+   * Whether the reserve grows with the data, so that `reserveBytes` is only its maximum. @internal
+   */
   readonly reserveGrows: boolean;
   readonly raft: Omit<RaftOptions, "storage" | "seed" | "appliedIndex" | "join">;
   readonly logCountMax: number | undefined;
@@ -260,7 +272,10 @@ export interface CompleteReplicaOptions<Query, Answer>
   readonly commandBytesMax: number;
   /** How long a follower waits for its leader, in ticks: at least this long, and less than twice as long. */
   readonly electionTimeoutTicks: Ticks;
-  /** How many missed ticks are made up for after a pause: too few for an election timeout. */
+  /**
+   * How many missed ticks are made up for after a pause. The number is too small to cause an
+   * election timeout.
+   */
   readonly tickCatchUpMax: number;
 }
 

@@ -1,11 +1,11 @@
-/** What is used of a schema of Zod, Valibot, ArkType or another Standard Schema library. */
+/** The part of a Standard Schema that Quorate uses. Schemas of Zod, Valibot and ArkType have it. */
 export interface ArgumentSchema<Output = unknown> {
   readonly "~standard": {
     readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
   };
 }
 
-/** What a schema says about a value. */
+/** The result of validating a value with a Standard Schema: the value, or the issues with it. */
 export type Validated<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | {

@@ -26,7 +26,8 @@ export interface SnapshotOptions {
   readonly snapshotTailCount?: number;
 
   /**
-   * The limit for those entries in bytes. At least 0.
+   * The maximum size, in bytes, of the entries that `snapshotTailCount` keeps in the log. At least
+   * 0.
    *
    * @default 16 MiB
    */
@@ -85,7 +86,10 @@ export interface SnapshotOptions {
 
 /** The snapshot options, with all defaults filled in. */
 export interface CompleteSnapshotOptions extends Required<SnapshotOptions> {
-  /** Like `snapshotKeepBytesMax`, but in entries: small ones take more memory than their bytes. */
+  /**
+   * A limit like `snapshotKeepBytesMax` on the number of entries, since small entries take more
+   * memory than their bytes.
+   */
   readonly snapshotKeepCountMax: number;
 }
 
