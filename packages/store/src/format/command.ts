@@ -21,15 +21,25 @@ import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.t
 import { malformed, Reader, type ValueMode } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
-/** A part of a command from format 2 on. Each succeeds or fails by itself, and has its own revision. */
+/**
+ * One step of a command, from format 2 on. Each step succeeds or fails independently, and has its
+ * own revision.
+ */
 export type Step = Action & {
-  /** Whose rights are checked when it is applied. @default nobody's: a member itself wants it */
+  /**
+   * The caller whose rights are checked when the step is applied.
+   *
+   * @default no rights are checked, because the step comes from a member itself
+   */
   readonly caller?: Caller | undefined;
 };
 
 /** A step without its caller. */
 export type Action =
-  /** Begins to use `format`, or 2, unless the group already does. The limits are for a group of format 1. */
+  /**
+   * Switches the group to `format`, by default 2, unless it already uses that format. The limits
+   * apply if the group was at format 1.
+   */
   | { readonly kind: "upgrade"; readonly limits: HistoryLimits; readonly format?: number }
   | { readonly kind: "write"; readonly operation: Operation }
   | ({ readonly kind: "increment" } & Increment)
@@ -38,11 +48,19 @@ export type Action =
   | { readonly kind: "grant"; readonly id: LeaseId; readonly ttlMs: number }
   | { readonly kind: "revoke"; readonly id: LeaseId }
   | { readonly kind: "administer"; readonly change: AdminChange }
-  /** Moves the revision on after the restore at `index`, unless that is settled. */
+  /**
+   * Moves the revision ahead after the restore at `index`, unless that restore is already settled.
+   */
   | { readonly kind: "bump"; readonly index: LogIndex; readonly wallMs: number }
-  /** Revokes the lease of the grant with this number, but only in an entry of `term`. */
+  /**
+   * Revokes the lease whose grant has the number `serial`. Has no effect unless the entry is of
+   * `term`.
+   */
   | { readonly kind: "expire"; readonly id: LeaseId; readonly serial: number; readonly term: Term }
-  /** Records the age of that grant, likewise only in an entry of `term`. */
+  /**
+   * Records the age of the lease whose grant has the number `serial`. Has no effect unless the
+   * entry is of `term`.
+   */
   | {
       readonly kind: "checkpoint";
       readonly id: LeaseId;
@@ -50,7 +68,10 @@ export type Action =
       readonly term: Term;
       readonly checkpoint: Checkpoint;
     }
-  /** Removes the checkpoint of a lease, or says that nobody holds it. Nothing happens if it has ended. */
+  /**
+   * `renewed` removes the checkpoint of a lease, and `unheld` records that nobody holds the lease.
+   * Neither has an effect if the lease has ended.
+   */
   | { readonly kind: "renewed" | "unheld"; readonly id: LeaseId };
 
 /** What the bytes of an entry are to a store. */

@@ -11,20 +11,23 @@ import { TimeSlicer, sorted, type Work } from "../tree/work.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
-/** What one change made of a key. After a delete, `version` is 0. */
+/** The state of a key after one change. After a delete, `version` is 0. */
 export type KeyVersion = Omit<KeyValue, "index">;
 
-/** What a store holds, apart from all that belongs to one group: log indexes, alarms and notes. */
+/**
+ * The contents of a store, without what is specific to one group: log indexes, alarms and notes.
+ */
 export interface StoreContents {
   readonly revision: Revision;
   /** The oldest revision that can be read or watched; 0 before the first compaction. */
   readonly compactedRevision: Revision;
   readonly access: AccessRules;
-  /** In the order of their ids, some at a time. */
+  /** Yields the leases in batches, in the order of their ids. */
   leases(): AsyncIterable<readonly { readonly id: LeaseId; readonly ttlMs: number }[]>;
   /**
-   * In the order of their revisions, some at a time: the keys that were put before the compacted
-   * revision and were still the same at it, and then all changes from that revision on.
+   * Yields the versions of keys in batches, in the order of their revisions. First come the keys
+   * that were put before the compacted revision and were still unchanged at that revision, and then
+   * all changes from that revision on.
    */
   versions(): AsyncIterable<readonly KeyVersion[]>;
 }

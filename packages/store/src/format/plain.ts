@@ -4,23 +4,26 @@ import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
 import { Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
-/** A command of format 1. Every later format has them too. */
+/** A command of format 1. Every later format accepts these commands too. */
 export type PlainCommand =
   | { readonly kind: "put"; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: "delete"; readonly key: Uint8Array };
 
-/** Bytes that are no command here. */
+/** The result of decoding bytes that are not a command which this version can apply. */
 export type NoCommand =
-  /** They break the format, which all members agree on, so they are skipped. `reason` is for people. */
+  /**
+   * The bytes violate the format. All members agree on that, so they skip the command. `reason` is
+   * for people.
+   */
   | { readonly kind: "malformed"; readonly reason: string }
-  /** Other members may apply them, so this one has to stop. */
+  /** The command is of a newer format. Other members may apply it, so this member has to stop. */
   | { readonly kind: "unsupported"; readonly version: number };
 
 /** The outcome of a command of format 1. */
 export type PlainResult =
   | {
       readonly kind: "applied";
-      /** The index of the previous put of the key; 0 if it had no value. */
+      /** The log index of the previous put of the key, or 0 if the key had no value. */
       readonly previousIndex: LogIndex;
       /** The revision of the store afterwards; absent while the group uses format 1. */
       readonly revision?: Revision;

@@ -4,7 +4,10 @@ import { Writer } from "./writer.ts";
 
 const kinds = ["format", "renew", "look", "note", "age", "clocks", "activity"] as const;
 
-/** What one member asks another without the log. The answer is a list of numbers. */
+/**
+ * A question that one member asks another directly, not through the log. The answer is a list of
+ * numbers.
+ */
 export interface Question {
   readonly kind: (typeof kinds)[number];
   readonly ids: readonly LeaseId[];
@@ -34,14 +37,16 @@ export function questionFrom<Kind extends Question["kind"]>(
   return { kind, ids: reader.list(() => reader.lease(), questionLeaseCountMax) };
 }
 
-/** Encodes an answer. */
+/** Encodes the answer to a `Question`, which is a list of numbers. */
 export function encodeNumbers(numbers: readonly number[]): Uint8Array {
   const writer = new Writer();
   for (const number of numbers) writer.number(number);
   return writer.take();
 }
 
-/** Decodes an answer. Throws `malformed`. */
+/**
+ * Decodes the answer to a `Question`. Throws `malformed` if the bytes are not a list of numbers.
+ */
 export function decodeNumbers(bytes: Uint8Array): number[] {
   const reader = new Reader(bytes);
   return reader.rest(() => reader.number());

@@ -24,7 +24,7 @@ type StepOfFormat2 = Extract<
   }
 >;
 
-/** Decodes a question that 0.2.0 has. Throws `malformed` for any other. */
+/** Decodes a question of a kind that version 0.2.0 knows. Throws `malformed` for any other. */
 export function decodeReleasedQuestion(bytes: Uint8Array): {
   readonly kind: (typeof questionKinds)[number];
   readonly ids: readonly LeaseId[];
@@ -32,7 +32,9 @@ export function decodeReleasedQuestion(bytes: Uint8Array): {
   return questionFrom(bytes, questionKinds);
 }
 
-/** Decodes a command of format 1 or 2; a later one is `unsupported`. Never throws. */
+/**
+ * Decodes a command of format 1 or 2; a command of a later format is `unsupported`. Never throws.
+ */
 export function decodeReleasedCommand(
   bytes: Uint8Array,
 ): PlainCommand | { readonly kind: "steps"; readonly steps: readonly StepOfFormat2[] } | NoCommand {

@@ -9,7 +9,10 @@ import { operationResultFrom, writeOperationResult } from "./operation.ts";
 import { malformed, Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
-/** The errors with which a step can fail. Their texts are not in its result, which must never change. */
+/**
+ * The codes of the errors with which a step can fail. A result holds only the code and no message,
+ * because the bytes of a result must never change.
+ */
 const errorCodes = [
   "compacted",
   "future_revision",
@@ -24,7 +27,10 @@ const errorCodes = [
 
 const failures = [...errorCodes, ...accessErrorCodes];
 
-/** A step that changed nothing. `revision` is that of the store; for `compacted`, the compacted one. */
+/**
+ * The outcome of a step that failed and changed nothing. `revision` is the revision of the store
+ * or, for the code `compacted`, the compacted revision.
+ */
 export interface StepFailure {
   readonly kind: "failed";
   readonly revision: Revision;

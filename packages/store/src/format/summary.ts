@@ -7,7 +7,7 @@ import { formatFrom, recordBytesMax } from "./restorer.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
-/** What a snapshot holds. Format 1 has only keys. */
+/** A summary of what a snapshot of the store holds. A snapshot of format 1 has only keys. */
 export interface SnapshotSummary {
   format: number;
   revision: Revision;
@@ -17,8 +17,8 @@ export interface SnapshotSummary {
 }
 
 /**
- * Reads all records of a snapshot and keeps none, so a backup can be looked at with less memory than its
- * store needs. Throws `malformed` or `unsupported_version`.
+ * Summarizes a snapshot by reading all its records without keeping any, so a backup can be
+ * inspected with less memory than its store needs. Throws `malformed` or `unsupported_version`.
  */
 export async function summarizeSnapshot(
   chunks: AsyncIterable<Uint8Array>,

@@ -8,7 +8,7 @@ import { textOf, utf8Of } from "./text.ts";
 
 /** Turns values into bytes and back. Either function may throw to refuse a value. */
 export interface ValueCodec<Value> {
-  /** A string stands for its UTF-8. */
+  /** Encodes a value. A string that is returned is stored as UTF-8. */
   encode(value: Value): Uint8Array | string;
   decode(bytes: Uint8Array): Value;
 }

@@ -12,9 +12,11 @@ import type { StorePlatform } from "./platform.ts";
 /** Options of a write to a store. */
 export interface StoreWriteOptions extends CallOptions {
   /**
-   * 1 to 64 bytes that no other write has. For a day, or until 65,536 other keys and sessions have followed,
-   * any process can repeat the write with them, and gets the first result. A write takes effect at most once
-   * without this too.
+   * A key of 1 to 64 bytes that identifies this write, and that no other write uses. Any process
+   * can repeat the write with the same key, and then gets the first result. The key is remembered
+   * for a day, or until 65,536 other keys and sessions have followed it.
+   *
+   * A single call takes effect at most once even without this option.
    */
   readonly idempotencyKey?: string | Uint8Array | undefined;
 }

@@ -20,8 +20,8 @@ import { keyOf, type StoreKey } from "./keys.ts";
 /** Options of `increment`. */
 export interface IncrementOptions extends StoreWriteOptions {
   /**
-   * Deletes the key no sooner than this many milliseconds after the call, unless it has a lease already. So
-   * the time counts from the first increment.
+   * Deletes the key no sooner than this many milliseconds after the call. The option is ignored if
+   * the key already has a lease, so the time counts from the first increment.
    */
   readonly ttlMs?: number | undefined;
 }
@@ -32,21 +32,24 @@ export interface RateLimitOptions extends CallOptions {
   readonly limit: number;
   /** How long a window lasts from its first call, in milliseconds. */
   readonly windowMs: number;
-  /** For how many calls this one counts; at most `limit`. @default 1 */
+  /** How many calls this call counts as, at most `limit`. @default 1 */
   readonly cost?: number | undefined;
 }
 
 /** The answer of `rateLimit`. Times are in milliseconds. */
 export interface RateLimit {
-  /** If not, the call has used up nothing. */
+  /** Whether the call is allowed. A call that is refused uses up nothing of the limit. */
   readonly allowed: boolean;
-  /** The cost of this call and of those that the window has allowed: above `limit` if it is refused. */
+  /**
+   * The cost of this call plus that of the calls which the window has allowed. The count is above
+   * `limit` if this call is refused.
+   */
   readonly count: number;
   /** How many more calls the window allows. */
   readonly remaining: number;
-  /** How long to wait before this call may be allowed; 0 if it is. */
+  /** How long to wait before a call like this one may be allowed, or 0 if this call is allowed. */
   readonly retryAfterMs: number;
-  /** How long the window still lasts. */
+  /** How long it is until the current window ends. */
   readonly resetMs: number;
 }
 

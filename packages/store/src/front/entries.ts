@@ -5,30 +5,41 @@ import type { Codec } from "./codec.ts";
 import type { StorePlatform } from "./platform.ts";
 import { textOf } from "./text.ts";
 
-/** A value of JSON that nobody has given a type. */
+/** A JSON value for which the caller has given no type. */
 // oxlint-disable-next-line typescript/no-explicit-any -- as for JSON.parse; `as` gives checked types
 export type Untyped = any;
 
 /** A key as the store returns it. */
 export interface KeyName {
   readonly key: string;
-  /** Only for a key that is not UTF-8, and so has U+FFFD in `key`: its exact bytes. */
+  /**
+   * The exact bytes of the key. Present only if the key is not valid UTF-8, in which case `key`
+   * contains U+FFFD.
+   */
   readonly keyBytes?: Uint8Array;
 }
 
 /** A key with its value. */
 export interface StoreEntry<Value = Untyped> extends KeyName {
-  /** Using it throws `malformed` if there is an `error`. */
+  /** The decoded value. Reading it throws `malformed` if `error` is set. */
   readonly value: Value;
-  /** Why the value cannot be decoded. Only in lists, watches and results of writes: `get` rejects instead. */
+  /**
+   * Why the value cannot be decoded. This field is set only in lists, watches and the results of
+   * writes; `get` rejects instead.
+   */
   readonly error?: RaftError;
-  /** When the key was put last. */
+  /** The revision at which the key was last put. */
   readonly revision: Revision;
-  /** When it was put for the first time, or the first time since it was deleted. */
+  /**
+   * The revision at which the key was created: its first put, or its first put since it was last
+   * deleted.
+   */
   readonly createRevision: Revision;
-  /** How often it was put since `createRevision`, including that time. */
+  /**
+   * How many times the key has been put since it was created, including the put that created it.
+   */
   readonly version: number;
-  /** The lease with which it ends. */
+  /** The lease that the key is attached to. The key is deleted when this lease ends. */
   readonly lease: LeaseId | undefined;
 }
 

@@ -5,10 +5,13 @@ import { checkFields, type Fields, invalid } from "./checks.ts";
 import type { StorePlatform } from "./platform.ts";
 import { utf8Of } from "./text.ts";
 
-/** A key of 1 to 1024 bytes. A string stands for its UTF-8. */
+/** A key of 1 to 1024 bytes. A string is encoded as UTF-8. */
 export type StoreKey = string | Uint8Array;
 
-/** One key, those with a prefix, or those from `from` to before `to` in the order of their bytes. */
+/**
+ * A selection of keys: one key, all keys with a prefix, or the keys from `from` up to but not
+ * including `to`, in the order of their bytes.
+ */
 export type KeySelection =
   | { readonly key: StoreKey }
   | { readonly prefix: StoreKey }

@@ -14,22 +14,29 @@ import { callFields, checkFields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./platform.ts";
 
-/** Options of `lease`. The signal and the timeout apply until it is granted. */
+/** Options of `lease`. The signal and the timeout apply until the lease is granted. */
 export interface LeaseOptions extends CallOptions {
   /** How long the lease outlasts its last renewal, in milliseconds. @default 10000 */
   readonly ttlMs?: number | undefined;
 }
 
-/** A lease that this process renews. The keys that are put with it are deleted when it ends. */
+/**
+ * A lease that this process renews. The keys that are attached to the lease are deleted when it
+ * ends.
+ */
 export interface Lease extends Disposes {
   readonly id: LeaseId;
   readonly ttlMs: number;
   /**
-   * Aborts, for good, before the lease can have run out; and when it is revoked or the store is closed. If
-   * somebody else revokes it, that is noticed only at the next renewal. The reason is a `RaftError`.
+   * Aborts before the lease can have expired, and also when the lease is revoked or the store is
+   * closed. It stays aborted, and its reason is a `RaftError`. If somebody else revokes the lease,
+   * this process notices only at the next renewal.
    */
   readonly signal: PlatformSignal;
-  /** Ends the lease and deletes its keys. Safe to call again. If it rejects, the lease runs out. */
+  /**
+   * Ends the lease and deletes its keys. Safe to call again. If the call rejects, the lease expires
+   * by itself.
+   */
   revoke(options?: CallOptions): Promise<void>;
 }
 

@@ -6,27 +6,38 @@ import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
 
 /** Options of `get` and `count`. */
 export interface StoreGetOptions extends StoreReadOptions {
-  /** Reads the store as it was then. Rejects with `compacted` or `future_revision`. @default now */
+  /**
+   * Reads the store as it was at this revision. The call rejects with `compacted` if the revision
+   * is no longer kept, and with `future_revision` if the store has not reached it.
+   *
+   * @default the current revision
+   */
   readonly revision?: Revision | undefined;
 }
 
-/** Which part of its keys a list has. */
+/** The options that limit and order a list of keys. */
 export interface ListShape {
-  /** The most keys, at least 1. @default all */
+  /** The maximum number of keys to list, at least 1. @default all keys */
   readonly limit?: number | undefined;
-  /** Begins with the last key. */
+  /** Lists the keys in descending order, beginning with the last. */
   readonly descending?: boolean | undefined;
 }
 
-/** Options of `list`. The timeout is for each page that is fetched. */
+/** Options of `list`. The timeout applies separately to each page that is fetched. */
 export interface StoreListOptions extends StoreGetOptions, ListShape {
-  /** Leaves every `value` undefined. */
+  /** Lists only the keys, and leaves every `value` undefined. */
   readonly keysOnly?: boolean | undefined;
 }
 
-/** Keys of one revision, in the order of their bytes. Reading it again gives the same keys. */
+/**
+ * A list of keys as they were at one revision, in the order of their bytes. Reading the listing
+ * again gives the same keys.
+ */
 export interface Listing<Value = Untyped> extends AsyncIterable<StoreEntry<Value>> {
-  /** That revision, for `afterRevision` of a watch. Throws until reading has begun. */
+  /**
+   * The revision at which the keys are listed. Pass it as `afterRevision` to a watch to see all
+   * later changes. Throws if reading has not begun yet.
+   */
   readonly revision: Revision;
   toArray(): Promise<StoreEntry<Value>[]>;
 }

@@ -3,7 +3,10 @@ import type { AbortSignalLike, Clock, Random } from "@quorate/runtime";
 import type { Activity } from "../group/activities.ts";
 import type { Bytes } from "../model/bytes.ts";
 
-/** `AbortSignal` in a program that knows this type, so that it can be passed on to `fetch`. */
+/**
+ * The global `AbortSignal` if the program's types declare it, so that a signal can be passed on to
+ * `fetch`. Otherwise it is `AbortSignalLike`.
+ */
 // oxlint-disable-next-line no-restricted-globals -- only its type
 export type PlatformSignal = typeof globalThis extends { AbortSignal: { prototype: infer Signal } }
   ? Signal
@@ -62,16 +65,22 @@ export interface Processes {
   readonly knowsEarlierRuns?: boolean;
 }
 
-/** The first slot of a job after a time, both in milliseconds since 1970; undefined if there is none. */
+/**
+ * Returns the first slot of a job after `time`, or undefined if there is none. Both times are in
+ * milliseconds since 1970.
+ */
 export type SlotAfter = (time: number) => number | undefined;
 
-/** What jobs need. */
+/** What jobs need from the platform on which they run. */
 export interface JobPlatform {
-  /** Names this process to people. */
+  /** The name of this process, as it is shown to people. */
   readonly process: string;
-  /** Must not depend on the machine's own time zone. Throws `invalid_argument`. */
+  /**
+   * Parses a cron expression into a function that finds its slots. The slots must not depend on the
+   * machine's own time zone. Throws `invalid_argument`.
+   */
   readonly slotsOf: (cron: string, timezone: string) => SlotAfter;
-  /** Shows an error that nobody has asked to hear of. */
+  /** Prints an error for which the program has given no `onError`. */
   readonly print: (error: unknown, job: { name: string; slot?: number | undefined }) => void;
 }
 
@@ -85,7 +94,10 @@ type DisposeKey = SymbolConstructor extends { readonly asyncDispose: infer Key e
   ? Key
   : never;
 
-/** `AsyncDisposable` in a program that knows `Symbol.asyncDispose`, and nothing in others. */
+/**
+ * `AsyncDisposable` if the program's types declare `Symbol.asyncDispose`, and an empty type
+ * otherwise.
+ */
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- ES2023 has no such symbol
 export type Disposes = Record<DisposeKey, () => Promise<void>>;
 

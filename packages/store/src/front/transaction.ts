@@ -22,11 +22,17 @@ import { type Lease, leaseIdOf } from "./lease.ts";
 import { type ListShape, shapeFields } from "./listing.ts";
 
 /**
- * Compares one thing about all selected keys. Values are compared by their bytes. Without any key, a
- * comparison of values is false, numbers are 0, and the lease is null.
+ * A condition of a transaction, which compares one property of all selected keys. Values are
+ * compared by their bytes. If no key is selected, a comparison of values is false, the revisions
+ * and the version count as 0, and the lease counts as null.
  */
 export type StoreCondition<Value = Untyped> = KeySelection & {
-  /** How what the store has relates to what is given. @default "=" */
+  /**
+   * The comparison operator, with the stored property on its left and the given operand on its
+   * right.
+   *
+   * @default "="
+   */
   readonly is?: "=" | "!=" | "<" | ">" | undefined;
 } & (
     | { readonly exists: boolean; readonly is?: undefined }
@@ -37,7 +43,7 @@ export type StoreCondition<Value = Untyped> = KeySelection & {
     | { readonly lease: Lease | LeaseId | null }
   );
 
-/** A step of a transaction, which does what the method of the same name does. */
+/** A step of a transaction, which does what the store's method of the same name does. */
 export type StoreStep<Value = Untyped> =
   | {
       readonly put: StoreKey;
@@ -51,16 +57,25 @@ export type StoreStep<Value = Untyped> =
   | { readonly count: StoreKey | KeySelection }
   | StoreTransaction<Value>;
 
-/** Runs `then` if all conditions hold, and otherwise `else`. Nested conditions see no step's changes. */
+/**
+ * A transaction, which runs the steps of `then` if all conditions of `if` hold, and the steps of
+ * `else` otherwise. The conditions of nested transactions do not see the changes of any step.
+ */
 export interface StoreTransaction<Value = Untyped> {
   readonly if?: readonly StoreCondition<Value>[];
   readonly then?: readonly StoreStep<Value>[];
   readonly else?: readonly StoreStep<Value>[];
 }
 
-/** What a step did. All kinds have the same fields, so that none needs narrowing. */
+/**
+ * The result of one step of a transaction. All kinds of step have the same fields, so no narrowing
+ * is needed.
+ */
 export interface StepResult<Value = Untyped> {
-  /** What `get` or `list` found; what `put` or `delete` replaced, if `previous` asked for that. */
+  /**
+   * The entries that `get` or `list` found. For `put` and `delete`, the entries that were replaced
+   * or deleted, if `previous` asked for them.
+   */
   readonly entries: readonly StoreEntry<Value>[];
   /** How many keys were put, deleted, returned or counted; 0 for a nested transaction. */
   readonly count: number;
@@ -76,7 +91,7 @@ export interface TransactionResult<Value = Untyped> {
   readonly succeeded: boolean;
   /** The revision of the store afterwards. */
   readonly revision: Revision;
-  /** One for each step of the branch that ran. */
+  /** One result for each step of the branch that ran. */
   readonly results: readonly StepResult<Value>[];
 }
 

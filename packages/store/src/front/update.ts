@@ -12,7 +12,11 @@ import { withoutLease } from "./writes.ts";
 
 /** Options of `update`. */
 export interface StoreUpdateOptions extends CallOptions {
-  /** Deletes the key no sooner than this many milliseconds after the call. @default it keeps its lease */
+  /**
+   * Deletes the key no sooner than this many milliseconds after the call.
+   *
+   * @default the key keeps its lease
+   */
   readonly ttlMs?: number | undefined;
 }
 

@@ -8,15 +8,22 @@ import type { Entries, KeyName, StoreEntry, Untyped } from "./entries.ts";
 import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
 import { disposable, type Disposes } from "./platform.ts";
 
-/** Options of `watch`. The timeout applies until it has begun; the signal ends it with `aborted`. */
+/**
+ * Options of `watch`. The timeout applies only until the watch has begun. The signal ends the watch
+ * with `aborted`.
+ */
 export interface StoreWatchOptions extends CallOptions {
-  /** The first revision to report. @default the next one */
+  /** The first revision to report. @default the next revision */
   readonly fromRevision?: Revision | undefined;
-  /** Instead, the last one that is known already: the `revision` of a list, a write or another watch. */
+  /**
+   * The last revision that the caller already knows, such as the `revision` of a list, a write or
+   * another watch. The watch reports the changes after it. This is an alternative to
+   * `fromRevision`.
+   */
   readonly afterRevision?: Revision | undefined;
-  /** @default both */
+  /** Reports only puts, or only deletes. @default both are reported */
   readonly only?: "put" | "delete" | undefined;
-  /** Whether to report what each key was before. */
+  /** Whether each change includes the entry that the key had before. */
   readonly previous?: boolean | undefined;
   /** Whether to report `UpToDate` each time that the watch has caught up. */
   readonly upToDate?: boolean | undefined;
@@ -24,7 +31,10 @@ export interface StoreWatchOptions extends CallOptions {
 
 /** A change of one key. */
 export type StoreChange<Value = Untyped> = {
-  /** What the key was before, if it existed and that was asked for. */
+  /**
+   * The entry that the key had before the change, if the key existed and the option `previous` was
+   * set.
+   */
   readonly previous?: StoreEntry<Value>;
 } & (
   | ({ readonly kind: "put" } & StoreEntry<Value>)
@@ -36,21 +46,33 @@ export type StoreChange<Value = Untyped> = {
     } & KeyName)
 );
 
-/** All changes up to `revision` have been reported, and the node that serves the watch had no later ones. */
+/**
+ * Says that a watch has reported all changes up to `revision`, and that the node which serves the
+ * watch had no later changes.
+ */
 export interface UpToDate {
   readonly kind: "up-to-date";
   readonly revision: Revision;
 }
 
-/** Changes in order, each once. Throws a `CompactedError` if the next ones are no longer kept. */
+/**
+ * The changes of the watched keys, in order and each exactly once. Iterating throws a
+ * `CompactedError` if the next changes are no longer in the history.
+ */
 export interface Watch<Item = StoreChange> extends AsyncIterable<Item>, Disposes {
   /** Resolves once the watch has begun: from then on, it sees the writes of other processes too. */
   readonly ready: Promise<void>;
-  /** All changes up to this revision have been handed out. Undefined until it is known where they begin. */
+  /**
+   * The revision up to which the watch has delivered all changes. Undefined until the watch knows
+   * at which revision it begins.
+   */
   readonly revision: Revision | undefined;
   /** Waits for the next change. */
   next(): Promise<IteratorResult<Item, undefined>>;
-  /** Ends the watch and its loop, without an error. So do `break` and closing the store. */
+  /**
+   * Ends the watch and the loop over it, without an error. Leaving the loop with `break` and
+   * closing the store have the same effect.
+   */
   close(): void;
 }
 

@@ -15,15 +15,21 @@ import { type Lease, leaseIdOf } from "./lease.ts";
 
 /** Options of `delete`. */
 export interface StoreDeleteOptions extends StoreWriteOptions {
-  /** Rejects with `precondition_failed` unless the key has this `revision`; 0 stands for no key. */
+  /**
+   * Makes the call reject with `precondition_failed` unless the key's `revision` is this one. 0
+   * requires that the key does not exist.
+   */
   readonly ifRevision?: Revision | undefined;
-  /** Whether to return what was there before. */
+  /** Whether the result includes the entries as they were before the write. */
   readonly previous?: boolean | undefined;
 }
 
-/** Options of `put`. Without `ttlMs` or `lease`, the key stays until it is deleted, even if it had either. */
+/**
+ * Options of `put`. Without `ttlMs` or `lease`, the key stays until it is deleted, even if an
+ * earlier put gave it one of the two.
+ */
 export interface StorePutOptions extends StoreDeleteOptions {
-  /** Rejects with `precondition_failed` if the key exists. */
+  /** Makes the call reject with `precondition_failed` if the key exists. */
   readonly ifAbsent?: boolean | undefined;
   /** Deletes the key no sooner than this many milliseconds after the call. */
   readonly ttlMs?: number | undefined;
@@ -35,7 +41,7 @@ export interface StorePutOptions extends StoreDeleteOptions {
 export interface StorePut<Value = Untyped> {
   /** The new revision of the key, and of the store. */
   readonly revision: Revision;
-  /** What the key was before, if it existed and that was asked for. */
+  /** The entry that the key had before, if the key existed and the option `previous` was set. */
   readonly previous?: StoreEntry<Value>;
 }
 
@@ -45,7 +51,7 @@ export interface StoreDeleted<Value = Untyped> {
   readonly revision: Revision;
   /** How many keys were deleted. */
   readonly count: number;
-  /** Those keys; empty unless they were asked for. */
+  /** The entries that were deleted. Empty unless the option `previous` was set. */
   readonly previous: readonly StoreEntry<Value>[];
 }
 

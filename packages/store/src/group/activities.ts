@@ -1,19 +1,22 @@
 import type { Clock, Timer } from "@quorate/runtime";
 
 /**
- * Why a process must go on.
+ * The reason why a process must keep running.
  *
- * - It is `waiting` for the group: for a change, a lock or a slot, or with a lease that it renews.
- * - It is `working`: code of the user's runs under a lease, and ends by itself.
- * - It is `stopping`: work was told to end, or its leases are about to be revoked.
+ * - `waiting`: the process waits for a change, a lock or a slot, or it has a lease that it renews.
+ * - `working`: the user's code runs under a lease, and will end by itself.
+ * - `stopping`: work has been told to end, or its leases are about to be revoked.
  *
- * The last two need a majority of the group to stay.
+ * A process that is `working` or `stopping` needs a majority of the group to stay up.
  */
 export type Activity = "waiting" | "working" | "stopping";
 
 const dayMs = 24 * 60 * 60 * 1000;
 
-/** What is under way on one store. While anything is, a timer keeps the process alive. */
+/**
+ * Counts the activities that are in progress on one store. While there are any, a timer keeps the
+ * process alive.
+ */
 export class Activities {
   readonly #clock: Clock;
   /** In the order in which they began. */
@@ -31,12 +34,12 @@ export class Activities {
     return this.#stoppingCount > 0;
   }
 
-  /** When the oldest work began; undefined if there is none. */
+  /** When the oldest `working` activity began, or undefined if there is none. */
   get workingSince(): number | undefined {
     return this.#working.values().next().value?.since;
   }
 
-  /** Says that something is under way, until the returned function is first called. */
+  /** Registers an activity, which lasts until the returned function is first called. */
   readonly hold = (activity: Activity): (() => void) => {
     const work = activity === "working" ? { since: this.#clock.now() } : undefined;
     if (work !== undefined) this.#working.add(work);
@@ -52,7 +55,10 @@ export class Activities {
     };
   };
 
-  /** The store has ended. Work that ignores this no longer keeps the process alive. */
+  /**
+   * Records that the store has ended. Work that continues regardless no longer keeps the process
+   * alive.
+   */
   end(): void {
     this.#isOver = true;
     this.#timer?.cancel();

@@ -15,12 +15,12 @@ const states = ["idle", "working", "stopping", "leaving"] as const;
 
 /** The application that uses a member. */
 export interface Application {
-  /** A positive integer that no other process has. */
+  /** A positive integer that identifies this process among all others. */
   readonly id: number;
   readonly activities: Activities;
 }
 
-/** The process around a member. */
+/** What a departing member needs from the process in which it runs. */
 interface MemberProcess {
   readonly warn: ((error: RaftError) => void) | undefined;
   readonly application: Application | undefined;
@@ -38,9 +38,12 @@ interface Peer {
 }
 
 /**
- * Lets a member that closes stay, and vote, while others need it for a majority: both the asking side and the
- * answering one. It says that it is leaving before it asks, so two never count on each other. Those that are
- * leaving need nothing, so none wait for each other. See docs/internals/store.md.
+ * Keeps a closing member in the group, and voting, while other members need it for a majority. This
+ * class both asks the others what they are doing and answers their questions.
+ *
+ * A member reports that it is leaving before it asks, so two closing members never count on each
+ * other. A member that is leaving needs no majority, so closing members never wait for each other.
+ * See docs/internals/store.md.
  */
 export class Departure {
   readonly #group: Group;
@@ -55,12 +58,18 @@ export class Departure {
     this.#process = process;
   }
 
-  /** Closes the replica, once nobody needs it or the time is up. Safe to call again. */
+  /**
+   * Closes the replica once no other member needs it, or the time limit has passed. Safe to call
+   * again.
+   */
   leave(): Promise<void> {
     return (this.#leaving ??= this.#leave());
   }
 
-  /** Answers a member that is leaving. */
+  /**
+   * Tells a member that is leaving what this process is doing, and for how long it has been
+   * working.
+   */
   answer(): number[] {
     const { id = 0, activities } = this.#process.application ?? {};
     const now = this.#group.clock.now();
@@ -71,7 +80,7 @@ export class Departure {
     return [states.indexOf(state), id, Math.floor(now - (workingSince ?? now))];
   }
 
-  /** The replica has ended, for whatever reason. */
+  /** Call this when the replica has ended, for whatever reason. */
   stop(): void {
     this.#process.application?.activities.end();
   }

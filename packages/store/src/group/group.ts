@@ -23,23 +23,29 @@ import type { KvAnswer, KvQuery } from "../machine/machine.ts";
 
 type Host = CompanionHost<KvQuery, KvAnswer>;
 
-/** What the voters have answered so far. */
+/** The answers that the voters have given so far, by node id. */
 export type Answers = ReadonlyMap<NodeId, readonly number[]>;
 
 const noKey: KvQuery = { key: new Uint8Array(0) };
 /** How long a poll waits for the others once a majority has answered, in milliseconds. */
 const stragglerMs = 100;
 
-/** The group, as the parts of one member use it. */
+/**
+ * The group as the parts of one store member see it: the state of its node, and ways to propose, to
+ * ask other members, and to wait.
+ */
 export class Group {
   readonly clock: Clock;
   readonly replica: Host["replica"];
   readonly node: Host["node"];
   /** The default timeout of a call, in milliseconds. */
   readonly timeoutMs: number;
-  /** Why the member takes no more calls; undefined while it does. */
+  /** The error with which the member refuses calls once it has ended. Undefined until then. */
   end: RaftError | undefined;
-  /** Whether the replica is being replaced, so that the state is at its beginning, or somewhere after it. */
+  /**
+   * Whether the replica is being replaced. The state machine may then be anywhere between its
+   * beginning and the current state.
+   */
   isRejoining = false;
   readonly #host: LibraryHost<KvQuery, KvAnswer>;
   readonly #sleepers = new Set<() => void>();
@@ -58,7 +64,10 @@ export class Group {
     return isWorking && this.node.role === "leader" ? this.node.term : none;
   }
 
-  /** Whether this member connects to `id` at all. In a group that forms itself, two learners do not. */
+  /**
+   * Whether this member connects to `id` at all. In a group that forms itself, two learners do not
+   * connect to each other.
+   */
   isLinkedTo(id: NodeId): boolean {
     const { id: own, confState } = this.node;
     if (id === own || this.#host.leave === undefined) return true;
@@ -77,8 +86,8 @@ export class Group {
   }
 
   /**
-   * How many bytes of history this member has room for. History is in every snapshot, and a full disk
-   * recovers only if a snapshot fits into its reserve.
+   * How many bytes of history this member has room for. The history is part of every snapshot, and
+   * a full disk recovers only if a snapshot fits into the disk's reserve.
    */
   get historyRoom(): number {
     const { bytesMax = Infinity } = this.replica.status().memory;
@@ -87,7 +96,7 @@ export class Group {
     return Math.floor(Math.min(bytesMax / 16, diskBytes));
   }
 
-  /** Why this member proposes nothing, if its disk is the reason. */
+  /** Returns a `disk_full` error if this member cannot propose because its disk is full. */
   diskRefusal(): RaftError | undefined {
     const status = this.replica.status();
     if (status.state !== "full") return undefined;
@@ -98,19 +107,22 @@ export class Group {
     );
   }
 
-  /** Gives up this member's seat, if the group forms itself. Undefined if it does not. */
+  /**
+   * Gives up this member's place in a group that forms itself. Returns undefined in any other
+   * group.
+   */
   leave(): Promise<void> | undefined {
     return this.#host.leave?.();
   }
 
-  /** Resolves once the state is as fresh as a read with `options` needs it. */
+  /** Resolves once this member's state is fresh enough for a read with `options`. */
   async catchUp(options?: ReadOptions): Promise<void> {
     await this.replica.read(noKey, options);
   }
 
   /**
-   * Proposes steps that do no harm if they are repeated. They pass writes that wait for memory: a renewal
-   * behind those would come too late.
+   * Proposes steps that do no harm if they are repeated. They overtake writes that wait for memory,
+   * because a renewal that queued behind those writes would come too late.
    */
   async propose(steps: readonly Step[]): Promise<void> {
     const options: ProposalOptions = { overtakes: true };
@@ -121,7 +133,10 @@ export class Group {
     return decodeNumbers(await this.#host.ask(to, encodeQuestion(question), timeoutMs));
   }
 
-  /** The greatest value that a majority of the voters has or exceeds; in a joint configuration, both. */
+  /**
+   * Returns the greatest value that a majority of the voters reaches or exceeds. In a joint
+   * configuration, both majorities must reach it.
+   */
   agreed(valueOf: (id: NodeId) => number): number {
     const { voters, votersOutgoing } = this.node.confState;
     const among = (ids: readonly NodeId[]): number =>
@@ -130,8 +145,9 @@ export class Group {
   }
 
   /**
-   * Asks all voters. Resolves when a majority has answered or, unless that `isEnough`, a moment later.
-   * Rejects with `unavailable` if none does.
+   * Asks all voters a question. Resolves as soon as a majority has answered and `isEnough` accepts
+   * the answers. If it does not accept them, the remaining voters get another moment to answer.
+   * Rejects with `unavailable` if no majority answers.
    */
   async poll(question: Question, isEnough: (answers: Answers) => boolean): Promise<Answers> {
     const { voters, votersOutgoing } = this.node.confState;
@@ -166,7 +182,10 @@ export class Group {
     });
   }
 
-  /** The leader, the members or the connections have changed, or the member has ended. */
+  /**
+   * Ends every `sleep`. Call this when the leader, the members or the connections have changed, or
+   * the member has ended.
+   */
   wake(): void {
     for (const wake of this.#sleepers) wake();
   }

@@ -8,53 +8,90 @@ import { TimeSlicer } from "../tree/work.ts";
 import type { Clocks } from "./clocks.ts";
 import { type LeaseTimes, provenAt, type Timing } from "./times.ts";
 
-/** A shorter lease gets no checkpoint if somebody holds it: a renewal could not wait for the log. */
+/**
+ * A held lease with a shorter time to live gets no checkpoint, because its renewals could not
+ * afford to wait for the log.
+ */
 const heldTtlMsMin = 2000;
-/** So long after a renewal, a lease gets a checkpoint at the latest, in milliseconds. */
+/** The longest time after its last renewal until a lease gets a checkpoint, in milliseconds. */
 const unrenewedMs = 60_000;
-/** How often all leases are looked at, in milliseconds; less often if there are very many. */
+/**
+ * The interval between sweeps over all leases, in milliseconds. It grows if there are very many
+ * leases.
+ */
 const sweepMs = 1000;
 /** How many checkpoints share an entry. */
 const batchCount = 256;
-/** How many new leases may wait for a checkpoint. Further ones wait for the next sweep. */
+/** How many new leases may wait for a checkpoint. Further leases wait for the next sweep. */
 const newCountMax = 65_536;
-/** How long the first reads of a process wait for the end of leases that are overdue, in milliseconds. */
+/** How long the first reads of a process wait for overdue leases to be ended, in milliseconds. */
 const overdueMs = 1000;
 
-/** What `Checkpoints` works with. */
+/** The dependencies of `Checkpoints`. */
 export interface CheckpointParts {
   readonly group: Group;
   readonly machine: Pick<StoreMachine, "format">;
   readonly times: LeaseTimes;
   readonly clocks: Clocks;
-  /** In a restored group, resolves once the checkpoints that may be out of date are gone. */
+  /**
+   * In a restored group, resolves once the bump has removed the checkpoints that may be out of
+   * date.
+   */
   readonly untilBumped: () => Promise<void>;
-  /** Leases may be due earlier than they were. */
+  /**
+   * Called after a sweep has dated the checkpoints, which may have made leases due earlier than
+   * before.
+   */
   readonly onDated: () => void;
 }
 
 /**
- * While this member leads, records in the log how old leases are, and finds out how old those records are. So
- * the time of a lease outlasts all processes. See docs/internals/store.md.
+ * Makes the age of leases survive the end of all processes. See docs/internals/store.md.
+ *
+ * While this member leads, it writes *checkpoints* into the log, each of which says that a lease is
+ * at least so old. It also *dates* the checkpoints that are in the log, which means that it finds
+ * out how long ago they were made.
+ *
+ * The class is in one of three states:
+ *
+ * - Idle: this member does not lead, there are no leases, or the format has no checkpoints.
+ *   `observe` and `onLease` leave this state.
+ * - Waiting: `#timer` is set for the next sweep over all leases. The timer, or a new lease that
+ *   needs its first checkpoint, starts the work.
+ * - Working: `#isWorking` is true. The leader catches up once in each term, records checkpoints for
+ *   new leases, and sweeps if a sweep is due. Afterwards `#plan` chooses the next state.
  */
 export class Checkpoints {
   readonly #parts: CheckpointParts;
   readonly #slicer: TimeSlicer;
   readonly #new = new Set<Timing>();
   readonly #unheld: LeaseId[] = [];
-  /** The entries that are on their way. */
+  /** The proposals of this class that have not settled yet. */
   readonly #proposals = new Set<Promise<void>>();
-  /** The term that this member leads, or `none`. No earlier leader renewed anything after `#ledSince`. */
+  /**
+   * The term in which this member leads, or `none`. It has led since `#ledSince`, so no earlier
+   * leader renewed a lease after that time.
+   */
   #term: Term = none;
   #ledSince = 0;
-  /** The last term in which this member, as the leader, has applied all that earlier ones had committed. */
+  /**
+   * The last term in which this member, as the leader, has applied everything that earlier leaders
+   * had committed.
+   */
   #caughtUpIn: Term = none;
-  /** The last term in which no uptime dated some held lease's checkpoint. Its own may fare no better. */
+  /**
+   * The last term in which this leader met a checkpoint of a held lease that no machine's uptime
+   * could date. A later leader may be unable to date this leader's checkpoints too, so they are
+   * written more often in that term.
+   */
   #undatedIn: Term = none;
   #sweepAt = 0;
   #hasSwept = false;
   #hasWaited = false;
-  /** Counts events after which other voters may answer, and their number at the last reading of clocks. */
+  /**
+   * Counts the events after which a different set of voters may answer. `#readAtCount` is the count
+   * when a sweep last read the voters' clocks, so a sweep reads them again if the two differ.
+   */
   #newsCount = 1;
   #readAtCount = 0;
   #timer: Timer | undefined;
@@ -71,7 +108,8 @@ export class Checkpoints {
     const { ledTerm, clock } = this.#parts.group;
     if (ledTerm !== this.#term) {
       this.#ledSince = this.#sweepAt = clock.now();
-      // The same term may come again, in a group of another origin.
+      // The same term number may occur again after this member has joined a group of another
+      // origin.
       this.#caughtUpIn = this.#undatedIn = none;
     }
     this.#term = ledTerm;
@@ -79,7 +117,7 @@ export class Checkpoints {
     this.#plan();
   }
 
-  /** A lease was granted or amended. */
+  /** Call this when a lease was granted or amended. */
   onLease(id: LeaseId): void {
     const timing = this.#term === none ? undefined : this.#parts.times.get(id);
     if (timing === undefined) return;
@@ -88,9 +126,11 @@ export class Checkpoints {
   }
 
   /**
-   * Tells the group that nobody holds a lease. The grant cannot say so, since a repetition must have the
-   * same bytes in every format. If this is lost, the lease lasts as one that is held. Resolves once it is
-   * proposed, and so precedes the caller's next write in the log.
+   * Records in the log that nobody holds the lease `id`. The grant itself cannot say so, because a
+   * repeated grant must have the same bytes in every format. If the mark is lost, the lease is
+   * treated as held.
+   *
+   * Resolves once the mark is proposed, so the mark precedes the caller's next write in the log.
    */
   async markUnheld(id: LeaseId): Promise<void> {
     if (this.#parts.machine.format < 3) return;
@@ -98,24 +138,32 @@ export class Checkpoints {
     await (this.#marking ??= this.#mark());
   }
 
-  /** In a group of one, waits for the first checkpoint of an unheld lease: the process may end at once. */
+  /**
+   * In a group with one voter, marks the lease as unheld and waits for its first checkpoint,
+   * because the process may exit right after the call.
+   */
   async untilFirst(id: LeaseId, deadline: CallDeadline): Promise<void> {
     if (this.#term === none || !this.#parts.group.isSoleVoter) return;
     const recorded = this.markUnheld(id).then(() => Promise.allSettled(this.#proposals));
     await deadline.wait("a checkpoint", recorded).catch(expected);
   }
 
-  /** Resolves once no checkpoint makes these leases older than `renewedAt`. For a current leader. */
+  /**
+   * Removes the checkpoints of leases that were renewed at `renewedAt`, and resolves once no
+   * checkpoint makes them look older than that. Only a leader that has caught up may call this.
+   */
   async clear(ids: readonly LeaseId[], renewedAt: number): Promise<void> {
     const { group, times } = this.#parts;
-    // Later checkpoints count from here, also those of a lease that was applied only after its note.
+    // Later checkpoints must count from this renewal. It is noted again here, because a lease whose
+    // grant was applied after the first note has missed that note.
     for (const id of ids) times.note(id, renewedAt);
     const timings = ids
       .flatMap((id) => times.get(id) ?? [])
       .filter((one) => one.proof !== undefined || one.proposedCount > one.clearedCount);
     if (timings.length === 0) return;
     const counts = timings.map(({ proposedCount }) => proposedCount);
-    // Afterwards, a checkpoint that was on its way is in the log, or will never count.
+    // After this wait, every checkpoint that was in flight is either in the log or will never
+    // count.
     await Promise.allSettled(this.#proposals);
     await group.propose(timings.map(({ key }) => ({ kind: "renewed", id: key })));
     for (const [place, one] of timings.entries()) {
@@ -123,12 +171,18 @@ export class Checkpoints {
     }
   }
 
-  /** Whether this member leads, and may have keys whose time ran out before its process began. */
+  /**
+   * Whether this member leads and has not yet waited for the leases that expired before its process
+   * began. The keys of such leases may still exist.
+   */
   get mayBeOverdue(): boolean {
     return !this.#hasWaited && this.#term !== none;
   }
 
-  /** Waits a moment for those to end. A program that runs for a moment would otherwise always see them. */
+  /**
+   * Waits briefly until the leases that are already overdue have been ended. Without this wait, a
+   * program that runs only for a moment would always see their keys.
+   */
   async untilCurrent(deadline: CallDeadline): Promise<void> {
     const { group, times } = this.#parts;
     const startAt = group.clock.now();
@@ -158,7 +212,8 @@ export class Checkpoints {
   async #work(): Promise<void> {
     const { group, clocks } = this.#parts;
     this.#isWorking = true;
-    // Not from within the state machine, or an event of the replica.
+    // Yield first, so that the work does not run inside the state machine or an event of the
+    // replica.
     await Promise.resolve();
     const term = this.#term;
     try {
@@ -176,7 +231,9 @@ export class Checkpoints {
     this.#plan();
   }
 
-  /** Afterwards the checkpoints here are those of the log, and no snapshot is about to replace them. */
+  /**
+   * Waits until this member's checkpoints match the log, and no snapshot is about to replace them.
+   */
   async #catchUp(term: Term): Promise<void> {
     await this.#parts.untilBumped();
     await this.#parts.group.catchUp();
@@ -204,7 +261,10 @@ export class Checkpoints {
     await this.#record(due, term);
   }
 
-  /** Finds out when the checkpoint was made. No time of day shortens a lease that somebody may hold. */
+  /**
+   * Finds out when the checkpoint of `timing` was made. The time of day is used only for unheld
+   * leases, so that a wrong clock never shortens a lease on which a holder relies.
+   */
   #date(timing: Timing): void {
     const { clocks, times } = this.#parts;
     const { proof, isUnheld } = timing;
@@ -216,23 +276,26 @@ export class Checkpoints {
     if (isUnheld) times.date(timing, Math.max(clocks.byWall(checkpoint), appliedAt - missedMsMax));
   }
 
-  /** When `timing` should get its next checkpoint. */
+  /** Returns when `timing` should get its next checkpoint, or `Infinity` if it needs none. */
   #dueAt(timing: Timing, now: number): number {
     const { clocks } = this.#parts;
     const { proof, ttlMs, notedAt } = timing;
     if (!isWorthIt(timing) || provenAt(timing) + ttlMs < now + sweepMs) return Infinity;
     if (timing.isUnheld) {
-      // One is enough, unless it is from a time of day that was ahead.
+      // An unheld lease needs only one checkpoint, unless the clocks were ahead when that one was
+      // made.
       if (proof === undefined) return now;
       if (clocks.byWall(proof.checkpoint) < now + 2 * sweepMs) return Infinity;
     }
     const lastAt = Math.max(this.#ledSince, notedAt, proof?.appliedAt ?? timing.heardAt);
-    // A short lease that is renewed in time never gets that old, and so its renewals need no entries.
+    // A short lease that is renewed in time never reaches this age, so its renewals need no log
+    // entries.
     if (notedAt >= lastAt) return lastAt + Math.min(ttlMs / 2, unrenewedMs);
     const gapMsMax = Math.min(ttlMs / 2, Math.max(unrenewedMs, ttlMs / 20));
     const isDated = proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity;
     if (isDated && this.#undatedIn !== this.#term) return lastAt + gapMsMax;
-    // A leader that may not last long, as in a crash loop, still records half of its time.
+    // The gap doubles from the start of the term. So a leader that does not last long, as in a
+    // crash loop, still records half of the time for which it led.
     return lastAt + Math.min(gapMsMax, Math.max(sweepMs, lastAt - this.#ledSince));
   }
 
@@ -246,11 +309,15 @@ export class Checkpoints {
     }
   }
 
-  /** A leader that need ask nobody adds the first checkpoints: its process may end right after the write. */
+  /**
+   * Proposes the pending marks of unheld leases. A leader that is the only voter, or has a fresh
+   * reading of the clocks, adds their first checkpoints, because its process may exit right after
+   * the write.
+   */
   async #mark(): Promise<void> {
     const { group, clocks, times } = this.#parts;
     const term = this.#term;
-    // Those of one turn share entries.
+    // Yield first, so that the marks of one turn of the event loop share entries.
     await Promise.resolve();
     if (term !== none && group.isSoleVoter) {
       if (this.#caughtUpIn !== term) await this.#catchUp(term).catch(expected);
@@ -271,7 +338,7 @@ export class Checkpoints {
     }
   }
 
-  /** The checkpoints of this moment, which have to be proposed at once. */
+  /** Builds checkpoint steps for the current moment. The caller must propose them at once. */
   #stepsFor(timings: readonly Timing[], term: Term): Step[] {
     const { group, clocks, times } = this.#parts;
     const now = group.clock.now();

@@ -3,29 +3,44 @@ import type { Answers, Group } from "../group/group.ts";
 import { Hash } from "../state/hash.ts";
 import type { Checkpoint } from "../state/view.ts";
 
-/** A monotonic clock that goes on while this process does not run: that of its machine. */
+/** The uptime of a machine: a monotonic clock that keeps running while this process does not. */
 export interface Uptime {
-  /** Stands for this machine from its start to its end: a whole number. */
+  /** A whole number that identifies this machine from its start until its shutdown. */
   readonly boot: number;
-  /** The milliseconds since some moment, which is the same for all who have this `boot`. */
+  /**
+   * Returns the milliseconds since a fixed moment, which is the same for all processes with this
+   * `boot`.
+   */
   ms(): number;
 }
 
-/** What the clocks of the voters showed, less what this member's showed then. */
+/**
+ * One reading of the voters' clocks. `at` is the time of the reading on this member's monotonic
+ * clock, and the other times are stored as offsets from that clock.
+ */
 interface Reading {
   readonly at: number;
-  /** A majority has reached the one time of day, and a majority has not passed the other. */
+  /**
+   * A majority of the voters has reached the time of day `earlyWallMs`, and a majority has not
+   * passed `lateWallMs`.
+   */
   readonly earlyWallMs: number;
   readonly lateWallMs: number;
   readonly ownWallMs: number;
   readonly uptimesMs: ReadonlyMap<number, number>;
 }
 
-/** For how long a reading is good for new checkpoints, and how far this time of day may move meanwhile. */
+/**
+ * How long a reading may be used for new checkpoints, in milliseconds. A reading also becomes stale
+ * if this member's time of day jumps by `jumpMs`.
+ */
 const freshMs = 10_000;
 const jumpMs = 1000;
 
-/** The clocks that outlast processes: the times of day of the voters, and the uptimes of their machines. */
+/**
+ * Reads the clocks that outlast processes: the voters' times of day, and the uptimes of their
+ * machines.
+ */
 export class Clocks {
   readonly #group: Group;
   readonly #uptime: Uptime | undefined;
@@ -36,7 +51,7 @@ export class Clocks {
     this.#uptime = uptime;
   }
 
-  /** Whether `read` would be needless before a `stamp`. */
+  /** Whether the last reading is recent enough for `stamp`, so that no `read` is needed first. */
   get isFresh(): boolean {
     const { clock } = this.#group;
     const [reading, now] = [this.#reading, clock.now()];
@@ -44,12 +59,15 @@ export class Clocks {
     return Math.abs(clock.wall() - now - reading.ownWallMs) < jumpMs;
   }
 
-  /** The answer to the question `clocks`. */
+  /**
+   * Returns this member's answer to the question `clocks`: its time of day, its boot id and its
+   * uptime.
+   */
   own(): number[] {
     return [whole(this.#group.clock.wall()), this.#boot, whole(this.#uptime?.ms() ?? 0)];
   }
 
-  /** Asks the voters. Rejects with `unavailable` if no majority answers. */
+  /** Asks the voters for their clocks. Rejects with `unavailable` if no majority answers. */
   async read(): Promise<void> {
     const group = this.#group;
     const { clock, node } = group;
@@ -70,28 +88,39 @@ export class Clocks {
     };
   }
 
-  /** A checkpoint for this moment, but for its age. */
+  /** Returns the fields of a checkpoint that say when it was made, for the current moment. */
   stamp(): Omit<Checkpoint, "ageMs"> {
     const wallMs = this.#group.clock.now() + (this.#reading?.lateWallMs ?? Infinity);
     const uptimeMs = this.#uptime?.ms() ?? 0;
-    // Rounded up, as the answers are rounded down.
+    // These times are rounded up, because the voters' answers are rounded down.
     return { wallMs: whole(wallMs + 1), boot: this.#boot, uptimeMs: whole(Math.ceil(uptimeMs)) };
   }
 
-  /** By this member's clock, the latest that `checkpoint` was made; `Infinity` unless its machine tells. */
+  /**
+   * Returns the latest time at which `checkpoint` can have been made, on this member's monotonic
+   * clock, judging by the uptime of the machine that made it. Returns `Infinity` if that machine
+   * has not answered, or has been rebooted.
+   */
   byUptime({ boot, uptimeMs }: Checkpoint): number {
     const offsetMs = boot === 0 ? undefined : this.#reading?.uptimesMs.get(boot);
     if (this.#reading === undefined || offsetMs === undefined) return Infinity;
-    // One that is newer than the reading may be from a clock that has run slower than this one since.
+    // A checkpoint that is newer than the reading is dated now, because the other machine's clock
+    // may have run slower than this member's since the reading.
     return uptimeMs - offsetMs > this.#reading.at ? this.#group.clock.now() : uptimeMs - offsetMs;
   }
 
-  /** The same by the time of day of a majority. */
+  /**
+   * Returns the latest time at which a checkpoint can have been made, on this member's monotonic
+   * clock, judging by the time of day of a majority.
+   */
   byWall({ wallMs }: Checkpoint): number {
     return wallMs - (this.#reading?.earlyWallMs ?? -Infinity);
   }
 
-  /** Machines that are copies of one running machine have its boot, but not its node. */
+  /**
+   * The boot id that goes into checkpoints, or 0 without an uptime. It includes the node id,
+   * because machines that were cloned from one running machine share their `boot`.
+   */
   get #boot(): number {
     if (this.#uptime === undefined) return 0;
     const hash = new Hash().number(this.#uptime.boot).number(this.#group.node.id);
@@ -99,7 +128,7 @@ export class Clocks {
   }
 }
 
-/** As the format can say it. */
+/** Rounds `ms` down to a non-negative safe integer, which is all that the format can encode. */
 function whole(ms: number): number {
   return Math.min(Math.max(0, Math.floor(ms)), Number.MAX_SAFE_INTEGER);
 }

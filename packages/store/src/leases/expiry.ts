@@ -3,24 +3,44 @@ import { routinely, type Timer } from "@quorate/runtime";
 import type { Answers, Group } from "../group/group.ts";
 import { lastRenewedAt, type LeaseTimes, provenAt, type Timing } from "./times.ts";
 
-/** How many leases are looked at together, and end in one entry. */
+/** How many leases are examined together, and are ended by one entry. */
 const batchCount = 256;
 /** How long to wait after a failure, in milliseconds. */
 const retryMs = 50;
-/** The longest wait of a timer, in milliseconds. */
+/** The longest delay for which a timer is set, in milliseconds. */
 const delayMsMax = 3_600_000;
 
-/** Ends leases whose time is over, while this member leads. See docs/internals/store.md. */
+/**
+ * Ends the leases whose time has run out, while this member leads. See docs/internals/store.md.
+ *
+ * The class is in one of three states, between which `observe` chooses:
+ *
+ * - Idle: this member does not lead, or there are no leases. No timer is set.
+ * - Waiting: `#timer` is set for the moment when the next lease may run out, and then starts the
+ *   work.
+ * - Working: `#isWorking` is true. In a new term, the leader first catches up. Otherwise it
+ *   examines one batch of due leases, and proposes to end those that are over. Then it is idle or
+ *   waits again.
+ */
 export class Expiry {
   readonly #group: Group;
   readonly #times: LeaseTimes;
   readonly #untilBumped: () => Promise<void>;
-  /** The term that this member leads, or `none`. No earlier leader renewed anything after `#ledSince`. */
+  /**
+   * The term in which this member leads, or `none`. It has led since `#ledSince`, so no earlier
+   * leader renewed a lease after that time.
+   */
   #term: Term = none;
   #ledSince = 0;
-  /** The last term in which this member, as the leader, has applied all that earlier ones had committed. */
+  /**
+   * The last term in which this member, as the leader, has applied everything that earlier leaders
+   * had committed.
+   */
   #caughtUpIn: Term = none;
-  /** The configuration. Renewals before `#confSince` may be known only to a majority of an earlier one. */
+  /**
+   * The log index of the current configuration, which this member has had since `#confSince`.
+   * Renewals before that time may be known only to a majority of an earlier configuration.
+   */
   #confIndex: LogIndex | undefined;
   #confSince = 0;
   #timer: Timer | undefined;
@@ -36,7 +56,7 @@ export class Expiry {
   /** Call this when there is a new lease, or when the role or the members may have changed. */
   observe(): void {
     const { clock, node, ledTerm } = this.#group;
-    // The same term may come again, in a group of another origin.
+    // The same term number may occur again after this member has joined a group of another origin.
     if (ledTerm !== this.#term) [this.#ledSince, this.#caughtUpIn] = [clock.now(), none];
     if (node.confIndex !== this.#confIndex) this.#confSince = clock.now();
     this.#term = ledTerm;
@@ -47,7 +67,8 @@ export class Expiry {
     this.#timerAt = dueAt;
     if (dueAt === Infinity) return;
     const delayMs = Math.min(delayMsMax, Math.max(1, dueAt - clock.now()));
-    // Whoever skips time stops where a lease runs out: see `SkippedRenewals`.
+    // A test clock may skip this timer, because it stops by itself where a lease runs out. See
+    // `SkippedRenewals`.
     this.#timer = routinely(clock.setTimer(delayMs, () => void this.#work()));
     this.#timer.keepAlive?.(false);
   }
@@ -71,8 +92,9 @@ export class Expiry {
   }
 
   /**
-   * Afterwards, the configuration is at least as new as any that earlier leaders have used, and no snapshot
-   * is about to replace the timings, and with them what this leader has decided.
+   * Waits until this leader has applied everything that earlier leaders had committed. Its
+   * configuration is then at least as new as any that they used, and no snapshot is about to
+   * replace the timings, which hold this leader's decisions.
    */
   async #catchUp(term: Term): Promise<void> {
     const group = this.#group;
@@ -89,7 +111,7 @@ export class Expiry {
     );
     if (doubtful.length > 0) await this.#inquire(doubtful);
     if (this.#group.ledTerm !== term) return;
-    // From here on, this leader renews none of them.
+    // From here on, this leader refuses to renew the leases that it marks as doomed.
     for (const one of due) one.doomedIn = one.doomedIn === term || isOver(one) ? term : none;
     const doomed = due.filter((one) => one.doomedIn === term);
     if (doomed.length === 0) return;
@@ -98,7 +120,10 @@ export class Expiry {
     );
   }
 
-  /** Learns when earlier leaders may last have renewed these leases. */
+  /**
+   * Asks the voters when earlier leaders may last have renewed these leases, and extends the
+   * timings of those that may still be alive.
+   */
   async #inquire(timings: readonly Timing[]): Promise<void> {
     const group = this.#group;
     const ageIn = (answers: Answers, place: number): number =>

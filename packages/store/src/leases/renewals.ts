@@ -6,7 +6,10 @@ import type { LeaseId } from "../model/keys.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 import { lastRenewedAt, type LeaseTimes } from "./times.ts";
 
-/** What the leader says about a lease: one of these, or a number of milliseconds plus `lasts`. */
+/**
+ * The leader's answers about a lease. A lease that is alive is reported as `lasts` plus the
+ * milliseconds that it has left.
+ */
 const verdicts = { over: 0, askAgain: 1, lasts: 2 } as const;
 /** How long to wait before asking again, in milliseconds. */
 const retryMs = 20;
@@ -15,21 +18,27 @@ const pendingCountMax = 65_536;
 
 type Kind = "renew" | "look";
 
-/** The leases that are asked about in one turn. The answer is empty if there was none. */
+/**
+ * The leases about which this member asks the leader in one turn of the event loop. `answer` has a
+ * verdict for each id, or is empty if the leader did not answer.
+ */
 interface Round {
   readonly ids: LeaseId[];
   readonly answer: Promise<readonly number[]>;
 }
 
-/** Renews leases and looks at their time, mostly without the log: asks, and answers. */
+/**
+ * Renews leases and finds out how long they have left, usually without writing to the log. This
+ * class both asks the leader and answers the questions of other members.
+ */
 export class Renewals {
   readonly #group: Group;
   readonly #times: LeaseTimes;
   readonly #checkpoints: Checkpoints;
   readonly #open = new Map<Kind, Round>();
-  /** Ends the wait of each round that is on its way. */
+  /** The functions that end the wait of each round that has been sent. */
   readonly #asked = new Set<(answer: readonly number[]) => void>();
-  /** The same for each round that has yet to leave. */
+  /** The functions that end the wait of each round that has not been sent yet. */
   readonly #unsent = new Set<(answer: readonly number[]) => void>();
   #pendingCount = 0;
 
@@ -39,7 +48,10 @@ export class Renewals {
     this.#checkpoints = checkpoints;
   }
 
-  /** How many milliseconds the lease has left, according to the leader; undefined if it is over. */
+  /**
+   * Asks the leader to renew a lease, or only to look at it. Resolves with the milliseconds that
+   * the lease has left, or with undefined if it has ended.
+   */
   async ask(kind: Kind, id: LeaseId, deadline: CallDeadline): Promise<number | undefined> {
     if (this.#pendingCount >= pendingCountMax) {
       throw new RaftError("busy", `${pendingCountMax} renewals wait for the leader`);
@@ -61,12 +73,12 @@ export class Renewals {
     }
   }
 
-  /** The one that was asked may never answer. */
+  /** Gives up the rounds that have been sent, because the former leader may never answer them. */
   onLeaderChanged(): void {
     for (const giveUp of this.#asked) giveUp([]);
   }
 
-  /** The member has ended. */
+  /** Gives up all rounds. Call this when the member has ended. */
   stop(): void {
     for (const giveUp of [...this.#unsent, ...this.#asked]) giveUp([]);
   }
@@ -82,7 +94,8 @@ export class Renewals {
     const { confIndex } = group.node;
     if (kind === "note" || ledTerm === none) return [];
     if (kind === "renew") await group.poll({ kind: "note", ids }, () => true);
-    // Only now: it shows that any later leader is elected after a majority has its notes.
+    // This linearizable read must come after the poll. It proves that any later leader is elected
+    // only after a majority has noted the renewal.
     await group.catchUp();
     if (kind === "renew" && group.ledTerm === ledTerm) await this.#checkpoints.clear(ids, now);
     if (group.ledTerm !== ledTerm || group.node.confIndex !== confIndex) return [];

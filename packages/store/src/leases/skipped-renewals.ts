@@ -4,7 +4,10 @@ import type { LeaseId } from "../model/keys.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 import type { LeaseTimes } from "./times.ts";
 
-/** Keeps the leases of a member through time that the clock of a test skips, with all renewals in it. */
+/**
+ * Keeps a member's leases alive while the clock of a test skips time, and with it the renewals that
+ * would have happened in that time.
+ */
 export class SkippedRenewals {
   readonly #group: Group;
   readonly #times: LeaseTimes;
@@ -21,12 +24,15 @@ export class SkippedRenewals {
     return this.#group.ledTerm !== none && this.#times.get(id)?.doomedIn === none;
   }
 
-  /** Before this moment, this member ends no lease, if those that are `kept` are renewed. */
+  /**
+   * Returns the earliest time at which this member may end a lease, provided that the leases in
+   * `kept` are renewed.
+   */
   dueAt(kept: ReadonlySet<LeaseId>): number {
     return this.#group.ledTerm === none ? Infinity : this.#times.dueAtExcept(kept);
   }
 
-  /** Does what a renewal of these leases would do here. */
+  /** Has the effect on this member that a renewal of the leases in `kept` would have. */
   renew(kept: ReadonlySet<LeaseId>): void {
     const now = this.#group.clock.now();
     if (this.#group.ledTerm !== none) this.#checkpoints.clear([...kept], now).catch(expected);

@@ -3,39 +3,56 @@ import { endOfKeys, type LeaseId } from "../model/keys.ts";
 import type { Checkpoint, Lease } from "../state/view.ts";
 import { Tree } from "../tree/tree.ts";
 
-/** What one member knows about the time of a lease, by its own clock. */
+/**
+ * What one member knows about the timing of a lease. All times are on the member's monotonic clock.
+ */
 export interface Timing extends Pick<Lease, "key" | "ttlMs" | "serial"> {
   isUnheld: boolean;
-  /** When it last heard of the lease: from the log, a snapshot or a renewal. */
+  /** When the member last heard of the lease, whether from the log, a snapshot or a renewal. */
   heardAt: number;
-  /** When it last heard of a renewal. */
+  /** When the member last heard of a renewal, or `-Infinity` if it has heard of none. */
   notedAt: number;
   proof: Proof | undefined;
-  /** How many checkpoints this member has proposed, and how many of them a renewal is known to follow. */
+  /**
+   * How many checkpoints this member has proposed for the lease. `clearedCount` is how many of them
+   * are known to be followed by a renewal in the log.
+   */
   proposedCount: number;
   clearedCount: number;
   /** The term in which this member, as the leader, has decided that the lease is over, or `none`. */
   doomedIn: Term;
-  /** When to look at it again, which orders the heap. */
+  /** When the lease must be examined next. The heap is ordered by this time. */
   dueAt: number;
-  /** Where it is in the heap; -1 while it is being looked at. */
+  /** The index of this timing in the heap, or -1 while `takeDue` has taken it out. */
   place: number;
 }
 
-/** What one member makes of the checkpoint of a lease. It counts only while the member is current. */
+/**
+ * What one member concludes from the checkpoint of a lease. The conclusion is valid only while the
+ * member has caught up with the log.
+ */
 export interface Proof {
   readonly checkpoint: Checkpoint;
   readonly appliedAt: number;
-  /** The most that the time of day may add to the age at `appliedAt`. */
+  /**
+   * The most that dating by the time of day may add to the age which the checkpoint had at
+   * `appliedAt`.
+   */
   readonly missedMsMax: number;
-  /** The lease was last renewed no later than this. */
+  /** The latest time at which the lease can have been renewed, according to the checkpoint. */
   renewedAt: number;
 }
 
-/** A checkpoint that arrives so soon was made while this member ran, so a later jump of the time is one. */
+/**
+ * A checkpoint that is applied within this many milliseconds of its time of day was made while this
+ * member was running. If the time of day later makes it look older, the clocks have jumped.
+ */
 const recentMs = 2000;
 
-/** The lease was last renewed no later than this, by its checkpoint; `Infinity` if it has none. */
+/**
+ * Returns the latest time at which the lease can have been renewed, according to its checkpoint and
+ * any renewal noted since. Returns `Infinity` if the lease has no checkpoint.
+ */
 export function provenAt({ proof, notedAt }: Timing): number {
   return Math.max(proof?.renewedAt ?? Infinity, notedAt);
 }
@@ -45,17 +62,20 @@ export function lastRenewedAt(timing: Timing): number {
   return Math.min(timing.heardAt, provenAt(timing));
 }
 
-/** The times of all leases, by id and in the order in which they run out. Every member keeps them. */
+/**
+ * The timings of all leases, by id and in the order in which they run out. Every member keeps them,
+ * not only the leader.
+ */
 export class LeaseTimes {
   #byId = new Tree<Timing>();
   #heap: Timing[] = [];
 
-  /** No lease runs out before this moment. */
+  /** The earliest time at which a lease can run out. */
   get dueAt(): number {
     return this.#heap[0]?.dueAt ?? Infinity;
   }
 
-  /** The same for all leases but these. */
+  /** Returns the earliest time at which a lease that is not in `ids` can run out. */
   dueAtExcept(ids: ReadonlySet<LeaseId>): number {
     const below = (place: number): number => {
       const timing = this.#heap[place];
@@ -70,7 +90,7 @@ export class LeaseTimes {
     return this.#byId.weight;
   }
 
-  /** All that there are now, some at a time. */
+  /** Returns the timings that exist at this moment, in batches. */
   all(): Iterable<readonly Timing[]> {
     return this.#byId.copy().walk({ from: "", to: endOfKeys });
   }
@@ -98,7 +118,9 @@ export class LeaseTimes {
     this.#schedule(timing);
   }
 
-  /** Takes over what the log says about the time of a lease. */
+  /**
+   * Updates the timing of a lease from what the log says: its checkpoint, and whether it is unheld.
+   */
   amend({ key, isUnheld = false, checkpoint }: Lease, now: number, wall: number): void {
     const timing = this.get(key);
     if (timing === undefined) return;
@@ -112,7 +134,10 @@ export class LeaseTimes {
     this.date(timing, now);
   }
 
-  /** The checkpoint of `timing` was made no later than `madeAt`. */
+  /**
+   * Records that the checkpoint of `timing` was made no later than `madeAt`, which may make the
+   * lease due earlier.
+   */
   date(timing: Timing, madeAt: number): void {
     const { proof } = timing;
     if (proof === undefined || madeAt - proof.checkpoint.ageMs >= proof.renewedAt) return;
@@ -133,7 +158,10 @@ export class LeaseTimes {
     this.#heap = [];
   }
 
-  /** Notes a renewal. A lease that is unknown here will be heard of later, which is as good. */
+  /**
+   * Notes a renewal. A lease that this member does not know yet needs no note, because its time
+   * will count from the later moment at which the member hears of it.
+   */
   note(id: LeaseId, now: number): void {
     const timing = this.get(id);
     if (timing === undefined) return;
@@ -141,17 +169,26 @@ export class LeaseTimes {
     timing.notedAt = Math.max(timing.notedAt, now);
   }
 
-  /** How many whole milliseconds ago the lease was last heard of; 0 if it is unknown. */
+  /**
+   * Returns how many whole milliseconds ago this member last heard of the lease, or 0 if it does
+   * not know the lease.
+   */
   ageOf(id: LeaseId, now: number): number {
     return Math.max(0, Math.floor(now - (this.get(id)?.heardAt ?? now)));
   }
 
-  /** Whether a lease that had run out at `time` is still there, or may be. */
+  /**
+   * Whether a lease that had run out at `time` may still exist. Leases that are being examined
+   * count as such.
+   */
   hasOverdue(time: number): boolean {
     return this.dueAt <= time || this.#heap.length < this.count;
   }
 
-  /** Takes out leases that have run out, unless they were renewed. Hand them to `putBack` afterwards. */
+  /**
+   * Takes up to `countMax` due timings out of the heap. Their leases have run out unless they were
+   * renewed in the meantime. Pass the timings to `putBack` afterwards.
+   */
   takeDue(now: number, countMax: number): Timing[] {
     const due: Timing[] = [];
     while (due.length < countMax && this.dueAt <= now) {
@@ -167,7 +204,7 @@ export class LeaseTimes {
   }
 
   #schedule(timing: Timing): void {
-    // One that is doomed stays due, whatever was heard since.
+    // A lease that is doomed stays due, whatever this member has heard of it since.
     if (timing.doomedIn === none) timing.dueAt = lastRenewedAt(timing) + timing.ttlMs;
     this.#sift(timing, this.#heap.push(timing) - 1);
   }
@@ -178,7 +215,9 @@ export class LeaseTimes {
     timing.place = -1;
   }
 
-  /** Moves `timing` up or down from the free `place`, to where it belongs. */
+  /**
+   * Puts `timing` into the heap, moving up or down from the free index `place` to where it belongs.
+   */
   #sift(timing: Timing, place: number): void {
     const heap = this.#heap;
     for (;;) {

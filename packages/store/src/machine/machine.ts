@@ -15,23 +15,29 @@ import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
 import { Applier } from "./applier.ts";
 import { type MachineObserver, nobody } from "./observer.ts";
 
-/** Asks for the value of `key`. */
+/** A query for the value of `key`. */
 export interface KvQuery {
   readonly key: Uint8Array;
 }
 
-/** A value, and the log index at which it was put. The bytes may be shared: do not write to them. */
+/**
+ * The value of a key, and the log index at which it was put. The bytes may be shared, so do not
+ * change them.
+ */
 export interface KvValue {
   readonly value: Uint8Array;
   readonly modifiedIndex: LogIndex;
-  /** The revision at which it was put. In format 1, that is the index. */
+  /** The revision at which the value was put. In format 1, the revision is the log index. */
   readonly revision?: Revision;
 }
 
 /** The value of the requested key; undefined if there is none. */
 export type KvAnswer = KvValue | undefined;
 
-/** The state machine of the store. It begins in format 1; an entry takes it to the next. */
+/**
+ * The state machine of the store. It begins in format 1, and moves to a newer format when it
+ * applies an entry that says so.
+ */
 export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   readonly #slicer: TimeSlicer;
   readonly #observer: MachineObserver;
@@ -60,7 +66,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     };
   }
 
-  /** The state as it is now, for good; undefined in the middle of an apply or a restore. */
+  /** An immutable view of the current state. Undefined in the middle of an apply or a restore. */
   get view(): View | undefined {
     if (!this.#isChanging) this.#view ??= this.#applier.state.view();
     return this.#view;
@@ -70,7 +76,10 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.#applier.state.format;
   }
 
-  /** The last entry that it has applied. Snapshots and repeated commands may have taken it further. */
+  /**
+   * The index of the last entry that this machine has applied. The replica may be further, because
+   * snapshots and repeated commands do not move this index.
+   */
   get appliedIndex(): LogIndex {
     return this.#appliedIndex;
   }
@@ -79,13 +88,16 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.#lastAdmin ?? this.#applier.state.admin;
   }
 
-  /** The size of the keys, the leases and the history, in bytes. It is the same on all members. */
+  /**
+   * The size of the keys, the leases and the history, in bytes. The size is the same on all
+   * members.
+   */
   get sizeBytes(): number {
     const { heapBytes, arrayBytes, historyBytes } = this.#applier.state;
     return heapBytes + arrayBytes + historyBytes;
   }
 
-  /** Whether it has had neither a command nor a snapshot. */
+  /** Whether the machine has neither applied a command nor restored a snapshot. */
   get isBlank(): boolean {
     return this.#isBlank;
   }
@@ -94,7 +106,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.#applier.state.keys.weight;
   }
 
-  /** How much of `memoryBytes` is in the heap, which has a limit of its own. */
+  /** The part of `memoryBytes` that is on the JavaScript heap, which has a limit of its own. */
   get objectBytes(): number {
     const { heapBytes, historyBytes, limits } = this.#applier.state;
     // A history of ordinary size does not count: a delete moves a value there, and has to make room.
@@ -107,7 +119,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.objectBytes + this.#applier.state.arrayBytes;
   }
 
-  /** The part of a member's status that is about the state. */
+  /** Returns the fields of a member's status that describe the state. */
   figures(): Omit<StoreStatus, "format" | "watchCount"> {
     const { revision, compactedRevision, leases, history, historyBytes, limits } =
       this.#applier.state;
@@ -120,7 +132,12 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     };
   }
 
-  /** The next restore takes it back to its beginning, from where it may get another log. @internal */
+  /**
+   * Lets the next restore take the machine back to its beginning, from where it may be given
+   * another log.
+   *
+   * @internal
+   */
   rewind(): void {
     this.#appliedIndex = 0;
     this.#isRewinding = true;
@@ -130,7 +147,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.#slicer.run(this.#apply(entries));
   }
 
-  /** Like `apply`, but without a rest, however long it takes. */
+  /** Applies `entries` as `apply` does, but synchronously, however long that takes. */
   applyNow(entries: readonly Entry[]): readonly Uint8Array[] {
     return atOnce(this.#apply(entries));
   }
@@ -150,7 +167,10 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return `it is not a command of version ${storeFormat} of the key-value store: use encodeCommand`;
   }
 
-  /** From format 3 on, no release that needs the older log runs on this state. */
+  /**
+   * Whether a release that needs the older log may still run on this state. From format 3 on, none
+   * can.
+   */
   mayGoBack(): boolean {
     return this.format < 3;
   }

@@ -2,21 +2,35 @@ import type { Revision } from "../model/keys.ts";
 import type { Change } from "../state/version.ts";
 import type { Lease } from "../state/view.ts";
 
-/** Hears what happens to the state of one member. It has no influence on it, and must not throw. */
+/**
+ * Is notified of the changes to one member's state. An observer has no influence on the state, and
+ * must not throw.
+ */
 export interface MachineObserver {
-  /** A key has changed for good. Returns the effort that this caused: see `TimeSlicer`. */
+  /**
+   * Called when the change of a key can no longer be undone. Returns the effort that the observer
+   * spent, in the units of `TimeSlicer`.
+   */
   onChange(change: Change): number;
-  /** All changes up to `revision` have been reported. */
+  /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
   onGranted(lease: Lease): void;
-  /** A lease has another checkpoint or none, or has become unheld. */
+  /**
+   * Called when a lease's checkpoint was replaced or removed, or the lease was marked as unheld.
+   */
   onAmended?(lease: Lease): void;
   onEnded(lease: Lease): void;
-  /** A snapshot replaces the state. Its leases and its revision will be reported, but not its changes. */
+  /**
+   * Called when a snapshot begins to replace the state. The leases and the revision of the snapshot
+   * will be reported, but not its changes to keys.
+   */
   onRestoring(): void;
-  /** The revision is about to skip ahead, after a restore or a recovery, and the history to be forgotten. */
+  /**
+   * Called after a restore or a recovery, just before the revision jumps ahead and the history is
+   * discarded.
+   */
   onBumping?(): void;
-  /** The machine has a view again. */
+  /** Called when an apply or a restore has finished, so that the machine has a `view` again. */
   onSettled(): void;
 }
 

@@ -7,33 +7,58 @@ import type { Revision } from "../model/keys.ts";
 import type { FormatUpgrader } from "./format-upgrader.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 
-/** How long to wait before another attempt, unless something happens, in milliseconds. */
+/**
+ * How long to wait before another attempt, in milliseconds. An event in the group ends the wait
+ * early.
+ */
 const retryMs = 20;
-/** The oldest format whose programs understand a bump. */
+/** Members that can read this format, or a newer one, understand a bump. */
 const bumpFormat = 3;
 const awaited = "the group to begin: is a majority of it running?";
 
 /**
- * Takes the revision of a restored or recovered group beyond those of the group that was lost. Every member
- * that knows of the restore proposes that, and the first entry counts. A member that comes from another group
- * does the same for the revisions that it has seen there. See docs/internals/store.md.
+ * Proposes the *bump*: an entry that moves the revision of a restored or recovered group beyond all
+ * revisions of the group that was lost. See docs/internals/store.md.
+ *
+ * Every member that knows of the restore proposes a bump, and only the first entry counts. A member
+ * that comes from another group does the same for the revisions that it has seen there.
+ *
+ * The class is in one of three states:
+ *
+ * - Settled: no bump is needed, or the log has one. A restore or `onOtherOrigin` makes a bump due.
+ * - Due: calls to the store wait. `observe` starts the work once there is a leader, the member is
+ *   not rejoining, and the format has revisions.
+ * - Working: `#isWorking` is true. The member proposes a bump, or a note that the bump is skipped,
+ *   until the bump is settled or one of those conditions no longer holds.
  */
 export class Bumper {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #formats: FormatUpgrader;
   readonly #onDone: () => void;
-  /** The restore that is known to need nothing more. */
+  /** The log index of the last restore that is known to need no further bump. */
   #settledIndex: LogIndex = none;
-  /** The last revision that this member has seen in another group, until a bump is known to be beyond it. */
+  /**
+   * The last revision that this member has seen in another group. It is reset to 0 once a bump is
+   * known to have gone beyond it.
+   */
   #foreignRevision: Revision = 0;
-  /** How long a member may take to say what it understands, in milliseconds. It grows if too few do. */
+  /**
+   * How long a member may take to say which format it reads, in milliseconds. The time grows if too
+   * few members answer.
+   */
   #answerMs = 500;
   #isWorking = false;
-  /** Undefined once it was used. */
+  /**
+   * The function that receives the warning about a skipped bump. Undefined once the warning was
+   * given.
+   */
   #warn: CompleteMemberOptions["warn"];
 
-  /** `onDone` is called when it stops working, which need not be at an entry. */
+  /**
+   * `onDone` is called whenever the bumper stops working, which may happen without an entry being
+   * applied.
+   */
   constructor(
     group: Group,
     machine: StoreMachine,
@@ -48,16 +73,22 @@ export class Bumper {
     this.#formats = formats;
   }
 
-  /** Whether calls must wait. A group that is held at format 1 has no revisions, and gets its bump later. */
+  /**
+   * Whether calls must wait, because a bump is outstanding or the member is rejoining. A group that
+   * is held at format 1 has no revisions, so it serves calls and gets its bump later.
+   */
   get isDue(): boolean {
     if (this.#group.isRejoining) return true;
     return !this.#isSettled && this.#formats.refusal()?.code !== "unsupported_version";
   }
 
-  /** This member is in another group than the one in which it has seen `revision`. */
+  /**
+   * Call this when the member has joined another group. `revision` is the last that it saw in its
+   * former group.
+   */
   onOtherOrigin(revision: Revision): void {
     this.#settledIndex = none;
-    // Revision 1 is that of every empty store.
+    // Every empty store is at revision 1, so that revision needs no bump.
     if (revision > 1) this.#foreignRevision = Math.max(this.#foreignRevision, revision);
   }
 
@@ -94,7 +125,8 @@ export class Bumper {
 
   async #work(): Promise<void> {
     this.#isWorking = true;
-    // Not from within the state machine, or the event of the replica.
+    // Yield first, so that the work does not run inside the state machine or an event of the
+    // replica.
     await Promise.resolve();
     while (this.#canWork) {
       await this.#settle().catch(expected);
@@ -110,11 +142,12 @@ export class Bumper {
     if (!this.#canWork) return;
     const known = await this.#knownFormats();
     if (!this.#canWork) return;
-    // All who find the same state choose the same index, so that only one bump counts.
+    // All members that find the same state choose the same index, so that only one bump counts.
     const index = Math.max(group.restoredIndex, settledIndexOf(this.#machine.admin) + 1);
     const old = [...known].filter(([, format]) => format < bumpFormat).map(([id]) => id);
     if (old.length > 0) {
-      // It would stop at the bump, and has been serving without one.
+      // A member of an older version would stop at the bump, and has already been serving without
+      // one.
       this.#warn?.(skipWarning(old));
       this.#warn = undefined;
       await group.propose([{ kind: "administer", change: skipOf(index) }]);
@@ -126,7 +159,10 @@ export class Bumper {
     } else this.#answerMs = Math.max(this.#answerMs, Math.min(2 * this.#answerMs, group.timeoutMs));
   }
 
-  /** For the members that answer, a format that they read: the newest, unless the group's is enough. */
+  /**
+   * Returns a format that each member can read, for those members that answer. If the group's
+   * format already allows a bump, that format is returned for all, and nobody is asked.
+   */
   async #knownFormats(): Promise<ReadonlyMap<NodeId, number>> {
     const ids = this.#group.replica.members.list().members.map(({ id }) => id);
     const { format } = this.#machine;

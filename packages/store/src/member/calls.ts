@@ -38,40 +38,53 @@ import { keysOfLease, oldestRevisionOf, type View } from "../state/view.ts";
 import { type MemberContext, unstarted } from "./context.ts";
 import type { Written } from "./writes.ts";
 
-/** At about this size a page of a scan is full, in bytes. */
+/** The approximate size at which a page of a scan is full, in bytes. */
 const pageBytesMax = 1024 * 1024;
 
-/** What a transaction that only reads has found. */
+/** The result of a transaction that only reads. */
 export interface RawRead {
   readonly revision: Revision;
   readonly result: OperationResult;
 }
 
 /**
- * The store as a member offers it to one caller. While access is controlled, calls reject with an
- * `AccessError` unless the caller may make them, and a watch ends with one at the first changes that the
- * caller may no longer read.
+ * The store as a member offers it to one caller, whose permissions are checked. While access
+ * control is enabled, a call that the caller may not make rejects with an `AccessError`. A watch
+ * ends with that error at the first changes that the caller may no longer read.
  *
- * A write is answered once this member has applied it too, so that local reads and new watches here begin
- * after it. Only a member that is far behind, or cut off just then, answers earlier: at half the deadline.
+ * A write is answered only once this member has applied it too, so that local reads and new watches
+ * on this member see it. A member that is far behind, or is cut off at that moment, answers without
+ * having applied the write, after half of the remaining time.
  *
- * - Reading, comparing and watching keys need `read`, changing them `write`, and both with `previous`, or
- *   to increment.
- * - To attach a key to a lease, to renew it or to revoke it needs `write` for all its keys; to list it or its
- *   keys, `read`.
- * - `compact`, `limitHistory` and `administer` need the role `root`. `close` does nothing.
+ * - Reading, comparing and watching keys need the right `read`, and changing them needs `write`. An
+ *   increment, and a write with `previous`, need both.
+ * - Attaching a key to a lease, renewing the lease and revoking it need `write` for all keys of the
+ *   lease. Listing the lease or its keys needs `read` for them.
+ * - `compact`, `limitHistory` and `administer` need the role `root`.
+ * - `close` does nothing.
  */
 export interface GuardedStore extends RawStore {
-  /** Answers a transaction that changes nothing, without the log. Rejects as `range` does. */
+  /**
+   * Runs a transaction that changes nothing, without writing to the log. Rejects as `range` does.
+   */
   read(operation: Operation, options?: StoreReadOptions): Promise<RawRead>;
-  /** Changes users, roles, alarms or notes. Rejects with an `AccessError` if the rules refuse that. */
+  /**
+   * Changes users, roles, alarms or notes. Rejects with an `AccessError` if the rules refuse the
+   * change.
+   */
   administer(change: AdminChange, options?: RawWriteOptions): Promise<RawWritten>;
 }
 
-/** The calls to a member. A write is checked when it is applied, and a read against its view. */
+/**
+ * Implements the calls to a store member for one caller. The caller's permissions for a write are
+ * checked when the write is applied, and those for a read against the view that is read.
+ */
 export class StoreCalls implements GuardedStore {
   readonly #context: MemberContext;
-  /** Undefined for the member's own process, which may do anything. */
+  /**
+   * The caller whose permissions apply. Undefined for the member's own process, which may do
+   * anything.
+   */
   readonly #caller: Caller | undefined;
 
   constructor(context: MemberContext, caller: Caller | undefined) {
@@ -123,7 +136,7 @@ export class StoreCalls implements GuardedStore {
       if (descending === true) end = last.key;
       else key = `${last.key}\0`;
       await this.#context.pace.rest();
-      // Throws if the store was closed meanwhile, or the signal aborted.
+      // This call throws if the store has been closed or the signal has aborted in the meantime.
       this.#context.running.views.deadlineOf(options);
     }
   }
@@ -149,7 +162,8 @@ export class StoreCalls implements GuardedStore {
   ): Promise<Written<Incremented>> {
     const { writes, checkpoints, views, group } = this.#context.running;
     const deadline = views.deadlineOf(options);
-    // A process that has just begun must not count in a key whose time ran out before.
+    // A process that has just started must not increment a key whose lease ran out before the
+    // start.
     const mayBeOverdue = checkpoints.mayBeOverdue || group.node.leader === none;
     if (mayBeOverdue) await views.fresh(deadline.left);
     const written = await writes.submit(
@@ -215,7 +229,8 @@ export class StoreCalls implements GuardedStore {
     const { originCount } = views;
     const restore = restoreOf(machine.admin);
     if (restore !== undefined) {
-      // Its keys may be ones that its holder has deleted since the backup, and would never delete again.
+      // A lease from before the restore is not renewed. It may have keys that its holder has
+      // deleted since the backup, and that the holder would now keep alive without knowing.
       const view = machine.view ?? (await views.reach(0, deadline));
       if ((options.granted ?? Infinity) < restore.revision) {
         throw new CompactedError(oldestRevisionOf(view), true);
@@ -224,7 +239,7 @@ export class StoreCalls implements GuardedStore {
     }
     const leftMs = (await renewals.ask("renew", id, deadline)) ?? 0;
     if (originCount === views.originCount) return leftMs;
-    // The answer is from another group, which may have a lease of that name too.
+    // This member has changed groups, so the answer may be about another lease with the same id.
     return this.renew(id, { ...options, ...deadline.left });
   }
 
@@ -289,7 +304,10 @@ export class StoreCalls implements GuardedStore {
     if (this.#caller !== undefined) checkCaller(admin.access, this.#caller);
   }
 
-  /** What throws once the caller may no longer watch these keys. A new password is no reason. */
+  /**
+   * Returns a function that throws once the caller may no longer watch these keys. A change of the
+   * caller's password does not end the watch.
+   */
   #review({ key, end }: KeyRange): (() => void) | undefined {
     if (this.#caller === undefined) return undefined;
     const caller = { user: this.#caller.user, since: 0 };

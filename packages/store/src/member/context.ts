@@ -13,30 +13,33 @@ import { WatchHub } from "../watches/hub.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import { MemberParts } from "./parts.ts";
 
-/** What can be asked of a member without waiting. */
+/** The facts about a member that callers can read without waiting. */
 interface Outline {
   readonly admin: Admin;
   readonly sizeBytes: number;
   readonly status: StoreStatus;
 }
 
-/** All that a member consists of, and that its callers share. */
+/** The state and the parts of one store member, which all its callers share. */
 export class MemberContext {
   readonly options: CompleteMemberOptions;
   readonly machine: StoreMachine;
   readonly companion: Companion<KvQuery, KvAnswer>;
-  /** Of all reads together. */
+  /** Divides the work of all reads, taken together, into slices. */
   readonly pace: TimeSlicer;
   readonly watches: WatchHub;
   readonly adminListeners: Set<(admin: Admin) => void> = new Set();
-  /** Undefined until the replica has started. */
+  /** The parts that need a replica. Undefined until the replica has started. */
   parts: MemberParts | undefined;
-  /** What the listeners have last heard. */
+  /** The value of `admin` about which the listeners were last notified. */
   #admin = blankAdmin;
   #format = 1;
   #isControlled = false;
   #isRestoring = false;
-  /** What callers see from the end of a replica until the next has a state that is no older. */
+  /**
+   * What callers see while the replica is being replaced: the facts from the moment when the former
+   * replica ended. They are shown until the new replica has a state that is at least as recent.
+   */
   #former: Outline | undefined;
 
   constructor(options: CompleteMemberOptions) {
@@ -96,7 +99,9 @@ export class MemberContext {
     };
   }
 
-  /** The parts. Throws before the replica has started, and after it has ended. */
+  /**
+   * The parts of the running member. Throws before the replica has started, and after it has ended.
+   */
   get running(): MemberParts {
     const { parts } = this;
     if (parts === undefined) throw unstarted();
@@ -130,14 +135,18 @@ export class MemberContext {
       },
       onBumping: () => {
         watches.onBumping();
-        // An earlier version stops at the entry, but can start from a snapshot that is taken after it.
+        // An earlier version stops at the bump's entry, but can start from a snapshot that is taken
+        // after it.
         if (this.machine.format === 2) void Promise.resolve().then(() => this.#takeSnapshot());
       },
       onSettled: () => this.#onSettled(),
     };
   }
 
-  /** A member that has joined anew may be ready now. In the middle of an apply, its end looks. */
+  /**
+   * Checks whether a member that has rejoined is ready to show its new state. In the middle of an
+   * apply nothing is done, because `#onSettled` makes the same check when the apply ends.
+   */
   #lookAgain(): void {
     if (this.#former !== undefined && this.machine.view !== undefined) this.#onSettled();
   }
@@ -154,8 +163,8 @@ export class MemberContext {
     if (machine.format !== this.#format) parts?.checkpoints.observe();
     this.#format = machine.format;
     const isTurnedOn = machine.admin.access.isEnabled && !this.#isControlled;
-    // Without a snapshot, a restart would begin with a state that anybody may read, and stay there until a
-    // leader says what is committed.
+    // Take a snapshot when access control is turned on. Otherwise a restart would begin with a
+    // state that anybody may read, and would keep that state until a leader says what is committed.
     if (isTurnedOn && !this.#isRestoring) void Promise.resolve().then(() => this.#takeSnapshot());
     this.#isControlled = machine.admin.access.isEnabled;
     this.#isRestoring = false;
@@ -165,7 +174,7 @@ export class MemberContext {
     const { admin } = this;
     if (admin === this.#admin) return;
     this.#admin = admin;
-    // Not from within the state machine, which an exception would stop.
+    // The listeners are called later, because an exception inside the state machine would stop it.
     for (const listener of this.adminListeners) void Promise.resolve(admin).then(listener);
   }
 
@@ -174,7 +183,7 @@ export class MemberContext {
   }
 }
 
-/** The error of a call to a member that has no replica yet. */
+/** Returns the error for a call to a member whose replica has not started yet. */
 export function unstarted(): RaftError {
   return new RaftError(
     "unavailable",

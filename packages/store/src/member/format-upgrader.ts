@@ -5,26 +5,45 @@ import type { StoreMachine } from "../machine/machine.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 
-/** How long to wait before asking the members again, unless something happens, in milliseconds. */
+/**
+ * How long to wait before asking the members again, in milliseconds. An event in the group ends the
+ * wait early.
+ */
 const surveyMs = 500;
 
 /**
- * Takes the group to the newest format that all its members understand, and sets the limits of its history.
- * Members are asked each time, since one may have gone back to an older version. All of them ask, so that
- * each can say whom the group waits for, but only the leader proposes. See docs/internals/upgrades.md.
+ * Upgrades the group to the newest format that all its members understand, and sets the limits of
+ * the history. See docs/internals/upgrades.md.
+ *
+ * The members are asked anew for each attempt, since one may have gone back to an older version.
+ * Every member asks, so that each can report whom the group waits for, but only the leader
+ * proposes.
+ *
+ * The class is either idle or working. `observe` starts the work, which lasts while the group's
+ * format is older than `formatMax`, or while this member leads and has not yet checked the limits
+ * in its term.
  */
 export class FormatUpgrader {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #options: CompleteMemberOptions;
   #waitsFor: FormatStatus["waitsFor"] = [];
-  /** The term in which this member, as the leader, has made sure of the limits. */
+  /**
+   * The term in which this member, as the leader, has checked the limits of the history and set
+   * them if necessary.
+   */
   #limitedIn: Term = none;
   #isWorking = false;
   #hasWarned = false;
-  /** Counts what happens in the group. */
+  /**
+   * Counts the calls of `observe`, so that an attempt can tell whether the group changed while it
+   * ran.
+   */
   #eventCount = 0;
-  /** How long to wait for an answer. Short at first: one is lost while its sender has yet to connect back. */
+  /**
+   * How long to wait for an answer, in milliseconds. The time is short at first, because an answer
+   * is lost if its sender has not yet connected back to this member.
+   */
   #answerMs = surveyMs;
 
   constructor(group: Group, machine: StoreMachine, options: CompleteMemberOptions) {
@@ -37,7 +56,10 @@ export class FormatUpgrader {
     return this.#isBehind ? this.#waitsFor : [];
   }
 
-  /** Why a call has waited in vain for format 2, if a member is the reason. */
+  /**
+   * Returns the error for a call that has waited in vain for format 2, if a particular member holds
+   * the group back. Otherwise returns undefined.
+   */
   refusal(): RaftError | undefined {
     if (this.#machine.format > 1 || this.#group.isRejoining) return undefined;
     const { formatMax } = this.#options;
@@ -55,7 +77,11 @@ export class FormatUpgrader {
     return new RaftError("unavailable", reason);
   }
 
-  /** What a call fails with whose wait has ended with `error`. The first refusal is also a warning. */
+  /**
+   * Returns the error for a call whose wait has ended with `error`. A plain `unavailable` is
+   * replaced by its cause, if that is a member which holds back the format, or a full disk. The
+   * first refusal because of the format is also given as a warning.
+   */
   explained(error: RaftError): RaftError {
     if (error.code !== "unavailable") return error;
     const refusal = this.refusal();
@@ -86,7 +112,7 @@ export class FormatUpgrader {
 
   async #work(): Promise<void> {
     this.#isWorking = true;
-    // Not from within the event of the replica.
+    // Yield first, so that the work does not run inside an event of the replica.
     await Promise.resolve();
     while (this.#group.end === undefined && (this.#isBehind || this.#owesLimits)) {
       const eventCount = this.#eventCount;
@@ -96,11 +122,12 @@ export class FormatUpgrader {
     this.#isWorking = false;
   }
 
-  /** Returns whether the group now uses a newer format. */
+  /** Makes one attempt to upgrade, and returns whether the group now uses a newer format. */
   async #upgrade(): Promise<boolean> {
     const group = this.#group;
     const { ledTerm } = group;
-    // The log may have more members, or keys, than were applied so far.
+    // The leader catches up first, because the log may have more members or keys than it has
+    // applied.
     if (ledTerm !== none) await group.catchUp();
     if (!this.#isBehind) return true;
     const { isBlank } = this.#machine;
@@ -125,7 +152,10 @@ export class FormatUpgrader {
     return true;
   }
 
-  /** The newest format that `member` agrees to; 0 if it does not say, and undefined if it need not. */
+  /**
+   * Asks a member for the newest format that it agrees to. Returns 0 if the member does not answer,
+   * and undefined if the group need not wait for its answer.
+   */
   async #newestOf({ id, incarnation }: MemberView, isBlank: boolean): Promise<number | undefined> {
     if (!this.#group.isLinkedTo(id)) return undefined;
     const answerMs = Math.min(this.#answerMs, this.#group.timeoutMs);
@@ -133,7 +163,8 @@ export class FormatUpgrader {
     if (!(answer instanceof RaftError)) return answer[0] ?? 0;
     if (answer.code === "unknown_message") return 1;
     if (answer.code === "deadline_exceeded") this.#answerMs = 2 * answerMs;
-    // A new group must work with a bare majority, and whoever is absent has no keys that it could lose.
+    // A new group must work with a bare majority, and an absent member has no keys yet that it
+    // could lose.
     const isAbsent = answer.code === "unavailable";
     return isAbsent && (isBlank || incarnation === undefined) ? undefined : 0;
   }

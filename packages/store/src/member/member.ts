@@ -14,8 +14,11 @@ import { completeOptions, type StoreMemberOptions } from "./options.ts";
 const contexts = new WeakMap<object, MemberContext>();
 
 /**
- * The store of a member of its group. Start one replica with its `stateMachine` and its `companion`. Its own
- * calls are not subject to access control, since its process has all the data anyway: others get `as`.
+ * The store in a process that is a member of its group. Start exactly one replica with this
+ * object's `stateMachine` and `companion`.
+ *
+ * Calls on this object are not subject to access control, since its process has all the data
+ * anyway. Give other callers the result of `as`.
  */
 export class StoreMember extends StoreCalls {
   static {
@@ -23,12 +26,15 @@ export class StoreMember extends StoreCalls {
   }
 
   readonly machine: StoreMachine;
-  /** The same, with sessions. */
+  /**
+   * The state machine to start the replica with: `machine`, wrapped so that a repeated command
+   * takes effect once.
+   */
   readonly stateMachine: StateMachine<KvQuery, KvAnswer>;
   readonly companion: Companion<KvQuery, KvAnswer>;
   readonly #context: MemberContext;
 
-  /** Throws `invalid_options`. */
+  /** Throws `invalid_options` if an option is wrong. */
   constructor(options: StoreMemberOptions) {
     const context = new MemberContext(completeOptions(options));
     super(context, undefined);
@@ -39,27 +45,33 @@ export class StoreMember extends StoreCalls {
     this.companion = context.companion;
   }
 
-  /** The revision that has been applied here. */
+  /** The revision up to which this member has applied the log. */
   get revision(): Revision {
     return this.#context.watches.revision;
   }
 
-  /** Users, roles, alarms and notes, as they have been applied here. */
+  /** The users, roles, alarms and notes, as far as this member has applied them. */
   get admin(): Admin {
     return this.#context.admin;
   }
 
-  /** The size of the keys, the leases and the history here, in bytes. */
+  /** The size of this member's keys, leases and history, in bytes. */
   get sizeBytes(): number {
     return this.#context.sizeBytes;
   }
 
-  /** The store for `caller`. It costs nothing to make one for each call. */
+  /**
+   * Returns the store with the permissions of `caller`. The result is cheap enough to create for
+   * each call.
+   */
   as(caller: Caller): GuardedStore {
     return new StoreCalls(this.#context, caller);
   }
 
-  /** The whole state at one moment. Holding it keeps its memory from being freed. */
+  /**
+   * Resolves with a view of the whole state at one moment. As long as the view is referenced, its
+   * memory cannot be freed.
+   */
   async view(options: StoreReadOptions = {}): Promise<View> {
     return this.#context.running.views.fresh(options);
   }
@@ -84,14 +96,20 @@ export class StoreMember extends StoreCalls {
   }
 }
 
-/** The leases of `member`, for a clock that skips time. Undefined until its replica has started. */
+/**
+ * Returns the object with which a clock that skips time keeps the leases of `member` alive.
+ * Undefined until the member's replica has started.
+ */
 export function skippedRenewalsOf(member: StoreMember): SkippedRenewals | undefined {
   return contexts.get(member)?.parts?.skippedRenewals;
 }
 
 /**
- * Undefined, unless `store` is joining anew, or its group is restored and not bumped yet. Its own calls wait
- * for that by themselves; whoever reads or proposes through its replica awaits this first.
+ * Returns a promise to wait for if `store` is rejoining, or if its group is restored and not yet
+ * bumped. Otherwise returns undefined.
+ *
+ * The store's own calls wait by themselves. Code that reads or proposes directly through the
+ * store's replica must await this promise first.
  */
 export function untilBumped(store: object, options: CallOptions): Promise<void> | undefined {
   const parts = contexts.get(store)?.parts;

@@ -5,46 +5,59 @@ import type { Uptime } from "../leases/clocks.ts";
 import { type HistoryLimits, storeFormat } from "../model/limits.ts";
 import { checkWhole } from "../model/rules.ts";
 
-/** Sizes that change no outcome. Tests make them small, so that little data gets everywhere. */
+/**
+ * Sizes that affect performance but no outcome. Tests make them small, so that a little data
+ * reaches every code path.
+ */
 export interface StoreTuning {
-  /** How much work is done before other events get their turn, in about microseconds. */
+  /** How much work is done before other events get their turn, roughly in microseconds. */
   readonly sliceEffort: number;
-  /** How many changes wait for the reader of a watch. */
+  /** How many changes may be queued for the reader of a watch. */
   readonly watchQueueCountMax: number;
   /** How many keys are in a page of a scan. */
   readonly pageCountMax: number;
-  /** Up to how many bytes writes share an entry. */
+  /** The maximum size of the writes that share one entry, in bytes. */
   readonly batchBytesMax: number;
 }
 
 /** Options of a member of a store. */
 export interface StoreMemberOptions {
   readonly clock: Clock;
-  /** Without it, the time in which the whole group is down counts only for leases that nobody holds. */
+  /**
+   * The uptime of this machine. Without it, the time during which the whole group is down counts
+   * only for leases that nobody holds.
+   */
   readonly uptime?: Uptime | undefined;
   /**
-   * The newest format that this member agrees to begin using. An older one keeps the way back to the
-   * previous version open. It has no effect once the group uses a newer one.
+   * The newest format that this member agrees to start using. An older format keeps the way back to
+   * the previous version open. The option has no effect once the group uses a newer format.
    *
-   * @default the newest that it understands
+   * @default the newest format that this version understands
    */
   readonly formatMax?: number | undefined;
   /**
-   * How much history the group keeps. This member sets it whenever it becomes the leader.
+   * How much history the group keeps. This member sets these limits whenever it becomes the leader.
    *
-   * @default 100,000 changes and 16 MiB; less if the first leader has little memory, or a small reserve
+   * @default 100,000 changes and 16 MiB; less if the first leader has little memory, or a small
+   * disk reserve
    */
   readonly history?: { readonly [Name in keyof HistoryLimits]?: number | undefined } | undefined;
   /** The default timeout of a call, in milliseconds. @default 5000 */
   readonly callTimeoutMs?: number | undefined;
-  /** Others stay for its work when they close. A server has none. */
+  /**
+   * The application that uses this member. Other members that close stay until its work has ended.
+   * A server has no application.
+   */
   readonly application?: Application | undefined;
-  /** Told of a member that holds back a format or a bump, and of leaving though needed. Must not throw. */
+  /**
+   * Receives a warning when a member holds back a format or a bump, and when this member leaves
+   * although others still need it. Must not throw.
+   */
   readonly warn?: ((error: RaftError) => void) | undefined;
   readonly tuning?: Partial<StoreTuning> | undefined;
 }
 
-/** The same with their defaults. */
+/** The options of a store member, with their defaults filled in. */
 export interface CompleteMemberOptions extends StoreTuning {
   readonly clock: Clock;
   readonly uptime: Uptime | undefined;

@@ -83,7 +83,7 @@ export class MemberParts {
     this.#observe();
   }
 
-  /** Answers a question of a member. */
+  /** Answers a question from a member of the group. */
   async answer(request: Uint8Array): Promise<Uint8Array> {
     const question = decodeQuestion(request);
     if (question.kind === "clocks") return encodeNumbers(this.#clocks.own());
@@ -94,21 +94,27 @@ export class MemberParts {
     );
   }
 
-  /** The replica is closed, and another will follow. */
+  /** Call this when the replica has been closed and another one will replace it. */
   onReplacing(): void {
     this.group.isRejoining = true;
     this.renewals.onLeaderChanged();
     this.#observe();
   }
 
-  /** That has caught up. If it is in another group, `foreignRevision` is the last one of the former. */
+  /**
+   * Call this when the new replica has caught up. If it is in a different group, `foreignRevision`
+   * is the last revision that this member saw in the former group.
+   */
   onReplaced(foreignRevision: Revision | undefined): void {
     this.group.isRejoining = false;
     if (foreignRevision !== undefined) this.bumper.onOtherOrigin(foreignRevision);
     this.#observe();
   }
 
-  /** The replica has ended. Returns the error that calls get from now on. */
+  /**
+   * Stops all parts after the replica has ended. Returns the error with which calls fail from now
+   * on.
+   */
   stop(): RaftError {
     const { state, failure } = this.group.replica.status();
     const reason =

@@ -20,7 +20,7 @@ import type { Idempotency } from "../model/raw-store.ts";
 import { SessionClock } from "./session-clock.ts";
 import type { Views } from "./views.ts";
 
-/** How many commands of the session may be on their way: half of what it can tell apart. */
+/** How many commands of the session may be in flight: half as many as a session can tell apart. */
 const flyingCountMax = 512;
 /** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
 const onceTtlMs = 24 * 60 * 60 * 1000;
@@ -33,7 +33,7 @@ export class OnceProposer {
   readonly #replica: Proposer;
   readonly #clock: SessionClock;
   readonly #attempts: Attempts;
-  /** Those that wait for the session to open, or for room in it. */
+  /** The calls that wait for the session to open, or for room among its commands in flight. */
   readonly #waiters = new Waiters();
   #session: Session | undefined;
   #isOpening = false;
@@ -46,7 +46,10 @@ export class OnceProposer {
     this.#attempts = new Attempts({ replica: this.#replica, clock: this.#clock, retryMs });
   }
 
-  /** Proposes `command` in this member's session, again and again until there is an answer. */
+  /**
+   * Proposes `command` in this member's own session, and repeats it until there is an answer or the
+   * deadline has passed.
+   */
   async inSession(command: Uint8Array, deadline: CallDeadline): Promise<AppliedOnce> {
     if (this.#group.end !== undefined) throw this.#group.end;
     let hasPlace = false;
@@ -66,7 +69,10 @@ export class OnceProposer {
     }
   }
 
-  /** Proposes `command` under a name by which the caller can repeat it. */
+  /**
+   * Proposes `command` under an idempotency key or a number in the caller's session, with which the
+   * caller can repeat it.
+   */
   async named(
     command: Uint8Array,
     name: Idempotency,
@@ -80,7 +86,8 @@ export class OnceProposer {
     );
     const { signal, timeoutMs } = deadline.leftToWrite();
     const endMs = this.#clock.now() + timeoutMs;
-    // Whoever has a session of their own repeats its commands too, perhaps at another member.
+    // A caller with a session of its own also repeats its commands itself, perhaps at another
+    // member.
     const { index, result } =
       name.kind === "once"
         ? (await this.#attempts.make(() => bytes, { deadline: endMs, signal })).applied
@@ -127,7 +134,10 @@ export class OnceProposer {
   }
 }
 
-/** An instance may change its group between two attempts at a write, so each must suit the one it is in. */
+/**
+ * Wraps the replica so that every attempt at a write is checked first. An instance may change its
+ * group between two attempts, and each attempt must suit the group in which it is made.
+ */
 function guarded(group: Group, views: Views): Proposer {
   const { replica } = group;
   const life = lifeOf(replica);
@@ -142,7 +152,10 @@ function guarded(group: Group, views: Views): Proposer {
   return withLife(proposer, life);
 }
 
-/** No attempt may precede the bump of a group, or have a format that the group does not use. */
+/**
+ * Returns why `attempt` must not be proposed, or undefined if it may be. No attempt may precede the
+ * group's bump, or have a format that the group does not use.
+ */
 function refusalOf(attempt: Uint8Array, views: Views): RaftError | undefined {
   if (!views.isOpen) return new RaftError("unavailable", "this instance is joining its group anew");
   if (views.uses(storeFormat)) return undefined;

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "@quorate/runtime";
 
 /**
- * The clock of a member's session. Once the replica has ended, every timer is due at once: a write that
- * waits to be repeated learns of the end, and nothing outlasts the member.
+ * The clock of a member's session. After `stop`, every timer fires at once. So a write that waits
+ * to be repeated learns that the replica has ended, and no timer outlasts the member.
  */
 export class SessionClock implements Clock {
   readonly #clock: Clock;

@@ -12,7 +12,10 @@ import { compactedError, type View } from "../state/view.ts";
 import type { Bumper } from "./bumper.ts";
 import type { FormatUpgrader } from "./format-upgrader.ts";
 
-/** Hands out views of the state that are fresh enough. Reading one holds up nobody, however long it takes. */
+/**
+ * Provides views of the state that are fresh enough for a read. Reading a view blocks nobody,
+ * however long it takes.
+ */
 export class Views {
   readonly #group: Group;
   readonly #machine: StoreMachine;
@@ -35,7 +38,7 @@ export class Views {
     this.#checkpoints = checkpoints;
   }
 
-  /** Whether the group has revisions, and they are not about to be bumped. */
+  /** Whether the store serves calls: the group's format has revisions, and no bump is due. */
   get isOpen(): boolean {
     return this.#machine.format > 1 && !this.#bumper.isDue;
   }
@@ -45,7 +48,10 @@ export class Views {
     return format <= 2 || format <= this.#machine.format;
   }
 
-  /** Why not. A member of an older version would stop at such a command. */
+  /**
+   * Returns the error for a command of `format` if the group does not use that format yet. A member
+   * of an older version would stop at such a command.
+   */
   refusalOf(format: number): RaftError | undefined {
     if (this.uses(format)) return undefined;
     return new RaftError(
@@ -55,7 +61,7 @@ export class Views {
     );
   }
 
-  /** Where the store went on after its last restore, if it had one. */
+  /** The revision at which the store continued after its last restore, if it had one. */
   get restoredRevision(): Revision | undefined {
     return restoreOf(this.#machine.admin)?.revision;
   }
@@ -65,7 +71,10 @@ export class Views {
     return lifeOf(this.#group.replica)?.originCount ?? 1;
   }
 
-  /** A view for a read with `options`, if there is one without waiting. Throws if they are invalid. */
+  /**
+   * Returns a view for a read with `options` if one is available without waiting. Throws if the
+   * options are invalid.
+   */
   atHand(options: StoreReadOptions): View | undefined {
     const refusal = checkCallOptions(options);
     if (refusal !== undefined) throw refusal;
@@ -75,7 +84,7 @@ export class Views {
     return view && checkKept(view, atLeast);
   }
 
-  /** A view for a read with `options`. */
+  /** Resolves with a view that is fresh enough for a read with `options`. */
   async fresh(options: StoreReadOptions): Promise<View> {
     const view = this.atHand(options);
     if (view !== undefined) return view;
@@ -88,7 +97,7 @@ export class Views {
     return checkKept(await this.reach(atLeast, deadline), atLeast);
   }
 
-  /** A view that has revisions, and at least `revision`. */
+  /** Waits until the store is open and has reached `revision`, and resolves with a view of it. */
   async reach(revision: Revision, deadline: CallDeadline): Promise<View> {
     if (this.#group.end !== undefined) throw this.#group.end;
     const what =
@@ -103,7 +112,10 @@ export class Views {
     }
   }
 
-  /** Resolves once the state has revisions. A write does not wait for that if it would be refused then. */
+  /**
+   * Resolves once the store is open. Rejects at once if the store is not open and this member's
+   * disk is full, because the write would be refused anyway.
+   */
   async untilWritable(deadline: CallDeadline): Promise<void> {
     const refusal = this.isOpen ? undefined : this.#group.diskRefusal();
     if (refusal !== undefined) throw refusal;
@@ -115,13 +127,16 @@ export class Views {
     return this.#machine.appliedIndex >= index;
   }
 
-  /** Waits until it has been, but gives up at half the time that is left, and without an error. */
+  /**
+   * Waits until this member has applied the entry at `index`. Gives up without an error after half
+   * of the remaining time.
+   */
   async untilApplied(index: LogIndex, { left }: CallDeadline): Promise<void> {
     const options = { signal: left.signal, timeoutMs: left.timeoutMs / 2, atLeast: index };
     await this.#group.catchUp({ ...options, consistency: "local" }).catch(expected);
   }
 
-  /** The deadline of a call with `options`. */
+  /** Returns the deadline of a call with `options`. */
   deadlineOf(options: StoreReadOptions): CallDeadline {
     return new CallDeadline(this.#group.clock, options, this.#group.timeoutMs);
   }
@@ -141,7 +156,10 @@ export class Views {
   }
 }
 
-/** Returns `view`, unless `revision` is that of a write which a restore has undone. */
+/**
+ * Returns `view`. Throws a `CompactedError` if `revision` belongs to a write that a restore has
+ * undone.
+ */
 function checkKept(view: View, revision: Revision): View {
   const restore = revision === 0 ? undefined : restoreOf(view.admin);
   const isLost = restore && revision > restore.keptRevision && revision < restore.revision;

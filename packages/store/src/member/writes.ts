@@ -10,32 +10,41 @@ import type { CompleteMemberOptions } from "./options.ts";
 import type { OnceProposer } from "./proposer.ts";
 import type { Views } from "./views.ts";
 
-/** A step that was applied. One without an operation has the result of an empty transaction. */
+/**
+ * The result of a step that was applied. A step without an operation has the result of an empty
+ * transaction.
+ */
 export type Written<Result = OperationResult> = RawWritten & { readonly result: Result };
 
 type AnyWritten = Written<OperationResult | Incremented>;
 
-/** Who waits for a step, and where that ends in its command. */
+/**
+ * A caller that waits for a step. `end` is the offset in the batch's command at which that step
+ * ends.
+ */
 interface Waiter {
   readonly end: number;
   resolve(written: AnyWritten): void;
   reject(error: unknown): void;
 }
 
-/** Steps that share an entry, and with it their fate. */
+/** The steps that share one entry. If the entry cannot be committed, they all fail. */
 interface Batch {
   readonly options: RawWriteOptions;
   readonly timeoutMs: number;
   readonly deadline: CallDeadline;
-  /** The oldest format that has all its steps. */
+  /** The oldest format that can express all steps of the batch. */
   format: number;
-  /** A leader without memory refuses the entry if this is so. */
+  /**
+   * Whether the steps may make the state grow. A leader that is out of memory refuses such an
+   * entry.
+   */
   readonly mayGrow: boolean;
-  /** Whether its steps are those of clients, whose calls have no order among them. */
+  /** Whether the steps come from clients, whose calls have no order among one another. */
   readonly isOfClients: boolean;
   /** Whether a step may have a large result, so that the command may end early. */
   mayEndEarly: boolean;
-  /** Whether its callers are answered only once this member has applied it too. */
+  /** Whether the callers are answered only once this member has applied the entry too. */
   isAwaitedHere: boolean;
   readonly callers: Waiter[];
 }
@@ -45,12 +54,14 @@ const batchCountMax = 256;
 const nothing: OperationResult = { kind: "transaction", succeeded: true, results: [] };
 
 /**
- * The writes of one member. Those that are made together share an entry, which pays for their session. None
- * waits for company: a batch leaves as soon as the code that is running has finished.
+ * Batches the writes of one member. Writes that are made together share an entry, and with it the
+ * cost of their session. No write waits for others to arrive: a batch is sent as soon as the code
+ * that is running has finished.
  *
- * The result of an entry has to fit into a frame. From format 3 on, a command ends early once its result is
- * large, and the remaining steps are proposed again, each by itself. Later writes may overtake them, so only
- * those of clients take that risk: the others have an entry to themselves if their result may be large.
+ * The result of an entry has to fit into a frame. From format 3 on, a command therefore ends early
+ * once its result is large, and each remaining step is proposed again by itself. Later writes may
+ * overtake those steps, so only the writes of clients take that risk. Any other write gets an entry
+ * to itself if its result may be large.
  */
 export class Writes {
   readonly #views: Views;
@@ -89,7 +100,10 @@ export class Writes {
     });
   }
 
-  /** Adds `step` to the open batch, if it fits. Its deadline may move by a hundredth. */
+  /**
+   * Adds `step` to the open batch if it fits, and returns that batch. The step takes the batch's
+   * deadline, whose timeout may differ from its own by one percent.
+   */
   #join(step: Step, options: RawWriteOptions): Batch | undefined {
     const batch = this.#batch;
     const { timeoutMs = this.#options.callTimeoutMs, signal } = options;
@@ -130,7 +144,7 @@ export class Writes {
     this.#batch = undefined;
     const command = this.#writer.take();
     if (batch.mayEndEarly && batch.callers.length > 1) batch.format = Math.max(batch.format, 3);
-    // Its first step may have begun it in an older format.
+    // The first step may have begun the command in an older format than later steps need.
     command[0] = batch.format;
     this.#dispatch(command, batch);
   }
@@ -171,7 +185,11 @@ export class Writes {
     });
   }
 
-  /** A session of the caller's own does not follow this member into another group. */
+  /**
+   * Waits until the store takes writes. Rejects with `session_expired` if the write belongs to the
+   * caller's own session and this member has changed groups meanwhile, because a session is valid
+   * in one group only.
+   */
   async #untilWritable({ deadline, options }: Batch): Promise<void> {
     const { originCount } = this.#views;
     await this.#views.untilWritable(deadline);
@@ -179,7 +197,10 @@ export class Writes {
     throw new RaftError("session_expired", "the session is one of another group: open another");
   }
 
-  /** This member may only be behind, as it is after each start until a snapshot has the upgrade. */
+  /**
+   * Throws if the group does not use the batch's format. The member catches up first, because it
+   * may merely be behind, as it is after every start until a snapshot includes the upgrade.
+   */
   async #checkFormat({ format, deadline }: Batch): Promise<void> {
     await this.#views.fresh(deadline.left);
     const refusal = this.#views.refusalOf(format);
@@ -187,7 +208,10 @@ export class Writes {
   }
 }
 
-/** The most keys that the result may have; infinitely many if it may have a value, which can be large. */
+/**
+ * Returns the maximum number of keys in the result of `step`, or `Infinity` if the result may
+ * contain a value, which can be large.
+ */
 function returnedKeysOf(step: Step | Operation): number {
   switch (step.kind) {
     case "write":

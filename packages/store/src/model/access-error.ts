@@ -1,6 +1,9 @@
 import { type ErrorCode, RaftError, recognizeCopies } from "@quorate/core";
 
-/** Why the rules can refuse a call, or a change of them. Results have the places in this list. */
+/**
+ * The reasons for which the access rules can refuse a call, or a change of the rules. Encoded
+ * results refer to a reason by its position in this list.
+ */
 export const accessErrorCodes = [
   "anonymous",
   "stale-login",
@@ -16,7 +19,7 @@ export const accessErrorCodes = [
   "root-needed",
 ] as const;
 
-/** One of them. */
+/** A reason for which the access rules refuse a call, or a change of the rules. */
 export type AccessErrorCode = (typeof accessErrorCodes)[number];
 
 const meanings: Record<AccessErrorCode, readonly [ErrorCode, string]> = {

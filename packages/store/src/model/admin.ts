@@ -4,33 +4,44 @@ import type { KeyRange } from "./keys.ts";
 /** The name of the user who must exist while access is controlled, and of the role that may do anything. */
 export const root: ByteString = "root";
 
-/** What a permission can allow. Commands and snapshots have the places in this list, and in the next. */
+/**
+ * What a permission can allow. Commands and snapshots refer to a right by its position in this
+ * list.
+ */
 export const rights = ["read", "write", "both"] as const;
-/** What an alarm can be about. */
+/**
+ * What an alarm can be about. Commands and snapshots refer to a kind by its position in this list.
+ */
 export const alarmKinds = ["no-space", "corrupt"] as const;
 
-/** What the users of a role may do with some keys. */
+/** What the users of a role may do with a range of keys. */
 export interface Permission extends KeyRange {
   readonly may: (typeof rights)[number];
 }
 
 /** Somebody who can log in. */
 export interface User {
-  /** The store does not look into it. Undefined for a user who can never have a password. */
+  /**
+   * The hash of the user's password, which the store does not interpret. Undefined for a user who
+   * can never have a password.
+   */
   readonly passwordHash: ByteString | undefined;
-  /** In order. Of these, only `root` need not be defined. */
+  /** The user's roles, in sorted order. Each of them must be defined, except for `root`. */
   readonly roles: readonly ByteString[];
   /** The revision of the rules at which the user was added, or last got a password. */
   readonly revision: number;
 }
 
-/** Who may do what. */
+/** The users and roles of a store, which determine who may do what. */
 export interface AccessRules {
-  /** Unless this is so, everybody may do anything. */
+  /** Whether access control is enabled. While it is not, everybody may do anything. */
   readonly isEnabled: boolean;
-  /** Begins at 1, and counts the changes, except for `enable`. */
+  /** The revision of the rules. It begins at 1, and grows with every change except `enable`. */
   readonly revision: number;
-  /** Signs tokens that all members accept; empty while access is not controlled, and after an import. */
+  /**
+   * The secret that signs the tokens which all members accept. It is empty while access control is
+   * disabled, and after an import.
+   */
   readonly secret: ByteString;
   readonly users: ReadonlyMap<ByteString, User>;
   /** The permissions of each role, in the order of their first keys. */
@@ -38,21 +49,25 @@ export interface AccessRules {
 }
 
 /**
- * Trouble that lasts until somebody clears it. With `no-space`, the store refuses all that may grow it; with
- * `corrupt`, all that a caller wants to change about keys, leases and the history.
+ * A problem that stays recorded until somebody clears it. With `no-space`, the store refuses
+ * everything that may make it grow. With `corrupt`, it refuses every change that a caller makes to
+ * keys, leases and the history.
  */
 export interface Alarm {
   readonly kind: (typeof alarmKinds)[number];
-  /** Whom it is about. */
+  /** The member that the alarm is about. */
   readonly member: ByteString;
 }
 
-/** What a store holds besides keys and leases. It has no history, and takes no revisions. Never changes. */
+/**
+ * What a store holds besides keys and leases. This data has no history, and changing it takes no
+ * revision. The object is immutable.
+ */
 export interface Admin {
   readonly access: AccessRules;
-  /** Oldest first. */
+  /** The alarms that are raised, oldest first. */
   readonly alarms: readonly Alarm[];
-  /** What the members tell one another for good, such as their names. */
+  /** Facts that the members record permanently for one another, such as their names. */
   readonly notes: ReadonlyMap<ByteString, ByteString>;
 }
 
@@ -63,7 +78,10 @@ export const blankAdmin: Admin = {
   notes: new Map(),
 };
 
-/** A change of the rules. The comments name the codes with which it can be refused. */
+/**
+ * A change of the access rules. The comment on each kind names the codes with which it can be
+ * refused.
+ */
 export type AccessChange =
   /** `no-root-user`, `no-root-role`. Does nothing if access is controlled already. */
   | { readonly kind: "enable"; readonly secret: ByteString }
@@ -87,7 +105,10 @@ export type AccessChange =
   /** `role-not-found`, `permission-not-granted`: only the very same range counts. */
   | { readonly kind: "forbid"; readonly role: ByteString; readonly range: KeyRange };
 
-/** A change of an `Admin`. One that would take it beyond its limits fails with `too_large`. */
+/**
+ * A change of the users, roles, alarms or notes. A change that would exceed their limits fails with
+ * `too_large`.
+ */
 export type AdminChange =
   | AccessChange
   | { readonly kind: "raise" | "clear"; readonly alarm: Alarm }
@@ -101,14 +122,19 @@ export type AdminChange =
       readonly ifAbsent?: boolean;
     };
 
-/** On whose behalf a call is made. Whoever says so has made sure of it. */
+/**
+ * The user on whose behalf a call is made. The store trusts this value, so the code that passes it
+ * must have authenticated the user.
+ */
 export interface Caller {
-  /** Empty for somebody who has not logged in. */
+  /** The name of the user, or an empty string for a caller who has not logged in. */
   readonly user: ByteString;
   /**
-   * The revision of the rules against which the password was checked: once the user has a newer one, or is
-   * deleted, calls fail with `stale-login`. 0 if the proof does not depend on a password. Without a user,
-   * more than 0 stands for a login that has lapsed.
+   * The revision of the rules against which the password was checked. Once the user has a newer
+   * password or is deleted, calls fail with `stale-login`.
+   *
+   * The value is 0 if the authentication does not depend on a password. With an empty `user`, a
+   * value above 0 stands for a login that has lapsed.
    */
   readonly since: number;
 }

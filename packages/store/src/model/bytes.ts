@@ -4,7 +4,10 @@
  */
 export type ByteString = string;
 
-/** The bytes of a value, in either form. An array from the store may be shared: never change it. */
+/**
+ * The bytes of a value, as a `ByteString` or an array. An array from the store may be shared, so
+ * never change it.
+ */
 export type Bytes = ByteString | Uint8Array;
 
 /** The longest value that is handed out as a string: up to here, an array would take as much of the heap. */

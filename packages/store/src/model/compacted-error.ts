@@ -9,7 +9,10 @@ export class CompactedError extends RaftError {
 
   /** The oldest revision that can be read or watched. */
   readonly compactedRevision: Revision;
-  /** Whether the store was restored, recovered or replaced since that revision: writes may be undone. */
+  /**
+   * Whether the store was restored, recovered or replaced since the revision that was asked for. If
+   * so, writes may have been undone.
+   */
   readonly wasRestored: boolean;
 
   constructor(compactedRevision: Revision, wasRestored = false) {

@@ -4,21 +4,31 @@ import type { LeaseId } from "./keys.ts";
 /** Adds to the integer that a key holds in decimal digits. A key that does not exist counts as 0. */
 export interface Increment {
   readonly key: ByteString;
-  /** Any safe integer. */
+  /** The amount to add, which may be any safe integer. */
   readonly by: number;
-  /** Nothing changes if the sum would be greater. @default the greatest safe integer */
+  /**
+   * The upper limit of the sum. If the sum would be greater, nothing changes.
+   *
+   * @default the greatest safe integer
+   */
   readonly max?: number | undefined;
-  /** Gives the key a lease that nobody holds, unless it has one. */
+  /**
+   * Attaches the key to a new lease with this time to live, which nobody holds. Ignored if the key
+   * already has a lease.
+   */
   readonly ttlMs?: number | undefined;
 }
 
 /** What an increment did. */
 export interface Incremented {
-  /** False if the key holds no integer, or the sum would be above `max` or no safe integer. */
+  /**
+   * Whether the key was changed. False if the key holds no integer, or if the sum would exceed
+   * `max` or not be a safe integer.
+   */
   readonly succeeded: boolean;
-  /** What the key holds now; undefined if that is no integer. */
+  /** The integer that the key holds now, or undefined if it holds something else. */
   readonly value: number | undefined;
-  /** The lease of the key, and whether this increment has granted it. */
+  /** The lease of the key. `isNewLease` says whether this increment has granted it. */
   readonly lease: LeaseId;
   readonly isNewLease: boolean;
 }

@@ -1,34 +1,45 @@
 import type { LogIndex } from "@quorate/core";
 import type { Bytes, ByteString } from "./bytes.ts";
 
-/** Counts the changes of a store. An empty one is at 1, and a transaction that changes anything adds 1. */
+/**
+ * A number that counts the changes of a store. An empty store is at revision 1, and every
+ * transaction that changes something adds 1.
+ */
 export type Revision = number;
 
-/** Names a lease: 16 lowercase hexadecimal digits, not all of them 0. */
+/** The id of a lease: 16 lowercase hexadecimal digits, not all of them 0. */
 export type LeaseId = string;
 
 /** The lease of a key that has none. */
 export const noLease: LeaseId = "";
 
-/** A key at some revision. */
+/** A key with its value and metadata, as they were at some revision. */
 export interface KeyValue {
   readonly key: ByteString;
   readonly value: Bytes;
-  /** When the key was put for the first time, or the first time since it was deleted. */
+  /**
+   * The revision at which the key was created: its first put, or its first put since it was last
+   * deleted.
+   */
   readonly createRevision: Revision;
-  /** When it was put last. */
+  /** The revision at which the key was last put. */
   readonly modRevision: Revision;
-  /** How often it was put since `createRevision`, including that time. */
+  /**
+   * How many times the key has been put since it was created, including the put that created it.
+   */
   readonly version: number;
   readonly lease: LeaseId;
-  /** The entry of the log that put it last. */
+  /** The index of the log entry that last put the key. */
   readonly index: LogIndex;
 }
 
-/** One key, or all from `key` to before `end`, in the order of their bytes; none if `end` is not greater. */
+/**
+ * One key, or all keys from `key` up to but not including `end`, in the order of their bytes. The
+ * range is empty if `end` is not greater than `key`.
+ */
 export interface KeyRange {
   readonly key: ByteString;
-  /** @default only `key` is meant */
+  /** The first key after the range. @default the range consists of `key` alone */
   readonly end?: ByteString | undefined;
 }
 

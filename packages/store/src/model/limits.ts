@@ -1,6 +1,6 @@
 // These limits decide what a command does, so they belong to the format, and are not options.
 
-/** The longest key, in bytes. The shortest has one byte. */
+/** The maximum length of a key, in bytes. The minimum is one byte. */
 export const keyBytesMax = 1024;
 
 /** The longest value of format 1, and so of a plain put, in bytes. */
@@ -32,9 +32,12 @@ export const ttlMsMax = 9e12;
 
 /** How much history a group keeps for watches and older reads. The newest revision is always kept. */
 export interface HistoryLimits {
-  /** How many changes of keys. */
+  /** The maximum number of changes of keys in the history. */
   readonly countMax: number;
-  /** How many bytes: each change counts its key, the value that it replaced, and 256. */
+  /**
+   * The maximum size of the history, in bytes. Each change counts as its key, plus the value that
+   * it replaced, plus 256.
+   */
   readonly bytesMax: number;
 }
 

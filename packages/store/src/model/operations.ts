@@ -1,22 +1,40 @@
 import type { Bytes, ByteString } from "./bytes.ts";
 import { endOf, type KeyRange, type KeyValue, type LeaseId, type Revision } from "./keys.ts";
 
-/** A read of keys. For all its numbers, 0 is the same as leaving them out. */
+/**
+ * A request to read a range of keys. For each of its numeric fields, 0 means the same as leaving
+ * the field out.
+ */
 export interface RangeRequest extends KeyRange {
-  /** @default the current one */
+  /** The revision at which to read. @default the current revision */
   readonly revision?: Revision | undefined;
-  /** The most keys to return. */
+  /** The maximum number of keys to return. */
   readonly limit?: number | undefined;
-  /** Another limit: no key is added once the keys and values have this many bytes. */
+  /**
+   * A limit on the size of the result: no further key is added once the keys and values have this
+   * many bytes.
+   */
   readonly bytesMax?: number | undefined;
-  /** Keys that are equal in this respect stay in ascending order of their bytes. @default "key" */
+  /**
+   * The field by which the keys are sorted. Keys that are equal in this field stay in ascending
+   * order of their bytes.
+   *
+   * @default "key"
+   */
   readonly sortBy?: "key" | "version" | "createRevision" | "modRevision" | "value" | undefined;
   readonly descending?: boolean | undefined;
-  /** Returns empty values. */
+  /** Returns the keys with empty values. */
   readonly keysOnly?: boolean | undefined;
-  /** Whether to count the keys, besides returning them or instead. @default they are not counted */
+  /**
+   * Whether to count the keys in addition to returning them ("also"), or instead ("only").
+   *
+   * @default the keys are not counted
+   */
   readonly count?: "also" | "only" | undefined;
-  /** Only keys within these bounds, which are inclusive, are returned. */
+  /**
+   * Returns only keys whose `modRevision` is at least this. The other three bounds work alike, and
+   * all are inclusive.
+   */
   readonly modRevisionMin?: Revision | undefined;
   readonly modRevisionMax?: Revision | undefined;
   readonly createRevisionMin?: Revision | undefined;
@@ -28,13 +46,17 @@ export interface RangeResult {
   readonly entries: readonly KeyValue[];
   /** Whether a limit has left keys out. */
   readonly more: boolean;
-  /** All keys in the range, whatever limits and bounds leave out; undefined unless it was asked for. */
+  /**
+   * The number of all keys in the range, including those that limits and bounds leave out.
+   * Undefined unless the request asked for it.
+   */
   readonly count: number | undefined;
 }
 
 /**
- * A condition on all keys of a range. If there are none, a comparison of values is false, and the others
- * compare 0, or `noLease`. Leases compare as signed numbers of 64 bits, with `noLease` as 0.
+ * A condition on all keys of a range. If the range has no keys, a comparison of values is false,
+ * and the other targets count as 0 or `noLease`. Leases are compared as signed 64-bit numbers, with
+ * `noLease` as 0.
  */
 export type Comparison = KeyRange & { readonly is: "=" | "!=" | "<" | ">" } & (
     | { readonly target: "version" | "createRevision" | "modRevision"; readonly operand: number }
@@ -42,13 +64,16 @@ export type Comparison = KeyRange & { readonly is: "=" | "!=" | "<" | ">" } & (
     | { readonly target: "lease"; readonly operand: LeaseId }
   );
 
-/** Sets the value of a key. To keep anything of a key that does not exist fails with `key_not_found`. */
+/**
+ * Sets the value of a key. With `keepValue` or `keepLease`, the operation fails with
+ * `key_not_found` if the key does not exist.
+ */
 export interface PutOperation {
   readonly kind: "put";
   readonly key: ByteString;
-  /** Empty with `keepValue`. */
+  /** The new value, which must be empty with `keepValue`. */
   readonly value: Bytes;
-  /** @default none: the key is detached from the lease that it has */
+  /** The lease to attach the key to. @default none: the key is detached from its current lease */
   readonly lease?: LeaseId | undefined;
   readonly keepValue?: boolean | undefined;
   readonly keepLease?: boolean | undefined;
@@ -75,14 +100,17 @@ export interface TransactionOperation {
   readonly failure: readonly Operation[];
 }
 
-/** What is done to keys: as a whole, at one revision, or not at all. */
+/** An operation on keys. It takes effect as a whole in a single revision, or not at all. */
 export type Operation =
   | PutOperation
   | DeleteOperation
   | (RangeRequest & { readonly kind: "range" })
   | TransactionOperation;
 
-/** What an operation of the same kind did. `previous` has nothing unless it was asked for. */
+/**
+ * The result of an operation of the same `kind`. `previous` is empty unless the operation asked for
+ * it.
+ */
 export type OperationResult =
   | { readonly kind: "put"; readonly previous: KeyValue | undefined }
   | { readonly kind: "delete"; readonly count: number; readonly previous: readonly KeyValue[] }
@@ -90,7 +118,7 @@ export type OperationResult =
   | {
       readonly kind: "transaction";
       readonly succeeded: boolean;
-      /** One for each operation of the branch that ran. */
+      /** One result for each operation of the branch that ran. */
       readonly results: readonly OperationResult[];
     };
 

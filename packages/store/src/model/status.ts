@@ -7,11 +7,13 @@ export interface StoreStatus {
   readonly format: FormatStatus;
   readonly revision: Revision;
   readonly compactedRevision: Revision;
-  /** The revision at which the store went on after its last restore or recovery, if it had one. */
+  /**
+   * The revision at which the store continued after its last restore or recovery, if it had one.
+   */
   readonly restoredRevision?: Revision | undefined;
   readonly keyCount: number;
   readonly leaseCount: number;
-  /** The watches on this member. */
+  /** The number of watches that this member serves. */
   readonly watchCount: number;
   readonly history: HistoryLimits & { readonly count: number; readonly bytes: number };
 }

@@ -10,17 +10,23 @@ const sparePageCount = 4;
 /** The memory that a value takes besides its bytes: measured with V8, and rounded up. */
 const overhead = { string: 16, slot: 24, array: 208, arrayOutside: 304 };
 
-/** What has a value. Only `Values` changes these fields, and never the bytes that they stand for. */
+/**
+ * An object that holds a value. Only `Values` changes these fields, and it never changes the bytes
+ * that they refer to.
+ */
 export interface Holder {
-  /** The value, or the page that has it in `slot`. */
+  /** The value itself, or the page that stores the value in the slot `slot`. */
   home: Bytes | Page;
   slot: number;
 }
 
-/** Values one after another. None is ever overwritten, so a holder can be read after it was released. */
+/**
+ * A buffer that stores values one after another. No value is ever overwritten, so a holder can
+ * still be read after it was released.
+ */
 export class Page {
   readonly bytes: Uint8Array = new Uint8Array(pageBytes);
-  /** Where each slot begins, and then where the last one ends. */
+  /** The offset at which each slot begins, followed by the offset at which the last slot ends. */
   readonly bounds: number[] = [0];
   /** The holder of each slot, until it is released. */
   readonly holders: (Holder | undefined)[] = [];

@@ -5,7 +5,10 @@ import { small } from "../model/numbers.ts";
 import { Hash, type Hashed } from "./hash.ts";
 import { type Holder, lengthOf, type Page, peekAt, valueOf } from "./values.ts";
 
-/** What one change made of a key. It never changes. A delete leaves a *tombstone*, whose `version` is 0. */
+/**
+ * The immutable state of a key after one change. A delete leaves a *tombstone*, whose `version` is
+ * 0.
+ */
 export class Version implements KeyValue, Holder, Hashed, Change {
   readonly key: ByteString;
   readonly createRevision: Revision;
@@ -13,14 +16,20 @@ export class Version implements KeyValue, Holder, Hashed, Change {
   readonly version: number;
   readonly lease: LeaseId;
   readonly index: LogIndex;
-  /** Where its change is in this node's history, if that still has its revision. */
+  /**
+   * The position of this version's change in this node's history, valid while the history still has
+   * its revision.
+   */
   readonly position: number;
   readonly firstHash: number;
   readonly secondHash: number;
   home: Bytes | Page;
   slot = 0;
 
-  /** Has the very value of `fields`, until `Values` keeps it. */
+  /**
+   * The version refers to the value of `fields` without copying it, until `Values` stores the
+   * value.
+   */
   constructor(fields: KeyValue, position: number) {
     const { key, value, createRevision, modRevision, version, lease, index } = fields;
     this.key = key;
@@ -41,7 +50,10 @@ export class Version implements KeyValue, Holder, Hashed, Change {
     this.secondHash = hash.secondHash;
   }
 
-  /** With `after`, this lets the first version of a key stand for its own change, which saves an object. */
+  /**
+   * Always undefined. Together with `after`, this getter lets the first version of a key serve as
+   * its own `Change`, which saves an object.
+   */
   get before(): undefined {
     return undefined;
   }
@@ -50,22 +62,22 @@ export class Version implements KeyValue, Holder, Hashed, Change {
     return this;
   }
 
-  /** Its value, to keep. It may be a new copy each time. */
+  /** The value, in a form that the caller may keep. Each access may make a new copy. */
   get value(): Bytes {
     return valueOf(this);
   }
 
-  /** The length of its value. */
+  /** The length of the value, in bytes. */
   get valueBytes(): number {
     return lengthOf(this);
   }
 
-  /** Its value, to look at but not to keep. */
+  /** Returns the value for immediate use. The caller must not keep the result. */
   peek(): Bytes {
     return peekAt(this);
   }
 
-  /** As plain data, for callers. */
+  /** Returns this version as plain data, for callers of the store. */
   toEntry(value: Bytes = valueOf(this)): KeyValue {
     const { key, createRevision, modRevision, version, lease, index } = this;
     return { key, value, createRevision, modRevision, version, lease, index };

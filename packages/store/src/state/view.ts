@@ -15,9 +15,15 @@ import { type Change, live, type Version } from "./version.ts";
 export interface Lease {
   readonly key: LeaseId;
   readonly ttlMs: number;
-  /** Counts all grants, and so tells it from an earlier lease with the same id. */
+  /**
+   * The number of this grant among all grants, which distinguishes the lease from an earlier one
+   * with the same id.
+   */
   readonly serial: number;
-  /** Whether nobody relies on it by a clock of their own, so that the time of day may end it. */
+  /**
+   * Whether no holder times the lease with its own clock, so that the time of day may be used to
+   * end it.
+   */
   readonly isUnheld?: boolean | undefined;
   readonly checkpoint?: Checkpoint | undefined;
 }
@@ -31,13 +37,19 @@ export function newLease(
   return { key, ttlMs, serial, isUnheld, checkpoint };
 }
 
-/** How old a lease was at a moment that outlasts processes. A renewal clears it. */
+/**
+ * A record of how old a lease was at a moment that can be identified after all processes have
+ * ended. A renewal removes the checkpoint.
+ */
 export interface Checkpoint {
-  /** At least so long ago, the lease was granted or last renewed. */
+  /** The lease had gone at least this many milliseconds without a grant or a renewal. */
   readonly ageMs: number;
-  /** No majority of the voters had a later time of day. */
+  /** A time of day that no majority of the voters had passed when the checkpoint was made. */
   readonly wallMs: number;
-  /** The `Uptime` of the leader's machine; 0 and 0 if it had none. */
+  /**
+   * The boot id of the leader's machine, whose uptime was `uptimeMs`. Both are 0 if the leader had
+   * no `Uptime`.
+   */
   readonly boot: number;
   readonly uptimeMs: number;
 }
@@ -50,7 +62,7 @@ export function pourCheckpoint(
   for (const field of [ageMs, wallMs, boot, uptimeMs]) into.number(field);
 }
 
-/** The numbers of a state. */
+/** The format, counters and limits of the store's state. */
 export interface StateHead {
   readonly format: number;
   readonly revision: Revision;
@@ -62,15 +74,21 @@ export interface StateHead {
 
 type Readable<Item extends Keyed> = Pick<Tree<Item>, "get" | "walk" | "weight">;
 
-/** A state, for reading. */
+/** A read-only view of the store's state. */
 export interface View extends StateHead {
-  /** The newest version of each key, stamped with its revision. Tombstones weigh nothing. */
+  /**
+   * The newest version of each key. In the tree's summaries, a version's stamp is its revision, and
+   * a tombstone has no weight.
+   */
   readonly keys: Readable<Version>;
   /** All changes from `compactedRevision` on. */
   readonly history: QueueView<Change>;
   readonly admin: Admin;
   readonly leases: Readable<Lease>;
-  /** For each key that has a lease, the id followed by the key. */
+  /**
+   * One item for each key that has a lease. The item's key is the id of the lease followed by that
+   * key.
+   */
   readonly attachments: Readable<Keyed>;
 }
 

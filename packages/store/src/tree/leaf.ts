@@ -1,4 +1,4 @@
-/** What a tree holds. */
+/** An item of a `Tree`, which is ordered by `key`. */
 export interface Keyed {
   readonly key: string;
 }

@@ -3,7 +3,7 @@ import { assert, at } from "@quorate/core";
 const blockBits = 9;
 const blockLength = 1 << blockBits;
 
-/** The items of a queue, which are at the positions from `start` to before `end`. */
+/** The items of a queue, which are at the positions from `start` up to but not including `end`. */
 export interface QueueView<Item> {
   readonly start: number;
   readonly end: number;

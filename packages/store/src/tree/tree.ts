@@ -1,11 +1,11 @@
 import { at } from "@quorate/core";
 import { insertItem, type Keyed, type Leaf, placeFor, removeItem, setItems } from "./leaf.ts";
 
-/** What a tree knows about each of its parts, so that a walk can pass over them. */
+/** What a tree knows about each subtree, so that a walk can skip the subtree. */
 export interface Summary {
   /** The sum of the weights of the items. */
   readonly weight: number;
-  /** No item has a greater stamp. */
+  /** An upper bound on the stamps of the items. */
   readonly stamp: number;
 }
 
@@ -15,12 +15,12 @@ export interface Measure<Item> {
   stampOf(item: Item): number;
 }
 
-/** A walk over the items from `from` to before `to`. */
+/** Describes a walk over the items from `from` up to but not including `to`. */
 export interface Walk {
   readonly from: string;
   readonly to: string;
   readonly descending?: boolean | undefined;
-  /** Whether to pass over a part of the tree. `isWithin` says that all of it is in the range. */
+  /** Decides whether to skip a subtree. `isWithin` says that the whole subtree is in the range. */
   readonly skips?: (part: Summary, isWithin: boolean) => boolean;
 }
 
@@ -38,8 +38,9 @@ const widthMax = 64;
 const counting: Measure<unknown> = { weightOf: () => 1, stampOf: () => 0 };
 
 /**
- * Items in the order of their keys: a B+ tree. A copy costs nothing, since both trees copy a shared node
- * before they change it. Unlike a `Map`, it never stops to grow a table.
+ * A B+ tree, which keeps items in the order of their keys. Copying a tree takes constant time,
+ * since both trees copy a shared node before they change it. Unlike a `Map`, a tree never pauses to
+ * grow a table.
  */
 export class Tree<Item extends Keyed> {
   readonly #measure: Measure<Item>;
@@ -60,7 +61,7 @@ export class Tree<Item extends Keyed> {
     return this.#root.weight;
   }
 
-  /** Another tree with the same items. */
+  /** Returns another tree with the same items, in constant time. */
   copy(): Tree<Item> {
     const copy = new Tree(this.#measure);
     copy.#root = this.#root;
@@ -101,7 +102,10 @@ export class Tree<Item extends Keyed> {
     if (this.#root.children?.length === 1) this.#root = at(this.#root.children, 0);
   }
 
-  /** The items of a range, a few at a time. Meanwhile items may be replaced, but not added or deleted. */
+  /**
+   * Yields the items of a range, a few at a time. During the walk, items may be replaced, but not
+   * added or deleted.
+   */
   walk(walk: Walk): Iterable<readonly Item[]> {
     return walk.from < walk.to ? walkBelow(this.#root, walk, true, true) : [];
   }

@@ -30,7 +30,10 @@ export class TimeSlicer {
     return this.#effort >= this.#sliceEffort;
   }
 
-  /** Resolves with a new slice, after other events have had their turn. All who rest share that slice. */
+  /**
+   * Resolves with a new slice, after other events have had their turn. All callers that are resting
+   * share that slice.
+   */
   rest(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#resting.push(resolve) === 1) this.#clock.defer(() => void this.#resume());
@@ -48,7 +51,10 @@ export class TimeSlicer {
     if (this.#resting.length > 0) this.#clock.defer(() => void this.#resume());
   }
 
-  /** Does `work`. Returns a promise only if it yields. */
+  /**
+   * Runs `work` to its end. Returns a promise only if the work yields, and otherwise the result
+   * itself.
+   */
   run<Result>(work: Work<Result>): Result | Promise<Result> {
     const step = work.next();
     return step.done === true ? step.value : this.#continue(work);

@@ -11,12 +11,15 @@ import { Watcher, type WatcherDeps } from "./watcher.ts";
 /** How many watches a member serves. */
 const watchCountMax = 1_000_000;
 
-/** The watches of one member. A change costs by those that it concerns. */
+/**
+ * The watches of one member. The cost of a change depends on the number of watches that it
+ * concerns, not on the number of all watches.
+ */
 export class WatchHub implements WatcherDeps {
   revision: Revision = 0;
   readonly pace: TimeSlicer;
   readonly queueCountMax: number;
-  /** Keeps the process alive, until what it returns is called. */
+  /** Keeps the process alive until the function that it returns is called. */
   hold: (() => (() => void) | undefined) | undefined;
   readonly #view: () => View | undefined;
   readonly #all = new Set<Watcher>();
@@ -30,7 +33,7 @@ export class WatchHub implements WatcherDeps {
   #release: (() => void) | undefined;
   #serial = 0;
 
-  /** `view` returns the state if it is at rest. */
+  /** `view` returns the state, or undefined while the state is being changed. */
   constructor(view: () => View | undefined, slicer: TimeSlicer, queueCountMax: number) {
     this.#view = view;
     this.pace = slicer;
@@ -41,7 +44,10 @@ export class WatchHub implements WatcherDeps {
     return this.#all.size;
   }
 
-  /** Begins to watch the changes after the revision `after`. Throws `busy`. See `Watcher` for `review`. */
+  /**
+   * Opens a watch for the changes after the revision `after`. Throws `busy` if too many watches are
+   * open. See `Watcher` for `review`.
+   */
   open(request: WatchRequest, after: Revision, review?: () => void): RawWatch {
     if (this.count >= watchCountMax) {
       throw new RaftError("busy", `${this.count} watches are open: close those that are not read`);
@@ -81,7 +87,7 @@ export class WatchHub implements WatcherDeps {
     this.#release = undefined;
   }
 
-  /** Returns how many watchers the change concerns. */
+  /** Offers a change to the watchers that it concerns, and returns how many there are. */
   onChange(change: Change): number {
     if (this.count === 0) return 0;
     const watchers = this.#listening.find(change.after.key);
@@ -104,12 +110,15 @@ export class WatchHub implements WatcherDeps {
     for (const watcher of this.#all) watcher.stopListening();
   }
 
-  /** As after a snapshot, each watch looks into the history, and so finds that it is gone. */
+  /**
+   * Makes each watch continue from the history, as after a snapshot. The watch then finds that the
+   * bump has discarded the history.
+   */
   onBumping(): void {
     this.onRestoring();
   }
 
-  /** Each watch goes on from the history of the next replica, as after a snapshot. */
+  /** Makes each watch continue from the history of the next replica, as after a snapshot. */
   onReplacing(): void {
     this.onRestoring();
   }

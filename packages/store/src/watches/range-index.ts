@@ -1,10 +1,10 @@
 import { Hash } from "../state/hash.ts";
 
-/** An item that concerns the keys from `from` to before `to`. */
+/** An item that concerns the keys from `from` up to but not including `to`. */
 export interface Ranged {
   readonly from: string;
   readonly to: string;
-  /** No other item has the same. */
+  /** A number that is unique among all items. */
   readonly serial: number;
 }
 

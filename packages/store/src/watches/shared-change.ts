@@ -1,7 +1,10 @@
 import type { KeyValue } from "../model/keys.ts";
 import { type Change, previousOf, type Version } from "../state/version.ts";
 
-/** A change as watchers show it. Its values are copied out of the state once, however many want them. */
+/**
+ * A change in the form in which watchers report it. Its values are copied out of the state only
+ * once, however many watchers need them.
+ */
 export class SharedChange {
   readonly after: Version;
   readonly #change: Change;

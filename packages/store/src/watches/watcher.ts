@@ -9,14 +9,14 @@ import { SharedChange } from "./shared-change.ts";
 
 /** What a watcher needs of its member. */
 export interface WatcherDeps {
-  /** All changes up to this revision have been offered to those who listened. */
+  /** The revision up to which all changes have been offered to the watchers that were listening. */
   readonly revision: Revision;
   readonly pace: TimeSlicer;
-  /** With so many changes, a batch takes no further revision. */
+  /** A batch that has this many changes takes no further revision. */
   readonly queueCountMax: number;
   /**
-   * As soon as the state is at rest, begins to offer changes to `watcher`, and gives it a view of all earlier
-   * ones by `onListening`.
+   * Starts offering changes to `watcher` as soon as the state is not being changed, and passes a
+   * view with all earlier changes to its `onListening`.
    */
   listen(watcher: Watcher): void;
   unlisten(watcher: Watcher): void;
@@ -43,8 +43,13 @@ class Queue {
 }
 
 /**
- * One watch. While it *listens*, changes are put into its queue as they happen. When the queue is full, or a
- * snapshot arrives, it stops listening, and later finds what it has missed in the history.
+ * One watch, which is in one of three states:
+ *
+ * - Listening: changes are put into its queue as they happen. The watch stops listening when the
+ *   queue is full or a snapshot arrives.
+ * - Not listening: once the reader has emptied the queue, the watch listens again, and reads what
+ *   it has missed from the history.
+ * - Ended: the watch was closed or has failed, from either other state.
  */
 export class Watcher implements RawWatch, Ranged {
   readonly from: string;
@@ -66,7 +71,10 @@ export class Watcher implements RawWatch, Ranged {
   #wake: (() => void) | undefined;
   #end: RaftError | "closed" | undefined;
 
-  /** Reports the changes after the revision `after`. Ends with what `review` throws before any batch. */
+  /**
+   * Creates a watch for the changes after the revision `after`. `review` is called before each
+   * batch of changes, and an error that it throws ends the watch.
+   */
   constructor(
     deps: WatcherDeps,
     serial: number,
@@ -139,7 +147,10 @@ export class Watcher implements RawWatch, Ranged {
     this.wake();
   }
 
-  /** All changes after those of `view` will be offered. */
+  /**
+   * Called when the watch starts listening. All changes after those in `view` will be offered to
+   * it.
+   */
   onListening(view: View): void {
     this.#told = this.revision;
     this.#queue = new Queue();
@@ -149,21 +160,21 @@ export class Watcher implements RawWatch, Ranged {
     this.wake();
   }
 
-  /** A key in its range has changed. */
+  /** Called when a key in the watch's range has changed. */
   offer(change: SharedChange): void {
     if (change.after.modRevision <= this.#told || !this.#wants(change)) return;
     if (this.#queue.changes.length === 0) this.#told = this.revision;
     if (!this.#queue.add(this.#shown(change), this.#deps.queueCountMax)) this.stopListening();
   }
 
-  /** No further changes will be offered. */
+  /** Stops the offering of changes to this watch. */
   stopListening(): void {
     this.#heardUntil = Math.min(this.#heardUntil, this.#deps.revision);
     this.#deps.unlisten(this);
     this.wake();
   }
 
-  /** Lets the reader look again. */
+  /** Wakes the reader, so that it checks for changes again. */
   wake(): void {
     this.#wake?.();
     this.#wake = undefined;
