@@ -156,7 +156,7 @@ test("a state machine may pass its commands on to one that knows sessions", asyn
 });
 
 test("a state machine with sessions that fails before it looks at one stops, and skips nothing", async () => {
-  let failingId: number | undefined;
+  let failingId = 0;
   let machineCount = 0;
   const cluster = await clusterOf(() => {
     const [id, inner] = [++machineCount, exactlyOnce(new Journal())];
@@ -173,9 +173,8 @@ test("a state machine with sessions that fails before it looks at one stops, and
   failingId = cluster.voters.find((id) => id !== cluster.leader.id) ?? 0;
   await opening(cluster);
   await cluster.run(500);
-  expect(cluster.member(failingId).replica.status()).toMatchObject({
-    state: "failed",
-    failure: expect.stringContaining("the database is away"),
-  });
+  const { state, failure } = cluster.member(failingId).replica.status();
+  expect(state).toBe("failed");
+  expect(failure).toContain("the database is away");
   await cluster.close();
 });

@@ -17,7 +17,7 @@ type Checking = Pick<StateMachine<never, unknown>, "apply" | "commandFlaw">;
  */
 export class SessionSupport {
   readonly #machine: Checking;
-  /** Whether the machine has decoded a command of a session while it applied, which proves that it has them. */
+  /** Whether the machine has decoded a command of a session in `apply`, which proves that it has sessions. */
   #hasSessions = false;
 
   constructor(machine: Checking) {
