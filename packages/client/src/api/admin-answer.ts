@@ -9,7 +9,7 @@ import type {
 
 /** A member, as JSON. */
 export interface MemberAnswer extends Omit<MemberView, "incarnation"> {
-  /** Identifies its log, in hexadecimal; null until the group has learned it. */
+  /** Identifies the member's log, in hexadecimal; null until the group has learned it. */
   readonly incarnation: string | null;
 }
 
@@ -30,8 +30,8 @@ export interface StepAnswer {
   readonly joint: ConfState | null;
   readonly confState: ConfState;
   /**
-   * How many voters may fail without stopping the group: while it is joint (null if it never is), and after
-   * the step.
+   * How many voters may fail without stopping the group while it is in the joint configuration, or
+   * null if it never is. `faultsTolerated` is that number after the step.
    */
   readonly faultsToleratedJoint: number | null;
   readonly faultsTolerated: number;
@@ -40,7 +40,10 @@ export interface StepAnswer {
 
 /** The plan for a change, as JSON. */
 export interface PlanAnswer {
-  /** The log index that this plan is based on: with this as `ifIndex`, the change does exactly this. */
+  /**
+   * The log index that this plan is based on. With this index as `ifIndex`, the change follows
+   * exactly this plan.
+   */
   readonly index: LogIndex;
   readonly steps: readonly StepAnswer[];
   /** The final configuration. */

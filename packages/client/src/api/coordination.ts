@@ -1,7 +1,7 @@
 // Jobs, locks, leaders, presence and leases over HTTP. In JSON, a field that is undefined is left out.
 import type { JobStatus, LeaseStatus, LockStatus, PresenceStatus } from "@quorate/coordinate";
 
-/** What each list has. */
+/** The type of the items in each list of jobs, locks, leaders, presence and leases. */
 export interface ListItems {
   readonly jobs: JobStatus;
   readonly locks: LockStatus;
@@ -38,7 +38,7 @@ export interface ListAnswer<List extends keyof ListItems> {
 /** What can be done to a job. */
 export const jobActions = ["run", "pause", "resume", "forget"] as const;
 
-/** One of those. */
+/** An action that can be taken on a job. */
 export type JobAction = (typeof jobActions)[number];
 
 /**
@@ -59,7 +59,7 @@ export interface JobAnswer {
   readonly slot?: number | undefined;
 }
 
-/** One of the lists, or an action. */
+/** An HTTP resource for coordination: one of the lists in `ListItems`, or an action on a job. */
 export type CoordinationResource =
   | { readonly kind: "list"; readonly list: keyof ListItems }
   | { readonly kind: "job-action"; readonly action: JobAction };

@@ -6,7 +6,10 @@ import {
   recognizeCopies,
 } from "@quorate/core";
 
-/** All error codes of the HTTP interface: those of the replica, and these. */
+/**
+ * All error codes of the HTTP interface: every `ErrorCode` of a replica, and the codes that only
+ * HTTP has.
+ */
 export type ApiErrorCode =
   | ErrorCode
   /** The key has no value, or the node has no snapshot or no leader. The request was processed. */
@@ -47,13 +50,16 @@ export interface ApiErrorOptions {
   /** The status of the answer. The default depends on the code. */
   readonly status?: number;
   readonly cause?: unknown;
-  /** With `compacted`: the oldest revision that the store has. */
+  /** With the code `compacted`: the oldest revision that the store still has. */
   readonly compactedRevision?: number | undefined;
-  /** With `compacted`: the reason is a restore or a recovery. */
+  /** With the code `compacted`: whether the revision is gone because of a restore or a recovery. */
   readonly wasRestored?: boolean | undefined;
-  /** With `unauthenticated`: the store controls access, and the request names no user. */
+  /**
+   * With the code `unauthenticated`: whether the store has access control enabled and the request
+   * names no user.
+   */
   readonly needsLogin?: boolean | undefined;
-  /** With `unavailable`: what an instance of a group that forms itself waits for. */
+  /** With the code `unavailable`: what an instance of a group that forms itself is waiting for. */
   readonly waitsFor?: string | undefined;
 }
 
@@ -67,19 +73,24 @@ export class ApiError extends Error {
   }
 
   override readonly name = "ApiError";
-  /** One of `ApiErrorCode`, or one that only a later version of the server knows. */
+  /** One of `ApiErrorCode`, or a code that only a later version of the server knows. */
   readonly code: string;
   /** Whether the request certainly had no effect, or may have had one, or may still have one. */
   readonly outcome: Outcome;
   /** The HTTP status. */
   readonly status: number;
-  /** With `compacted`: the oldest revision that the store has. */
+  /** With the code `compacted`: the oldest revision that the store still has. */
   declare readonly compactedRevision?: number;
-  /** With `compacted`: the reason is a restore or a recovery. */
+  /**
+   * With the code `compacted`: present if the revision is gone because of a restore or a recovery.
+   */
   declare readonly wasRestored?: true;
-  /** With `unauthenticated`: the store controls access, and the request names no user. */
+  /**
+   * With the code `unauthenticated`: present if the store has access control enabled and the
+   * request names no user.
+   */
   declare readonly needsLogin?: true;
-  /** With `unavailable`: what an instance of a group that forms itself waits for. */
+  /** With the code `unavailable`: what an instance of a group that forms itself is waiting for. */
   declare readonly waitsFor?: string;
   readonly #code: ApiErrorCode;
 
@@ -95,7 +106,9 @@ export class ApiError extends Error {
     if (options.waitsFor !== undefined) this.waitsFor = options.waitsFor;
   }
 
-  /** The same error with another outcome, because of `cause`. */
+  /**
+   * Returns a copy of this error that has `outcome`, and `cause` as the reason for that outcome.
+   */
   withOutcome(outcome: Outcome, cause: unknown): ApiError {
     const { message, status, compactedRevision, wasRestored, needsLogin, waitsFor } = this;
     return new ApiError(this.#code, message, {

@@ -20,7 +20,10 @@ export class EventParser {
     this.#eventBytesMax = eventBytesMax;
   }
 
-  /** The events that `piece` completes, which has one character per byte. Throws `invalid_argument`. */
+  /**
+   * Takes the next piece of the response, with one character per byte, and returns the events that
+   * it completes. Throws `invalid_argument` if an event is too long.
+   */
   push(piece: string): readonly ServerEvent[] {
     const events: ServerEvent[] = [];
     for (const [at, part] of piece.split("\n").entries()) {

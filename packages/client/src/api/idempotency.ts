@@ -13,10 +13,14 @@ export function sessionHeader(session: LogIndex, sequence: number, floor: number
 }
 
 /**
- * How a request about a key identifies itself when it is repeated: `idempotency-key`, 1 to 64 visible ASCII
- * characters, in quotes or not, or `x-quorate-session`, `SESSION.SEQUENCE` or `SESSION.SEQUENCE.FLOOR`;
- * or `x-quorate-idempotency-hex`, a key of any bytes. Undefined if it has none of them. Throws
- * `invalid_argument` for anything else.
+ * Reads the header by which a write to a key can be recognized when it is repeated:
+ *
+ * - `idempotency-key`: 1 to 64 visible ASCII characters, with or without quotes.
+ * - `x-quorate-session`: `SESSION.SEQUENCE` or `SESSION.SEQUENCE.FLOOR`.
+ * - `x-quorate-idempotency-hex`: a key of any bytes, in hexadecimal.
+ *
+ * Returns undefined if the request has none of them. Throws `invalid_argument` if it has several,
+ * or a malformed one.
  */
 export function idempotencyOf(headers: IncomingHttpHeaders): Idempotency | undefined {
   const { "idempotency-key": key, "x-quorate-session": place } = headers;

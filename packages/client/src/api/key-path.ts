@@ -2,9 +2,9 @@ import { ApiError } from "./error.ts";
 import { keyBytesMax } from "./limits.ts";
 
 /**
- * Decodes the key at the end of a request path: `%` and two hexadecimal digits stand for one byte, and every
- * other visible ASCII character for itself, including `/` and `+`. A key can consist of any bytes, valid
- * UTF-8 or not. Throws `invalid_argument` unless there are 1 to 1024 of them.
+ * Decodes the key at the end of a request path: `%` and two hexadecimal digits stand for one byte,
+ * and every other visible ASCII character for itself, including `/` and `+`. A key can consist of
+ * any bytes, valid UTF-8 or not. Throws `invalid_argument` unless the key has 1 to 1024 bytes.
  */
 export function decodeKey(text: string): Uint8Array {
   const key = Buffer.alloc(Math.min(text.length, keyBytesMax));

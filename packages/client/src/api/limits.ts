@@ -1,7 +1,7 @@
-/** The longest key, in bytes. The shortest has one byte. */
+/** The maximum length of a key, in bytes. The minimum is one byte. */
 export const keyBytesMax = 1024;
 
-/** The longest value, in bytes. It may be empty. */
+/** The maximum length of a value, in bytes. A value may be empty. */
 export const valueBytesMax: number = 1024 * 1024;
 
 /** The longest transaction in JSON, in bytes. */

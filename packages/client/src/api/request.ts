@@ -5,7 +5,7 @@ import { batchPath } from "./batch.ts";
 import { coordinationIn, type CoordinationResource } from "./coordination.ts";
 import { ApiError } from "./error.ts";
 
-/** A part of the store. */
+/** An HTTP resource that belongs to the store. */
 export type StoreResource =
   | CoordinationResource
   /** One key; `key` is still percent-encoded. */
@@ -100,7 +100,10 @@ export function splitTarget(target: string): { readonly path: string; readonly q
     : { path: origin.slice(0, mark), query: origin.slice(mark + 1) };
 }
 
-/** `resourceOf` as 0.2.0 has published it. Its result is a closed union, so it knows what it knew then. */
+/**
+ * Returns the resource that `path` names, as version 0.2.0 published this function. Its result is a
+ * closed union, so it returns undefined for resources that were added later.
+ */
 export function releasedResourceOf(path: string): ReleasedResource | undefined {
   const resource = resourceOf(path);
   return resource !== undefined && isReleased(resource) ? resource : undefined;
@@ -173,7 +176,7 @@ function sessionIn(path: string): Resource | undefined {
   return digits === undefined ? undefined : { kind: "session", session: Number(digits) };
 }
 
-/** The options in the query of a read. Throws `invalid_argument` for anything else. */
+/** Parses the options in the query of a read. Throws `invalid_argument` for any other parameter. */
 export function readOptionsOf(
   query: string,
 ): Pick<ReadOptions, "consistency" | "stalenessMsMax" | "atLeast"> {
@@ -219,8 +222,8 @@ function numberOf(parameters: URLSearchParams, name: string): number | undefined
 }
 
 /**
- * The entry that a request for the status asks about, or undefined. Throws `invalid_argument` for anything
- * else.
+ * Returns the log index that a request for the status asks about, or undefined if it names none.
+ * Throws `invalid_argument` for any other parameter.
  */
 export function statusIndexOf(query: string): LogIndex | undefined {
   const parameters = new URLSearchParams(query);

@@ -7,7 +7,10 @@ export function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | 
   return (first === 0xfe && second === 0xff) || first === 0 ? "utf-16be" : "utf-8";
 }
 
-/** Decodes a text file, without its byte order mark. What is not in its encoding becomes U+FFFD. */
+/**
+ * Decodes a text file, without its byte order mark. Bytes that are invalid in the file's encoding
+ * become U+FFFD.
+ */
 export function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }

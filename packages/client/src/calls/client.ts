@@ -37,19 +37,22 @@ export interface ClientOptions extends ClientCredentials {
    */
   readonly timeoutMs?: number;
   /**
-   * Called once for a call that no node can serve yet and that is being retried: with the reason, and the
-   * maximum number of milliseconds left.
+   * Called once for a call that no node can serve yet and that is being retried. The arguments are
+   * the reason, and the maximum number of milliseconds that are left.
    *
-   * @default nobody is told
+   * @default retries are not reported
    */
   readonly onRetry?: (reason: string, leftMs: number) => void;
 }
 
 /** Options of every call. */
 export interface ClientCallOptions {
-  /** Gives up when aborted. A write may still take effect afterwards. */
+  /** Aborts the call. A write may still take effect afterwards. */
   readonly signal?: AbortSignal;
-  /** Like `timeoutMs` in `ClientOptions`, for this call. */
+  /**
+   * The timeout of this call over all attempts, in milliseconds. It overrides
+   * `ClientOptions.timeoutMs`.
+   */
   readonly timeoutMs?: number;
 }
 
@@ -88,20 +91,21 @@ export interface ClientReadOptions extends ClientCallOptions {
   readonly atLeast?: LogIndex | undefined;
 }
 
-/** Options of a copy of a snapshot. */
+/** Options of `copySnapshot`. */
 export interface ClientCopyOptions extends ClientCallOptions {
   /**
-   * The `index` of a snapshot that was taken: an older one is refused as `not_found`. Behind a load
-   * balancer, another node may answer than the one that took it.
+   * The `index` of a snapshot that was taken. An older snapshot is refused as `not_found`. This
+   * matters behind a load balancer, where the node that answers may not be the one that took the
+   * snapshot.
    *
    * @default 0
    */
   readonly atLeast?: LogIndex | undefined;
 }
 
-/** Options of a question about the status of a node. */
+/** Options of `status`. */
 export interface ClientStatusOptions extends ClientCallOptions {
-  /** An entry, to learn what became of it. */
+  /** The index of an entry. The status then says what became of that entry. */
   readonly index?: LogIndex | undefined;
   /**
    * How long the node has to answer once its address is known, in milliseconds.
@@ -119,7 +123,7 @@ export interface ClientChangeOptions extends ClientCallOptions {
 
 /** A committed write. */
 export interface Written {
-  /** Its log index. */
+  /** The log index of the write. */
   readonly index: LogIndex;
   /** The index of the previous write to the key, or 0 if it had no value. */
   readonly previousIndex: LogIndex;
@@ -172,7 +176,7 @@ export class Client {
     return reply.status === 404 ? undefined : decodeWritten(reply);
   }
 
-  /** Reads `key`; linearizable by default. */
+  /** Reads `key`. The read is linearizable by default. */
   async get(key: Uint8Array | string, options: ClientReadOptions = {}): Promise<Found> {
     const { consistency, stalenessMsMax, atLeast } = options;
     const query = new URLSearchParams();
@@ -200,7 +204,7 @@ export class Client {
     return decodeMembers(await this.#post("/v1/members", body, options));
   }
 
-  /** The plan for `wish`. Changes nothing. */
+  /** Resolves with the steps that `changeMembers` would take for `wish`. Changes nothing. */
   async planMembers(wish: MemberWish, options: ClientChangeOptions = {}): Promise<PlanAnswer> {
     const body = jsonBody({ ...wish, ifIndex: options.ifIndex, dryRun: true });
     return decodePlan(await this.#post("/v1/members", body, options));
@@ -229,8 +233,9 @@ export class Client {
   }
 
   /**
-   * Takes a snapshot now on the node at `endpoint`, and copies it piece by piece, as `copySnapshot` does. It
-   * is one request, so any node may answer at that address. Resolves with the length of the file.
+   * Takes a snapshot now on the node at `endpoint`, and copies it piece by piece, as `copySnapshot`
+   * does. Both happen in one request, so this works even if several nodes answer at that address.
+   * Resolves with the length of the file.
    */
   async saveSnapshot(
     endpoint: string,
@@ -293,7 +298,7 @@ export class Client {
     return (await this.#requests.download(endpoint, "/v1/flight-record", take, options)) ?? 0;
   }
 
-  /** One of the endpoints whose node knows a leader and accepts work. */
+  /** Finds an endpoint whose node knows a leader and accepts work. */
   async readyEndpoint(options: ClientCallOptions = {}): Promise<string> {
     const request = { method: "GET", path: "/readyz", need: "ready" } as const;
     return (await this.#requests.call(request, options)).endpoint.origin;

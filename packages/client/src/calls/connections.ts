@@ -12,9 +12,11 @@ import { checkToken, type ClientCredentials, loginHeader } from "./credentials.t
 import { UsableTls } from "./tls.ts";
 
 /**
- * Requests wait for a connection only behind those of their own lane. A `hedge` repeats a request that is
- * overdue, and a `probe` asks whether a node can serve. A `stream` has a connection to itself, and its answer
- * may have no end.
+ * The queue in which a request waits for a connection. A request waits only behind those of its own
+ * lane.
+ *
+ * A `hedge` repeats a request that is overdue, and a `probe` asks whether a node can serve. A
+ * `stream` has a connection to itself, and its answer may never end.
  */
 export type Lane = "ordinary" | "urgent" | "hedge" | "probe" | "stream";
 

@@ -6,7 +6,11 @@ import { type ClientTls, invalid } from "./tls.ts";
 export interface ClientCredentials {
   /** The token to send with every request; undefined for none. */
   readonly token?: string | undefined;
-  /** Who to be, while the store controls access. @default the common name of the certificate, if any */
+  /**
+   * The user to log in as, while the store has access control enabled.
+   *
+   * @default the common name of the client's certificate, if there is one
+   */
   readonly user?: ClientUser | undefined;
   readonly tls?: ClientTls | undefined;
 }

@@ -6,7 +6,10 @@ import { JsonFields } from "../api/json-fields.ts";
 import type { NodeStatus } from "../api/node-status.ts";
 import type { Reply } from "./exchange.ts";
 
-/** The index and the previous index from the answer to a write. Throws `bad_answer`. */
+/**
+ * Decodes the index and the previous index from the answer to a write. Throws `bad_answer` if one
+ * is missing.
+ */
 export function decodeWritten(reply: Reply): {
   readonly index: LogIndex;
   readonly previousIndex: LogIndex;
@@ -17,7 +20,7 @@ export function decodeWritten(reply: Reply): {
   }));
 }
 
-/** The log index in an answer. Throws `bad_answer`. */
+/** Returns the log index in an answer. Throws `bad_answer` if there is none. */
 export function decodeIndex(reply: Reply): LogIndex {
   const index = indexIn(reply);
   if (index !== undefined) return index;
@@ -31,7 +34,10 @@ export function indexIn({ headers }: Pick<Reply, "headers">): LogIndex | undefin
   return isIndex(index) ? index : undefined;
 }
 
-/** The error in an answer. An answer that is not from a server of this kind becomes `bad_answer`. */
+/**
+ * Decodes the error in an answer. An answer that is not from a server of this kind becomes
+ * `bad_answer`.
+ */
 export function decodeRefusal(reply: Reply): ApiError {
   let body: Record<string, unknown>;
   try {
@@ -55,7 +61,10 @@ export function decodeRefusal(reply: Reply): ApiError {
   });
 }
 
-/** The status of a node. Throws `bad_answer` if anything is missing that the command line shows. */
+/**
+ * Decodes the status of a node. Throws `bad_answer` if anything is missing that the command line
+ * shows.
+ */
 export function decodeStatus(reply: Reply): NodeStatus {
   const body = decodeObject(reply);
   const { last, progress } = body;
@@ -89,7 +98,10 @@ export function decodeStatus(reply: Reply): NodeStatus {
   return { ...body, findings } as unknown as NodeStatus;
 }
 
-/** The members of a group. Throws `bad_answer` if anything is missing that the command line shows. */
+/**
+ * Decodes the members of a group. Throws `bad_answer` if anything is missing that the command line
+ * shows.
+ */
 export function decodeMembers(reply: Reply): MembersAnswer {
   const body = decodeObject(reply);
   const { members, removed } = body;
@@ -111,7 +123,10 @@ export function decodeMembers(reply: Reply): MembersAnswer {
   return body as unknown as MembersAnswer;
 }
 
-/** The plan for a change. Throws `bad_answer` if anything is missing that the command line shows. */
+/**
+ * Decodes the plan for a membership change. Throws `bad_answer` if anything is missing that the
+ * command line shows.
+ */
 export function decodePlan(reply: Reply): PlanAnswer {
   const body = decodeObject(reply);
   const { steps } = body;
@@ -135,12 +150,15 @@ export function decodePlan(reply: Reply): PlanAnswer {
   return body as unknown as PlanAnswer;
 }
 
-/** The leader after a transfer. Throws `bad_answer`. */
+/**
+ * Decodes the id of the new leader from the answer to a transfer. Throws `bad_answer` if it is
+ * missing.
+ */
 export function decodeLeader(reply: Reply): NodeId {
   return fromFields(reply, (fields) => fields.count("leader"));
 }
 
-/** The session that was opened. Throws `bad_answer`. */
+/** Decodes the answer to opening a session. Throws `bad_answer` if it is malformed. */
 export function decodeSession(reply: Reply): { readonly session: LogIndex; readonly seal: string } {
   const { session, seal = "none" } = decodeObject(reply);
   if (isIndex(session) && typeof seal === "string" && /^[\w-]{1,256}$/.test(seal)) {
@@ -149,12 +167,12 @@ export function decodeSession(reply: Reply): { readonly session: LogIndex; reado
   throw badAnswer(reply);
 }
 
-/** The leader that a node has forgotten. Throws `bad_answer`. */
+/** Decodes the id of the leader that a node has forgotten. Throws `bad_answer` if it is missing. */
 export function decodeForgotten(reply: Reply): NodeId {
   return fromFields(reply, (fields) => fields.count("forgotten"));
 }
 
-/** The snapshot that was taken. Throws `bad_answer`. */
+/** Decodes the answer to taking a snapshot. Throws `bad_answer` if it is malformed. */
 export function decodeSnapshotTaken(reply: Reply): SnapshotTaken {
   return fromFields(reply, (fields) => ({
     index: fields.count("index"),

@@ -14,7 +14,7 @@ export interface Exchange {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** @default "ordinary" */
+  /** The queue in which the request waits for a connection. @default "ordinary" */
   readonly lane?: Lane | undefined;
   /** Whether an answer with status 200 is handed out as a `stream`. @default only in the lane `stream` */
   readonly isStreamed?: boolean;
@@ -23,12 +23,15 @@ export interface Exchange {
   /** How long the exchange may take once it has a socket and an address, in milliseconds. */
   readonly timeoutMs: number;
   /**
-   * How long it may take including the wait for these, in milliseconds.
+   * How long the exchange may take including the wait for a socket and an address, in milliseconds.
    *
    * @default `timeoutMs`
    */
   readonly wholeMs?: number | undefined;
-  /** If given, it is called after `timeoutMs`, and the exchange goes on until `wholeMs`. */
+  /**
+   * If this function is given, it is called after `timeoutMs`, and the exchange continues until
+   * `wholeMs` instead of failing.
+   */
   readonly onOverdue?: (() => void) | undefined;
   readonly signal?: CallOptions["signal"];
 }
@@ -40,7 +43,7 @@ export interface Reply {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
-  /** If it is streamed: the body, which the caller must read or destroy. */
+  /** The body of a streamed response, which the caller must read or destroy. */
   readonly stream?: IncomingMessage;
 }
 

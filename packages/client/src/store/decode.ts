@@ -12,7 +12,7 @@ import { rangeResultIn, resultIn } from "../api/store/result-json.ts";
 import { fromFields } from "../calls/decode.ts";
 import type { Reply } from "../calls/exchange.ts";
 
-/** A page of keys. Throws `bad_answer`. */
+/** Decodes a page of keys. Throws `bad_answer` if the answer is malformed. */
 export function decodePage(reply: Reply): RawPage {
   return fromFields(reply, (fields) => ({
     ...rangeResultIn(fields),
@@ -20,12 +20,15 @@ export function decodePage(reply: Reply): RawPage {
   }));
 }
 
-/** A write to leases or history. Throws `bad_answer`. */
+/**
+ * Decodes the answer to a write to leases or to the history. Throws `bad_answer` if it is
+ * malformed.
+ */
 export function decodeStoreWritten(reply: Reply): RawWritten {
   return fromFields(reply, (fields) => writtenIn(fields, reply));
 }
 
-/** A write to keys. Throws `bad_answer`. */
+/** Decodes the answer to a write to keys. Throws `bad_answer` if it is malformed. */
 export function decodeTransacted(reply: Reply): RawWritten & { readonly result: OperationResult } {
   return fromFields(reply, (fields) => ({ ...writtenIn(fields, reply), result: resultIn(fields) }));
 }
@@ -38,7 +41,10 @@ export function decodeIncremented(reply: Reply): RawWritten & { readonly result:
   }));
 }
 
-/** A lease. One that was just renewed has all its time left. Throws `bad_answer`. */
+/**
+ * Decodes the state of a lease. A lease that was just renewed has all its time left. Throws
+ * `bad_answer` if the answer is malformed.
+ */
 export function decodeLease(reply: Reply): LeaseState {
   return fromFields(reply, (fields) => {
     const ttlMs = fields.count("ttlMs");
@@ -49,7 +55,7 @@ export function decodeLease(reply: Reply): LeaseState {
   });
 }
 
-/** A page of leases. Throws `bad_answer`. */
+/** Decodes a page of leases. Throws `bad_answer` if the answer is malformed. */
 export function decodeLeases(reply: Reply): {
   readonly ids: readonly LeaseId[];
   readonly more: boolean;

@@ -7,25 +7,34 @@ import { entryIn, previousIn } from "../api/store/result-json.ts";
 import { parseEventId, type WatchPosition } from "../api/store/watch-events.ts";
 import { decodeRefusal } from "../calls/decode.ts";
 
-/** A change, only progress, or the end of one of several watches. */
+/**
+ * An event in a stream of watches: a change, a report of progress, or the end of one of the
+ * watches.
+ */
 export interface WatchEvent {
   readonly position: WatchPosition;
   readonly change: RawChange | undefined;
   readonly isCurrent: boolean;
-  /** The place of its watch in the request; undefined if it concerns all watches of the stream. */
+  /**
+   * The position of the event's watch in the request. Undefined if the event concerns all watches
+   * of the stream.
+   */
   readonly watch?: number | undefined;
-  /** Why that watch has ended. */
+  /** The error with which the event's watch has ended. */
   readonly error?: ApiError;
 }
 
 /** Enough for a value and its previous one, if every byte takes six in JSON. */
 const eventBytesMax = 20 * 1024 * 1024;
 
-/** Finds the events of watches in the pieces of one response, wherever these are cut. */
+/** Parses the events of watches from the pieces of one response, wherever the pieces are cut. */
 export class EventReader {
   readonly #parser = new EventParser(eventBytesMax);
 
-  /** The events that `piece` completes, which has one character per byte. Throws `invalid_argument`. */
+  /**
+   * Takes the next piece of the response, with one character per byte, and returns the events that
+   * it completes. Throws `invalid_argument` if an event is malformed.
+   */
   push(piece: string): readonly WatchEvent[] {
     return this.#parser.push(piece).flatMap((event) => watchEventOf(event) ?? []);
   }

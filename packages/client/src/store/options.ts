@@ -6,16 +6,18 @@ import type { ClientOptions } from "../calls/client.ts";
 /** Options of `connectStore`. */
 export interface ConnectStoreOptions extends ClientOptions {
   /**
-   * How long a watch waits for a sign of life from its node before it continues at another, in milliseconds,
-   * 300 to 180,000. The node is asked for three in that time.
+   * How long a watch waits for a sign of life from its node before it continues at another node, in
+   * milliseconds, 300 to 180,000. The node is asked for three signs of life in that time.
    *
    * @default 3_000
    */
   readonly silenceMs?: number | undefined;
   /**
-   * Told what makes no progress, once, with the remedy, and the errors of each `job` that has no `onError`.
+   * Receives a warning when something makes no progress. Each warning comes once, and says what to
+   * do. Also receives the errors of every job that has no `onError` of its own, with `job` naming
+   * the job.
    *
-   * @default they are printed on standard error
+   * @default warnings and errors are printed on standard error
    */
   readonly onError?: ((error: Error, job?: JobTrouble) => unknown) | undefined;
 }

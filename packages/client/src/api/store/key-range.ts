@@ -11,7 +11,7 @@ import type { JsonFields } from "../json-fields.ts";
 import { type QueryFields, type QueryValues, targetOf } from "./query-fields.ts";
 import { consistencies } from "../request.ts";
 
-/** Keys are selected by the same names in a query and in JSON. */
+/** The parameters of a query or the fields of a JSON object. Both select keys by the same names. */
 type Fields = JsonFields | QueryFields;
 
 /** The range with every key. */
@@ -56,7 +56,7 @@ export function keyRangeFields({ key, end }: KeyRange): Readonly<Record<string, 
   return end === endOfKeys ? { from: key } : { from: key, to: end };
 }
 
-/** Takes a read of keys. */
+/** Takes the fields that describe a read of keys, and returns the request. */
 export function rangeRequestIn(fields: Fields, fallback?: KeyRange): RangeRequest {
   return {
     ...keyRangeIn(fields, fallback),
@@ -97,7 +97,7 @@ export function freshnessIn(fields: QueryFields): StoreReadOptions {
   };
 }
 
-/** Where to get a page of keys. */
+/** Returns the path and the query with which to get a page of keys. */
 export function pageTarget(request: RangeRequest, options: StoreReadOptions): string {
   const { consistency, stalenessMsMax, atLeast: atLeastRevision } = options;
   const freshness = { consistency, stalenessMsMax, atLeastRevision };

@@ -19,7 +19,10 @@ import {
 } from "./key-range.ts";
 import { bufferOf } from "./result-json.ts";
 
-/** The operation in the body of `POST /v1/transaction`. Throws `invalid_argument`. */
+/**
+ * Decodes the operation in the body of `POST /v1/transaction`. Throws `invalid_argument` if the
+ * body is malformed.
+ */
 export function decodeOperation(body: Uint8Array): Operation {
   if (body.length === 0) {
     throw new ApiError("invalid_argument", 'the body is empty, must be {"if", "then", "else"}');
@@ -96,7 +99,10 @@ function comparisonIn(fields: JsonFields): Comparison {
   );
 }
 
-/** What `decodeOperation` takes. All bytes are in base64, whose length does not depend on what they are. */
+/**
+ * Converts an operation to the JSON that `decodeOperation` reads. All bytes are in base64, so that
+ * their encoded length does not depend on their contents.
+ */
 export function operationJson(operation: Operation): object {
   switch (operation.kind) {
     case "put": {

@@ -38,7 +38,7 @@ export class QueryFields {
     throw this.invalid(name, `is ${shown(text)}, must be an integer of at least ${least}`);
   }
 
-  /** The name alone means true. */
+  /** Takes a boolean parameter. A name without a value means true. */
   boolean(name: string): boolean | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;

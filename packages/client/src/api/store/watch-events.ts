@@ -6,7 +6,10 @@ import { bytesJson, entryJson } from "./result-json.ts";
 /** The content type of server-sent events. */
 export const eventStreamType = "text/event-stream";
 
-/** How far a watch has come: it has all changes up to `revision`, and `count` of the next revision. */
+/**
+ * How far a watch has got: it has all changes up to `revision`, and the first `count` changes of
+ * the next revision.
+ */
 export interface WatchPosition {
   readonly revision: Revision;
   readonly count: number;
@@ -17,7 +20,10 @@ export function eventIdOf({ revision, count }: WatchPosition): string {
   return count === 0 ? String(revision) : `${revision + 1}.${count}`;
 }
 
-/** The position after the event with this id. Throws `invalid_argument`. */
+/**
+ * Returns the position after the event with this id. Throws `invalid_argument` if the id is
+ * malformed.
+ */
 export function parseEventId(id: string): WatchPosition {
   const [revision = 0, count = 0] = id.split(".", 2).map(Number);
   if (/^(\d+|[1-9]\d*\.[1-9]\d{0,14})$/.test(id) && Number.isSafeInteger(revision + 1)) {
