@@ -11,7 +11,7 @@ import type { StateMachineMaker } from "@quorate/typed";
 import type { HostInspector } from "./overview.ts";
 import type { HostStatus } from "./status.ts";
 
-/** The limits of a replica that a group may set for itself. The host provides all else. */
+/** The limits of a replica that a group may set for itself. The host provides all other options. */
 export type GroupLimits = Partial<
   Omit<
     ReplicaOptions<never, unknown>,
@@ -33,9 +33,11 @@ export type GroupLimits = Partial<
 >;
 
 /**
- * Makes the state machine for a copy on this host. `shard` is 0 in a group without shards. If the copy
- * `isNew`, it begins with an empty log: a state that is durable by itself must be emptied, since it is that
- * of an earlier copy.
+ * Creates the state machine for a copy on this host. `shard` is the number of the shard, or 0 in a
+ * group without shards.
+ *
+ * If `copy.isNew` is true, the copy begins with an empty log. A state that is durable by itself
+ * must then be emptied, since it belongs to an earlier copy.
  */
 export type NewGroupMachine<Query, Answer> = (
   shard: number,
@@ -47,16 +49,21 @@ export type NewGroupMachine<Query, Answer> = (
 ) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>;
 
 /**
- * What a group replicates. A copy may leave this host and return, and then needs an empty state again. A
- * plain state machine is restored to its beginning for that; without snapshots of the kind `memory`, it
- * serves one copy only.
+ * The state machine of a group on a host, or a way to create it.
+ *
+ * A copy may leave this host and return later, and then needs an empty state again. For that
+ * purpose, a plain state machine is restored to its initial state. Without snapshots of the kind
+ * `memory` that is impossible, so such a machine can serve only one copy.
  */
 export type GroupMachine<Query, Answer> =
   | StateMachine<Query, Answer>
   | StateMachineMaker<Query, Answer>
   | NewGroupMachine<Query, Answer>;
 
-/** The options of `Host.replica`. Where the copies go is decided once, by whoever creates the group. */
+/**
+ * The options of `Host.replica`. The options that say where the copies go count only in the call
+ * that creates the group.
+ */
 export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
   readonly stateMachine: GroupMachine<Query, Answer>;
   /**
@@ -66,45 +73,60 @@ export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
    */
   readonly copies?: number | undefined;
   /**
-   * The hosts that hold the copies. These move only when one of them is drained or removed.
+   * The hosts that hold the copies. Copies that are placed this way move only when one of these
+   * hosts is drained or removed.
    *
-   * @default those with the fewest copies
+   * @default the hosts with the fewest copies
    */
   readonly hosts?: readonly NodeId[] | undefined;
 }
 
 /** The options of `Host.shards`. */
 export interface ShardsOptions<Query, Answer> extends GroupLimits, CallOptions {
-  /** How many shards there are. It never changes. */
+  /** The number of shards, which can never be changed. */
   readonly count: number;
   /** The result of `replicated`, or a function that makes the state machine of a shard. */
   readonly stateMachine: StateMachineMaker<Query, Answer> | NewGroupMachine<Query, Answer>;
-  /** As for a group. */
+  /**
+   * How many hosts hold a copy of each shard, and vote.
+   *
+   * @default 3, or all hosts while there are fewer
+   */
   readonly copies?: number | undefined;
 }
 
 /** A fixed number of groups, among which keys are spread by a hash. */
 export interface Shards<Query, Answer> {
-  /** The shard that `key` belongs to: the same on every host, and in every version. */
+  /**
+   * Returns the shard that `key` belongs to. A key has the same shard on every host, and in every
+   * version.
+   */
   of(key: string | number | Uint8Array): Replica<Query, Answer>;
-  /** All shards, by their numbers. */
+  /** All shards, indexed by their numbers. */
   readonly all: readonly Replica<Query, Answer>[];
 }
 
-/** The hosts, and how to change them. Every method works on every host, and may be repeated. */
+/**
+ * The methods that change which hosts a cluster has. Every method works on every host, and is safe
+ * to repeat.
+ */
 export interface HostMembers {
   /** Adds a host that is started with `join`. It then takes its share of copies and of leaders. */
   add(host: Pick<NewMember, "id" | "address">, options?: CallOptions): Promise<void>;
-  /** Moves all copies off a host, and resolves once it holds none. `add` lets it take copies again. */
+  /**
+   * Moves all copies off a host, and resolves once it holds none. A later `add` lets the host take
+   * copies again.
+   */
   drain(id: NodeId, options?: CallOptions): Promise<void>;
   /**
-   * Drains a host, which may be down, and removes it for good. A host that does not answer must really be
-   * off: the removal of a group no longer waits for it to stop its copy.
+   * Drains a host, which may be down, and removes it for good. A host that does not answer must
+   * really be stopped, because the removal of a group no longer waits for that host to stop its
+   * copy.
    */
   remove(id: NodeId, options?: CallOptions): Promise<void>;
 }
 
-/** One process that holds copies of many groups, with one port and one link to each of the others. */
+/** A process that holds copies of many groups. It has one port, and one link to each other host. */
 export interface Host {
   readonly id: NodeId;
   readonly members: HostMembers;
@@ -115,37 +137,47 @@ export interface Host {
    */
   readonly inspector: HostInspector;
   /**
-   * The group `name`, which is created unless it exists. The result works wherever the copies are, also
-   * while they move: without one here, calls go to a host that has one.
+   * Opens the group `name`, and creates it if it does not exist. The result works wherever the
+   * copies are, even while they move. If this host has no copy, calls go to a host that has one.
    */
   replica<Query, Answer>(
     name: string,
     options: GroupOptions<Query, Answer>,
   ): Promise<Replica<Query, Answer>>;
-  /** Like `replica`, for `count` groups that share their keys by a hash. */
+  /**
+   * Opens `count` groups under one name, among which keys are spread by a hash, and creates them if
+   * they do not exist. Each shard works like a result of `replica`.
+   */
   shards<Query, Answer>(
     name: string,
     options: ShardsOptions<Query, Answer>,
   ): Promise<Shards<Query, Answer>>;
   /**
-   * Removes a group, or shards, with their data, from all hosts. Once this has resolved, the name is free
-   * again, and the old group acknowledges no call that begins later, even on hosts that are cut off. Only
-   * `local` reads, which may always be stale, are still answered by a host that has not heard of the removal.
+   * Removes a group, or shards, with their data, from all hosts. Once this has resolved, the name
+   * is free again, and the old group acknowledges no call that begins later, even on hosts that are
+   * cut off. Only `local` reads, which may always be stale, are still answered by a host that has
+   * not heard of the removal.
    *
-   * That needs most copies of each group to have stopped. If their hosts cannot be reached in time, the call
-   * rejects with `deadline_exceeded` and names them, and the removal goes on by itself. Hosts that are lost
-   * for good are no longer waited for once they were given to `members.remove`.
+   * The removal needs a majority of the copies of each group to have stopped. If their hosts cannot
+   * be reached in time, the call rejects with `deadline_exceeded` and names those hosts, and the
+   * removal goes on by itself. Hosts that are lost for good are no longer waited for once they were
+   * passed to `members.remove`.
    */
   remove(name: string, options?: CallOptions): Promise<void>;
   /**
-   * What this host knows of the hosts and the groups. The details of one are in the status of its replica.
+   * Returns what this host knows about the hosts and the groups. The details of a group are in the
+   * status of its replica.
    */
   status(): HostStatus;
   /**
-   * What is wrong with the hosts and the copies here, and what to do; empty if all is well. One cause is told
-   * once, however many groups it concerns, and the most important comes first.
+   * Returns what is wrong with the hosts and with the copies on this host, and what to do, most
+   * important first. Each cause is listed once, however many groups it affects. The list is empty
+   * if all is well.
    */
   explain(): Finding[];
-  /** Hands over its leaderships, and stops all its copies. Safe to call again. */
+  /**
+   * Transfers the leadership of the groups that this host leads, and stops all its copies. Safe to
+   * call again.
+   */
   close(): Promise<void>;
 }

@@ -8,11 +8,17 @@ export interface CopyOptions extends GroupLimits {
   readonly stateMachine: GroupMachine<never, unknown>;
 }
 
-/** The options of a host that do not depend on what it runs on. */
+/** The options of a host that do not depend on the platform on which it runs. */
 export interface HostSettings {
-  /** The id of this host, 1 to 9,999. Keep it as long as its disk: never reuse an id with an empty disk. */
+  /**
+   * The id of this host, from 1 to 9,999. Keep the id as long as the host's disk, and never reuse
+   * an id with an empty disk.
+   */
   readonly id: NodeId;
-  /** The name of the cluster: 1 to 255 bytes of UTF-8. A disk that belongs to another one is refused. */
+  /**
+   * The name of the cluster: 1 to 255 bytes of UTF-8. A disk that belongs to another cluster is
+   * refused.
+   */
   readonly clusterId: string;
   /**
    * All hosts that the cluster starts with, including `id`; the same on each of them. Used only on an empty
@@ -44,7 +50,8 @@ export interface HostSettings {
    */
   readonly tickMs?: number | undefined;
   /**
-   * How many bytes the states and the logs of all copies here may take in memory together. At least 1.
+   * How many bytes the states and the logs of all copies on this host may take in memory together.
+   * At least 1.
    *
    * @default no limit
    */
@@ -56,18 +63,18 @@ export interface HostSettings {
    */
   readonly limits?: GroupLimits | undefined;
   /**
-   * Gives the state machine of a group that is placed here before this program has asked for it with
-   * `replica` or `shards`, or undefined for a name that it does not know. For shards, a function given as
-   * `stateMachine` is called with the number of the shard.
+   * Provides the state machine of a group that is placed on this host before the program has asked
+   * for it with `replica` or `shards`. Return undefined for an unknown name. For shards, a function
+   * that is given as `stateMachine` is called with the number of the shard.
    *
-   * @default such a copy waits for that call
+   * @default such a copy waits until the program calls `replica` or `shards`
    */
   readonly groups?: ((name: string) => CopyOptions | undefined) | undefined;
   /**
-   * Called when a copy or the host has failed, and when something cannot make progress: once for each cause,
-   * however many groups it concerns. Must not throw.
+   * Called when a copy or the host has failed, and when something cannot make progress: once for
+   * each cause, however many groups it concerns. Must not throw.
    *
-   * @default nobody is told
+   * @default nothing is reported
    */
   readonly onError?: ((error: Error) => void) | undefined;
   /**

@@ -36,7 +36,7 @@ export class Definitions {
     this.#limitsOf({});
   }
 
-  /** Throws `invalid_options`. */
+  /** Checks and completes the options of a group. Throws `invalid_options` if one is wrong. */
   of<Query, Answer>(
     options: GroupLimits & { readonly stateMachine: GroupMachine<Query, Answer> },
     isShards: boolean,
@@ -51,7 +51,10 @@ export class Definitions {
     return { stateMachine, limits: this.#limitsOf(options) };
   }
 
-  /** What the option `groups` says about `name`. Throws `invalid_options`, or what that throws. */
+  /**
+   * Returns what the option `groups` says about `name`. Throws `invalid_options`, or the error that
+   * `groups` throws.
+   */
   named(name: string, isShards: boolean): Definition | undefined {
     const options = this.#options.groups?.(name);
     if (options === undefined) return undefined;

@@ -66,7 +66,7 @@ export function checkObject(options: unknown): void {
   refuse(`options must be an object: got ${shown(options)}`);
 }
 
-/** Throws `invalid_options`. */
+/** Throws `invalid_options` with `message`. */
 export function refuse(message: string): never {
   throw new RaftError("invalid_options", message);
 }
