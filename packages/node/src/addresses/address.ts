@@ -5,7 +5,7 @@ import { addressBytesMax } from "@quorate/wire";
 export interface Address {
   /** A host name, an IPv4 address, or an IPv6 address without brackets. */
   readonly host: string;
-  /** 0 to 65535; 0 lets the system pick one. */
+  /** The port, from 0 to 65535. With 0, the system picks one. */
   readonly port: number;
 }
 

@@ -2,8 +2,9 @@ import { isError } from "@quorate/core";
 import { systemCode } from "../system/system-code.ts";
 
 /**
- * Why a connection failed. If a name stands for several addresses, the error has a cause for each of them,
- * and no message of its own.
+ * Returns a message that says why a connection failed. If a name resolves to several addresses,
+ * Node.js gives the error a cause for each of them and no message of its own, so the causes are
+ * joined.
  */
 export function connectionFailure(error: Error & { readonly code?: string }): string {
   const causes = causesOf(error).flatMap((cause) =>

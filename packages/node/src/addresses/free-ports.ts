@@ -1,8 +1,9 @@
 import { connect, createServer, type Server } from "node:net";
 
 /**
- * Ports of the loopback that nothing listens on. For the next minute the system gives them to nobody who asks
- * for any port, since they had a connection that ended here; who asks for one of them by number gets it.
+ * Finds `count` ports on the loopback interface that nothing listens on. Each port has just had a
+ * connection that was closed from this side, so for the next minute the system does not give it to
+ * a program that asks for any free port. A program that asks for the port by its number gets it.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(Array.from({ length: count }, () => listen(0)));
@@ -29,7 +30,9 @@ async function release(server: Server): Promise<number> {
   return address.port;
 }
 
-/** The first of `count` consecutive ports that nothing listened on just now. */
+/**
+ * Finds `count` consecutive ports that nothing listened on just now, and resolves with the first.
+ */
 export async function freeRange(count: number): Promise<number> {
   for (;;) {
     // Below those that systems pick: there, a port that seems free may have been promised by `freePorts`.

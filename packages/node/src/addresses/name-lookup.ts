@@ -5,8 +5,9 @@ import { Names } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
 
 /**
- * A `lookup` for connections. It asks the system, but an answer that comes too late for one attempt to
- * connect serves the next: see `Names`.
+ * Creates a `lookup` function for connections. The function asks the system's resolver, and keeps
+ * an answer that comes too late for one attempt to connect, so that the next attempt can use it.
+ * See `Names`.
  */
 export function newLookup(): LookupFunction {
   const names = new Names(new NodeClock(), (host) =>

@@ -13,8 +13,9 @@ export function isAtLoopback({
 }
 
 /**
- * The name in the header `host`, if it may be that of a website. One without a dot cannot be: machines on a
- * local network have such names, and many resolve their own to the loopback address.
+ * Returns the name in a `host` header if it may be the name of a website, and undefined otherwise.
+ * A name without a dot cannot be one: machines on a local network have such names, and many resolve
+ * their own name to the loopback address.
  */
 export function siteNameIn(host: string): string | undefined {
   const name = host.replace(/:\d*$/, "").toLowerCase();

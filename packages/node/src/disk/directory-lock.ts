@@ -39,7 +39,10 @@ import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { hostDirectoryOf } from "./host-directory.ts";
 
-/** A directory that only this process uses until `release`, or until the process ends in any way. */
+/**
+ * The lock on a directory, which only this process uses until `release`, or until the process ends
+ * in any way.
+ */
 export interface DirectoryLock {
   /** Releases the directory. Safe to call again. */
   release(): Promise<void>;
@@ -59,9 +62,9 @@ const pendingPrefix = ".locking-";
 const publishedName = /^\.lock-(\d+)-[0-9a-f]{16}$/;
 
 /**
- * Locks `directory`, which must exist. Throws `locked` if another process, or another part of this one, has
- * locked it, `storage_failed` if the directory cannot hold a lock, and `aborted` if `signal` is aborted while
- * others are trying, too.
+ * Locks `directory`, which must exist. Throws `locked` if another process, or another part of this
+ * one, has locked it, `storage_failed` if the directory cannot hold a lock, and `aborted` if
+ * `signal` is aborted while other processes are also trying to lock it.
  */
 export async function lockDirectory(
   directory: string,
@@ -80,9 +83,9 @@ export interface DirectoryHolder {
 }
 
 /**
- * The process that has locked `directory`, or is about to; undefined if there is none. Changes nothing in
- * the directory, so the answer may be out of date a moment later. Throws `storage_failed` if this cannot be
- * determined.
+ * Finds the process that has locked `directory`, or is about to. Resolves with undefined if there
+ * is none. Changes nothing in the directory, so the answer may be out of date a moment later.
+ * Throws `storage_failed` if the holder cannot be determined.
  */
 export async function findHolder(directory: string): Promise<DirectoryHolder | undefined> {
   try {

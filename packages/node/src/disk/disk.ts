@@ -30,12 +30,13 @@ export async function openNodeDisk(directory: string): Promise<NodeDisk> {
 }
 
 /**
- * One directory of files. Uses the callbacks of `node:fs`: wrapped in promises here, they took 0.8 to 0.9
- * times as long as `fs/promises`.
+ * The `Disk` port over one directory of files. It uses the callbacks of `node:fs`: wrapped in
+ * promises here, they took 0.8 to 0.9 times as long as `fs/promises`.
  *
- * No call blocks the event loop, `sync` included. `fdatasyncSync` finished a small write in 0.55 to 0.7
- * times the time of `fdatasync`, but it blocks the loop for as long as the disk takes, so heartbeats are not
- * sent, and elections follow. A whole batch shares the cost of a sync; an election costs everybody.
+ * No call blocks the event loop, `sync` included. `fdatasyncSync` finished a small write in 0.55 to
+ * 0.7 times the time of `fdatasync`, but it blocks the loop for as long as the disk takes, so
+ * heartbeats are not sent, and elections follow. A whole batch shares the cost of a sync; an
+ * election costs everybody.
  */
 export class NodeDisk implements Disk {
   readonly #directory: string;

@@ -12,9 +12,9 @@ const fileName = /^flight-([1-9]\d{0,8})\.qfr$/;
 
 /** The outcome of writing the flight record of a replica that failed. */
 export type FlightRecordResult =
-  /** It was written to the file at `path`. */
+  /** The record was written to the file at `path`. */
   | { readonly kind: "written"; readonly path: string }
-  /** It could not be written: `disk_full` or `storage_failed`. */
+  /** The record could not be written. The error is `disk_full` or `storage_failed`. */
   | { readonly kind: "lost"; readonly error: Error };
 
 /**

@@ -5,13 +5,15 @@ import { type Address, formatAddress, isPeerAddress, parseAddress } from "../add
 import { systemCode } from "../system/system-code.ts";
 
 /**
- * Where instances find one another: a function that returns addresses, or any of these, in a list or with
- * commas between them.
+ * How instances find one another. This is either a function that returns addresses, or one or more
+ * of the following sources, in an array or separated by commas:
  *
  * - `HOST:PORT`: all addresses of a name, or one address.
  * - `srv:NAME`: the SRV records of a name.
- * - `dns://SERVER/HOST:PORT` and `srv://SERVER/NAME`: the same from one name server, given by its address.
- * - `local`, by itself: the processes of this machine that have the same data directory.
+ * - `dns://SERVER/HOST:PORT` and `srv://SERVER/NAME`: like the two above, but asking the name
+ *   server at the address `SERVER`.
+ * - `local`, which cannot be combined with others: the processes on this machine that have the same
+ *   data directory.
  */
 export type Discover =
   | string
@@ -41,7 +43,7 @@ interface Source {
 const findMs = 5000;
 const foundCountMax = 400;
 
-/** Throws `invalid_options`. */
+/** Creates the discovery that `discover` describes. Throws `invalid_options` if it is malformed. */
 export function discoveryOf(discover: Discover): Discovery {
   const sources =
     typeof discover === "function" ? [functionSource(discover)] : itemsOf(discover).map(sourceOf);

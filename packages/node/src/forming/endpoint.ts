@@ -44,7 +44,7 @@ export class TcpEndpoint implements Endpoint {
   readonly #held = new Set<() => void>();
   #isClosed = false;
 
-  /** Throws `invalid_options`. */
+  /** Throws `invalid_options` if an option is wrong. */
   constructor(options: TcpEndpointOptions) {
     const { clusterId, places, connections, onRefused } = options;
     this.#listen = at(places, 0);

@@ -4,19 +4,21 @@ import { startMember } from "../replica/start.ts";
 import { type DiscoverOptions, type InstanceStartOptions, startInstance } from "./start.ts";
 
 /**
- * Starts one replica of `options.stateMachine` in this process: locks the data directory, reads the log in
- * it, listens, and joins the group. Resolves as soon as the replica takes part in the group; calls wait for
- * a leader.
+ * Starts one replica of `options.stateMachine` in this process: locks the data directory, reads the
+ * log in it, listens, and joins the group. Resolves as soon as the replica takes part in the group;
+ * calls wait for a leader.
  *
- * With `discover` in place of `id` and `cluster`, it is one of any number of instances that form a group by
- * themselves. It then resolves once it has joined and caught up, however long that takes: `onError` is told
- * what it waits for, and `signal` gives up. The state machine needs snapshots of the kind `memory`.
+ * With `discover` in place of `id` and `cluster`, the process is one of any number of instances
+ * that form a group by themselves. The promise then resolves once the instance has joined and
+ * caught up, however long that takes. Meanwhile `onError` is told what the instance waits for, and
+ * `signal` can abort the wait. The state machine needs snapshots of the kind `memory`.
  *
- * Rejects with `invalid_options` (also if it cannot listen on the address), `locked` if another process uses
- * the directory, `wrong_identity` if the directory belongs to another node or group, `diverged` if its state
- * was found to differ from the group's, `aborted` if `signal` is aborted, `corrupt`, `log_lost` (the state
- * machine has applied more than the log holds), `snapshot_failed`, `disk_full` or `storage_failed`, or with
- * the error of the state machine's `restore`. Nothing is left running after a rejection.
+ * Rejects with `invalid_options` (also if it cannot listen on the address), `locked` if another
+ * process uses the directory, `wrong_identity` if the directory belongs to another node or group,
+ * `diverged` if the replica's state was found to differ from the group's, `aborted` if `signal` is
+ * aborted, `corrupt`, `log_lost` (the state machine has applied more than the log holds),
+ * `snapshot_failed`, `disk_full` or `storage_failed`, or with the error of the state machine's
+ * `restore`. Nothing is left running after a rejection.
  *
  * @example
  * ```ts
@@ -46,7 +48,11 @@ import { type DiscoverOptions, type InstanceStartOptions, startInstance } from "
 export function startReplica<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | InstanceStartOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>>;
-/** The same for a fixed member. Types that are derived from this function are those of this form. */
+/**
+ * Starts one replica of `options.stateMachine` in this process, as a member of a group with fixed
+ * members. Types that are derived from `startReplica`, such as `Parameters<typeof startReplica>`,
+ * refer to this overload.
+ */
 export function startReplica<Query, Answer>(
   options: AnyStartOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>>;

@@ -31,49 +31,57 @@ import { LocalPool } from "./local.ts";
 import { checkOwnHostKnown, defaultPlaces } from "./own-host.ts";
 import { leaveAtSignals } from "./signals.ts";
 
-/** How instances find and trust one another. They need no ids, and no disks that last. */
+/**
+ * How the instances of a group that forms itself find and trust one another. Instances need neither
+ * configured ids nor persistent disks.
+ */
 export interface DiscoverOptions extends FormingOptions {
   readonly discover: Discover;
 
-  /** These are for fixed members. An instance gets its id from the group. */
+  /** `id` and `cluster` are only for fixed members. An instance gets its id from the group. */
   readonly id?: undefined;
   readonly cluster?: undefined;
 
   /**
-   * The same for all instances, at least 32 random characters: `quorate secret` makes one. It authenticates
-   * and encrypts their connections. To change it, deploy `[old, new]`, then `[new, old]`, then `new`. A
+   * The secret that authenticates and encrypts the connections between instances. It must be the
+   * same for all of them, and have at least 32 random characters; `quorate secret` generates one. A
    * file is read once, at the start.
    *
-   * @default none, with `tls`, `insecure` or `discover: "local"`
+   * To change the secret, deploy `[old, new]`, then `[new, old]`, and then `new`.
+   *
+   * @default none, which needs `tls`, `insecure` or `discover: "local"`
    */
   readonly secret?: string | readonly string[] | { readonly file: string } | undefined;
 
   /**
-   * Does without a secret and certificates: anybody on the network can read and change everything.
+   * Allows running without a secret and without certificates. Anybody on the network can then read
+   * and change everything.
    *
    * @default false
    */
   readonly insecure?: boolean | undefined;
 
   /**
-   * Where this instance listens for the others.
+   * The address at which this instance listens for the others.
    *
-   * @default at all addresses, on the port in `discover` or else 7001; for a list of several ports or of
-   * loopback addresses, at the first of this machine that is free
+   * @default all addresses of this machine, on the port in `discover` or else on 7001; if
+   * `discover` lists several ports or loopback addresses, the first listed address of this machine
+   * that is free
    */
   readonly listen?: string | undefined;
 
   /**
-   * Where the others reach it.
+   * The address at which the other instances reach this one.
    *
-   * @default where it listens, or the address of this machine that is most like the others'
+   * @default the address at which it listens, or the address of this machine that is most like
+   * those of the others
    */
   readonly advertise?: string | undefined;
 
   /**
-   * Whether the instance gives up its seat at SIGTERM and SIGINT, and when its worker of `node:cluster` is
-   * disconnected. Unless the application handles that, the process then ends. If false, it gives up its seat
-   * only when it is closed.
+   * Whether the instance leaves its group on SIGTERM and SIGINT, and when its `node:cluster` worker
+   * is disconnected. Unless the application handles that event itself, the process then exits. If
+   * false, the instance leaves only when it is closed.
    *
    * @default true
    */

@@ -19,8 +19,9 @@ export interface HostOptions
   readonly cluster: Readonly<Record<NodeId, string>> | ReadonlyMap<NodeId, string>;
 
   /**
-   * The directory for the logs of all copies here: used by this host only, on a local disk, and created if it
-   * is missing. A host that has lost it must not come back under the same id, but is replaced by a new one.
+   * The directory for the logs of all copies on this host. It must be on a local disk and be used
+   * by this host only, and is created if it is missing. A host that has lost its directory must not
+   * come back under the same id; replace it with a new host.
    */
   readonly dataDir: string;
 
@@ -33,16 +34,17 @@ export interface HostOptions
   readonly clusterId?: string | undefined;
 
   /**
-   * How many bytes the states and the logs of all copies here may take in memory together.
+   * How many bytes the states and the logs of all copies on this host may take in memory together.
    *
    * @default 0.8 times what the process may use, less 128 MiB for everything else
    */
   readonly memoryBytesMax?: number | undefined;
 
   /**
-   * Told what makes no progress, with the remedy: once for each cause, however many groups it concerns.
+   * Receives a warning when something makes no progress, with what to do about it. Each cause is
+   * reported once, however many groups it affects.
    *
-   * @default it is printed on standard error
+   * @default warnings are printed on standard error
    */
   readonly onError?: ((error: Error) => unknown) | undefined;
 }

@@ -2,14 +2,14 @@ import type { Host } from "@quorate/host";
 import type { HostOptions } from "./options.ts";
 
 /**
- * Starts a host of many groups in this process, with one port and one link to each other host: locks the data
- * directory, listens, and joins the cluster. Needs no other host to resolve. The program then asks for its
- * groups with `replica` and `shards`, on every host.
+ * Starts a host of many groups in this process, with one port and one link to each other host:
+ * locks the data directory, listens, and joins the cluster. The promise resolves even if no other
+ * host is running. The program then asks for its groups with `replica` and `shards`, on every host.
  *
- * Rejects with `invalid_options` (also if it cannot listen on the address), `locked` if another process uses
- * the directory, `wrong_identity` if that belongs to another host, another cluster or a single replica,
- * `aborted` if `signal` is aborted, `corrupt`, `log_lost`, `disk_full` or `storage_failed`. Nothing is left
- * running after a rejection.
+ * Rejects with `invalid_options` (also if it cannot listen on the address), `locked` if another
+ * process uses the directory, `wrong_identity` if the directory belongs to another host, another
+ * cluster or a single replica, `aborted` if `signal` is aborted, `corrupt`, `log_lost`, `disk_full`
+ * or `storage_failed`. Nothing is left running after a rejection.
  *
  * @example
  * ```ts

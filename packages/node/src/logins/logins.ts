@@ -15,9 +15,9 @@ interface Wait {
 }
 
 /**
- * Finds out which of a store's users is calling, for a server in front of it. Tokens are signed with the
- * secret of the rules, so all members accept them, and a login writes nothing. Calls that wait reject with a
- * `RaftError`.
+ * Authenticates the users of a store, for a server in front of that store. Tokens are signed with
+ * the secret of the access rules, so all members accept them, and a login writes nothing to the
+ * log. Calls that have to wait reject with a `RaftError` if they fail.
  */
 export class Logins {
   readonly #store: Pick<StoreMember, "admin" | "readAdmin" | "administer">;
@@ -28,12 +28,18 @@ export class Logins {
     this.#store = store;
   }
 
-  /** The bcrypt hash of `password`, with a `cost` of 4 to 31. Only its first 72 bytes count. */
+  /**
+   * Computes the bcrypt hash of `password`, with a `cost` of 4 to 31. Only the first 72 bytes of
+   * the password count.
+   */
   hashOf(password: string, cost: number, { timeoutMs }: Wait): Promise<ByteString> {
     return this.#passwords.hashOf(password, cost, timeoutMs);
   }
 
-  /** The caller, if `user` has `password` in `access`. */
+  /**
+   * Resolves with the caller if `password` is the password of `user` in the rules `access`, and
+   * with undefined otherwise.
+   */
   async withPassword(
     access: AccessRules,
     user: ByteString,
@@ -46,8 +52,9 @@ export class Logins {
   }
 
   /**
-   * The rules here, with a secret to sign with if access is controlled. An imported store has none at first:
-   * all that could be derived from a backup is known to whoever has that.
+   * Resolves with this member's access rules, after making sure that they have a secret for signing
+   * if access control is enabled. An imported store has no secret at first, because any secret that
+   * was derived from a backup would be known to whoever has the backup.
    */
   async rulesToSign(wait: Wait): Promise<AccessRules> {
     const { access } = this.#store.admin;
@@ -58,8 +65,9 @@ export class Logins {
   }
 
   /**
-   * A token for `user`, whose password was checked against `access`. A member accepts it until `ttlMs` after
-   * now, or after its last use there; and never once the user has a new password or is deleted.
+   * Creates a token for `user`, whose password was checked against the rules `access`. A member
+   * accepts the token for `ttlMs` from now, or from its last use at that member. No member accepts
+   * it once the user has a new password or is deleted.
    */
   tokenFor(access: AccessRules, user: ByteString, ttlMs: number): string {
     const claims = { user, revision: access.revision, atMs: Date.now(), ttlMs };
@@ -67,8 +75,8 @@ export class Logins {
   }
 
   /**
-   * The caller who presents `token`; undefined if it is not valid. While access is not controlled, everybody
-   * is anonymous.
+   * Returns the caller whom `token` identifies, or undefined if the token is not valid. While
+   * access control is disabled, every caller is anonymous.
    */
   withToken(token: string, wait: Wait): Caller | undefined | Promise<Caller | undefined> {
     const claims = this.#tokens.claimsOf(token);
@@ -86,7 +94,10 @@ export class Logins {
     return rules instanceof Promise ? rules.then(find) : find(rules);
   }
 
-  /** Rules by which to check a login at `revision`. If this member may not have them yet, it catches up. */
+  /**
+   * Returns the rules against which to check a login that was made at `revision` of the rules. If
+   * this member may not have those rules yet, it catches up first.
+   */
   rulesFor(revision: number, wait: Wait): AccessRules | Promise<AccessRules> {
     const { access } = this.#store.admin;
     // Turning control on takes no revision, nor does filling in the secret; turning it off does.

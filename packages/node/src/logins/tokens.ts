@@ -6,7 +6,7 @@ export interface LoginClaims {
   readonly user: ByteString;
   /** The revision of the rules against which the password was checked. */
   readonly revision: number;
-  /** When that was, by the wall clock of the member that did it. */
+  /** When the password was checked, by the wall clock of the member that checked it. */
   readonly atMs: number;
   /** How long the token lasts without being used. */
   readonly ttlMs: number;
@@ -24,7 +24,10 @@ export function signLoginToken(claims: LoginClaims, secret: ByteString): string 
   return `${text}.${signer.update(`token ${text}`).digest("base64url")}`;
 }
 
-/** What `token` claims, truly or not; undefined if it is no token of a login. */
+/**
+ * Returns what `token` claims, without verifying it. Returns undefined if `token` is not a login
+ * token.
+ */
 export function parseLoginToken(token: string): LoginClaims | undefined {
   const [, user, revision, atMs, ttlMs] = tokenPattern.exec(token) ?? [];
   if (user === undefined) return undefined;

@@ -114,7 +114,10 @@ export function welcomeFrame(received?: number, own: Partial<Identity> = {}): Ui
   return Buffer.concat(encodeFrame("welcome", welcome));
 }
 
-/** Why a welcome cannot be accepted, or undefined if it can. Throws `malformed`. */
+/**
+ * Returns why the peer's welcome cannot be accepted, or undefined if it can. Throws `malformed` if
+ * the payload cannot be decoded.
+ */
 export function checkWelcome(payload: Uint8Array): RaftError | undefined {
   const version = decodeWelcome(payload).protocolVersion;
   if (version === protocolVersion) return undefined;

@@ -7,7 +7,7 @@ import { handshakeFrameBytesMax, type RefusedConnection, RefusalReporter } from 
 import { listenError } from "./listener.ts";
 import { PendingHandshakes, type PendingConnection } from "./pending-handshakes.ts";
 
-/** Whom a group expects at an address. */
+/** The identity that a group expects the node at some address to have. */
 export interface Invitation {
   readonly id: NodeId;
   readonly clusterId: string;
@@ -17,7 +17,10 @@ export interface Invitation {
 export interface InvitationOptions {
   /** Where the node is going to listen for its peers. */
   readonly listen: string;
-  /** As for the node, except that certificates cannot name it yet. */
+  /**
+   * The TLS options of the node. `verifyNode` is left out, because a certificate cannot name a node
+   * whose id is not known yet.
+   */
   readonly tls?: Omit<PeerTlsOptions, "verifyNode"> | undefined;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
@@ -28,10 +31,12 @@ export interface InvitationOptions {
 const limits = { handshakeTimeoutMs: 5000, handshakeCountMax: 64 };
 
 /**
- * For a node that somebody has added to a group without telling it its id: members keep calling its address,
- * and say whom they want. Listens until one does, and releases the port.
+ * Finds out the id of a node that somebody has added to a group without telling it. The members
+ * keep connecting to its address, and say which node they want. This function listens until one
+ * does, and then releases the port.
  *
- * Rejects with `invalid_options` if it cannot listen, with `unavailable` if nobody calls, or with `aborted`.
+ * Rejects with `invalid_options` if it cannot listen, with `unavailable` if nobody connects in
+ * time, and with `aborted` if the signal aborts.
  */
 export async function awaitInvitation(options: InvitationOptions): Promise<Invitation> {
   const { listen, timeoutMs, signal, onRefused = () => {} } = options;

@@ -7,7 +7,7 @@ import type { PeerTlsOptions } from "../tls/peers.ts";
 
 /** Which nodes a `TcpNetwork` connects, and its limits. */
 export interface TcpNetworkOptions {
-  /** This node. */
+  /** The id of this node. */
   readonly id: NodeId;
 
   /** The name of the group: 1 to 255 bytes of UTF-8. Nodes of other groups are refused. */
@@ -60,8 +60,9 @@ export interface TcpNetworkOptions {
   readonly snapshotQueueBytesMax?: number | undefined;
 
   /**
-   * The largest frame to accept, in bytes: 1 KiB to 1 GiB. A larger one ends its connection, so this must
-   * exceed what a batch of messages and the largest command need together, and the largest result.
+   * The largest frame to accept, in bytes: 1 KiB to 1 GiB. A larger frame ends its connection, so
+   * this must exceed what a batch of messages and the largest command need together, and the
+   * largest result.
    *
    * @default 16 MiB
    */

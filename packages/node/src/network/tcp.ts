@@ -90,7 +90,7 @@ export class TcpNetwork implements Network {
   #isHost = false;
   #closing: Promise<void> | undefined;
 
-  /** Throws `invalid_options`. Does nothing else until `open`. */
+  /** Throws `invalid_options` if an option is wrong. The network does nothing else until `open`. */
   constructor(options: TcpNetworkOptions) {
     this.#options = validateTcpOptions(options);
     const { tls } = options;
@@ -104,7 +104,10 @@ export class TcpNetwork implements Network {
     this.#book.setPeers([...this.#options.peers].map(([id, address]) => newPeer(id, address)));
   }
 
-  /** The address on which this node listens, with the port that the system picked; undefined before that. */
+  /**
+   * The address on which this node listens, with the port that the system picked; undefined until
+   * the node listens.
+   */
   get address(): string | undefined {
     return this.#address === undefined ? undefined : formatAddress(this.#address);
   }
@@ -173,7 +176,9 @@ export class TcpNetwork implements Network {
   }
 
   /**
-   * Once it is open: listening no longer keeps the process alive. Peers and connections still do.
+   * Stops the listening socket from keeping the process alive. Peers and connections still keep it
+   * alive. Call this once the network is open.
+   *
    * @internal
    */
   unref(): void {

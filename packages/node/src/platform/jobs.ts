@@ -11,7 +11,10 @@ const recentCountMax = 8;
 
 let recent: readonly { cron: string; timezone: string; slots: SlotAfter }[] = [];
 
-/** What jobs need of this process. */
+/**
+ * Returns what jobs need from this Node.js process: its name, the parser of cron expressions, and a
+ * way to print errors.
+ */
 export function jobPlatform(): JobPlatform {
   return { process: `${hostName() ?? "unknown"}:${process.pid}`, slotsOf, print: printWarning };
 }

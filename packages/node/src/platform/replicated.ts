@@ -10,8 +10,8 @@ import { findImpurity } from "../system/impurity.ts";
 import { environmentVariable } from "../system/variables.ts";
 
 /**
- * Makes a state machine of an object and of plain functions, with its encoding, snapshots, digests and
- * sessions. Throws `invalid_options`.
+ * Creates a state machine from a state object and plain functions. Encoding, snapshots, digests and
+ * sessions are provided. Throws `invalid_options` if an option is wrong.
  *
  * @example
  * ```ts

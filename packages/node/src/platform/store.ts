@@ -8,7 +8,7 @@ import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
 import { nodeProcesses } from "./processes.ts";
 
-/** The `Store` over `raw`. Closing it closes `raw`. */
+/** Wraps `raw` as a `Store`. Closing the store closes `raw`. */
 export function storeOver(raw: RawStore): Store {
   return storeWith(raw, {});
 }

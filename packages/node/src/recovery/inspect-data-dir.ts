@@ -27,21 +27,24 @@ import type { ArchivedMember } from "./snapshot-archive.ts";
 export interface LoggedMembers {
   /** The configuration at the last entry that the log knows to be committed. */
   readonly confState: ConfState;
-  /** The one before the last change up to that entry: its voters may have committed later entries, too. */
+  /**
+   * The configuration before the last change up to that committed entry. Its voters may have
+   * committed later entries, too.
+   */
   readonly confStateBefore: ConfState;
-  /** What the group knew about them, and the ids of removed members. */
+  /** What the group knew about its members. `removed` has the ids of the removed members. */
   readonly members: readonly ArchivedMember[];
   readonly removed: readonly number[];
-  /** Where the group began; undefined if the log does not say so. */
+  /** The origin of the group. Undefined if the log does not record one. */
   readonly origin?: GroupOrigin | undefined;
-  /** How many configuration changes follow that entry. */
+  /** How many configuration changes follow the last entry that is known to be committed. */
   readonly changeCountAfter: number;
 }
 
 /** The contents of a data directory. */
 export interface InspectedDataDir extends LoggedMembers {
   readonly path: string;
-  /** The process that had it open when it was inspected; undefined if there was none. */
+  /** The process that had the directory open when it was inspected. Undefined if there was none. */
   readonly holder: DirectoryHolder | undefined;
   /** The earlier groups that this one was recovered from. */
   readonly lineage: readonly LineageStep[];
@@ -82,8 +85,9 @@ export async function inspectDataDir(
 }
 
 /**
- * Like `inspectDataDir`, but also reads the contents of all snapshots. In a directory in use, damage is
- * reported only if a second look finds the same: anything that was just being written is complete by then.
+ * Like `inspectDataDir`, but also reads the contents of all snapshots. In a directory in use,
+ * damage is reported only if a second inspection finds the same damage, since anything that was
+ * just being written is complete by then.
  */
 export async function verifyDataDir(path: string): Promise<InspectedDataDir> {
   let before = "";

@@ -17,19 +17,19 @@ export interface LineageStep {
   /** The group that ended, and the node whose disk was used. */
   readonly fromClusterId: string;
   readonly fromId: NodeId;
-  /** The incarnation of that node's log, in hexadecimal. */
+  /** The incarnation of the log of node `fromId`, in hexadecimal. */
   readonly fromIncarnation: string;
-  /** The group that continues. */
+  /** The name of the group that continues. */
   readonly clusterId: string;
   readonly id: NodeId;
-  /** The last entry that was kept. */
+  /** The term of the last entry that was kept. `index` is that entry's index. */
   readonly term: Term;
   readonly index: LogIndex;
   /** The index up to which entries were known to be committed. */
   readonly commitIndex: LogIndex;
   /** The reason that was given for the recovery; empty if there was none. */
   readonly reason: string;
-  /** When it happened, in UTC, as an ISO 8601 timestamp. */
+  /** When the recovery happened, in UTC, as an ISO 8601 timestamp. */
   readonly at: string;
 }
 
@@ -47,7 +47,10 @@ export async function readLineage(directory: string): Promise<LineageStep[]> {
   return parseLineage(await readText(directory));
 }
 
-/** The recoveries listed in the text of a file. Lines that this program does not understand are left out. */
+/**
+ * Parses the text of a lineage file into the recoveries that it lists. Lines that this version does
+ * not understand are left out.
+ */
 export function parseLineage(text: string): LineageStep[] {
   return linesOf(text).flatMap((line) => {
     const step = parseStep(line);

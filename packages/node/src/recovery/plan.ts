@@ -46,9 +46,10 @@ export interface RecoverOptions {
    */
   readonly id?: NodeId | undefined;
   /**
-   * Where the others will reach it. It can have another address whenever it is started.
+   * The address at which other nodes will reach the new node. The node can be given another address
+   * whenever it is started.
    *
-   * @default as the old group knew it
+   * @default the address that the old group had for it
    */
   readonly address?: string | undefined;
   /**
@@ -78,10 +79,13 @@ export interface RecoverOptions {
 /** A remaining node whose directory is on another machine. */
 export interface SurvivorElsewhere {
   readonly id: NodeId;
-  /** As returned by `inspectDataDir` on that machine. Not empty. */
+  /**
+   * The trail of the node's log, as `inspectDataDir` returned it on that machine. Must not be
+   * empty.
+   */
   readonly trail: LogTrail;
   /**
-   * Whether its log is damaged, so that it cannot start.
+   * Whether the node's log is damaged, so that it cannot start.
    *
    * @default false
    */
@@ -92,9 +96,9 @@ export interface SurvivorElsewhere {
 export interface Survivor extends InspectedDataDir {
   readonly clusterId: string;
   readonly id: NodeId;
-  /** The end of its log, or of the part before the damage. */
+  /** The last entry of the node's log or, in a damaged log, the last entry before the damage. */
   readonly last: EntryId;
-  /** Up to which index it knows entries to be committed. */
+  /** The index up to which the node knows entries to be committed. */
   readonly commitIndex: LogIndex;
 }
 
@@ -106,7 +110,10 @@ export interface RecoveryPlan {
   /** The name of the old group. */
   readonly oldClusterId: string;
   readonly clusterId: string;
-  /** The only voter of the new group, and its address; empty if unknown. */
+  /**
+   * The id of the only voter of the new group. `address` is its address, or empty if that is
+   * unknown.
+   */
   readonly id: NodeId;
   readonly address: string;
   /** The last entry to keep. */
@@ -130,7 +137,7 @@ export interface RecoveryPlan {
   readonly mayBeLost: boolean;
   /** The voters, as far as the survivors know. */
   readonly confState: ConfState;
-  /** The voters that are not here, or whose logs are damaged. */
+  /** The voters that are not among the survivors, or whose logs are damaged. */
   readonly lostVoters: readonly NodeId[];
   /** The snapshot that the new group's log begins after; undefined if the log begins at its start. */
   readonly snapshot: StoredSnapshot | undefined;

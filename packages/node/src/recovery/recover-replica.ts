@@ -24,10 +24,10 @@ import { planRecovery, type RecoverOptions, type RecoveryPlan } from "./plan.ts"
 export interface Recovered {
   /** The name of the new group: start its nodes with it. */
   readonly clusterId: string;
-  /** The last entry; it and everything before it are committed. */
+  /** The index of the last entry of the new log. That entry and all before it are committed. */
   readonly index: LogIndex;
   readonly term: Term;
-  /** What was done, and what it means. */
+  /** The plan that was carried out, which says what the recovery means for the data. */
   readonly plan: RecoveryPlan;
 }
 

@@ -12,7 +12,7 @@ export interface RestoreOptions {
   readonly snapshot: string;
   /** The directory to create. It must be missing or empty. */
   readonly dataDir: string;
-  /** The node that it is for. */
+  /** The id of the node that the new directory is for. */
   readonly id: NodeId;
   /** The voters that the new group starts with, as in `StartOptions`; the same for each of its nodes. */
   readonly cluster: Readonly<Record<NodeId, string>> | ReadonlyMap<NodeId, string>;
@@ -28,7 +28,10 @@ export interface RestoreOptions {
   readonly clusterId?: string | undefined;
 }
 
-/** The same for a group that forms itself. */
+/**
+ * The options of `restoreSnapshot` for a group that forms itself, which has neither `id` nor
+ * `cluster`.
+ */
 type InstanceRestoreOptions = Omit<RestoreOptions, "id" | "cluster"> & {
   readonly id?: undefined;
   readonly cluster?: undefined;
@@ -38,7 +41,7 @@ type InstanceRestoreOptions = Omit<RestoreOptions, "id" | "cluster"> & {
 export interface Restored {
   /** The name of the new group: start its nodes with it. */
   readonly clusterId: string;
-  /** The log continues after this entry. */
+  /** The index of the entry after which the log continues. */
   readonly index: LogIndex;
   readonly term: Term;
   /** The length of the state, in bytes. */
@@ -63,7 +66,11 @@ export interface Restored {
 export function restoreSnapshot(
   options: RestoreOptions | InstanceRestoreOptions,
 ): Promise<Restored>;
-/** The same for a fixed member. Types that are derived from this function are those of this form. */
+/**
+ * Creates a data directory from a snapshot, for a new group with fixed members. Types that are
+ * derived from `restoreSnapshot`, such as `Parameters<typeof restoreSnapshot>`, refer to this
+ * overload.
+ */
 export function restoreSnapshot(options: RestoreOptions): Promise<Restored>;
 export async function restoreSnapshot(
   options: RestoreOptions | InstanceRestoreOptions,

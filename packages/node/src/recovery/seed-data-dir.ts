@@ -18,15 +18,21 @@ import { NodeRandom } from "../system/random.ts";
 export interface SeedOptions {
   /** The directory to create. It must be missing or empty. */
   readonly dataDir: string;
-  /** The node that it is for. */
+  /** The id of the node that the new directory is for. */
   readonly id: NodeId;
   /** The voters that the group starts with, as in `StartOptions`; the same for each of its nodes. */
   readonly cluster: Readonly<Record<NodeId, string>> | ReadonlyMap<NodeId, string>;
   /** The name of the group, as in `StartOptions`. */
   readonly clusterId: string;
-  /** The log continues after this entry. At least 1, and no lower than any index that the state mentions. */
+  /**
+   * The index of the entry after which the log continues. It must be at least 1, and no lower than
+   * any index that the state mentions.
+   */
   readonly index: LogIndex;
-  /** The state, as the state machine would save it. It is called twice, and must give the same bytes. */
+  /**
+   * Yields the state, as the state machine would save it. This method is called twice, and must
+   * give the same bytes.
+   */
   content(): AsyncIterable<Uint8Array>;
 }
 

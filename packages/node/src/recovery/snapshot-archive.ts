@@ -12,35 +12,37 @@ import { storageError } from "../system/storage-error.ts";
 /** A member, as recorded in a snapshot. */
 export interface ArchivedMember {
   readonly id: NodeId;
-  /** Where it could be reached; empty if that was not known. */
+  /** The address at which the member could be reached. Empty if it was not known. */
   readonly address: string;
-  /** Its priority for becoming leader, from 0 to 1000; higher is preferred. */
+  /** The member's priority for becoming leader, from 0 to 1000; higher is preferred. */
   readonly priority: number;
 }
 
 /** Describes a snapshot. */
 export interface SnapshotInfo {
-  /** The group. */
+  /** The name of the group. */
   readonly clusterId: string;
-  /** The node whose disk it was on. */
+  /** The id of the node on whose disk the snapshot was stored. */
   readonly nodeId: NodeId;
   /** 16 bytes that identify this snapshot among all that were ever taken; the same wherever it is stored. */
   readonly id: Uint8Array;
-  /** The last entry that it covers. */
+  /** The index of the last entry that the snapshot covers. */
   readonly index: LogIndex;
   readonly term: Term;
-  /** The configuration at that entry. */
+  /** The configuration at the last entry that the snapshot covers. */
   readonly confState: ConfState;
   /** What the group knew about the members. */
   readonly members: readonly ArchivedMember[];
   /** The ids of removed members. */
   readonly removed: readonly NodeId[];
-  /** Where the group began; undefined if the snapshot does not say so. */
+  /** The origin of the group. Undefined if the snapshot does not record one. */
   readonly origin?: GroupOrigin | undefined;
-  /** The length of the state in bytes, and its CRC-32C. */
+  /** The length of the state, in bytes. `checksum` is its CRC-32C. */
   readonly contentBytes: number;
   readonly checksum: number;
-  /** Whether the state machine keeps the state itself, in which case there is no content here. */
+  /**
+   * Whether the state machine keeps the state itself, in which case the snapshot has no content.
+   */
   readonly external: boolean;
 }
 

@@ -10,11 +10,13 @@ import { NodeClock } from "../system/clock.ts";
 export type SessionOptions = Omit<OptionsWithClock, "clock">;
 
 /**
- * Opens a session with the group of `replica`, whose state machine must be wrapped in `exactlyOnce`. A
- * command whose outcome is unknown is proposed again, and is still applied only once.
+ * Opens a session with the group of `replica`, whose state machine must be wrapped in
+ * `exactlyOnce`. A command whose outcome is unknown is proposed again, and is still applied only
+ * once.
  *
- * Rejects with `unsupported_version` if it is not, and otherwise as `propose` of a replica does. It is safe
- * to try again after any error: unused sessions are forgotten.
+ * Rejects with `unsupported_version` if the state machine is not wrapped, and otherwise as
+ * `propose` of a replica does. It is safe to try again after any error: unused sessions are
+ * forgotten.
  */
 export function openSession(replica: Proposer, options: SessionOptions = {}): Promise<Session> {
   return openWith(replica, { ...options, clock: new NodeClock() });

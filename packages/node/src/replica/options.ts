@@ -6,7 +6,10 @@ import type { RefusedConnection } from "../network/handshake.ts";
 import type { TcpLimits } from "../network/options.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
 
-/** The options of `startReplica`: what it needs to know, and all limits of a replica, which have defaults. */
+/**
+ * The options of `startReplica` for a group with fixed members: the node's identity and addresses,
+ * and all limits of a replica, which have defaults.
+ */
 export interface StartOptions<Query, Answer> extends Omit<
   ReplicaOptions<Query, Answer>,
   | "memoryBytesMax"
@@ -68,8 +71,8 @@ export interface StartOptions<Query, Answer> extends Omit<
   readonly tls?: PeerTlsOptions | undefined;
 
   /**
-   * How many bytes the state and the log may take in memory together: see `ReplicaOptions`. Several replicas
-   * in one process must share what there is.
+   * How many bytes the state and the log may take in memory together: see `ReplicaOptions`. Several
+   * replicas in one process must divide the available memory among themselves.
    *
    * @default 0.8 times what the process may use, less 128 MiB for everything else
    */
@@ -87,20 +90,24 @@ export interface StartOptions<Query, Answer> extends Omit<
   /**
    * Called for connections refused by either side, once per distinct reason. Must not throw.
    *
-   * @default they go to `onError`
+   * @default refusals go to `onError`
    */
   readonly onRefused?: ((refusal: RefusedConnection) => void) | undefined;
 
   /**
-   * Told what makes no progress, once, with the remedy: no majority, a missing peer, a full disk, a replica
-   * that has stopped by itself.
+   * Receives a warning when something makes no progress, for example because there is no majority,
+   * a peer is missing, the disk is full, or the replica has stopped by itself. Each warning comes
+   * once, and says what to do.
    *
-   * @default it is printed on standard error
+   * @default warnings are printed on standard error
    */
   readonly onError?: ((error: Error) => unknown) | undefined;
 }
 
-/** The same, where the state machine may also be the result of `replicated`. */
+/**
+ * The options of `startReplica` for a group with fixed members, as in `StartOptions`, except that
+ * the state machine may also be the result of `replicated`.
+ */
 export interface AnyStartOptions<Query, Answer> extends Omit<
   StartOptions<Query, Answer>,
   "stateMachine"

@@ -47,7 +47,7 @@ export function ownAddressIn(addresses: ReadonlyMap<NodeId, string>, id: NodeId)
   throw new RaftError("invalid_options", message);
 }
 
-/** Throws `invalid_options`. */
+/** Throws `invalid_options` unless `dataDir` is a non-empty string. */
 export function validateDataDir(dataDir: string): void {
   if (typeof dataDir === "string" && dataDir !== "") return;
   throw new RaftError("invalid_options", "dataDir must name a directory");

@@ -82,7 +82,10 @@ export function storeObjectBytesMax(): number {
   return Math.max(oldBytes * keysShare - workingBytes, oldBytes * shareMin);
 }
 
-/** How many bytes of objects this process can keep. The content of buffers is elsewhere. */
+/**
+ * Returns how many bytes of objects this process can keep on its heap. The contents of buffers are
+ * outside the heap, and do not count.
+ */
 export function heapBytesMax(): number {
   if (isBun()) return stateBytesWithin(processBytesMax());
   const machineBytes = Math.min(

@@ -78,7 +78,7 @@ export class WatchedFiles<Value> {
     this.#value = options.parse(this.#contents);
   }
 
-  /** The value of the last valid contents. */
+  /** The value that was parsed from the last valid contents of the files. */
   get value(): Value {
     return this.#value;
   }
@@ -97,7 +97,10 @@ export class WatchedFiles<Value> {
     watched.delete(this);
   }
 
-  /** Checks the files at once, and takes them as they are. Reports a problem even if it is known. */
+  /**
+   * Checks the files at once, and accepts a change without waiting for a second check. Reports a
+   * problem even if it was reported before.
+   */
   reload(): Promise<void> {
     return this.#check(true);
   }

@@ -1,4 +1,7 @@
-/** A certificate as Node.js describes it. It has a list where the subject has a field several times. */
+/**
+ * A certificate as Node.js describes it. A field that occurs several times in the subject is a
+ * list.
+ */
 interface Described {
   readonly subject?: { readonly CN?: string | readonly string[] | undefined } | undefined;
 }

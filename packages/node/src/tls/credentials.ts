@@ -50,19 +50,26 @@ export interface TlsCredentialsOptions {
   /** Throws if this side may not present the certificate. */
   readonly check?: (certificate: X509Certificate) => void;
   readonly onChange?: ((change: TlsChange) => void) | undefined;
-  /** How often to check the files for changes, in milliseconds, 10 to 3,600,000; the default is 1000. */
+  /**
+   * How often to check the files for changes, in milliseconds, from 10 to 3,600,000.
+   *
+   * @default 1000
+   */
   readonly checkMs?: number | undefined;
 }
 
 /**
- * The credentials of one side, ready for use, and reloaded when their files change. New connections use the
- * new ones; existing connections are not affected.
+ * The credentials of one side, ready for use, and reloaded when their files change. New connections
+ * use the reloaded credentials; existing connections are not affected.
  */
 export class TlsCredentials {
   readonly #files: WatchedFiles<KeyMaterial>;
   readonly #servers = new Set<tls.Server>();
 
-  /** Throws `invalid_options` if anything is unreadable, not PEM, not valid now, or does not fit. */
+  /**
+   * Throws `invalid_options` if a certificate or the key is unreadable, is not PEM, is not valid
+   * now, or does not match the others.
+   */
   constructor(source: TlsSource, options: TlsCredentialsOptions = {}) {
     const { ca, cert, key, versionMin } = source;
     const paths = [ca, cert, key].flatMap((pem) => (isFile(pem) ? [pem.file] : []));
@@ -103,7 +110,10 @@ export class TlsCredentials {
     return this.#files.value.options;
   }
 
-  /** The certificates in use, and that they are for `use`. Authorities count only if they were given. */
+  /**
+   * Lists the certificates in use, each labelled with `use`. Authorities are listed only if they
+   * were given as `ca`.
+   */
   certificates(use: UsedCertificate["use"]): readonly UsedCertificate[] {
     const now = Date.now();
     return this.#files.value.used.map((one) => {

@@ -29,10 +29,10 @@ export interface PeerTlsOptions extends TlsSource {
   readonly verifyNode?: boolean | undefined;
 
   /**
-   * Further limits on the certificates of others: each must have one of these common names, and be valid
-   * for one of these hosts.
+   * Further restrictions on the certificates of other nodes: each must have one of these common
+   * names, and be valid for one of `hosts`.
    *
-   * @default any
+   * @default any name and any host
    */
   readonly commonNames?: readonly string[] | undefined;
   readonly hosts?: readonly string[] | undefined;

@@ -17,9 +17,10 @@ interface Block {
 }
 
 /**
- * The certificates in `pem`, at least one. They are found however the file was saved: as UTF-8 or UTF-16,
- * with any line ends, or none between two certificates, where OpenSSL would skip one. Throws
- * `invalid_options`, which names the file.
+ * Parses the certificates in `pem`, of which there must be at least one. They are found however the
+ * file was saved: as UTF-8 or UTF-16, with any line endings, and even with no line ending between
+ * two certificates, where OpenSSL would skip one. Throws `invalid_options` with a message that
+ * names the file.
  */
 export function certificatesOf(pem: Pem): readonly X509Certificate[] {
   const { name } = pem;
@@ -37,7 +38,10 @@ export function certificatesOf(pem: Pem): readonly X509Certificate[] {
   });
 }
 
-/** The private key in `pem`, in a form that OpenSSL reads. Throws `invalid_options` like `certificatesOf`. */
+/**
+ * Returns the private key in `pem`, in a form that OpenSSL reads. Throws `invalid_options` with a
+ * message that names the file.
+ */
 export function privateKeyOf(pem: Pem): string {
   const { name } = pem;
   const blocks = blocksOf(pem);

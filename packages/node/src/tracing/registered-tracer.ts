@@ -7,8 +7,9 @@ export type TraceHeaders = Readonly<Record<string, string | string[] | undefined
 /** A tracer that this process has registered with OpenTelemetry. */
 export interface RegisteredTracer extends Tracer {
   /**
-   * Runs `work` as part of the trace described by `headers` (`traceparent`), and returns its result. If a
-   * span is already active, because something else has handled the request, `work` becomes part of that.
+   * Runs `work` as part of the trace described by `headers` (`traceparent`), and returns its
+   * result. If a span is already active, because something else has handled the request, `work`
+   * becomes part of that span.
    */
   readonly continueTrace: <T>(headers: TraceHeaders, work: () => T) => T;
 }

@@ -13,20 +13,21 @@ import type {
   SnapshotTaken,
 } from "@quorate/runtime";
 
-/** The part of OpenTelemetry's `Span` that is used here. */
+/** The part of OpenTelemetry's `Span` that Quorate uses. */
 export interface Span {
   setAttribute(key: string, value: string | number): unknown;
-  /** `code` 2 means that it failed. */
+  /** Sets the status of the span. `code` 2 means that the operation failed. */
   setStatus(status: { readonly code: number; readonly message?: string }): unknown;
-  /** `endTime` is in milliseconds since 1970; the default is now. */
+  /** Ends the span at `endTime`, in milliseconds since 1970, or by default now. */
   end(endTime?: number): void;
 }
 
-/**
- * The part of OpenTelemetry's `Tracer` that is used here: anything that `trace.getTracer` returns will do.
- */
+/** The part of OpenTelemetry's `Tracer` that Quorate uses. Any result of `trace.getTracer` fits. */
 export interface Tracer {
-  /** `startTime` is in milliseconds since 1970; with `root`, the span starts a new trace. */
+  /**
+   * Starts a span. `startTime` is in milliseconds since 1970. With `root`, the span starts a new
+   * trace.
+   */
   startSpan(
     name: string,
     options?: {
