@@ -4,18 +4,21 @@ import { encodeData } from "../values/encoder.ts";
 import { itemsOf } from "../values/plain.ts";
 import { checkHead, headOf } from "./head.ts";
 
-/** What an entry of typed state says. */
+/** The decoded contents of a log entry of typed state. */
 export interface TypedCommand {
-  /** The command to run; undefined for none. */
+  /** The name of the command to run, or undefined if the entry runs none. */
   readonly name: string | undefined;
   readonly args: readonly unknown[];
-  /** Initial fields. The state first gets those that it has never had. */
+  /**
+   * Initial fields of the state. Before the command runs, the state gets those fields that it has
+   * never had.
+   */
   readonly fields: ReadonlyMap<unknown, unknown> | undefined;
 }
 
 const head = headOf(1);
 
-/** The bytes of a command, in format 1. Throws for arguments that are not plain data. */
+/** Encodes a command in format 1. Throws if an argument is not plain data. */
 export function encodeTypedCommand({ name, args, fields }: TypedCommand): Uint8Array {
   const data = encodeData([fields, name, ...args]);
   const bytes = new Uint8Array(head.length + data.length);
@@ -24,7 +27,7 @@ export function encodeTypedCommand({ name, args, fields }: TypedCommand): Uint8A
   return bytes;
 }
 
-/** Throws `malformed` or `unsupported_version`. */
+/** Decodes a command of typed state in format 1. Throws `malformed` or `unsupported_version`. */
 export function decodeTypedCommand(bytes: Uint8Array): TypedCommand {
   checkHead("command", bytes, 1);
   const data = decodeData(bytes.subarray(head.length));

@@ -2,23 +2,26 @@ import { isOn, isSafe, messageOf, RaftError, shownForNumber } from "@quorate/cor
 import type { ArgumentSchema, Clock } from "@quorate/runtime";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
 
-/** Functions of the state and of arguments of their own, by name. */
+/** Functions by name, each of which takes the state followed by its own arguments. */
 export type StateFunctions<State> = Readonly<
   Record<string, (state: State, ...args: never[]) => unknown>
 >;
 
-/** The arguments of such a function, without the state. */
+/** The arguments of a command or a query, without the state. */
 export type ArgumentsOf<F> = F extends (state: never, ...args: infer Args) => unknown
   ? Args
   : never;
 
-/** What it returns. */
+/** The return type of a command or a query. */
 export type ResultOf<F> = F extends (...args: never[]) => infer Result ? Result : never;
 
 /** A class of errors. */
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
-/** The compiler checks the options once before it has inferred the functions: any name must pass then. */
+/**
+ * The names of `Functions`. The compiler checks the options once before it has inferred the
+ * functions, and any name must be accepted at that point.
+ */
 type NameOf<Functions> = unknown extends Functions ? string : keyof Functions & string;
 
 // oxlint-disable-next-line typescript/ban-ts-comment -- only older compilers have an error
@@ -35,32 +38,36 @@ type NotInferred<T> = [BuiltInNoInfer<0>] extends [1]
 
 type SchemasOf<Args> = { readonly [At in keyof Args]: ArgumentSchema<Args[At]> };
 
-/** A state, and what can be done with it. */
+/** The options of `replicated`: a state, and the commands and queries that work on it. */
 export interface ReplicatedOptions<State extends object, Commands, Queries> {
   /**
-   * The state before the first command: an object of plain data. Each of its fields goes into the log once,
-   * so a later version of the program may add fields here, and cannot change those that a group already has.
+   * Returns the state before the first command, which must be an object of plain data. Each of its
+   * fields is written to the log once. So a later version of the program may add fields here, but
+   * cannot change the initial value of a field that a group already has.
    */
   readonly initial: () => State;
   /**
-   * Functions that change the state, and may return a result. Every replica runs them, so they may depend
-   * only on the state and their arguments, and cannot be `async`. One that throws changes nothing.
+   * Functions that change the state, and may return a result. Every replica runs them, so they may
+   * depend only on the state and their arguments, and cannot be `async`. A command that throws
+   * changes nothing.
    */
   readonly commands: Commands & StateFunctions<NotInferred<State>>;
   /**
-   * Functions that answer from the state. What they change in it, say by sorting an array, is discarded.
+   * Functions that answer questions about the state. Any change that a query makes to the state,
+   * for example by sorting an array, is discarded.
    *
    * @default none
    */
   readonly queries?: (Queries & StateFunctions<NotInferred<State>>) | undefined;
   /**
-   * Your classes of the errors that commands throw, so that `instanceof` works for the caller.
+   * Your own classes of the errors that commands throw, so that `instanceof` works for the caller.
    *
-   * @default only those of the language, such as `RangeError`
+   * @default only the built-in classes, such as `RangeError`
    */
   readonly errors?: Readonly<Record<string, ErrorClass>> | undefined;
   /**
-   * For a command or a query, a schema for each argument. The function gets the output of the schemas.
+   * Schemas that validate the arguments of commands and queries: for each name, one schema for each
+   * argument. The function receives the output of the schemas.
    *
    * @default arguments only have to be plain data
    */
@@ -72,28 +79,31 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
       }>
     | undefined;
   /**
-   * The commands that only make the state smaller. They are accepted even at the limit on memory.
+   * The names of the commands that only make the state smaller. They are accepted even at the limit
+   * on memory.
    *
    * @default none
    */
   readonly frees?: NotInferred<readonly NameOf<Commands>[]> | undefined;
   /**
-   * The commands that give the state another shape. Once one was used, a version of the program without it
-   * stops instead of misreading the state, even if it starts from a later snapshot. So they stay for good.
+   * The names of the commands that change the shape of the state. Once such a command has run, a
+   * version of the program that lacks it stops instead of misreading the state, even if it starts
+   * from a later snapshot. So a migration must stay in the program for good.
    *
    * @default none
    */
   readonly migrations?: NotInferred<readonly NameOf<Commands>[]> | undefined;
   /**
-   * The newest format of Quorate's own bytes that this member agrees to. While one member holds the group
-   * back, all can return to the earlier version of Quorate.
+   * The newest format of Quorate's own encoding that this member agrees to use. As long as one
+   * member holds the group back, all members can return to the earlier version of Quorate.
    *
-   * @default the newest that it knows
+   * @default the newest format that this version knows
    */
   readonly formatMax?: number | undefined;
   /**
-   * Whether the caller first tries each command twice without effect, and refuses one that reads a clock,
-   * draws a random number or does not do the same both times. This costs a linearizable read.
+   * Whether the caller first runs each command twice without effect, and refuses a command that
+   * reads a clock, draws a random number, or behaves differently the second time. This check costs
+   * a linearizable read.
    *
    * @default true, unless `NODE_ENV` is `production`
    */

@@ -8,7 +8,7 @@ import { TypedRegistry } from "./registry.ts";
 import { encodeThrown } from "./result.ts";
 import { KeptState } from "./state.ts";
 
-/** What a listener is told, without its types. */
+/** A `StateChange` without the types of the commands. */
 export type UntypedChange =
   | { readonly kind: "restored" }
   | {
@@ -20,17 +20,20 @@ export type UntypedChange =
       readonly paths: readonly StatePath[];
     };
 
-/** A listener, without its types. */
+/** A listener of `onApplied`, without the types of the state and the commands. */
 export type UntypedListener = (change: UntypedChange, state: object) => unknown;
 
-/** What a replica of typed state is asked. `on`, `onApplied` and `calls` make these. */
+/** A query to a replica of typed state. `on`, `onApplied` and `calls` create these queries. */
 export type ReplicatedQuery =
   | { readonly kind: "query"; readonly name: string; readonly args: readonly unknown[] }
-  /** Throws if the command is not repeatable. */
+  /** Runs a command without effect, and throws if it is not deterministic. */
   | { readonly kind: "rehearse"; readonly command: Uint8Array }
   /** Answers with the initial fields that are not in the log yet. */
   | { readonly kind: "new-fields" }
-  /** Calls `onListening` with the function that ends it, and then `listener` for the first time. */
+  /**
+   * Registers `listener`. First passes the function that removes it to `onListening`, and then
+   * calls `listener` for the first time.
+   */
   | {
       readonly kind: "listen";
       readonly listener: UntypedListener;

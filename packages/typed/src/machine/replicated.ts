@@ -39,46 +39,61 @@ export type StateChange<Commands> =
         readonly command: Name;
         readonly args: ArgumentsOf<Commands[Name]>;
         readonly result: ResultOf<Commands[Name]>;
-        /** What the command has written or deleted, by the way that it took there. */
+        /**
+         * The paths that the command has written or deleted, each as the keys through which the
+         * command reached it.
+         */
         readonly paths: readonly StatePath[];
       };
     }[keyof Commands];
 
-/** What makes a state machine for each replica. */
+/** An object that creates a new state machine for each replica. */
 export interface StateMachineMaker<Query, Answer> {
   /**
-   * A state machine with no commands applied. With a `clock`, it lets the event loop run during long work;
-   * a simulation gives it none.
+   * Creates a state machine to which no commands have been applied. Given a `clock`, the machine
+   * lets the event loop run during long work. A simulation passes no clock.
    */
   readonly newStateMachine: (clock?: Clock) => StateMachine<Query, Answer>;
 }
 
-/** Typed state. It holds none itself, so any number of replicas can be started with it. */
+/**
+ * The definition of typed state, as `replicated` returns it. It holds no state itself, so any
+ * number of replicas can be started with it.
+ */
 export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
   ReplicatedQuery,
   unknown
 > {
   /**
-   * The commands and queries, through `replica`. A command takes effect at most once, and is repeated across
-   * changes of leader until its time is over: 5 s by default. It rejects with what it has thrown, or with a
-   * `RaftError` as a session does. `options` apply to each call, those of reads to queries only.
+   * Returns the commands and queries as functions that call `replica`.
+   *
+   * A command takes effect at most once, and is repeated across changes of leader until its
+   * timeout, by default 5 seconds. It rejects with the error that it has thrown, or with a
+   * `RaftError` as a session does. `options` apply to each call, except that the options for reads
+   * apply only to queries.
    */
   on(replica: ReplicatedReplica, options?: ReadOptions): ReplicatedCalls<Commands & Queries>;
 
   /**
-   * Calls `listener` with `restored` now, and then for every command that `replica` applies without an error,
-   * in order, until the function is called that this resolves with. `state` is valid until the listener
-   * returns, and the replica waits for that. What the listener throws becomes a warning of the process.
+   * Calls `listener` once with `restored`, and then, in order, for every command that `replica`
+   * applies without an error. Resolves with a function that removes the listener.
    *
-   * A replica of a host needs its copy on that host, or this rejects with `invalid_argument`. If the copy
-   * moves away, the process is warned; when one is back, `listener` is called with `restored`.
+   * `state` is valid only until the listener returns, and the replica waits for the listener. An
+   * error that the listener throws becomes a warning of the process.
+   *
+   * With a replica of a `Host`, the group must have a copy on that host, or this call rejects with
+   * `invalid_argument`. If the copy moves away, the process gets a warning. When a copy is back,
+   * `listener` is called with `restored`.
    */
   onApplied(
     replica: ReplicatedReplica,
     listener: (change: StateChange<Commands>, state: State) => unknown,
   ): Promise<() => void>;
 
-  /** Describes calls instead of making them, for the `workload` of `simulateApp`. Schemas are not asked. */
+  /**
+   * Functions that describe calls instead of making them, for the `workload` of `simulateApp`. The
+   * arguments are not checked against the schemas.
+   */
   readonly calls: {
     readonly [Name in keyof (Commands & Queries)]: (
       ...args: ArgumentsOf<(Commands & Queries)[Name]>

@@ -70,7 +70,10 @@ function padded(parts: readonly unknown[]): Uint8Array {
   return encode(first, first < 0x80 ? 1 : 0);
 }
 
-/** Throws `malformed`. Errors are made without calling the constructors of their `classes`. */
+/**
+ * Decodes the result of a command. An error is recreated without calling the constructor of its
+ * class in `classes`. Throws `malformed` if the bytes are not a result.
+ */
 export function decodeTypedResult(
   bytes: Uint8Array,
   classes: ReadonlyMap<string, ErrorClass>,

@@ -3,7 +3,10 @@ import { isObject, itemsOf, kindOf } from "../values/plain.ts";
 import { firstFormat, type Formats, ownFormats, type TypedFormat } from "./format.ts";
 import { headBytes, headOf } from "./head.ts";
 
-/** All that is replicated: the names of the initial fields that the state has had, and the state. */
+/**
+ * Everything that typed state replicates: the names of the initial fields that the state has had,
+ * and the state itself.
+ */
 export type Image = readonly [known: Set<unknown>, state: object];
 
 const lengthBytes = 4;
@@ -25,7 +28,7 @@ export async function* snapshotChunks(
   }
 }
 
-/** Rejects with `malformed` or `unsupported_version`. */
+/** Reads a snapshot of typed state. Rejects with `malformed` or `unsupported_version`. */
 export async function readImage(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<Image> {
