@@ -1,6 +1,9 @@
 import { recognizeCopies } from "./copies.ts";
 
-/** A broken invariant: a defect in this library, never bad input or bad luck. Stop the node. */
+/**
+ * The error for a broken invariant. It means a defect in this library, never bad input or bad luck,
+ * so the node must be stopped.
+ */
 export class AssertionError extends Error {
   static {
     recognizeCopies(this, "AssertionError");
@@ -9,7 +12,10 @@ export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }
 
-/** Checks what must hold if the code is correct. Stays on in production. */
+/**
+ * Throws an `AssertionError` unless `condition` holds, which it must if the code is correct. The
+ * check stays on in production.
+ */
 export function assert(condition: boolean, claim: string): asserts condition {
   if (!condition) throw new AssertionError(claim);
 }
@@ -19,7 +25,7 @@ export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${JSON.stringify(value)}`);
 }
 
-/** The element at `offset`, which must exist. */
+/** Returns the element at `offset`, which must exist. */
 export function at<T>(array: readonly T[], offset: number): T {
   if (offset >= 0 && offset < array.length) return array[offset] as T;
   throw new AssertionError("the offset is inside the array");

@@ -4,17 +4,26 @@ import { shownForNumber } from "./given.ts";
 import { isSafe, type NodeId, none } from "./ids.ts";
 
 /**
- * How a change takes effect (thesis §4.3). `auto`: at once if it affects a single node, otherwise
- * through a joint configuration that the leader leaves automatically. `implicit`: always through
- * such a joint configuration. `explicit`: through a joint configuration that lasts until a change
- * without `changes` leaves it.
+ * How a configuration change takes effect (thesis §4.3):
+ *
+ * - `auto`: at once if it affects a single node, and otherwise through a joint configuration that
+ *   the leader leaves automatically.
+ * - `implicit`: always through a joint configuration that the leader leaves automatically.
+ * - `explicit`: through a joint configuration that lasts until a change without `changes` leaves
+ *   it.
  */
 export type Transition = "auto" | "implicit" | "explicit";
 
-/** What happens to one node. Adding a voter as a learner demotes it; the reverse promotes it. */
+/**
+ * What a configuration change does to one node. Adding a voter as a learner demotes it, and adding
+ * a learner as a voter promotes it.
+ */
 export interface MemberChange {
   readonly kind: "add-voter" | "add-learner" | "remove";
-  /** `none` in changes of other implementations that concern nobody. */
+  /**
+   * The node that is changed. Other implementations of Raft may send `none`, for a change that
+   * concerns no node.
+   */
   readonly id: NodeId;
 }
 
@@ -22,7 +31,10 @@ export interface MemberChange {
 export interface ConfChange {
   readonly transition: Transition;
   readonly changes: readonly MemberChange[];
-  /** For the driver's own use, such as the addresses of new members. The core never interprets it. */
+  /**
+   * Bytes for the driver's own use, such as the addresses of new members. The core never interprets
+   * them.
+   */
   readonly context: Uint8Array;
 }
 
@@ -38,7 +50,10 @@ const kinds: ReadonlySet<string> = new Set<MemberChange["kind"]>([
 /** The change that leaves a joint configuration. */
 export const leaveJoint: ConfChange = { transition: "auto", changes: [], context: nothing };
 
-/** A change of one or more nodes; by default, through a joint configuration if there are several. */
+/**
+ * Creates a change of one or more nodes. By default, a change of several nodes passes through a
+ * joint configuration.
+ */
 export function newConfChange(
   changes: readonly MemberChange[],
   transition: Transition = "auto",
@@ -48,10 +63,13 @@ export function newConfChange(
 }
 
 /**
- * The configuration that `change` leads to if it is proposed now. Throws `invalid_change` if the
- * change is not possible after `before`: it leaves a joint configuration when there is none, or
- * does anything else while there is one; names an id twice, or removes one that is no member;
- * leaves no voters; or changes nothing and has no context either.
+ * Returns the configuration that `change` leads to if it is proposed now. Throws `invalid_change`
+ * if the change is not possible after `before`, because it:
+ *
+ * - leaves a joint configuration when there is none, or does anything else while there is one;
+ * - names an id twice, or removes a node that is not a member;
+ * - leaves no voters;
+ * - or changes nothing and has no context either.
  */
 export function applyConfChange(before: ConfState, change: ConfChange): ConfState {
   const { transition, changes, context } = change;
@@ -77,11 +95,12 @@ function checkProposed(before: ConfState, { kind, id }: MemberChange): void {
 }
 
 /**
- * The configuration that a committed `change` leads to. Every node must be able to apply whatever a
- * leader has committed, and other implementations also commit what `applyConfChange` refuses: to
- * add a voter again, to remove a stranger, or to change nobody, which changes nothing.
+ * Returns the configuration that a committed `change` leads to. Every node must be able to apply
+ * whatever a leader has committed, and other implementations also commit changes that
+ * `applyConfChange` refuses: adding a voter again, removing a node that is not a member, or
+ * changing no node. Such changes have no effect.
  *
- * Throws `invalid_change` for what cannot follow on `before` in any implementation.
+ * Throws `invalid_change` for a change that cannot follow `before` in any implementation.
  */
 export function followConfChange(before: ConfState, change: ConfChange): ConfState {
   if (change.changes.length === 0) return leave(before);

@@ -30,7 +30,7 @@ const transitions: readonly Transition[] = ["auto", "implicit", "explicit"];
 /** Our own field of `ConfChangeV2`, far from those that etcd may add. */
 const resultField = 15;
 
-/** The data of the entry for `change`, which leads to `result`. */
+/** Encodes the data of the entry for `change`, which leads to the configuration `result`. */
 export function encodeConfChange(change: ConfChange, result: ConfState): Uint8Array {
   const bytes: number[] = [];
   // Others read a transition without changes as the entry to a joint configuration.
@@ -88,11 +88,14 @@ function decodeMemberChange(data: Uint8Array): MemberChange {
 }
 
 /**
- * The configuration after `before`, once the entry with `data` at `index` is applied. A node
- * without a configuration takes the one that the entry states. Throws `malformed` or
- * `invalid_change`: also if the entry states another configuration than the change leads to, or
- * states none and the node has none either, which could then take itself for the only member. Only
- * the first entry of a log may do that: such a log begins by adding the first members, one by one.
+ * Returns the configuration that follows `before` once the entry with `data` at `index` is applied.
+ * A node without a configuration takes the one that the entry states.
+ *
+ * Throws `malformed` if the data cannot be decoded, and `invalid_change` if the change is
+ * impossible or the entry states another configuration than the change leads to. Also throws
+ * `invalid_change` if neither the entry nor the node has a configuration, since the node could then
+ * take itself for the only member. That is allowed only for the first entry of a log, since such a
+ * log begins by adding the first members one by one.
  */
 export function confStateAfter(before: ConfState, data: Uint8Array, index?: LogIndex): ConfState {
   const { change, result } = decodeConfChange(data);
@@ -115,7 +118,7 @@ export function confStateAfter(before: ConfState, data: Uint8Array, index?: LogI
   return after;
 }
 
-/** A configuration as `raftpb.ConfState`. */
+/** Encodes a configuration as `raftpb.ConfState`. */
 export function encodeConfState(confState: ConfState): Uint8Array {
   const bytes: number[] = [];
   for (const id of confState.voters) putNumber(bytes, 1, id);

@@ -34,17 +34,17 @@ export const emptyConfState: ConfState = {
   autoLeave: false,
 };
 
-/** The configuration in which all of `voters` vote. */
+/** Returns the configuration in which all of `voters` vote, and there are no learners. */
 export function confStateOf(voters: Iterable<NodeId>): ConfState {
   return { ...emptyConfState, voters: ascending(voters) };
 }
 
-/** `ids` in ascending order, without duplicates. */
+/** Returns `ids` in ascending order, without duplicates. */
 export function ascending(ids: Iterable<NodeId>): NodeId[] {
   return [...new Set(ids)].sort((a, b) => a - b);
 }
 
-/** Whether two majorities must currently agree (thesis §4.3). */
+/** Whether the configuration is joint, so that two majorities must agree (thesis §4.3). */
 export function isJoint(confState: ConfState): boolean {
   return confState.votersOutgoing.length > 0;
 }
@@ -62,7 +62,7 @@ export function membersOf({ voters, votersOutgoing, learners }: ConfState): Node
   return ascending([...voters, ...votersOutgoing, ...learners]);
 }
 
-/** The majorities that must agree. */
+/** Returns the sets of voters of which a majority must agree. */
 export function votersOf(confState: ConfState): Voters {
   return { incoming: new Set(confState.voters), outgoing: new Set(confState.votersOutgoing) };
 }

@@ -15,7 +15,7 @@ import type { PeerStatus, Status } from "./status.ts";
  * dashboard. A node is `n1`, an entry id is `term/index`, and `-` means none.
  */
 
-/** One message as one line: `n1 -> n2 request-vote term=1 last=1/1`. */
+/** Describes a message in one line, such as `n1 -> n2 request-vote term=1 last=1/1`. */
 export function describeMessage(message: Message): string {
   const { from, to, kind, term } = message;
   return `${node(from)} -> ${node(to)} ${kind} term=${term} ${describeBody(message)}`.trimEnd();
@@ -62,7 +62,7 @@ function describeBody(message: Message): string {
   }
 }
 
-/** One entry: `2/7 "x=1"`, `2/6 no-op`. */
+/** Describes an entry in one line, such as `2/7 "x=1"` or `2/6 no-op`. */
 export function describeEntry(entry: Entry): string {
   switch (entry.kind) {
     case "command":
@@ -87,7 +87,10 @@ function describeChange(data: Uint8Array): string {
   return describeData(data);
 }
 
-/** A configuration: `(1 2 3)`, joint `(1 2 4)&&(1 2 3) auto`, with learners `(1) learn(2) next(3)`. */
+/**
+ * Describes a configuration in one line: `(1 2 3)`, or `(1 2 4)&&(1 2 3) auto` if it is joint, or
+ * `(1) learn(2) next(3)` with learners.
+ */
 export function describeConfState(confState: ConfState): string {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = confState;
   const list = (name: string, ids: readonly NodeId[]): string =>
@@ -97,12 +100,15 @@ export function describeConfState(confState: ConfState): string {
   return `(${voters.join(" ")})${outgoing}${rest}${autoLeave ? " auto" : ""}`;
 }
 
-/** A snapshot: `snapshot=2/7 (1 2 3)`. */
+/** Describes a snapshot in one line, such as `snapshot=2/7 (1 2 3)`. */
 export function describeSnapshot(snapshot: Snapshot): string {
   return `snapshot=${id(snapshot)} ${describeConfState(snapshot.confState)}`;
 }
 
-/** A run of entries: all of them if there are few, otherwise the first, the last and the count. */
+/**
+ * Describes successive entries: all of them if there are few, and otherwise the first, the last and
+ * their count.
+ */
 export function describeEntries(entries: readonly Entry[]): string {
   if (entries.length <= 4) return `[${entries.map(describeEntry).join(", ")}]`;
   const first = at(entries, 0);
@@ -110,14 +116,17 @@ export function describeEntries(entries: readonly Entry[]): string {
   return `[${id(first)}..${id(last)} (${entries.length})]`;
 }
 
-/** Bytes as text if they are short and printable, otherwise their count. */
+/** Describes bytes: as text if they are short and printable, and otherwise by their count. */
 export function describeData(data: Uint8Array): string {
   const printable = data.every((byte) => byte >= 0x20 && byte < 0x7f && byte !== 0x22);
   if (data.length > 24 || !printable) return `<${data.length} bytes>`;
   return `"${String.fromCharCode(...data)}"`;
 }
 
-/** A Ready as lines, in the order in which to carry it out; empty if there is nothing to do. */
+/**
+ * Describes a Ready as lines, in the order in which to carry it out. The text is empty if there is
+ * nothing to do.
+ */
 export function describeReady(ready: Ready): string {
   const { hardState, entries, committed } = ready;
   return [
@@ -133,7 +142,7 @@ export function describeReady(ready: Ready): string {
   ].join("\n");
 }
 
-/** A hard state: `term=2 vote=n1 commit=7`. */
+/** Describes a hard state in one line, such as `term=2 vote=n1 commit=7`. */
 export function describeHardState(state: HardState): string {
   return `term=${state.term} vote=${node(state.vote)} commit=${state.commitIndex}`;
 }
@@ -142,7 +151,7 @@ function describeRead({ readId, index }: ReadState): string {
   return index === none ? `read ${readId} failed` : `read ${readId} at ${index}`;
 }
 
-/** A node as one line, plus one line for each follower if it leads. */
+/** Describes a node in one line, plus one line for each follower if it leads. */
 export function describeStatus(status: Status): string {
   const { role, term, vote, leader, last, persistedIndex, commitIndex, appliedIndex } = status;
   const head =

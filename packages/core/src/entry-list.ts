@@ -122,7 +122,7 @@ export class EntryList {
     return copy;
   }
 
-  /** No entry after this index is a `conf-change`. */
+  /** An upper bound on the index of the last `conf-change` entry. */
   get changeIndexMax(): LogIndex {
     return this.#changeIndexMax;
   }
@@ -164,7 +164,10 @@ export class EntryList {
     return bytes + at(this.#sums, to + 1 - start) - at(this.#sums, next - start);
   }
 
-  /** The last entry up to `to` such that those from `from` on fit into `bytesMax`, but at least `from`. */
+  /**
+   * Returns the last index up to `to` for which the entries from `from` on fit into `bytesMax`, but
+   * at least `from`.
+   */
   lastFitting(from: LogIndex, to: LogIndex, bytesMax: number): LogIndex {
     if (from >= this.#oldEnd && this.bytesOf(from, to) <= bytesMax) return to;
     let end = from;

@@ -6,7 +6,7 @@ export interface EntryId {
   readonly index: LogIndex;
 }
 
-/** The id before the first entry. */
+/** The id of the position before the first entry of a log. */
 export const origin: EntryId = { term: 0, index: 0 };
 
 /** Just the id, even if given a whole entry. */
@@ -15,8 +15,11 @@ export function idOf({ term, index }: EntryId): EntryId {
 }
 
 /**
- * What an entry is for. `command`: bytes for the state machine. `no-op`: the empty entry with which
- * a new leader finds out what is committed (§8). `conf-change`: a new configuration (§6).
+ * What an entry is for:
+ *
+ * - `command`: bytes for the state machine.
+ * - `no-op`: the empty entry with which a new leader finds out what is committed (§8).
+ * - `conf-change`: a new configuration (§6).
  */
 export type EntryKind = "command" | "no-op" | "conf-change";
 
@@ -28,7 +31,10 @@ export type EntryKind = "command" | "no-op" | "conf-change";
  */
 export interface Entry extends EntryId {
   readonly kind: EntryKind;
-  /** What to apply; empty for a no-op. The core does not interpret commands. Never modify the bytes. */
+  /**
+   * The command or the configuration change, or no bytes for a no-op. The core does not interpret
+   * commands. Never modify the bytes.
+   */
   readonly data: Uint8Array;
   /**
    * The bytes that the codec decoded this entry from, kept if they hold more than the entry does, so that
@@ -39,7 +45,10 @@ export interface Entry extends EntryId {
 
 const nothing = new Uint8Array(0);
 
-/** A new entry of `kind`. All entries have these fields in this order, so that they share one shape. */
+/**
+ * Creates an entry of `kind`. All entries have these fields in this order, so that they share one
+ * shape.
+ */
 export function newEntry(
   id: EntryId,
   kind: EntryKind,

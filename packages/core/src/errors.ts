@@ -2,16 +2,21 @@ import { recognizeCopies } from "./copies.ts";
 import { type NodeId, none } from "./ids.ts";
 import { limitedMessage } from "./shown.ts";
 
-/** What a failed call left behind: nothing, or an entry that may yet commit. */
+/**
+ * What a failed call has left behind. After "not-applied" it certainly had no effect. After
+ * "unknown", it may have taken effect, or may still do so.
+ */
 export type Outcome = "not-applied" | "unknown";
 
 /** Every way a call can fail. The codes are stable: they go on the wire. */
 export type ErrorCode =
-  /** This node does not lead. `leader` may know who does. */
+  /** This node is not the leader. The error's `leader` names the leader, if this node knows it. */
   | "not_leader"
-  /** This node is the leader itself, so there is none for it to forget. */
+  /** This node is the leader itself, so it has no leader to forget. */
   | "is_leader"
-  /** The leader may count on this node for its lease reads, so this node may not forget it. */
+  /**
+   * The leader may rely on this node for its lease reads, so this node may not forget the leader.
+   */
   | "lease_promised"
   /** The leader has not committed an entry of its own term yet (§8). Retry shortly. */
   | "leader_not_ready"
@@ -30,7 +35,10 @@ export type ErrorCode =
   | "invalid_change"
   /** Another configuration change has not been applied yet. Wait for it. */
   | "change_pending"
-  /** The configuration is no longer the one that the change was meant for. Look at it again. */
+  /**
+   * The configuration is no longer the one that the change was meant for. Read the configuration
+   * again.
+   */
   | "configuration_changed"
   /**
    * A new member could not be brought near the end of the log in time. It stays a learner. Asking for the
@@ -45,18 +53,21 @@ export type ErrorCode =
   | "removed"
   /** The snapshot cannot be taken or restored; the message says why. */
   | "snapshot_failed"
-  /** A message is malformed, or contradicts what its sender must have known. It changed nothing. */
+  /**
+   * A message is malformed, or contradicts what its sender must have known. The message changed
+   * nothing.
+   */
   | "invalid_message"
-  /** A message has a kind that this version does not know. It changed nothing. */
+  /** A message has a kind that this version does not know. The message changed nothing. */
   | "unknown_message"
   /**
-   * The sender may not send this: it is not a member, where only members may; it claims to be this
-   * very node; or it speaks for another. It changed nothing.
+   * The sender may not send this message: only members may and it is not one, or it claims to be
+   * this very node, or it speaks for another node. The message changed nothing.
    */
   | "stranger"
   /** The other side has not proved who it is, with a certificate or a token. Nothing was done. */
   | "unauthenticated"
-  /** A message is addressed to another node. It changed nothing. */
+  /** A message is addressed to another node. The message changed nothing. */
   | "wrong_recipient"
   /** The leader or the state machine counts on entries that this node no longer has: its disk was lost. */
   | "log_lost"
@@ -79,8 +90,8 @@ export type ErrorCode =
   /** The state machine threw. The replica has stopped: it can no longer follow the log. */
   | "state_machine_failed"
   /**
-   * This replica's state differs from what a majority made of the same log, or its log has another history
-   * than the leader's. The replica has stopped.
+   * This replica's state differs from the state that a majority reached from the same log, or its
+   * log has another history than the leader's. The replica has stopped.
    */
   | "diverged"
   /**
@@ -100,7 +111,7 @@ export type ErrorCode =
   | "lease_not_found"
   /** There already is a lease with this id. */
   | "lease_exists"
-  /** The store controls access, and no role of the user permits this. */
+  /** The store has access control enabled, and no role of the user permits the call. */
   | "permission_denied"
   /** The store has outgrown its quota, and takes nothing new until its alarm is cleared. */
   | "quota_exceeded"
@@ -178,18 +189,18 @@ const outcomes: Record<ErrorCode, Outcome> = {
   stopped: "unknown",
 };
 
-/** Whether `code`, say from the wire, is one that this version knows. */
+/** Whether `code`, which may come from the network, is an error code that this version knows. */
 export function isErrorCode(code: string): code is ErrorCode {
   return Object.hasOwn(outcomes, code);
 }
 
-/** What may accompany an error. */
+/** The optional properties of a `RaftError`. */
 export interface RaftErrorOptions {
   /** The node that leads, as far as the thrower knows. */
   readonly leader?: NodeId;
   /** What led to this error. */
   readonly cause?: unknown;
-  /** What the call left behind, if that is known better than by the code. */
+  /** Whether the call may have taken effect. By default, the outcome follows from the code. */
   readonly outcome?: Outcome;
 }
 
@@ -201,9 +212,12 @@ export class RaftError extends Error {
 
   override readonly name = "RaftError";
   readonly code: ErrorCode;
-  /** The node that leads, as far as the thrower knew; `none` if it did not. */
+  /** The node that leads, as far as the thrower knew, or `none` if it knew of no leader. */
   readonly leader: NodeId;
-  /** What the call left behind. Repeat a command that is not idempotent only after "not-applied". */
+  /**
+   * Whether the call may have taken effect. Repeat a command that is not idempotent only after
+   * "not-applied".
+   */
   readonly outcome: Outcome;
 
   constructor(code: ErrorCode, message: string, options: RaftErrorOptions = {}) {

@@ -16,7 +16,7 @@ export interface FingerprintOptions {
   /**
    * Whether to leave out everything that only time and chance decide: timers, random numbers, which
    * followers were heard from recently, and the id of the next read. Nodes that differ only in
-   * these do the same on every call except `tick` and `readIndex`.
+   * these behave the same on every call except `tick` and `readIndex`.
    *
    * @default false
    */
@@ -24,7 +24,7 @@ export interface FingerprintOptions {
 
   /**
    * Renames the nodes in the fingerprint, one to one. Two nodes whose fingerprints are equal after
-   * such a renaming are in the same state, except for who is who.
+   * such a renaming are in the same state, apart from their ids.
    *
    * @default every node keeps its id
    */
@@ -84,7 +84,10 @@ function doubtText({ doubt }: RaftState, name: (id: NodeId) => NodeId): string {
   return ` ${pair(doubt.last)} ${logs.toSorted().join(",")}`;
 }
 
-/** One message as a line that leaves nothing out, so that only equal messages have equal lines. */
+/**
+ * Describes a message in one line that leaves nothing out, so that only equal messages have equal
+ * lines.
+ */
 export function fingerprintMessage(message: Message, nameOf?: (id: NodeId) => NodeId): string {
   return messageText(message, namer(nameOf === undefined ? {} : { nameOf }), hexOf);
 }

@@ -14,7 +14,7 @@ import type { Ready } from "./ready.ts";
 import { advanceCommit, dueAppends, hasDueAppends, onAppendHandedOver } from "./replication.ts";
 import { hardStateOf, type RaftState } from "./state.ts";
 
-/** A handover as a plain value. */
+/** The state of a `Handover` as a plain value. */
 export interface HandoverImage {
   /** The number of the newest Ready created so far. */
   readonly madeNumber: number;
@@ -54,7 +54,10 @@ export class Handover {
     return copy;
   }
 
-  /** The handover as a plain value, without any Ready that was offered but not accepted. */
+  /**
+   * The state of this handover as a plain value, without any Ready that was offered but not
+   * accepted.
+   */
   get image(): HandoverImage {
     return { madeNumber: this.#madeNumber, pending: this.#pending.slice() };
   }

@@ -25,7 +25,7 @@ export const none = 0;
 /** The highest term that a message may carry, so that the term after it is still a safe integer. */
 export const termMax: Term = Number.MAX_SAFE_INTEGER - 1;
 
-/** Whether `value` is a valid term, index or id, or `none`. */
+/** Whether `value` is a safe integer of at least 0, and so a valid term, index or id, or `none`. */
 export function isSafe(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }

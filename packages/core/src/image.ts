@@ -11,13 +11,13 @@ import type { RaftState } from "./state.ts";
 type Derived = "log" | "outbox" | "random" | "voters" | "peers";
 
 /**
- * A node's whole state as a value that can be stored: a node created from it does the same on every
- * call from then on. See `RaftState` for the fields.
+ * A node's whole state as a value that can be stored: a node created from it behaves the same on
+ * every call from then on. See `RaftState` for the fields.
  */
 export interface NodeImage extends Omit<RaftState, Derived> {
   readonly log: LogImage;
   readonly outbox: OutboxImage;
-  /** See `SeededRandom.state`. */
+  /** The state of the node's random numbers. See `SeededRandom.state`. */
   readonly randomState: number;
   readonly handover: HandoverImage;
 }

@@ -1,10 +1,13 @@
 import { assert, at, dropFirst } from "./assert.ts";
 import type { LogIndex } from "./ids.ts";
 
-/** The bounds of one follower's window. */
+/** The limits on the appends in flight to one follower. */
 export interface InflightLimits {
   readonly countMax: number;
-  /** A message that crosses this limit is still accepted; the next is not. */
+  /**
+   * The limit on the bytes of entries in flight. A message that crosses the limit is still
+   * accepted, but the next one is not.
+   */
   readonly bytesMax: number;
 }
 

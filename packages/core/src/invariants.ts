@@ -55,7 +55,10 @@ export function checkState(state: RaftState): void {
   }
 }
 
-/** Checks what takes two looks at a node, which must not have crashed in between. */
+/**
+ * Checks the invariants that relate two statuses of one node, which must not have crashed in
+ * between. Throws an `AssertionError` if one is broken.
+ */
 export function checkStep(before: Status, after: Status): void {
   assert(before.id === after.id, "both looks are at one node");
   assert(before.term <= after.term, "I6: the term never decreases (§5.1)");

@@ -13,9 +13,9 @@ interface Write {
 /** A log as a plain value. */
 export interface LogImage {
   readonly base: EntryId;
-  /** The first entry that is included, with all after it. */
+  /** The index of the first entry that the image includes. It also includes all later entries. */
   readonly from: LogIndex;
-  /** The first entry of each term among those left out, oldest first. */
+  /** The first entry of each term among the entries that the image leaves out, oldest first. */
   readonly terms: readonly EntryId[];
   readonly entries: readonly Entry[];
   readonly handedIndex: LogIndex;
@@ -58,7 +58,10 @@ export class Log {
     return copy;
   }
 
-  /** The log as a plain value, with the entries from `from` on; of those before it, only their terms. */
+  /**
+   * Returns the log as a plain value, with the entries from `from` on. Of the earlier entries, only
+   * the terms are included.
+   */
   image(from: LogIndex): LogImage {
     const start = Math.max(from, this.firstIndex);
     const terms: EntryId[] = [];
@@ -115,7 +118,10 @@ export class Log {
     return this.#persistedIndex;
   }
 
-  /** The last entry of write `number` that still counts, or undefined if that write is not under way. */
+  /**
+   * Returns the last entry of write `number` that has not been overwritten, or undefined if that
+   * write is not under way.
+   */
   writeEnd(number: number): LogIndex | undefined {
     return this.#writes.find((write) => write.number === number)?.lastIndex;
   }
@@ -171,7 +177,10 @@ export class Log {
     this.#base = base;
   }
 
-  /** The entries up to `index` are applied: never removed and seldom read, they may be packed. */
+  /**
+   * Notes that the entries up to `index` are applied. They will never be overwritten and are seldom
+   * read, so they may be packed.
+   */
   applied(index: LogIndex): void {
     // The last one is read all the time.
     this.#entries.pack(Math.min(index, this.lastIndex - 1));
@@ -260,7 +269,7 @@ export class Log {
     return index > this.base.index && index <= this.lastIndex && this.entryAt(index) === entry;
   }
 
-  /** All writes up to `number` are durable. */
+  /** Notes that all writes up to `number` are durable. */
   persisted(number: number): void {
     let done = 0;
     for (; done < this.#writes.length; done++) {

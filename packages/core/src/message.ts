@@ -18,13 +18,14 @@ export interface PreVote extends Envelope {
 }
 
 /**
- * Answers a pre-vote. `term` is the one asked about if granted, and the responder's own if not. A refusal
- * also goes to a node that refused a vote itself and has missed a committed change: see `committed`.
+ * Answers a pre-vote. If the pre-vote is granted, `term` is the term that was asked about, and
+ * otherwise the responder's own. A refusal is also sent to a node that has itself refused a vote
+ * and has missed a committed change: see `committed`.
  */
 export interface PreVoteResponse extends Envelope {
   readonly kind: "pre-vote-response";
   readonly granted: boolean;
-  /** See `RequestVoteResponse.committed`. */
+  /** The last entry that the sender knows to be committed. See `RequestVoteResponse.committed`. */
   readonly committed?: EntryId;
 }
 
@@ -45,9 +46,9 @@ export interface RequestVoteResponse extends Envelope {
   readonly kind: "request-vote-response";
   readonly granted: boolean;
   /**
-   * The last entry that the sender knows to be committed, if the candidate may have it too. It may
-   * tell the candidate of a configuration change that it missed, which removed the sender, or
-   * others whose votes it seemed to need.
+   * The last entry that the sender knows to be committed, if the candidate may have that entry too.
+   * The candidate may learn from it of a configuration change that it has missed, which removed the
+   * sender or other nodes whose votes the candidate seemed to need.
    */
   readonly committed?: EntryId;
 }
@@ -56,9 +57,12 @@ export interface RequestVoteResponse extends Envelope {
 export interface AppendEntries extends Envelope {
   readonly kind: "append-entries";
   readonly prev: EntryId;
-  /** May be empty: the message then only checks whether the follower has `prev`. */
+  /**
+   * The entries to append. If there are none, the message only checks whether the follower has
+   * `prev`.
+   */
   readonly entries: readonly Entry[];
-  /** The leader's commit index; may lie beyond `entries`. */
+  /** The leader's commit index, which may lie beyond `entries`. */
   readonly commitIndex: LogIndex;
 }
 
@@ -66,13 +70,14 @@ export interface AppendEntries extends Envelope {
 export interface AppendEntriesResponse extends Envelope {
   readonly kind: "append-entries-response";
   /**
-   * At most the end of the append that it answers, or the follower's commit index. The follower's
-   * own tail never counts.
+   * The index up to which the follower's log matches the leader's. It is at most the end of the
+   * append that is answered, or the follower's commit index. Later entries in the follower's own
+   * log never count.
    */
   readonly matchIndex: LogIndex;
 }
 
-/** The follower does not hold `prev`. Promises nothing, so it may be sent at once. */
+/** The follower does not hold `prev`. The message promises nothing, so it may be sent at once. */
 export interface AppendEntriesRejection extends Envelope {
   readonly kind: "append-entries-rejection";
   /** `prev.index` of the rejected append. */
@@ -100,8 +105,8 @@ export interface TimeoutNow extends Envelope {
 }
 
 /**
- * Asks the leader to hand over to the sender (thesis §3.10). Only followers of other implementations
- * forward such a request, for whoever is to lead.
+ * Asks the leader to hand over to the sender (thesis §3.10). Only followers of other
+ * implementations send this message, on behalf of the node that is to lead.
  */
 export interface TransferLeader extends Envelope {
   readonly kind: "transfer-leader";
@@ -114,7 +119,10 @@ export interface Heartbeat extends Envelope {
   readonly commitIndex: LogIndex;
   /** The newest round of reads to confirm (thesis §6.4), or `none`. The leader numbers them. */
   readonly readRound: number;
-  /** What a leader of another implementation sent in place of a round, to be echoed unread. */
+  /**
+   * What a leader of another implementation sent in place of a round. The follower echoes it
+   * without reading it.
+   */
   readonly context?: Uint8Array;
 }
 
@@ -144,9 +152,12 @@ export interface Propose extends Envelope {
 /** A follower asks the leader for a read index (thesis §6.4). `term` is 0. */
 export interface ReadIndex extends Envelope {
   readonly kind: "read-index";
-  /** `none` if there is a `context`. */
+  /** The follower's id for the read, or `none` if there is a `context`. */
   readonly readId: ReadId;
-  /** What a follower of another implementation calls its read, to be returned unread. */
+  /**
+   * How a follower of another implementation identifies its read. The leader returns it without
+   * reading it.
+   */
   readonly context?: Uint8Array;
 }
 
@@ -157,7 +168,10 @@ export interface ReadIndex extends Envelope {
 export interface ReadIndexResponse extends Envelope {
   readonly kind: "read-index-response";
   readonly readId: ReadId;
-  /** The read index. `none`, with which earlier versions refuse a read, means that it failed. */
+  /**
+   * The read index. Earlier versions refuse a read by sending `none`, which means that the read has
+   * failed.
+   */
   readonly index: LogIndex;
   /** The `context` of the request. */
   readonly context?: Uint8Array;

@@ -132,9 +132,9 @@ export interface RaftOptions {
   readonly seed?: number;
 
   /**
-   * Whether this node joins a group that exists already. It then waits until a leader sends it the entry that
-   * adds it, and `peers` means nothing. Without this, it would begin a group of its own. Set this at every
-   * start.
+   * Whether this node joins a group that exists already. It then waits until a leader sends it the
+   * entry that adds it, and `peers` is ignored. Without this option, the node would begin a group
+   * of its own. Set this at every start.
    *
    * @default false
    */
@@ -151,7 +151,7 @@ export interface RaftOptions {
    * How far the state machine has already applied the log, if its state is durable on its own. At
    * least the index of the stored snapshot, and at most the last index of the stored log.
    *
-   * @default that of the stored snapshot, or 0: everything committed after it is applied again
+   * @default the index of the stored snapshot, or 0: everything committed after it is applied again
    */
   readonly appliedIndex?: LogIndex;
 }

@@ -3,8 +3,9 @@ import type { Message } from "./message.ts";
 import type { Ready, ReadState } from "./ready.ts";
 
 /**
- * What a node has to say but has not handed out yet. Nothing is removed until a Ready that contains
- * it is accepted. Appends are not kept here: they follow from the progress of each follower.
+ * The messages and read results that a node has not handed out yet. Nothing is removed until a
+ * Ready that contains it is accepted. Appends are not kept here, because they are derived from the
+ * progress of each follower.
  */
 export class Outbox {
   messages: Message[] = [];
@@ -49,10 +50,16 @@ export interface OutboxImage {
   readonly reads: readonly ReadState[];
 }
 
-/** An accepted Ready that is not reported durable yet, with those after it that have nothing to write. */
+/**
+ * An accepted Ready that has not been reported durable yet, together with the Readys after it that
+ * have nothing to write.
+ */
 export interface Pending {
   readonly number: number;
-  /** The number of the last of those with nothing to write, or `number`. */
+  /**
+   * The number of the last of the following Readys that have nothing to write, or `number` if there
+   * are none.
+   */
   readonly lastNumber: number;
   readonly hardState: Ready["hardState"];
 }

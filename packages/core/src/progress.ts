@@ -18,35 +18,50 @@ import { type InflightLimits, Inflights } from "./inflights.ts";
 export type Progress = Probe | Replicate | SnapshotProgress;
 
 interface Tracked {
-  /** The follower's log is known to match the leader's up to here. Never decreases. */
+  /**
+   * The index up to which the follower's log is known to match the leader's. It never decreases.
+   */
   readonly matchIndex: LogIndex;
   /** The next entry to send. */
   readonly nextIndex: LogIndex;
 }
 
-/** It is not known where the logs diverge: send one append at a time, and wait for its answer. */
+/**
+ * The state in which the leader does not know where the logs diverge. It sends one append at a
+ * time, and waits for the answer.
+ */
 export interface Probe extends Tracked {
   readonly kind: "probe";
-  /** An append is on its way. Its answer, or the answer to a heartbeat, clears this. */
+  /**
+   * Whether an append is on its way. The answer to that append, or to a heartbeat, clears this
+   * flag.
+   */
   readonly awaiting: boolean;
 }
 
-/** As far as is known, the logs agree up to `nextIndex`: stream entries ahead of the acknowledgements. */
+/**
+ * The state in which the logs agree up to `nextIndex`, as far as the leader knows. It streams
+ * entries ahead of the acknowledgements.
+ */
 export interface Replicate extends Tracked {
   readonly kind: "replicate";
   /** What was sent but not acknowledged yet. */
   readonly inflights: Inflights;
   /**
-   * Send an append even if it is empty. Set when a heartbeat is answered while appends are in flight: if
-   * one of them was lost, the follower rejects this one, so the window cannot stay stuck.
+   * Whether to send an append even if it is empty. The flag is set when a heartbeat is answered
+   * while appends are in flight. If one of those was lost, the follower rejects the new append, so
+   * the window cannot stay stuck.
    */
   readonly nudge: boolean;
 }
 
-/** The leader's log no longer has what the follower needs: the follower is being sent a snapshot (§7). */
+/**
+ * The state in which the leader's log no longer has the entries that the follower needs, so the
+ * follower is being sent a snapshot (§7).
+ */
 export interface SnapshotProgress extends Tracked {
   readonly kind: "snapshot";
-  /** Where the snapshot ends. */
+  /** The index of the last entry that the snapshot covers. */
   readonly pendingIndex: LogIndex;
 }
 

@@ -1,7 +1,10 @@
 import { at } from "./assert.ts";
 import type { LogIndex, NodeId } from "./ids.ts";
 
-/** Voters that decide by majority. The empty set agrees with anything, so it drops out of `min`. */
+/**
+ * A set of voters that decide by majority. The empty set agrees with anything, so it has no effect
+ * on a joint decision.
+ */
 export type Majority = ReadonlySet<NodeId>;
 
 /** Two majorities that must both agree (thesis §4.3). If not joint, `outgoing` is empty. */
@@ -53,7 +56,7 @@ function insertDescending(sorted: LogIndex[], count: number, index: LogIndex): v
   sorted[offset] = index;
 }
 
-/** How a vote stands. Once it is `won` or `lost`, nothing can change it. */
+/** The state of an election. Once it is `won` or `lost`, no further vote can change it. */
 export type VoteResult = "pending" | "won" | "lost";
 
 /** Counts votes; `undefined` means that a voter has not answered. Only voters count (§5.2). */

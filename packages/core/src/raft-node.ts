@@ -155,12 +155,13 @@ export class RaftNode {
   }
 
   /**
-   * Starts a linearizable read (thesis §6.4) and returns its id. A later Ready says how it ended: with an
-   * index, and the state may be read once that is applied; or with `none`, and the read may be tried again.
-   * Also works on followers, which ask the leader; there it ends after at most `electionTimeoutTicks`.
+   * Starts a linearizable read (thesis §6.4) and returns its id. A later Ready says how the read
+   * ended. With an index, the state may be read once that index is applied. With `none`, the read
+   * has failed and may be tried again. This method also works on a follower, which asks the leader;
+   * there the read ends after at most `electionTimeoutTicks`.
    *
-   * Throws `not_leader` if no leader is known, `leader_not_ready` before the leader has committed in its
-   * term, `busy` beyond `pendingReadCountMax`.
+   * Throws `not_leader` if no leader is known, `leader_not_ready` before the leader has committed
+   * an entry in its term, and `busy` beyond `pendingReadCountMax`.
    */
   readIndex(): ReadId {
     const { readId, newRound } = startRead(this.#state);
@@ -175,8 +176,8 @@ export class RaftNode {
    * on each node once that node has applied it. Only one can be under way at a time.
    *
    * Throws `not_leader`, `transferring`, `leader_not_ready` before the leader has committed in its
-   * term, `change_pending` before the last one is applied here, `invalid_change`, or `too_large`
-   * for a context of more than 1 MiB, in which case nothing has happened.
+   * term, `change_pending` before the previous change is applied on this node, `invalid_change`, or
+   * `too_large` for a context of more than 1 MiB, in which case nothing has happened.
    */
   proposeChange(change: ConfChange): LogIndex {
     const index = proposeConfChange(this.#state, change);
@@ -189,7 +190,10 @@ export class RaftNode {
     return this.#state.confState;
   }
 
-  /** The entry or snapshot that the configuration comes from; `none` if the group began with it. */
+  /**
+   * The index of the entry or snapshot that the configuration comes from, or `none` if the group
+   * began with this configuration.
+   */
   get confIndex(): LogIndex {
     return this.#state.confIndex;
   }
@@ -259,9 +263,9 @@ export class RaftNode {
   }
 
   /**
-   * What a snapshot of the state machine covers if it is taken now, at `appliedIndex`. Throws
-   * `snapshot_failed` while the state machine is being restored from another one, and on a joining
-   * node that has no configuration yet.
+   * Returns what a snapshot of the state machine covers if it is taken now, at `appliedIndex`.
+   * Throws `snapshot_failed` while the state machine is being restored from another one, and on a
+   * joining node that has no configuration yet.
    */
   snapshotPoint(): Snapshot {
     return snapshotPoint(this.#state);
@@ -274,11 +278,12 @@ export class RaftNode {
 
   /**
    * Reports that `snapshot`, which `snapshotPoint` described, is durable, and drops the entries up
-   * to `index` (§7). Later ones stay, for followers that are not far behind. A driver that also
+   * to `index` (§7). Later entries stay, for followers that are not far behind. A driver that also
    * removes entries from its disk must remove only those that its stored hard state shows to be
    * committed: writes that replace others may still be under way.
    *
-   * Throws `invalid_argument` if `snapshot` covers more than is applied, or if `index` lies beyond it.
+   * Throws `invalid_argument` if `snapshot` covers more than is applied, or if `index` lies beyond
+   * it.
    */
   compact(snapshot: Snapshot, index: LogIndex = snapshot.index): void {
     compact(this.#state, snapshot, index);
@@ -291,16 +296,17 @@ export class RaftNode {
   }
 
   /**
-   * What must be done now: see `Ready` for the order. Pure: it returns the same until something
-   * changes, and nothing is lost if the result is thrown away.
+   * Returns what must be done now. See `Ready` for the order. The call has no effect: it returns
+   * the same Ready until something changes, and nothing is lost if the result is thrown away.
    */
   ready(): Ready {
     return this.#handover.ready();
   }
 
   /**
-   * Reports that all of `ready` was done: sent, persisted, applied. The same as `accept`, `persisted` and
-   * `applied` together. Throws `stale_ready` unless it is the newest Ready, and was not advanced before.
+   * Reports that all of `ready` was done: sent, persisted, applied. This is the same as `accept`,
+   * `persisted` and `applied` together. Throws `stale_ready` unless it is the newest Ready, and was
+   * not advanced before.
    */
   advance(ready: Ready): void {
     this.accept(ready);
@@ -342,7 +348,10 @@ export class RaftNode {
     return statusOf(this.#state);
   }
 
-  /** The entries from `from` up to and including `to`, for tools and tests. Throws `invalid_argument`. */
+  /**
+   * Returns the entries from `from` up to and including `to`, for tools and tests. Throws
+   * `invalid_argument` if the log does not hold them all.
+   */
   entries(from: LogIndex, to: LogIndex): readonly Entry[] {
     const { firstIndex, lastIndex } = this.#state.log;
     if (!isSafe(from) || !isSafe(to) || from < firstIndex || to > lastIndex) {

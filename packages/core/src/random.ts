@@ -5,7 +5,10 @@
 export class SeededRandom {
   #state: number;
 
-  /** `seed` and `stream` are safe integers. Each stream of a seed is a different sequence. */
+  /**
+   * Creates a generator from the safe integers `seed` and `stream`. Each stream of a seed is a
+   * different sequence.
+   */
   constructor(seed: number, stream = 0) {
     // Bitwise operators see only the low 32 bits of a number.
     this.#state = mix(mix(mix(seed) ^ highHalf(seed)) ^ stream ^ mix(highHalf(stream)));
@@ -23,12 +26,17 @@ export class SeededRandom {
     return random;
   }
 
-  /** All that determines the numbers to come: an integer in `[0, 2^32)`. */
+  /**
+   * The state of the generator, which determines all numbers to come: an integer in `[0, 2^32)`.
+   */
   get state(): number {
     return this.#state;
   }
 
-  /** The next number in `[0, 2^32)`. A counter passed through a mixer, so there are no bad states. */
+  /**
+   * Returns the next number in `[0, 2^32)`. The generator is a counter that is passed through a
+   * mixing function, so it has no bad states.
+   */
   uint32(): number {
     this.#state = (this.#state + 0x9e3779b9) >>> 0;
     return mix(this.#state);

@@ -19,8 +19,8 @@ export function shortened(text: string, lengthMax: number = quoteLengthMax, endL
 }
 
 /**
- * `value` in an error message, as a program would write it: text is in quotation marks, with its control
- * characters escaped. Only the beginning of a long value is shown.
+ * Formats `value` for an error message, as a program would write it: text is in quotation marks,
+ * with its control characters escaped. Only the beginning of a long value is shown.
  */
 export function shown(value: unknown): string {
   if (typeof value === "string") {

@@ -13,7 +13,7 @@ import type { Snapshot } from "./snapshot.ts";
 /** What this node does in the current term, with only the state that its role needs (Figure 4). */
 export type Role = Follower | PreCandidate | Candidate | Leader;
 
-/** Follows the leader of its term, or waits to hear from one. */
+/** The role of a node that follows the leader of its term, or waits to hear from one. */
 export interface Follower {
   readonly kind: "follower";
   /** The leader of the term, or `none` if it is not known. */
@@ -22,20 +22,26 @@ export interface Follower {
   readonly reads: Map<ReadId, Ticks>;
 }
 
-/** Asks whether it could win (thesis §9.6). Its term and vote are untouched. */
+/**
+ * The role of a node that asks whether it could win an election (thesis §9.6). Its term and vote
+ * are unchanged.
+ */
 export interface PreCandidate {
   readonly kind: "pre-candidate";
   /** The first answer of each voter. */
   readonly votes: Map<NodeId, boolean>;
 }
 
-/** Campaigns in its term. Its own vote is among `votes` only once it is durable. */
+/**
+ * The role of a node that campaigns in its term. Its own vote is among `votes` only once that vote
+ * is durable.
+ */
 export interface Candidate {
   readonly kind: "candidate";
   readonly votes: Map<NodeId, boolean>;
 }
 
-/** Replicates its log to the other members, and answers reads. */
+/** The role of a node that replicates its log to the other members, and answers reads. */
 export interface Leader {
   readonly kind: "leader";
   /** The other members, including learners. This node's own progress is its log's `persistedIndex`. */
@@ -44,18 +50,18 @@ export interface Leader {
   uncommittedBytes: number;
   /** Reads that wait for a majority to confirm that no other leader has been elected. Oldest first. */
   readonly readRounds: ReadRound[];
-  /** The newest round; the first of a term is 1. */
+  /** The number of the newest round of reads. The first round of a term is 1. */
   readRound: number;
   /**
-   * The newest round whose heartbeats a Ready has offered. Reads may join only newer rounds, and
-   * followers cannot have confirmed one of those yet.
+   * The newest round whose heartbeats a Ready has offered. New reads may join only later rounds,
+   * which no follower can have confirmed yet.
    */
   offeredRound: number;
   /** The number of reads in all rounds. */
   pendingReadCount: number;
   /**
-   * Where the last configuration change is in the log, or may be. No other is proposed until
-   * everything up to here is applied.
+   * The index at which the last configuration change is in the log, or may be. No other change is
+   * proposed until everything up to this index is applied.
    */
   pendingConfIndex: LogIndex;
   /** A leadership transfer under way (thesis §3.10). */
@@ -74,9 +80,12 @@ export interface Transfer {
 
 /** A leader that is no longer a voter and is about to step down (§6). */
 export interface Retirement {
-  /** The entry that excluded it. */
+  /** The index of the entry that excluded this leader. */
   readonly index: LogIndex;
-  /** The first heartbeat round in which each peer was told that it is committed. */
+  /**
+   * For each peer, the first round of heartbeats that told the peer that the entry at `index` is
+   * committed.
+   */
   readonly toldRounds: Map<NodeId, number>;
 }
 
@@ -84,23 +93,24 @@ export interface Retirement {
 export type StepDownReason =
   /** Another node is in a newer term. */
   | "newer-term"
-  /** It had not heard from a majority for an election timeout (thesis §6.2). */
+  /** The leader had not heard from a majority for an election timeout (thesis §6.2). */
   | "no-quorum"
-  /** The configuration excluded it, and the others know. */
+  /** The configuration excluded the leader, and the other members know that. */
   | "removed"
-  /** Its driver asked it to. */
+  /** The driver asked the leader to step down. */
   | "asked";
 
 /** One follower, as its leader sees it. */
 export interface Peer {
   progress: Progress;
-  /** Whether it has been heard from since the last quorum check (thesis §6.2). */
+  /** Whether the follower has been heard from since the last quorum check (thesis §6.2). */
   recentlyActive: boolean;
-  /** The newest round of reads that it confirmed. */
+  /** The newest round of reads that the follower has confirmed. */
   confirmedRound: number;
   /**
-   * Whether the newest snapshot has arrived there, without naming it as a member. Implementations
-   * that refuse such a snapshot need a newer one, not the same again.
+   * Whether the follower has received the newest snapshot although that snapshot does not name it
+   * as a member. Implementations that refuse such a snapshot need a newer one, not the same one
+   * again.
    */
   isOlderSnapshotSent: boolean;
 }
@@ -108,7 +118,10 @@ export interface Peer {
 /** Reads that share one confirmation (thesis §6.4). */
 export interface ReadRound {
   readonly round: number;
-  /** What the last of them must see, which is usually the commit index of that moment. */
+  /**
+   * The index that the last read of this round must see, which is usually the commit index at the
+   * time of that read.
+   */
   index: LogIndex;
   readonly requests: ReadRequest[];
 }
@@ -117,7 +130,7 @@ export interface ReadRound {
 export interface ReadRequest {
   readonly from: NodeId;
   readonly readId: ReadId;
-  /** See `ReadIndex.context`. */
+  /** How a follower of another implementation identifies its read. See `ReadIndex.context`. */
   readonly context?: Uint8Array;
 }
 
@@ -141,7 +154,10 @@ export interface RaftState {
   readonly options: CompleteOptions;
   /** The configuration as of `appliedIndex`; only `configure` writes it. */
   confState: ConfState;
-  /** The index of the entry or snapshot that it comes from; `none` if the group began with it. */
+  /**
+   * The index of the entry or snapshot that `confState` comes from, or `none` if the group began
+   * with it.
+   */
   confIndex: LogIndex;
   /** The majorities of `confState`. */
   voters: Voters;
@@ -160,7 +176,10 @@ export interface RaftState {
   term: Term;
   vote: NodeId;
   role: Role;
-  /** Undefined unless the node started from a log that may have lost its last write. @internal */
+  /**
+   * What the node may have lost. Undefined unless it started from a log that may have lost its last
+   * write. @internal
+   */
   doubt?: Doubt | undefined;
 
   commitIndex: LogIndex;
@@ -168,10 +187,13 @@ export interface RaftState {
   applyingIndex: LogIndex;
   /** The last entry that the state machine has applied. */
   appliedIndex: LogIndex;
-  /** The bytes of the entries between the two. */
+  /** The bytes of the entries after `appliedIndex`, up to and including `applyingIndex`. */
   applyingBytes: number;
 
-  /** The hard state of the last accepted Ready, and that of the last durable one. */
+  /**
+   * The hard state of the last accepted Ready. `persistedHardState` is the last one that is
+   * durable.
+   */
   handedHardState: HardState;
   persistedHardState: HardState;
 
@@ -181,13 +203,16 @@ export interface RaftState {
   /** Ticks since this node started. */
   ticks: Ticks;
   /**
-   * The value of `ticks` when a leader was last heard from. The start counts as hearing from one,
-   * since the node has forgotten.
+   * The value of `ticks` when a leader was last heard from. The start of the node counts as hearing
+   * from one, since the node has forgotten when it last did.
    */
   leaderHeardAt: Ticks;
-  /** Ticks since the timer was reset; for a leader, since it last checked its quorum. */
+  /** Ticks since the election timer was reset or, on a leader, since it last checked its quorum. */
   electionElapsedTicks: Ticks;
-  /** The value at which the timer fires, except on a leader. Drawn at random for each wait. */
+  /**
+   * The value of `electionElapsedTicks` at which the election timer fires, except on a leader. It
+   * is drawn at random for each wait.
+   */
   electionTimeoutTicks: Ticks;
   /** Ticks since this leader last sent heartbeats. */
   heartbeatElapsedTicks: Ticks;

@@ -12,12 +12,15 @@ export type RoleKind = "follower" | "pre-candidate" | "candidate" | "leader";
 /** What a leader knows about one other member. */
 export interface PeerStatus {
   readonly id: NodeId;
-  /** Whether it is a voter; if not, it is a learner. */
+  /** Whether the peer is a voter. If not, it is a learner. */
   readonly isVoter: boolean;
   readonly kind: "probe" | "replicate" | "snapshot";
   readonly matchIndex: LogIndex;
   readonly nextIndex: LogIndex;
-  /** Appends sent but not acknowledged yet: their number, and the bytes of their entries. */
+  /**
+   * How many appends were sent but not acknowledged yet. `inflightBytes` is the size of their
+   * entries.
+   */
   readonly inflightCount: number;
   readonly inflightBytes: number;
   /** Whether nothing more is sent until the peer answers. */
@@ -39,24 +42,24 @@ export interface Status {
   readonly vote: NodeId;
   /** The leader of `term` as far as this node knows, or `none`. */
   readonly leader: NodeId;
-  /** All voters, of either majority. */
+  /** All voters, including the outgoing ones of a joint configuration. */
   readonly voters: readonly NodeId[];
   /**
-   * The configuration as of `appliedIndex`, and the index of the entry or snapshot that it comes
-   * from, or `none`.
+   * The configuration as of `appliedIndex`. `confIndex` is the index of the entry or snapshot that
+   * it comes from, or `none`.
    */
   readonly confState: ConfState;
   readonly confIndex: LogIndex;
-  /** Where the newest snapshot ends, or `none`. */
+  /** The index of the last entry that the newest snapshot covers, or `none`. */
   readonly snapshotIndex: LogIndex;
   readonly firstIndex: LogIndex;
   /** The last entry of the log, durable or not. */
   readonly last: EntryId;
-  /** Everything up to here is durable on this node. */
+  /** The index up to which the log is durable on this node. */
   readonly persistedIndex: LogIndex;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
-  /** Ticks since the election timer was last reset, and the value at which it fires. */
+  /** Ticks since the election timer was last reset. The timer fires at `electionTimeoutTicks`. */
   readonly electionElapsedTicks: Ticks;
   readonly electionTimeoutTicks: Ticks;
   /** For how many more ticks this node grants no vote, because of lease reads (thesis §6.4.1). */
@@ -79,7 +82,7 @@ export interface Status {
   readonly transferBegun: boolean;
   /** Why this node last stopped being leader; undefined if it never did. */
   readonly stepDownReason: StepDownReason | undefined;
-  /** The other members, by id; empty unless this node leads. */
+  /** The progress of each other member, ordered by id. Empty unless this node leads. */
   readonly progress: readonly PeerStatus[];
 }
 

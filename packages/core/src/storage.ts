@@ -15,7 +15,7 @@ export interface Storage {
   readonly snapshot?: Snapshot | undefined;
   /**
    * The entry just before `entries`: `origin` if the log is complete, and never beyond the
-   * snapshot's. Entries between the two are kept for followers that are behind.
+   * snapshot's. Entries between `base` and the snapshot are kept for followers that are behind.
    */
   readonly base: EntryId;
   /**
