@@ -57,7 +57,7 @@ export interface DigestsDeps {
 interface Told {
   readonly index: LogIndex;
   readonly term: Term;
-  /** Hexadecimal. */
+  /** The digest, in hexadecimal. */
   readonly text: string;
 }
 

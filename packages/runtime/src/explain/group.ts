@@ -12,15 +12,18 @@ export interface GroupStatus extends Pick<
   ReplicaStatus,
   "id" | "role" | "term" | "leader" | "clusterId" | "confState" | "confIndex" | "connected" | "last"
 > {
-  /** How long it has been running, in milliseconds, if known: tells two nodes of one id apart. */
+  /**
+   * How long the node has been running, in milliseconds, if that is known. It distinguishes two
+   * nodes that have the same id.
+   */
   readonly runningMs?: number | undefined;
-  /** Where its group began, if its log says so; versions without this do not tell. */
+  /** The origin of the node's group, if its log records one. Older versions do not report it. */
   readonly origin?: GroupOrigin | undefined;
-  /** Undefined unless the group forms itself. */
+  /** The status of the node's instance. Undefined unless the group forms itself. */
   readonly forming?: FormingStatus | undefined;
-  /** The version of its program, if known. */
+  /** The version of the node's program, if that is known. */
   readonly version?: string | undefined;
-  /** Its own findings. */
+  /** The findings that the node reports itself. */
   readonly findings: readonly Finding[];
 }
 
@@ -31,13 +34,19 @@ export type GroupReport =
       readonly kind: "unreachable";
       readonly endpoint: string;
       readonly reason: string;
-      /** Its id, if it was asked by another member, and none that answers hears from it. */
+      /**
+       * The id of the unreachable node. Present if another member tried to ask it, and none of the
+       * members that answer hears from it.
+       */
       readonly member?: NodeId;
     };
 
 /** A finding about a group. */
 export interface GroupFinding extends Finding {
-  /** The nodes that report it; empty if it follows from the reports of several. */
+  /**
+   * The nodes that report the finding. Empty if it follows from comparing the reports of several
+   * nodes.
+   */
   readonly saidBy: readonly NodeId[];
 }
 

@@ -8,9 +8,12 @@ export interface FlightPart {
   readonly inputs: Uint8Array;
 }
 
-/** The contents of a file. */
+/** The contents of a flight record. */
 export interface FlightFile {
-  /** One or two, oldest first; the first leads to the state of the second. Empty if nothing was recorded. */
+  /**
+   * One or two parts, oldest first. The inputs of the first part lead to the state of the second.
+   * Empty if nothing was recorded.
+   */
   readonly parts: readonly FlightPart[];
   /** The state after the last input, unless the node failed. */
   readonly end: Uint8Array | undefined;
@@ -39,7 +42,7 @@ export function failureText({ name, message }: Error): string {
   return `${name}: ${message}`;
 }
 
-/** Encodes a file. */
+/** Encodes a flight record as the bytes of a file. */
 export function encodeFlight({ parts, end, failure }: FlightFile): Uint8Array {
   const pieces: [number, Uint8Array][] = [];
   for (const { image, inputs } of parts) {
@@ -65,8 +68,8 @@ export function encodeFlight({ parts, end, failure }: FlightFile): Uint8Array {
 }
 
 /**
- * Decodes a file; the result consists of views of `bytes`. Throws `malformed` if it is not such a file, or
- * was cut short, `corrupt` if a checksum does not match, and `unsupported_version`.
+ * Decodes a flight record. The result consists of views of `bytes`. Throws `malformed` if it is not
+ * such a file, or was cut short, `corrupt` if a checksum does not match, and `unsupported_version`.
  */
 export function decodeFlight(bytes: Uint8Array): FlightFile {
   checkHead(bytes);

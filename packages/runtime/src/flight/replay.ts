@@ -34,15 +34,18 @@ export interface FlightStep {
   readonly status: Status;
 }
 
-/** What is known of the latest step of a replay without any work. */
+/** A brief description of the latest step of a replay, which is cheap to obtain. */
 export interface FlightGlance {
-  /** The kind of its input: `step` for a message. Undefined if there is none, as at the beginning. */
+  /**
+   * The kind of the step's input, which is `step` for a message. Undefined if there is no input, as
+   * at the beginning.
+   */
   readonly kind: FlightInput["kind"] | undefined;
   /** The message that the core got. */
   readonly received: Message | undefined;
-  /** The messages of the Ready that it handed out, including those that wait for the disk. */
+  /** The messages of the Ready that the core handed out, including those that wait for the disk. */
   readonly sent: readonly Message[];
-  /** As in the status after the step. */
+  /** The node's role after the step. `term` and `leader` are from the same moment. */
   readonly role: RoleKind;
   readonly term: Term;
   readonly leader: NodeId;
@@ -52,9 +55,9 @@ export interface FlightGlance {
 export type FlightVerdict =
   /** The replay has not reached its end yet. */
   | { readonly kind: "under way" }
-  /** It ended in exactly the recorded state. */
+  /** The replay ended in exactly the recorded state. */
   | { readonly kind: "same" }
-  /** It deviated from the recording, at `step` for the first time. */
+  /** The replay deviated from the recording, for the first time at `step`. */
   | { readonly kind: "differs"; readonly step: number; readonly detail: string }
   /** The core failed at `step`, or refused an input that it must accept: that was the end of the replica. */
   | { readonly kind: "failed"; readonly step: number; readonly failure: string }
@@ -189,7 +192,8 @@ export class FlightReplay {
   }
 
   /**
-   * See `RaftNode.fingerprint`. It reflects only the lengths of commands, since nothing else was recorded.
+   * Returns the node's fingerprint, as `RaftNode.fingerprint` does. It reflects only the lengths of
+   * commands, since their contents were not recorded.
    */
   fingerprint(): string {
     return this.#node.fingerprint({ commandsByLength: true });

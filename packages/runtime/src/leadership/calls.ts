@@ -38,14 +38,14 @@ export async function transferLeadership(
   return decodeNode(await calls.submit(methods.transferLeadership, payload, options, timeoutMs));
 }
 
-/** Encodes the payload of the call, or of its answer. */
+/** Encodes a node id as the payload of a call to transfer leadership, or of its answer. */
 export function encodeNode(id: NodeId): Uint8Array {
   // A single number always takes one chunk.
   const [bytes = new Uint8Array(0)] = encodeRecord([id]);
   return bytes;
 }
 
-/** Decodes the node in the call, or in its answer. Throws `malformed`. */
+/** Decodes the node id in a call to transfer leadership, or in its answer. Throws `malformed`. */
 export function decodeNode(bytes: Uint8Array): NodeId {
   const reader = new ProtoReader(bytes);
   let id: NodeId = none;

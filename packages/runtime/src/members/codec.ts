@@ -39,8 +39,8 @@ import { idOf, type MemberOrNew, type MemberWish, type NewMember } from "../api/
 export interface ChangeMembers {
   readonly wish: MemberWish;
   /**
-   * Make the change only if the configuration is still the one at this index; undefined for any
-   * configuration.
+   * The index of the configuration for which the change is meant. The change is made only if that
+   * is still the current one. Undefined for any configuration.
    */
   readonly ifIndex: LogIndex | undefined;
 }

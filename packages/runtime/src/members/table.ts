@@ -145,8 +145,8 @@ function membershipIn(before: Membership, confState: ConfState, context: Uint8Ar
 }
 
 /**
- * The membership after applying the changes in `entries` up to `endIndex` to `start`, which is that at
- * `startIndex`.
+ * Returns the membership at `endIndex`, by applying the changes in `entries` to `start`, which is
+ * the membership at `startIndex`.
  */
 export function foldMembership(
   start: Membership,

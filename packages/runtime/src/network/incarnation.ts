@@ -11,7 +11,10 @@ import type { Random } from "../api/ports.ts";
 const foundersTag = Uint8Array.of(0x51, 0xf0, 0x0d, 0xed);
 const markBytes = 8;
 
-/** Identifies a new log of one of the `founders` of a group; of a node that joins if there are none. */
+/**
+ * Creates the incarnation that identifies a new log. `founders` are the first voters of the group,
+ * or empty for a node that joins.
+ */
 export function newIncarnation(random: Random, founders: readonly NodeId[]): Uint8Array {
   const bytes = new Uint8Array(incarnationBytes);
   for (const offset of bytes.keys()) bytes[offset] = random.uint32() & 0xff;

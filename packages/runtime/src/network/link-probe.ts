@@ -16,16 +16,22 @@ export const probeBytesMin = 9216;
 /** After how many checks a probe is lost, apart from the time that it travels. */
 const probeCheckCount = 3;
 
-/** What a check has found. */
+/** What a check of a connection has found. */
 export type LinkHealth =
   | "works"
   /** Nothing has come back for too long. */
   | "silent"
   /** The peer is alive, but has received nothing more for too long. */
   | "stuck"
-  /** The same, right after the connection was made, which has carried small packets. */
+  /**
+   * The peer is alive, but has not received the large probe that begins the connection, although
+   * small packets have arrived.
+   */
   | "probe-lost"
-  /** It is time to find out on a new connection whether large packets arrive again: this one is idle. */
+  /**
+   * The connection is idle, and it is time to find out on a new one whether large packets arrive
+   * again.
+   */
   | "worth-a-try";
 
 /** How much was sent on a connection, and how much of it has arrived, in bytes. */
@@ -35,14 +41,14 @@ export interface Delivered {
 }
 
 /**
- * Whether what a node sends to one peer arrives, judged by what the peer confirms: the system accepts data
- * long after the path has stopped working. If only large packets get lost, as with a tunnel on the way
- * whose MTU nobody learns of, small pieces still pass, as long as each waits until the one before it has
- * arrived.
+ * Finds out whether what a node sends to one peer arrives, judged by what the peer confirms, since
+ * the operating system accepts data long after the path has stopped working. If only large packets
+ * get lost, as with a tunnel on the way whose MTU nobody learns of, small pieces still pass, as
+ * long as each waits until the one before it has arrived.
  *
- * Each connection begins with a probe, so that a large frame is not what finds out. Checks are counted, not
- * timed: after a pause of this process, the first check finds nothing new although all is well, but whatever
- * arrived meanwhile is read before the next.
+ * Each connection begins with a probe, so that such a path is detected before a large frame is lost
+ * on it. Checks are counted, not timed: after a pause of this process, the first check finds
+ * nothing new although all is well, but whatever arrived meanwhile is read before the next.
  */
 export class LinkProbe {
   readonly #deadCheckCount: number;
@@ -58,9 +64,9 @@ export class LinkProbe {
   #arrivedBytes = 0;
 
   /**
-   * A connection on which nothing moves is given up after `deadMs` milliseconds. After a probe was lost, it
-   * takes `retryMs` until the next one, which costs a connection if it is lost, too. A peer to which
-   * little is sent may confirm that only once in `calmCheckCount` checks.
+   * A connection on which nothing moves is given up after `deadMs` milliseconds. After a probe was
+   * lost, the next one follows after `retryMs`, and costs a connection if it is lost too. A peer
+   * that is sent little may confirm it only once in `calmCheckCount` checks.
    */
   constructor(deadMs: number, retryMs: number, calmCheckCount = 1) {
     this.#calmCheckCount = calmCheckCount;
@@ -89,7 +95,7 @@ export class LinkProbe {
     this.#arrivedBytes = 0;
   }
 
-  /** Something came back. */
+  /** Notes that something has come back from the peer. */
   heard(): void {
     this.#isHeard = true;
   }

@@ -7,10 +7,10 @@ const waitMsMax = 1000;
 const nameCountMax = 1024;
 
 /**
- * Finds out what names stand for, which may take longer than whoever asks can wait: if the first of two name
- * servers is dead, every answer takes seconds. So all who ask for a name share one question, and an answer
- * that comes too late for one of them serves the next. A name that was answered before holds nobody up for
- * long: it probably still stands for the same.
+ * Resolves names, which may take longer than a caller can wait: if the first of two name servers is
+ * dead, every answer takes seconds. So all callers that ask for a name share one query, and an
+ * answer that comes too late for one caller serves the next. If a name was resolved before, a
+ * caller waits only briefly and then gets the earlier answer, which is probably still right.
  */
 export class Names<Answer> {
   readonly #clock: Pick<Clock, "setTimer">;
@@ -24,7 +24,7 @@ export class Names<Answer> {
     this.#ask = ask;
   }
 
-  /** What `name` stands for. Rejects if that cannot be found out. */
+  /** Resolves `name`. Rejects if that is not possible. */
   find(name: string): Promise<Answer> {
     const asked = this.#asked.get(name) ?? this.#askAnew(name);
     const last = this.#answers.get(name);

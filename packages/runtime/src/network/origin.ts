@@ -15,14 +15,14 @@ export function isSameOrigin(a: Origin, b: Origin): boolean {
   return a.id.every((byte, offset) => byte === b.id[offset]);
 }
 
-/** The same origin for people, and for JSON. */
+/** Converts an origin to the form that is shown to people and sent as JSON. */
 export function readableOrigin({ id, founders }: Origin): GroupOrigin {
   return { id: hexOf(id), founders };
 }
 
 /**
- * Names two groups by how they began, such as `that node 1 began alone`, so that they can be told apart.
- * Completes "a group …". The beginning of a group may not be known.
+ * Describes how two groups began, so that people can tell them apart. Each description, such as
+ * `that node 1 began alone`, completes the phrase "a group …". An origin may be unknown.
  */
 export function tellApart(
   a: GroupOrigin | undefined,

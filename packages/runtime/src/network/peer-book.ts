@@ -6,9 +6,9 @@ import type { Introduction, Peer } from "../api/ports.ts";
 
 /** The result of letting a node in. */
 export interface Admission {
-  /** Whether it said anything about itself that differs from the table of peers. */
+  /** Whether the node said anything about itself that differs from the table of peers. */
   readonly isNews: boolean;
-  /** The guest that had to make room for it. */
+  /** The guest that was evicted to make room for the node. */
   readonly evicted: NodeId | undefined;
 }
 
@@ -81,7 +81,7 @@ export class PeerBook {
     }
   }
 
-  /** This node has the log `incarnation`. */
+  /** Sets the incarnation that identifies this node's log. */
   setIncarnation(incarnation: Uint8Array): void {
     this.#own = { ...this.#own, incarnation };
   }
@@ -91,19 +91,23 @@ export class PeerBook {
     this.#own = { ...this.#own, origin };
   }
 
-  /** Where this node's group began; undefined if its log does not say so yet. */
+  /** The origin of this node's group. Undefined if the node's log does not record one yet. */
   get origin(): Origin | undefined {
     return this.#own.origin;
   }
 
-  /** Whether the group knows `id` by its log. Where its group began then makes no difference. */
+  /**
+   * Whether the group has recorded the incarnation of `id`. The origin that such a node reports
+   * then makes no difference.
+   */
   isRecorded(id: NodeId): boolean {
     return this.#peers?.get(id)?.incarnation !== undefined;
   }
 
   /**
-   * `node` answers where this one connects to. So of two nodes that claim one id, the one that is where it
-   * belongs is let in, whoever came first. Returns why this node has nothing to say to it, if so.
+   * Notes that `node` has answered at the address to which this node connects. So of two nodes that
+   * claim one id, the one at the expected address is let in, whichever came first. Returns an error
+   * if this node must not talk to `node`.
    */
   reach(node: Introduction): RaftError | undefined {
     this.#reached.set(node.id, node);
@@ -113,7 +117,7 @@ export class PeerBook {
     return refusal;
   }
 
-  /** The connection to `id` has ended. */
+  /** Notes that the connection to `id` has ended. */
   lose(id: NodeId): void {
     this.#reached.delete(id);
   }
@@ -125,8 +129,9 @@ export class PeerBook {
   }
 
   /**
-   * Where to reach `id`, best guess first: what it said itself, then what the group knows. A change of the
-   * second does not make it the newer one: the node may have moved on before the group recorded that.
+   * Returns the addresses at which to reach `id`, best guess first: what the node said itself, and
+   * then what the group knows. A change of the group's address does not make it the better guess,
+   * since the node may have moved again before the group recorded that change.
    */
   addressesOf(id: NodeId): string[] {
     const said = this.#introductions.get(id)?.address ?? "";
@@ -134,7 +139,10 @@ export class PeerBook {
     return [said, known].filter((address) => address !== "");
   }
 
-  /** Why a node that introduces itself like this is refused: `removed`, `stranger` or `wrong_identity`. */
+  /**
+   * Returns why a node that introduces itself as `node` is refused: `removed`, `stranger` or
+   * `wrong_identity`. Returns undefined if it may connect.
+   */
   refusal(node: Introduction): RaftError | undefined {
     const { id, incarnation, origin } = node;
     if (this.#removed.has(id)) {
@@ -167,7 +175,10 @@ export class PeerBook {
     );
   }
 
-  /** Whether the group of `node` and that of this node began apart, unless `node` is known by its log. */
+  /**
+   * Whether `node` belongs to a group of another origin than this node's. A node with the
+   * incarnation that the group has recorded for it is never foreign.
+   */
   isForeign({ id, incarnation, origin }: Introduction): boolean {
     const known = this.#peers?.get(id)?.incarnation;
     if (known !== undefined && sameBytes(known, incarnation)) return false;
@@ -197,8 +208,8 @@ export class PeerBook {
   }
 
   /**
-   * This node refused `node`, or was refused by it. Returns whether that is because they belong to different
-   * groups, or only `node` belongs to any.
+   * Notes that this node refused `node`, or was refused by it. Returns whether the reason is that
+   * they belong to different groups, or that only `node` belongs to a group yet.
    */
   reject(node: Introduction): boolean {
     const isElder = node.origin !== undefined && this.#own.origin === undefined;
@@ -229,7 +240,10 @@ export class PeerBook {
     return { isNews: true, evicted };
   }
 
-  /** The connection of `id` has ended. Returns whether it was a guest; it no longer is. */
+  /**
+   * Notes that the connection from `id` has ended. Returns whether `id` was a guest, which it then
+   * no longer is.
+   */
   forget(id: NodeId): boolean {
     this.#present.delete(id);
     if (!this.#guests.delete(id)) return false;

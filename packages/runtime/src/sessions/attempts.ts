@@ -4,10 +4,16 @@ import type { Applied, CallOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { decodeSessionResult, type SessionResult } from "./result.ts";
 
-/** Accepts commands: a replica whose state machine is wrapped in `exactlyOnce`. */
+/**
+ * What a session proposes its commands to: a replica whose state machine is wrapped in
+ * `exactlyOnce`.
+ */
 export interface Proposer {
   propose(command: Uint8Array, options?: CallOptions): Promise<Applied>;
-  /** Its `leader` is `none` while commands wait for one. Without this method, there is always one. */
+  /**
+   * Returns the proposer's status, whose `leader` is `none` while commands wait for a leader.
+   * Without this method, a leader is assumed to exist.
+   */
   status?(): { readonly leader: NodeId };
   /**
    * Whether commands wait for a leader, for a proposer that hands them on without knowing who leads.
@@ -18,7 +24,7 @@ export interface Proposer {
 
 /** How long a call may continue. */
 export interface CallBudget {
-  /** According to the clock of the session. */
+  /** When the call must end, on the clock of the session. */
   readonly deadline: number;
   readonly signal: CallOptions["signal"];
 }
@@ -29,7 +35,7 @@ interface Answer {
   readonly result: SessionResult;
 }
 
-/** The answer to a command: the first to any of its attempts. */
+/** The answer to a command, which is the first answer to any of its attempts. */
 export interface Attempted extends Answer {
   /** Whether another attempt may have been applied too. */
   readonly isRepeated: boolean;
@@ -48,7 +54,7 @@ const passing: ReadonlySet<ErrorCode> = new Set(["unavailable", "superseded"]);
 /** With less time left than this, in milliseconds, an attempt is not repeated just because it takes long. */
 const silenceMsMin = 100;
 
-/** What attempts need. */
+/** The dependencies of `Attempts`. */
 interface Host {
   readonly replica: Proposer;
   readonly clock: Clock;
@@ -65,9 +71,9 @@ export class Attempts {
   }
 
   /**
-   * Proposes what `encode` returns, calling it again for each attempt, until one is answered. Rejects with
-   * the error of the last attempt whose outcome is unknown, if there is one, and otherwise with that of the
-   * only attempt.
+   * Proposes what `encode` returns, calling it again for each attempt, until an attempt is
+   * answered. Rejects with the error of the last attempt whose outcome is unknown, if there is one,
+   * and otherwise with that of the only attempt.
    */
   make(encode: () => Uint8Array, budget: CallBudget): Promise<Attempted> {
     return new Promise((resolve, reject) => {

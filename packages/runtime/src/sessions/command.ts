@@ -58,7 +58,10 @@ export interface CommandOfSession {
   readonly session: LogIndex;
   /** The number of the command within the session, from 1; it stays the same when the command is repeated. */
   readonly sequence: number;
-  /** 1 to `sequence`: the proposer has the answers to all commands below it, and will not repeat them. */
+  /**
+   * A number from 1 to `sequence`. The proposer has the answers to all commands below it, and will
+   * not repeat them.
+   */
   readonly floor: number;
   readonly command: Uint8Array;
 }
@@ -69,14 +72,14 @@ export interface CommandOnce {
   readonly stamp: number;
   /** How long the key is remembered after its last use, in milliseconds of log time. */
   readonly ttlMs: number;
-  /** 1 to 64 bytes, unique to this command. */
+  /** A key of 1 to 64 bytes that is unique to this command. */
   readonly key: Uint8Array;
   readonly command: Uint8Array;
 }
 
 /** A command for a machine wrapped in `exactlyOnce`. */
 export type SessionCommand =
-  /** Applied every time it occurs in the log. */
+  /** A command outside any session, which is applied every time it occurs in the log. */
   | { readonly kind: "plain"; readonly command: Uint8Array }
   /** Opens a session, which is identified by the log index of this command. */
   | { readonly kind: "open"; readonly stamp: number; readonly ttlMs: number }
@@ -88,9 +91,9 @@ export type SessionCommand =
 /** The result of decoding bytes from the log. The arrays of a command are views of the bytes. */
 export type DecodedSessionCommand =
   | SessionCommand
-  /** Breaks the format. `reason` is for people. */
+  /** The bytes violate the format. `reason` is for people. */
   | { readonly kind: "malformed"; readonly reason: string }
-  /** Written by a later version of this program. */
+  /** The command was written by a later version of this program. */
   | { readonly kind: "unsupported"; readonly version: number };
 
 /**
@@ -180,7 +183,7 @@ export function hasSessionHead(bytes: Uint8Array): boolean {
   return bytes[0] === magic[0] && bytes[1] === magic[1] && bytes[2] === magic[2];
 }
 
-/** Decodes `bytes`. Never throws. */
+/** Decodes a command for a machine that is wrapped in `exactlyOnce`. Never throws. */
 export function decodeSessionCommand(bytes: Uint8Array): DecodedSessionCommand {
   if (!hasSessionHead(bytes)) return { kind: "plain", command: bytes };
   sessionTraces.decodedCount += 1;

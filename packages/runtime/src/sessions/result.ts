@@ -24,9 +24,9 @@ const codes = { applied: 0, replayed: 1, done: 2, expired: 3, reused: 4, malform
 
 /** The outcome of a session command. */
 export type SessionResult =
-  /** It has just been applied. */
+  /** The command has just been applied. */
   | { readonly kind: "applied"; readonly result: Uint8Array }
-  /** It had already been applied, at `index`, with this result. Nothing was changed. */
+  /** The command had already been applied, at `index`, with this result. Nothing was changed. */
   | { readonly kind: "replayed"; readonly index: LogIndex; readonly result: Uint8Array }
   /** The session was opened or closed. */
   | { readonly kind: "done" }
@@ -34,7 +34,7 @@ export type SessionResult =
   | { readonly kind: "expired" }
   /** Another command was applied under this number or key. Nothing was changed. */
   | { readonly kind: "reused" }
-  /** It does not follow the format. Nothing was changed. */
+  /** The command does not follow the format. Nothing was changed. */
   | { readonly kind: "malformed" };
 
 /** Encodes `result`. */
@@ -63,7 +63,8 @@ function encoded(kind: keyof typeof codes, gap: number, rest: Uint8Array): Uint8
 }
 
 /**
- * Decodes a result; its arrays are views of `bytes`. Undefined if it is not of this version. Never throws.
+ * Decodes the result of a session command, whose arrays are then views of `bytes`. Returns
+ * undefined if the bytes are not a result of this version. Never throws.
  */
 export function decodeSessionResult(bytes: Uint8Array): SessionResult | undefined {
   if (bytes.length < headBytes || bytes[0] !== version) return undefined;

@@ -30,7 +30,7 @@ export class SequenceWindow {
     return sequence;
   }
 
-  /** The command with this number has ended, and will not be repeated. */
+  /** Notes that the command with this number has ended, and will not be repeated. */
   end(sequence: number): void {
     this.#pending.delete(sequence);
   }

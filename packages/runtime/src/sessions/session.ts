@@ -12,7 +12,10 @@ import { uint48Max } from "./uint48.ts";
 
 /** Options of a session. */
 export interface SessionOptions {
-  /** Times the attempts, and provides the time of day for stamping commands. */
+  /**
+   * The clock that times the attempts, and provides the time of day with which commands are
+   * stamped.
+   */
   readonly clock: Clock;
   /**
    * How long the group remembers the session after its last use, in milliseconds: at least 1, and longer
@@ -38,15 +41,19 @@ export interface SessionOptions {
 
 /** A command of a session that was applied. */
 export interface AppliedOnce extends Applied {
-  /** Whether an earlier attempt had already been applied; `index` and `result` are then from that one. */
+  /**
+   * Whether an earlier attempt had already been applied; `index` and `result` are then from that
+   * attempt.
+   */
   readonly isReplay: boolean;
 }
 
 /** Proposes commands, each of which is applied at most once, however often it has to be repeated. */
 export interface Session {
   /**
-   * Not for calls. It lets an implementation that was written for bytes alone compile: there, a `command`
-   * without a type is `any`. In a new one, write `command: Uint8Array | string`.
+   * Do not call this overload. It exists so that an implementation of `Session` that was written
+   * for bytes alone still compiles, because its untyped `command` is then `any`. In a new
+   * implementation, write `command: Uint8Array | string`.
    */
   // oxlint-disable-next-line typescript/no-explicit-any -- no other type fits programs of both kinds
   propose(command: any, options: never): Promise<AppliedOnce>;
@@ -67,9 +74,10 @@ export interface Session {
 }
 
 /**
- * Opens a session with the group of `replica`, whose state machine must be wrapped in `exactlyOnce`. Rejects
- * with `unsupported_version` if it is not, and otherwise as `propose` of a replica does. It is safe to try
- * again after any error: unused sessions are forgotten.
+ * Opens a session with the group of `replica`, whose state machine must be wrapped in
+ * `exactlyOnce`. Rejects with `unsupported_version` if the state machine is not wrapped, and
+ * otherwise as `propose` of a replica does. It is safe to try again after any error: unused
+ * sessions are forgotten.
  */
 export async function openSession(replica: Proposer, options: SessionOptions): Promise<Session> {
   if (typeof replica?.propose !== "function") {

@@ -17,7 +17,10 @@ type Checking = Pick<StateMachine<never, unknown>, "apply" | "commandFlaw">;
  */
 export class SessionSupport {
   readonly #machine: Checking;
-  /** Whether the machine has decoded a command of a session in `apply`, which proves that it has sessions. */
+  /**
+   * Whether the machine has decoded a command of a session during an apply, which proves that it
+   * supports sessions.
+   */
   #hasSessions = false;
 
   constructor(machine: Checking) {

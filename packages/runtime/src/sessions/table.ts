@@ -19,7 +19,10 @@ export type SessionName = LogIndex | string;
 export interface KeptResult {
   /** The log index at which the command was applied. */
   readonly index: LogIndex;
-  /** Together with its length, distinguishes the command from others. */
+  /**
+   * A checksum of the command. Together with `commandBytes`, it distinguishes the command from
+   * others.
+   */
   readonly digest: number;
   readonly commandBytes: number;
   readonly result: Uint8Array;
@@ -29,9 +32,12 @@ export interface KeptResult {
 export interface SessionView {
   readonly name: SessionName;
   readonly ttlMs: number;
-  /** Log time when it was last used. */
+  /** The log time at which the session was last used. */
   readonly usedAt: number;
-  /** Commands with a lower number are forgotten: they are not applied, whether or not they were before. */
+  /**
+   * The lowest number of a command that the session remembers. A command with a lower number is not
+   * applied, whether or not it was applied before.
+   */
   readonly floor: number;
   readonly results: ReadonlyMap<number, KeptResult>;
 }
@@ -55,7 +61,7 @@ interface Session extends SessionView {
 
 /** What to do with a command. */
 export type SessionAdmission =
-  /** Apply it, and then call `keep`. */
+  /** Apply the command, and then call `keep`. */
   | { readonly kind: "apply" }
   /** Return this result, and apply nothing. */
   | { readonly kind: "answer"; readonly result: SessionResult };
@@ -83,12 +89,15 @@ export class SessionTable {
     return this.#sessions.size;
   }
 
-  /** What all kept results count towards the limits. */
+  /** The size of all kept results, as it counts towards the limits. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Log time, the number of sessions and the size of their results: the same bytes for equal tables. */
+  /**
+   * Encodes the log time, the number of sessions and the size of their results. Equal tables give
+   * the same bytes.
+   */
   summary(): Uint8Array {
     const view = new DataView(new ArrayBuffer(24));
     view.setFloat64(0, this.#logTime);
@@ -139,7 +148,10 @@ export class SessionTable {
     this.#limit(session);
   }
 
-  /** All sessions at this moment. Cheap: they are copied only when they change afterwards. */
+  /**
+   * Returns all sessions at this moment. The call is cheap, because a session is copied only when
+   * it changes afterwards.
+   */
   view(): SessionsView {
     this.#viewCount += 1;
     return { logTime: this.#logTime, sessions: [...this.#sessions.values()] };

@@ -42,7 +42,7 @@ export type Shortening = "snapshot" | "retry" | "followers";
 
 /** How far the writing of a snapshot has come. */
 export interface SnapshotProgress {
-  /** The last entry that it covers. */
+  /** The index of the last entry that the snapshot covers. */
   readonly index: LogIndex;
   readonly writtenBytes: number;
 }

@@ -24,9 +24,10 @@ interface Endpoint {
 }
 
 /**
- * Connects the replicas of one process. Frames arrive in order, one turn of the clock after they were sent.
- * To test what a network may do, links can be cut and restored, and frames dropped or repeated. Addresses
- * have no meaning: a node is found by its id. Until a node is told its peers, every node is one.
+ * Connects the replicas of one process. Frames arrive in order, one turn of the clock after they
+ * were sent. To test what a network may do, links can be cut and restored, and frames dropped or
+ * repeated. Addresses have no meaning: a node is found by its id. Until a node is told its peers,
+ * every node counts as its peer.
  */
 export class LoopbackHub {
   readonly #clock: Clock;

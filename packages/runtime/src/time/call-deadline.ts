@@ -11,7 +11,10 @@ export class CallDeadline {
   readonly #timeoutMs: number;
   readonly #endMs: number;
 
-  /** Throws `invalid_argument` or `aborted`. */
+  /**
+   * Starts the deadline. Throws `invalid_argument` if an option is wrong, and `aborted` if the
+   * signal has already aborted.
+   */
   constructor(clock: Clock, options: CallOptions, timeoutMs = 5000) {
     const refusal = checkCallOptions(options);
     if (refusal !== undefined) throw refusal;

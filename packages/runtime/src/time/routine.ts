@@ -1,17 +1,28 @@
 import type { Timer } from "../api/ports.ts";
 
 /**
- * What a timer does again and again, only to keep things as they are. While a group is calm, the clock of a
- * test skips such work: it goes straight to the next other timer, and fires this one there, late.
+ * Describes a timer that does the same work again and again, only to keep things as they are. While
+ * a group is calm, the clock of a test skips such work: it goes straight to the next timer that is
+ * not routine, and fires the routine timer there, late.
  */
 export interface Routine {
-  /** When there is more to do than that, by the monotonic clock. @default never */
+  /**
+   * Returns the time, on the monotonic clock, at which the timer has more than routine work to do.
+   *
+   * @default never
+   */
   until?(): number;
   /** Called after `ms` were skipped, before any timer fires. Acts as if the work had been done meanwhile. */
   onSkipped?(ms: number): void;
-  /** The lease that it renews. It is routine only while that would succeed. */
+  /**
+   * The id of the lease that the timer renews. The timer is routine only while the renewal would
+   * succeed.
+   */
   readonly lease?: string;
-  /** Whether it asks the group. Without a majority, it is not skipped, but may come less often. */
+  /**
+   * Whether the timer's work asks the group. Without a majority, such a timer is not skipped, but
+   * may fire less often.
+   */
   readonly asks?: boolean;
 }
 
