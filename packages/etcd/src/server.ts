@@ -33,11 +33,20 @@ import { watchService } from "./watch/service.ts";
 
 /** A server of etcd's API. */
 export interface EtcdServer {
-  /** Where it serves, in the order of `listen`, with the ports that the system has picked. */
+  /**
+   * The URLs at which the server listens, in the order of `listen`, with the ports that the system
+   * has picked.
+   */
   readonly urls: readonly string[];
-  /** The same for `listenMetrics`. */
+  /**
+   * The URLs at which the server serves metrics, in the order of `listenMetrics`, with the ports
+   * that the system has picked.
+   */
   readonly metricsUrls: readonly string[];
-  /** Resolves with true once the group knows this member and its URLs; with false if it is closed before. */
+  /**
+   * Resolves with true once the group knows this member and its URLs, and with false if the server
+   * is closed before that.
+   */
   readonly ready: Promise<boolean>;
   /** Stops listening, lets calls finish, and ends streams. The store stays open. Safe to call again. */
   close(): Promise<void>;

@@ -6,11 +6,17 @@ import type { EtcdLimits } from "./limits.ts";
 
 /** The credentials of the `https` and `unixs` listeners. Files are read again when they change. */
 export interface EtcdTlsOptions extends TlsSource {
-  /** The authorities of clients. If it is given, every client needs a certificate from one of them. */
+  /**
+   * The certificate authorities of clients. If this is given, every client needs a certificate from
+   * one of them.
+   */
   readonly ca?: TlsSource["ca"];
-  /** @default "TLSv1.2" */
+  /** The oldest accepted version of TLS. @default "TLSv1.2" */
   readonly versionMin?: TlsSource["versionMin"];
-  /** Whether the common name of a client's certificate is its user, unless it has a token. Needs `ca`. */
+  /**
+   * Whether the common name of a client's certificate is taken as its user, unless the client
+   * presents a token. Needs `ca`.
+   */
   readonly commonNameIsUser?: boolean | undefined;
   readonly onChange?: ((change: TlsChange) => void) | undefined;
 }
@@ -31,41 +37,54 @@ export interface EtcdAuthOptions {
   readonly bcryptCost?: number | undefined;
 }
 
-/** What a server takes on from its clients. */
+/** The limits on what a server of etcd's API accepts from its clients. */
 export interface EtcdDoorLimits {
   /** The most connections, of all listeners together. @default 10,000 */
   readonly connectionCountMax: number;
   /**
-   * The most calls at a time on one connection; further ones wait. Cancelled ones count until they end.
+   * The maximum number of concurrent calls on one connection. Further calls wait, and a cancelled
+   * call counts until it has ended.
    *
    * @default 65,536
    */
   readonly streamCountMax: number;
   /**
-   * The most calls at a time. Further ones are refused, and so are those of a connection that has more than
-   * there is room left. The last quarter is not for streams, `Lock` and `Campaign`.
+   * The maximum number of concurrent calls. Further calls are refused, and so are those of a
+   * connection that already has more calls than there is room left. Streams, `Lock` and `Campaign`
+   * may not use the last quarter.
    *
    * @default 200,000
    */
   readonly callCountMax: number;
   /**
-   * The most bytes in requests, and in answers that have not left. Beyond that, the connections with the most
-   * get no new calls; beyond twice that, their calls are ended.
+   * The maximum number of bytes in requests, and in answers that have not been sent yet. Beyond
+   * this limit, the connections with the most bytes get no new calls. Beyond twice the limit, their
+   * calls are ended.
    *
    * @default 256 MiB
    */
   readonly bufferedBytesMax: number;
-  /** How long a connection may take to say what it speaks, and a request to arrive. @default 20,000 */
+  /**
+   * How long a connection may take to show which protocol it speaks, and how long a request may
+   * take to arrive, in milliseconds.
+   *
+   * @default 20,000
+   */
   readonly handshakeMs: number;
-  /** After this silence a client is sent a ping, and has `handshakeMs` to answer. @default 120,000 */
+  /**
+   * How long a client may be silent before it is sent a ping, in milliseconds. It then has
+   * `handshakeMs` to answer.
+   *
+   * @default 120,000
+   */
   readonly idleMs: number;
-  /** How long `close` waits for calls that are under way. @default 2000 */
+  /** How long `close` waits for calls that are in progress, in milliseconds. @default 2000 */
   readonly drainMs: number;
 }
 
 /** One of the members that a cluster begins with. */
 export interface EtcdFounder {
-  /** Its lowest 53 bits are its id in the group. */
+  /** The member's id in etcd's API. Its lowest 53 bits are the member's node id in the group. */
   readonly id: bigint;
   readonly name: string;
   readonly peerUrls: readonly string[];
@@ -73,24 +92,35 @@ export interface EtcdFounder {
 
 /** How a member appears to clients, and which changes of members it accepts from them. */
 export interface EtcdMemberOptions {
-  /** @default "node-" and its id */
+  /** The name of the member. @default "node-" followed by its id */
   readonly name?: string | undefined;
-  /** Where clients reach it. @default where it serves */
+  /** The URLs at which clients reach the member. @default the URLs at which it serves */
   readonly clientUrls?: readonly string[] | undefined;
-  /** @default members have the ids and addresses that they have in their group */
+  /**
+   * The members that the cluster begins with, as etcd's clients are to see them.
+   *
+   * @default members have the ids and addresses that they have in their group
+   */
   readonly founders?: readonly EtcdFounder[] | undefined;
-  /** Whether to refuse changes after which the members that run would be no majority. @default true */
+  /**
+   * Whether to refuse a membership change after which the running members would not be a majority.
+   *
+   * @default true
+   */
   readonly isStrict?: boolean | undefined;
-  /** @default 1 */
+  /** The maximum number of learners that clients may add. @default 1 */
   readonly learnerCountMax?: number | undefined;
 }
 
-/** How much history automatic compaction keeps: that of a time, or some revisions. */
+/**
+ * How much history automatic compaction keeps: that of the last `ms` milliseconds, or the last
+ * `revisionCount` revisions.
+ */
 export type EtcdRetention = { readonly ms: number } | { readonly revisionCount: number };
 
 /** The options of `createEtcdServer`. */
 export interface EtcdServerOptions {
-  /** What `openStore` has returned. */
+  /** The store to serve, as `openStore` has returned it. */
   readonly store: { readonly raw: RawStore; readonly replica: Replica<KvQuery, KvAnswer> };
   /**
    * Where to serve: `http://HOST:PORT` or just `HOST:PORT`, `https://HOST:PORT`, `unix://PATH` or
@@ -99,11 +129,15 @@ export interface EtcdServerOptions {
    * @default "http://127.0.0.1:2379"
    */
   readonly listen?: string | readonly string[] | undefined;
-  /** Where to serve only `/metrics` and the pages about health. */
+  /** Further URLs at which to serve only `/metrics` and the health checks. */
   readonly listenMetrics?: readonly string[] | undefined;
   readonly tls?: EtcdTlsOptions | undefined;
   readonly auth?: EtcdAuthOptions | undefined;
-  /** The web pages that may call this server, such as `https://example.com`, or `*`. @default none */
+  /**
+   * The origins of the web pages that may call this server, such as `https://example.com`, or `*`.
+   *
+   * @default none
+   */
   readonly origins?: readonly string[] | undefined;
   /**
    * Further names by which HTTP requests may address a loopback port without TLS or users, or `*`.
@@ -115,13 +149,21 @@ export interface EtcdServerOptions {
     readonly [Name in keyof (EtcdLimits & EtcdDoorLimits)]?: number | undefined;
   };
   readonly member?: EtcdMemberOptions | undefined;
-  /** The size of keys, leases and history at which the alarm `NOSPACE` is raised. @default 2 GiB */
+  /**
+   * The size of keys, leases and history at which the alarm `NOSPACE` is raised, in bytes.
+   *
+   * @default 2 GiB
+   */
   readonly quotaBytes?: number | undefined;
-  /** @default no automatic compaction, beyond the store's own limits on history */
+  /**
+   * How much history automatic compaction keeps.
+   *
+   * @default no automatic compaction, beyond the store's own limits on history
+   */
   readonly retention?: EtcdRetention | undefined;
-  /** More text for `/metrics`, in the format of Prometheus. */
+  /** Returns more text for `/metrics`, in the format of Prometheus. */
   readonly metrics?: (() => string | Promise<string>) | undefined;
-  /** Is told of what a call threw unexpectedly, and of errors of listeners. */
+  /** Receives the errors that calls throw unexpectedly, and the errors of listeners. */
   readonly onError?: ((error: unknown) => void) | undefined;
 }
 

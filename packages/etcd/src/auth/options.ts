@@ -17,7 +17,10 @@ export interface AuthSettings {
   readonly bcryptCost: number;
 }
 
-/** Throws `invalid_options`. */
+/**
+ * Checks the options for logins, and fills in their defaults. Throws `invalid_options` if one is
+ * wrong.
+ */
 export function authSettingsOf(options: EtcdAuthOptions = {}): AuthSettings {
   const { token = "simple", tokenTtlMs = 300_000, bcryptCost = 10 } = options;
   if (!Number.isInteger(tokenTtlMs) || tokenTtlMs < 1 || tokenTtlMs >= 1e15) {
@@ -36,7 +39,10 @@ export function authSettingsOf(options: EtcdAuthOptions = {}): AuthSettings {
 const methodPattern = /^((HS|RS|PS|ES)(256|384|512)|EdDSA)$/;
 const names = ["sign-method", "priv-key", "pub-key", "ttl"];
 
-/** The settings in the option `token`; undefined for simple tokens. Throws `invalid_options`. */
+/**
+ * Parses the option `token`. Returns the settings for JSON Web Tokens, or undefined for simple
+ * tokens. Throws `invalid_options` if the text is malformed.
+ */
 export function parseTokenKind(text: string): JwtSettings | undefined {
   const [kind = "", ...pairs] = text.split(",");
   if (kind === "simple") return undefined;

@@ -23,8 +23,9 @@ export interface Database extends StoreContents {
 const corruptAlarm = 2;
 
 /**
- * Reads a database of etcd 3.4 to 3.7. Rejects with `malformed`, `unsupported_version` or `corrupt`; walking
- * its keys also with `too_large`. The rules of access have no secret.
+ * Reads a database of etcd 3.4 to 3.7. Rejects with `malformed`, `unsupported_version` or
+ * `corrupt`. Iterating over its keys can also reject with `too_large`. The access rules in the
+ * result have no secret.
  */
 export async function readDatabase(source: Source): Promise<Database> {
   const buckets = await readBuckets(source);
@@ -69,7 +70,10 @@ export async function readDatabase(source: Source): Promise<Database> {
   };
 }
 
-/** The snapshot of a store with the same contents. It keeps all history, until a leader is told otherwise. */
+/**
+ * Encodes the snapshot of a store with the same contents as `database`. The store keeps all
+ * history, until a leader sets other limits.
+ */
 export function snapshotOfDatabase(database: Database): AsyncIterable<Uint8Array> {
   const most = Number.MAX_SAFE_INTEGER;
   return encodeContents(database, { countMax: most, bytesMax: most });

@@ -17,9 +17,12 @@ const recordTypes = { entry: 2, checksum: 4, snapshot: 5 } as const;
 
 /** How far a database has followed its log. */
 export interface Applied {
-  /** It has all changes up to this entry. */
+  /** The index of the entry up to which the database has all changes. */
   readonly index: number;
-  /** Whether only changes of keys have moved `index`, as in etcd 3.4. The log then says nothing of others. */
+  /**
+   * Whether only changes of keys have moved `index`, as in etcd 3.4. The log then cannot show
+   * whether the database lacks other changes.
+   */
   readonly isForKeysOnly: boolean;
 }
 
@@ -45,10 +48,12 @@ const changes = [
 ];
 
 /**
- * Reads a file of the log of a database. Returns the index of the first change that the database may lack,
- * given that of the files `before`; `Infinity` stands for none. Throws `corrupt`.
+ * Reads one file of etcd's log, and returns the index of the first change that the database may
+ * lack, or `Infinity` if there is none. `before` is the result for the earlier files. Throws
+ * `corrupt` if the file is damaged.
  *
- * Entries count whether or not the log calls them committed: etcd answers clients before it records that.
+ * Entries count whether or not the log calls them committed: etcd answers clients before it records
+ * that.
  */
 export function readMissedIndex(file: Buffer, applied: Applied, before: number): number {
   let missed = before;

@@ -6,8 +6,8 @@ import { encodeCount, encodeLease, encodeVersion, revisionKey } from "./records.
 import { encodeRoles, encodeUsers } from "./rules.ts";
 
 /**
- * A snapshot as etcd makes it: a file of bbolt with `bytes`, and then its SHA-256 as a last chunk. It has no
- * members, since whoever restores it names new ones.
+ * Prepares a snapshot in etcd's format: a bbolt file of `bytes` bytes, followed by its SHA-256 as a
+ * last chunk. The snapshot has no members, since whoever restores it names new ones.
  */
 export async function planBackup(contents: StoreContents): Promise<PlannedFile> {
   const file = await planFile(bucketsOf(contents));

@@ -16,7 +16,7 @@ export interface ImportOptions extends Pick<
 > {
   /** A snapshot of etcd, or the data directory of a member that is not running. It is only read. */
   readonly from: string;
-  /** Gives up the import, which then leaves nothing. */
+  /** Aborts the import, which then leaves nothing behind. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -24,7 +24,10 @@ export interface ImportOptions extends Pick<
 export interface Imported {
   readonly revision: Revision;
   readonly compactedRevision: Revision;
-  /** The same for all nodes of a group that have imported the same. Others refuse each other. */
+  /**
+   * The origin of the new group. It is the same on all nodes that have imported the same data, and
+   * nodes with different origins refuse each other.
+   */
   readonly origin: string;
 }
 

@@ -5,7 +5,7 @@ import { bucketFlag, checksumOf, headBytes, magic, metaAt, pageKinds, version } 
 /** A file that is open for reading. */
 export interface Source {
   readonly bytes: number;
-  /** Gives fewer bytes only at the end of the file. */
+  /** Reads `length` bytes at `offset`. Returns fewer bytes only at the end of the file. */
   read(offset: number, length: number): Promise<Buffer>;
 }
 

@@ -15,7 +15,7 @@ export interface BucketSource {
   items(): AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
 }
 
-/** A file that is made as it is taken. */
+/** A file of known length whose chunks are produced as they are read. */
 export interface PlannedFile {
   readonly bytes: number;
   chunks(): AsyncIterable<Uint8Array>;

@@ -4,13 +4,15 @@ import { hexOf, idOfHex } from "./ids.ts";
 
 // Each member has two notes in the store, since they have different authors. Both are JSON.
 
-/** What the founders, or whoever added a member, say about it. */
+/** What the founders, or whoever added a member, say about that member. */
 export interface RaftAttributes {
   readonly id: bigint;
-  /** Empty unless it is a founder. */
+  /** The name of the member. Empty unless it is a founder. */
   readonly name: string;
   readonly peerUrls: readonly string[];
-  /** It was added as a voter, but is a learner until it has caught up. */
+  /**
+   * Whether the member was added as a voter, but is still a learner because it has not caught up.
+   */
   readonly isVoteDue: boolean;
 }
 
@@ -30,7 +32,10 @@ export function attributesOf({ notes }: Admin, node: NodeId): Attributes | undef
   return parseAttributes(notes.get(`etcd/sign/${node}`) ?? "");
 }
 
-/** Parses the note with Raft attributes, which is stored as a seat. */
+/**
+ * Parses the note of the store that holds a member's Raft attributes. Returns undefined if it is
+ * malformed.
+ */
 export function parseRaftAttributes(text: ByteString): RaftAttributes | undefined {
   const { id: digits, name, peerUrls, isVoteDue } = fieldsOf(text);
   const id = idOfHex(digits);
@@ -38,7 +43,10 @@ export function parseRaftAttributes(text: ByteString): RaftAttributes | undefine
   return { id, name, peerUrls, isVoteDue: isVoteDue === true };
 }
 
-/** Parses the note with attributes, which is stored as a sign. */
+/**
+ * Parses the note of the store that holds a member's name and client URLs. Returns undefined if it
+ * is malformed.
+ */
 export function parseAttributes(text: ByteString): Attributes | undefined {
   const { name, clientUrls } = fieldsOf(text);
   return typeof name === "string" && areTexts(clientUrls) ? { name, clientUrls } : undefined;

@@ -28,7 +28,7 @@ export class Compactor {
   #dueMs: number;
   #compacted: Revision = 0;
 
-  /** Throws `invalid_options`. */
+  /** Throws `invalid_options` unless the retention is a whole number of at least 1. */
   constructor(deps: CompactorDeps, retention: EtcdRetention) {
     const amount = "ms" in retention ? retention.ms : retention.revisionCount;
     if (!Number.isSafeInteger(amount) || amount < 1) {

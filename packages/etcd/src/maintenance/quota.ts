@@ -19,7 +19,7 @@ export class Quota {
   #timer: Timer;
   #raising: Promise<void> | undefined;
 
-  /** Throws `invalid_options`. */
+  /** Throws `invalid_options` unless `bytesMax` is at least 1. */
   constructor(
     store: Store,
     memberList: Pick<MemberList, "ownId">,

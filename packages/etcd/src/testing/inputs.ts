@@ -56,7 +56,10 @@ export async function tryHttp2(chunks: readonly Uint8Array[]): Promise<void> {
   }
 }
 
-/** The transactions in the body of a call of gRPC. Throws `malformed` where a client would be refused. */
+/**
+ * Decodes the transactions in the body of a gRPC call. Throws `malformed` where a client would be
+ * refused.
+ */
 export function tryGrpcBody(chunks: readonly Uint8Array[]): readonly object[] {
   return requestsOf(
     new MessageReader(bytesMax, true),
@@ -65,7 +68,10 @@ export function tryGrpcBody(chunks: readonly Uint8Array[]): readonly object[] {
   );
 }
 
-/** The same for JSON. */
+/**
+ * Decodes the transactions in the body of a JSON call. Throws `malformed` where a client would be
+ * refused.
+ */
 export function tryJsonBody(chunks: readonly Uint8Array[]): readonly object[] {
   return requestsOf(new ObjectReader(bytesMax), chunks, (json) =>
     parseRequest(TxnRequestSchema, json),
