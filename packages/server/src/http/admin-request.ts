@@ -7,7 +7,9 @@ import type { MemberOrNew, MemberWish, NewMember } from "@quorate/runtime";
 /** What the body of `POST /v1/members` asks for. */
 export interface ChangeRequest {
   readonly wish: MemberWish;
-  /** The configuration to which the change applies; undefined for any. */
+  /**
+   * The index of the configuration to which the change applies, or undefined for any configuration.
+   */
   readonly ifIndex: LogIndex | undefined;
   /** Whether to answer with the plan, and do nothing. */
   readonly dryRun: boolean;

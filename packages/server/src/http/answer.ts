@@ -25,7 +25,7 @@ export type Answering = HttpAnswer | Promise<HttpAnswer>;
 
 /** A body that is read while it is being sent. */
 export interface StreamedBody {
-  /** Its length, in bytes. */
+  /** The length of the body, in bytes. */
   readonly bytes: number;
   readonly chunks: AsyncIterable<Uint8Array>;
   /** Called once, when all reading has finished. */

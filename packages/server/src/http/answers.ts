@@ -44,7 +44,10 @@ import { closeSession, openSession } from "./session-calls.ts";
 import { answerAboutStore, type StoreRequest, type StoreParts } from "./store-answers.ts";
 import type { Requester, RequestOptions } from "./users.ts";
 
-/** Returns all metrics as text, with their content type, given the status that the server would tell. */
+/**
+ * A function that returns all metrics as text, with their content type. It is given the status that
+ * the server would report.
+ */
 export type HttpServerMetrics = (status: ReplicaStatus) => Promise<{
   readonly contentType: string;
   readonly text: string;

@@ -3,7 +3,10 @@ import { ApiError } from "@quorate/client";
 import { shortened } from "@quorate/core";
 import type { Revision } from "@quorate/store";
 
-/** Whether the mod revision of a key must be among `revisions`, or must not. Without a value, it is 0. */
+/**
+ * A condition on a key's mod revision, which must be among `revisions` if `isListed` is true, and
+ * must not be otherwise. A key without a value has the mod revision 0.
+ */
 export interface Condition {
   readonly isListed: boolean;
   readonly revisions: readonly Revision[];
@@ -28,7 +31,9 @@ export function entityTagOf(revision: Revision): string {
   return `"${revision}"`;
 }
 
-/** The conditions in `if-match` and `if-none-match`. Throws `invalid_argument` for malformed ones. */
+/**
+ * Parses the headers `if-match` and `if-none-match`. Throws `invalid_argument` if one is malformed.
+ */
 export function conditionsOf(headers: IncomingHttpHeaders): Conditions {
   const { "if-match": match, "if-none-match": noneMatch } = headers;
   return {

@@ -22,9 +22,9 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly tokenFile?: string | undefined;
   /**
-   * Called when the tokens have changed; `error` says why the new ones are not used.
+   * Called when the file of tokens has changed. If the new tokens cannot be used, `error` says why.
    *
-   * @default nobody is told
+   * @default changes are not reported
    */
   readonly onTokens?: (error?: RaftError) => void;
   /**
@@ -52,9 +52,11 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly continueTrace?: RegisteredTracer["continueTrace"] | undefined;
   /**
-   * The store that the replica runs, for conditions, lists, transactions, leases, watches and its users.
+   * The store that the replica runs. The server needs it for conditions, lists, transactions,
+   * leases, watches and users.
    *
-   * @default these are refused as `not_implemented`, and no read is checked against rules of access
+   * @default those requests are refused as `not_implemented`, and no read is checked against access
+   * rules
    */
   readonly store?: ServedStore | undefined;
   /**
@@ -102,17 +104,22 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly headBytesMax?: number;
   /**
-   * How long the head, and the whole of a request, may take to arrive, in milliseconds. The TLS handshake
-   * may take as long as a head.
+   * How long the head of a request may take to arrive, in milliseconds. The TLS handshake may take
+   * as long.
    *
-   * @default 10_000 and 30_000
+   * @default 10_000
    */
   readonly headTimeoutMs?: number;
+  /**
+   * How long a whole request may take to arrive, in milliseconds.
+   *
+   * @default 30_000
+   */
   readonly requestTimeoutMs?: number;
   /**
    * Called for every unexpected error, which the client sees as `internal`.
    *
-   * @default nobody is told
+   * @default unexpected errors are not reported
    */
   readonly onDefect?: (error: Error) => void;
 }

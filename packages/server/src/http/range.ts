@@ -35,7 +35,10 @@ export function partOf(answer: WholeAnswer, headers: IncomingHttpHeaders): Whole
   };
 }
 
-/** `partOf` as it is published: with a body that is always bytes. */
+/**
+ * Returns the part of `answer` that the request's headers ask for. This is `partOf` as it is
+ * published, with a body that is always bytes.
+ */
 export function releasedPartOf(
   answer: WholeAnswer,
   headers: IncomingHttpHeaders,

@@ -2,7 +2,7 @@ import { ApiError } from "@quorate/client";
 import type { RawStore, StoreMember } from "@quorate/store";
 import type { KvReplica } from "./kv-calls.ts";
 
-/** The store of the replica that a server is for: a `StoreMember`. */
+/** The part of a `StoreMember` that an HTTP server uses. */
 export interface ServedStore
   extends
     RawStore,

@@ -16,9 +16,9 @@ const pieceLength = 64 * 1024;
 /** A watch that has begun. */
 export interface BegunWatch {
   readonly watch: RawWatch;
-  /** The client already has everything up to here. */
+  /** The position up to which the client already has all changes. */
   readonly start: WatchPosition;
-  /** Throws once the rules of the store no longer allow it. */
+  /** Throws once the store's access rules no longer allow the watch. */
   readonly check: () => void;
 }
 

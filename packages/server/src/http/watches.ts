@@ -35,12 +35,15 @@ export interface WatchRules {
 /** What a client asks to watch. */
 export interface AskedWatch {
   readonly request: WatchRequest;
-  /** How many changes of the first revision it already has. */
+  /** How many changes of the first revision the client already has. */
   readonly count: number;
   readonly heartbeatMs: number;
 }
 
-/** The watch in a query. `lastEventId`, unless empty, overrides its start. Throws `invalid_argument`. */
+/**
+ * Parses the watch that a query asks for. `lastEventId`, unless empty, overrides where the watch
+ * starts. Throws `invalid_argument` if either is malformed.
+ */
 export function askedWatchOf(query: QueryFields, lastEventId: string): AskedWatch {
   return { ...watchIn(query, lastEventId), heartbeatMs: heartbeatMsOf(query) };
 }

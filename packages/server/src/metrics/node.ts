@@ -84,7 +84,10 @@ export class NodeMetrics {
     });
   }
 
-  /** From now on, the metrics are those of `replica`, and of its `store` if it has one; or of a host. */
+  /**
+   * Makes the metrics report on `replica` from now on, and on its `store` if it has one. `replica`
+   * may also be a host.
+   */
   watch(replica: MeasuredReplica | Host, store?: { status(): StoreStatus }): void {
     if (!("subscribe" in replica)) return this.#watchHost(replica);
     this.#store = store;
@@ -98,7 +101,10 @@ export class NodeMetrics {
     this.#refusedClients.inc({ limit });
   }
 
-  /** All metrics, in the format of Prometheus. By default, `status` is that of the replica alone. */
+  /**
+   * Returns all metrics in the format of Prometheus. By default, `status` is the status of the
+   * watched replica, without what a server adds to it.
+   */
   async text(
     status: ReplicaStatus | undefined = this.#replica?.status(),
   ): Promise<{ readonly contentType: string; readonly text: string }> {

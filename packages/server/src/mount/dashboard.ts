@@ -9,8 +9,9 @@ import type { Host } from "./visit.ts";
 /** The options of `createDashboard`. */
 export interface DashboardOptions {
   /**
-   * What the sender of `request` may do: nothing, see the group and all its keys, or also change them. It is
-   * asked for every request but the readiness check, and gets the request as your framework made it.
+   * Decides what the sender of `request` may do: nothing ("none"), see the group and all its keys
+   * ("read"), or also change them ("change"). It is called for every request except the readiness
+   * check, and gets the request as your framework made it.
    *
    * @default nobody may see anything
    */
@@ -18,9 +19,9 @@ export interface DashboardOptions {
     | ((request: Untyped) => "none" | "read" | "change" | PromiseLike<"none" | "read" | "change">)
     | undefined;
   /**
-   * Told if `access` throws, if the store cannot be opened, and of unexpected errors.
+   * Receives the error if `access` throws or the store cannot be opened, and any unexpected error.
    *
-   * @default they are printed on standard error
+   * @default errors are printed on standard error
    */
   readonly onError?: ((error: Error) => unknown) | undefined;
 }
@@ -32,15 +33,17 @@ export interface Dashboard {
   /** Answers a web `Request`, as a route handler of Next.js does. Never rejects. */
   readonly fetch: (request: Request) => Promise<Response>;
   /**
-   * What `readyz` answers: whether the store is open, and its group serves reads and writes; or whether the
-   * host is open, and hears a majority of some group.
+   * Resolves with what `readyz` reports. A store is ready if it is open and its group serves reads
+   * and writes. A host is ready if it is open and hears from a majority of some group.
    */
   readonly isReady: () => Promise<boolean>;
 }
 
 /**
- * The dashboard of a store or a host, to mount under any path. Below that, `readyz` answers 200 or 503 to
- * anybody. A function such as `defaultStore` is called at the first request. Throws `invalid_options`.
+ * Creates a request handler that serves the dashboard of a store or a host, and that you can mount
+ * under any path. Below that path, `readyz` answers 200 or 503 to anybody. If `store` is a
+ * function, such as `defaultStore`, it is called at the first request. Throws `invalid_options` if
+ * an argument is wrong.
  *
  * @example
  * ```ts

@@ -4,7 +4,7 @@ import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { Host, Visit } from "./visit.ts";
 
-/** A request of Node.js, to which Express may have added, or one of Fastify. */
+/** A request of Node.js, possibly with the fields that Express adds, or a request of Fastify. */
 export type NodeRequest = (IncomingMessage | { readonly raw: IncomingMessage }) & {
   readonly originalUrl?: string | undefined;
   readonly body?: unknown;

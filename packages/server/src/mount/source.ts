@@ -7,7 +7,7 @@ import type { Warn } from "@quorate/node";
 import { isPromiseLike } from "@quorate/runtime";
 import { relayToHost } from "./hosts.ts";
 
-/** What is used of a store, whatever its values are; or a host. */
+/** A host, or the part of a store that the dashboard uses, whatever the type of its values. */
 type AnyStore = Pick<Store, "raw"> | Host;
 
 /** A store or a host, the promise of one, or a function that gives either. */
@@ -30,7 +30,7 @@ export class MountedStore {
   #warned: string | undefined;
   readonly #checks = new Map<boolean, Promise<boolean>>();
 
-  /** Throws `invalid_options`. */
+  /** Throws `invalid_options` if `source` is none of the things that `StoreSource` allows. */
   constructor(source: StoreSource, warn: Warn) {
     if (typeof source !== "function" && !isShown(source) && !isPromiseLike(source)) {
       throw notAStore();

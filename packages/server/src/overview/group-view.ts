@@ -11,7 +11,10 @@ import type { MemberHistory } from "./member-history.ts";
 import type { ListedMember, MemberReport } from "./report.ts";
 import type { Source } from "./source.ts";
 
-/** The group at one moment: what all viewers get, and the histories from which each takes its own news. */
+/**
+ * The group at one moment. It has what all viewers get, and the histories from which each viewer
+ * takes what is new to it.
+ */
 export interface GroupView extends Omit<GroupUpdate, "mayWrite" | "members"> {
   readonly members: readonly {
     readonly member: Omit<MemberUpdate, "samples" | "events">;

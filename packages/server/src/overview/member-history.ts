@@ -4,11 +4,14 @@ import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.
 /** By how much two runs of a member can seem to overlap, since their seconds are rounded; in milliseconds. */
 const overlapMs = 3000;
 
-/** The load and the events of one member, through all its runs, by the wall clock of the reporter. */
+/**
+ * The load and the events of one member across all its restarts. Times are on the wall clock of the
+ * reporter.
+ */
 export class MemberHistory {
   readonly samples: Recent<LoadSample> = new Recent(sampleCountMax);
   readonly events: Recent<ReportedEvent> = new Recent(eventCountMax);
-  /** Asks for what is not here yet. */
+  /** The question that asks the member for what this history does not have yet. */
   question: ReportQuestion = { run: "", fromMs: 0, eventCount: 0 };
   /** What is added to the member's times, and by how much that may be wrong. */
   #offsetMs = 0;
@@ -16,7 +19,7 @@ export class MemberHistory {
   /** The same in whole seconds. It changes only if it must, since that skips or drops a sample. */
   #shiftMs = 0;
 
-  /** Adds the news of `report`, which was made between `askedAtMs` and `heardAtMs`. */
+  /** Adds what is new in `report`, which was made between `askedAtMs` and `heardAtMs`. */
   add(report: MemberReport, askedAtMs: number, heardAtMs: number): void {
     const { run, eventCount } = report;
     const isNewRun = run !== this.question.run;

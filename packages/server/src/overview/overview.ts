@@ -42,7 +42,10 @@ export class GroupOverview {
     this.#journal = new Journal(clock);
   }
 
-  /** The companion for the replica. `other` gets all questions whose first byte is not 127. */
+  /**
+   * Returns the companion to start the replica with. The companion `other` gets all questions whose
+   * first byte is not 127.
+   */
   companion<Query, Answer>(other?: Companion<Query, Answer>): Companion<Query, Answer> {
     const inner: LibraryCompanion<Query, Answer> | undefined = other;
     const companion: LibraryCompanion<Query, Answer> = {
@@ -67,14 +70,18 @@ export class GroupOverview {
     return companion;
   }
 
-  /** The observer for the replica. `other` is told everything as well. */
+  /**
+   * Returns the observer to start the replica with. The observer `other` receives all measurements
+   * as well.
+   */
   observer(other: ReplicaObserver = {}): ReplicaObserver {
     return loadObserver(() => this.#journal.load, other);
   }
 
   /**
-   * For `createHttpServer`: reports have `status` from now on, which knows the server's certificates too.
-   * Returns the way to view the group. Throws `invalid_options` if no replica has the companion.
+   * Connects this overview to a server; `createHttpServer` calls it. From now on, reports use
+   * `status`, which also knows the server's certificates. Returns the function that subscribes a
+   * viewer to the group. Throws `invalid_options` if no replica was started with the companion.
    */
   serve(status: () => ReplicaStatus): (viewer: Viewer) => () => void {
     const { poller } = this.#running;

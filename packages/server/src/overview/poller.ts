@@ -19,7 +19,7 @@ export interface GroupPollerDeps {
   report(question: ReportQuestion): MemberReport;
 }
 
-/** Gets each view of the group. It must not throw. */
+/** A function that receives each view of the group. It must not throw. */
 export type Viewer = (groupView: GroupView) => void;
 
 /** Asks all members in rounds, and shows the result to all viewers. Without a viewer it does nothing. */

@@ -32,7 +32,10 @@ const reportBytesMax = 1024 * 1024;
 
 /** Asks a member for a report, and says what the requester has from earlier ones. */
 export interface ReportQuestion {
-  /** The run of the member that the rest is about. Any other run tells all that it has. */
+  /**
+   * The run of the member to which the other fields refer. A member in any other run reports
+   * everything that it has.
+   */
   readonly run: string;
   /** The first second that the requester lacks, by the member's time. */
   readonly fromMs: number;
@@ -45,9 +48,12 @@ export interface ReportQuestion {
 /** A member, as a report lists it. */
 export type ListedMember = Omit<MemberView, "incarnation">;
 
-/** What a member tells about itself. Times are its own: they never go back during a run. */
+/**
+ * What a member reports about itself. Times are on the member's own clock, and never go back during
+ * a run.
+ */
 export interface MemberReport {
-  /** Differs each time that the member is started. */
+  /** Identifies the run of the member, and is different each time that the member is started. */
   readonly run: string;
   readonly atMs: number;
   readonly version: string;
@@ -55,7 +61,7 @@ export interface MemberReport {
   readonly findings: readonly Finding[];
   /** The members, as of `status.appliedIndex`. */
   readonly members: readonly ListedMember[];
-  /** Only those that the requester lacks. */
+  /** The samples that the requester does not have yet. */
   readonly samples: readonly LoadSample[];
   readonly events: readonly ReportedEvent[];
   /** How many events there have been in this run. */

@@ -8,7 +8,10 @@ export function encodeResult(result: CommandResult): Uint8Array {
   return encodePlainResult(result);
 }
 
-/** Decodes a result; undefined if it is none. Never throws. */
+/**
+ * Decodes the result of a put or a delete. Returns undefined if the bytes are not one. Never
+ * throws.
+ */
 export function decodeResult(bytes: Uint8Array): CommandResult | undefined {
   return decodePlainResult(bytes);
 }

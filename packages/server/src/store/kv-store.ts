@@ -4,8 +4,9 @@ import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { type KvAnswer, type KvQuery, StoreMachine } from "@quorate/store";
 
 /**
- * The store as a bare state machine, which puts, gets and deletes single keys, and does all its work at once.
- * It reads every format, but never takes its group to a newer one: for that, and all else, use `openStore`.
+ * The store as a bare state machine, which puts, gets and deletes single keys, and does all its
+ * work at once. It reads every format, but never takes its group to a newer one: for that, and for
+ * all other features, use `openStore`.
  */
 export class KvStore implements StateMachine<KvQuery, KvAnswer> {
   readonly #machine = new StoreMachine();
@@ -24,7 +25,10 @@ export class KvStore implements StateMachine<KvQuery, KvAnswer> {
     return this.#machine.applyNow(entries);
   }
 
-  /** Keeps a command of a later version, or no command at all, out of the log. */
+  /**
+   * Returns what is wrong with a command of a later version, or with bytes that are not a command,
+   * so that they stay out of the log.
+   */
   commandFlaw(command: Uint8Array): string | undefined {
     return this.#machine.commandFlaw(command);
   }
@@ -52,7 +56,7 @@ export class KvStore implements StateMachine<KvQuery, KvAnswer> {
     return this.#machine.frees(command);
   }
 
-  /** See `StateMachine`. @internal */
+  /** See `StateMachine.mayGoBack`. @internal */
   mayGoBack(): boolean {
     return this.#machine.mayGoBack();
   }

@@ -4,7 +4,7 @@ import { type LogIndex, RaftError } from "@quorate/core";
 const headBytes = 14;
 const endBytes = 10;
 
-/** One key of a snapshot, with one character per byte, and its value. */
+/** One key of a snapshot with its value. `name` is the key, with one character per byte. */
 export interface KvRecord {
   readonly name: string;
   readonly value: Uint8Array;
@@ -46,7 +46,7 @@ export class SnapshotDecoder {
     return records;
   }
 
-  /** There are no more chunks. Throws `malformed` unless the snapshot is complete. */
+  /** Ends the input. Throws `malformed` unless the snapshot is complete. */
   finish(): void {
     if (this.#part !== "over") throw malformed("it is cut short");
   }

@@ -5,29 +5,33 @@ import { clientAddressOf } from "./client-address.ts";
 export interface RefusedClient {
   /** The address of the client. */
   readonly client: string;
-  /** `client`: that address has too many connections. `total`: all clients together have. */
+  /**
+   * Which limit was exceeded: `client` if that address has too many connections, and `total` if all
+   * clients together have too many.
+   */
   readonly limit: "client" | "total";
 }
 
 /** How many connections clients may have, and for how long. Every limit has a default. */
 export interface ConnectionLimits {
   /**
-   * How many connections may be open at once; further ones are closed at once.
+   * How many connections may be open at a time. Further connections are closed immediately.
    *
    * @default 1024
    */
   readonly connectionCountMax?: number;
   /**
-   * How many connections one client address may have open; further ones are closed at once. The 2^64
-   * addresses of an IPv6 network count as one.
+   * How many connections one client address may have open. Further connections are closed
+   * immediately. The 2^64 addresses of an IPv6 network count as one.
    *
    * @default 256
    */
   readonly connectionsPerClientMax?: number;
   /**
-   * How long a connection may be idle after an answer, in milliseconds, at least 1. Must exceed the time for
-   * which a load balancer keeps idle connections, usually 60 s: it could send a request just as this server
-   * closes the connection, and would never know what became of it.
+   * How long a connection may be idle after an answer, in milliseconds, at least 1. Must exceed the
+   * time for which a load balancer keeps idle connections, usually 60 s: otherwise the load
+   * balancer could send a request just as this server closes the connection, and would never know
+   * what became of it.
    *
    * @default 75_000
    */
@@ -35,7 +39,7 @@ export interface ConnectionLimits {
   /**
    * Called for every connection that is closed because of a limit. Must not throw.
    *
-   * @default nobody is told
+   * @default closed connections are not reported
    */
   readonly onRefusedClient?: (refused: RefusedClient) => void;
 }

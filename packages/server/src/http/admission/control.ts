@@ -6,7 +6,7 @@ import type { ConnectionLimits } from "./connections.ts";
 import type { Exchange } from "./exchange.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
-/** How much is accepted. Every limit has a default. */
+/** The limits on what the HTTP server accepts from its clients. Every limit has a default. */
 export interface DoorLimits extends ConnectionLimits {
   /**
    * How many requests per second one client address may make; 0 for no limit. More are refused as
@@ -22,15 +22,15 @@ export interface DoorLimits extends ConnectionLimits {
    */
   readonly requestBurstMax?: number;
   /**
-   * How many client addresses are tracked for that. Beyond that, the one that has been quiet longest is
-   * forgotten.
+   * How many client addresses are tracked for the limit on requests per second. Beyond this number,
+   * the address that has been quiet longest is forgotten.
    *
    * @default 8192
    */
   readonly clientCountMax?: number;
   /**
-   * How many requests may be in progress, over all clients; further ones are refused as `busy`. Those for
-   * the dashboard's files, which anybody may send, are counted apart.
+   * How many requests may be in progress, over all clients; further ones are refused as `busy`.
+   * Requests for the dashboard's files, which anybody may send, are counted separately.
    *
    * @default 4096
    */

@@ -4,7 +4,7 @@ import { RaftError } from "@quorate/core";
 /** A token, and what it allows. */
 export interface Token {
   readonly text: string;
-  /** Whether it allows only reading. */
+  /** Whether the token allows only reading. */
   readonly isReadOnly: boolean;
 }
 
@@ -13,9 +13,10 @@ const tokenCountMax = 1000;
 const tokenPattern = /^[A-Za-z0-9._~+/=-]{16,512}$/;
 
 /**
- * Parses a file of tokens: one per line, with 16 to 512 characters `A-Z a-z 0-9 . _ ~ + / = -`, followed by
- * `read-only` if it is. Lines that begin with `#` are comments. Throws `invalid_options` if there are no
- * tokens, or too many, or if a line is invalid; the message names the file, and never contains the line.
+ * Parses a file of tokens: one per line, with 16 to 512 characters `A-Z a-z 0-9 . _ ~ + / = -`,
+ * followed by `read-only` if the token allows only reading. Lines that begin with `#` are comments.
+ * Throws `invalid_options` if there are no tokens, or too many, or if a line is invalid; the
+ * message names the file, and never contains the line.
  */
 export function parseTokens(text: string, file = "the tokens"): readonly Token[] {
   const tokens = text.split(/\r\n?|\n/).flatMap((line, at): Token[] => {
