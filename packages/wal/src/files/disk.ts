@@ -26,8 +26,9 @@ export interface Disk {
    */
   isOutOfFiles?(): Promise<boolean>;
   /**
-   * About how many more bytes the file system takes; `Infinity` if it does not say. Only a hint, by which
-   * files that grow with use leave room for a snapshot. A disk that cannot tell leaves this out.
+   * Roughly how many more bytes the file system can take, or `Infinity` if it does not say. This is
+   * only a hint, which lets files that grow with use leave room for a snapshot. A disk that cannot
+   * tell leaves this method out.
    */
   freeBytes?(): Promise<number>;
 }
@@ -40,8 +41,9 @@ export interface DiskFile {
   /** The length of the file, in bytes. */
   size(): Promise<number>;
   /**
-   * Reads up to `length` bytes at `offset`; fewer only at its end. The caller owns the result. That may be a
-   * part of `spare`, which has at least `length` bytes, and whose content nobody needs.
+   * Reads `length` bytes at `offset`, or fewer at the end of the file. The caller owns the result.
+   * The result may be a part of `spare`, a buffer of at least `length` bytes whose contents the
+   * caller no longer needs.
    */
   read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array>;
   /** Writes all of `chunks`, one after the other, at `offset`; the file grows as needed. */
@@ -59,16 +61,20 @@ export interface DiskFile {
    */
   writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void>;
   /**
-   * `length` bytes of the file's own memory, with any content, from which the next `writeSynced` at `offset`
-   * needs no copy. They are the caller's until that has succeeded. A file that has none leaves this out.
+   * Returns `length` bytes of the file's own memory, with arbitrary contents, which the next
+   * `writeSynced` at `offset` can write without copying. The bytes belong to the caller until that
+   * write has succeeded. A file that has no such memory leaves this method out.
    */
   memoryFor?(offset: number, length: number): Uint8Array | undefined;
   /**
-   * Like `write` and `sync` of `length` bytes that repeat the 16 of `fill`. A file that has no cheaper way
-   * leaves this out.
+   * Writes `length` bytes that repeat the 16 bytes of `fill`, and syncs them. A file that has no
+   * cheaper way than `write` and `sync` leaves this method out.
    */
   fillSynced?(offset: number, length: number, fill: Uint8Array): Promise<void>;
-  /** Cuts the file to `size` bytes. Durable after `sync`; before, zeros may take the place of what is cut. */
+  /**
+   * Cuts the file to `size` bytes. The cut is durable after `sync`. After a crash before that,
+   * zeros may take the place of the bytes that were cut.
+   */
   truncate(size: number): Promise<void>;
   close(): Promise<void>;
 }

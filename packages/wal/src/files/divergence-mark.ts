@@ -1,7 +1,10 @@
 import { RaftError } from "@quorate/core";
 import type { Disk, ReadableDisk } from "./disk.ts";
 
-/** The name of the file that marks a directory: see `markDiverged`. Its existence counts, not its text. */
+/**
+ * The name of the file that marks a directory as diverged: see `markDiverged`. Only the existence
+ * of the file counts, not its text.
+ */
 export const divergenceMarkName = "diverged";
 
 /** How much of the text is read back, in bytes. */

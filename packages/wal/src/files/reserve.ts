@@ -35,17 +35,21 @@ export interface SnapshotEstimate {
  */
 export class Reserve {
   /**
-   * How much room must be left beside the reserve before it is taken back, in bytes. On a copy-on-write
-   * file system, even overwriting takes room, so a disk that is filled to the last byte would be full again
-   * at the next write.
+   * How much room must be left beside the reserve before the reserve is restored, in bytes. On a
+   * copy-on-write file system, even overwriting takes room, so a disk that is filled to the last
+   * byte would be full again at the next write.
    */
   spareBytes = 0;
-  /** The length beyond which it does not `grow`, and to which it `shrink`s, in bytes. @internal */
+  /**
+   * The size in bytes beyond which the reserve does not `grow`, and to which it can `shrink`. @internal
+   */
   limitBytes: number = Infinity;
-  /** Called after it was given up, whoever needed the room. Must not throw. */
+  /** Called after the reserve was given up, whoever needed the room. Must not throw. */
   onGivenUp: () => void = () => {};
   /**
-   * Frees room that can be had more cheaply than its own, and resolves with whether there was any.
+   * Frees space that is cheaper to give up than the reserve, and resolves with whether there was
+   * any.
+   *
    * @internal
    */
   freeOther: () => Promise<boolean> = () => Promise.resolve(false);
@@ -70,36 +74,42 @@ export class Reserve {
     this.#isWhole = isWhole;
   }
 
-  /** Its size when it is whole, in bytes. With 0 there is no reserve, and it counts as whole. */
+  /**
+   * The size of the reserve when it is whole, in bytes. With 0 there is no reserve, and it counts
+   * as whole.
+   */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Whether the log has outgrown it, and `grow` has not been refused that much already. @internal */
+  /**
+   * Whether the log has outgrown the reserve, and `grow` has not already failed to reach the size
+   * that is needed. @internal
+   */
   get isOutgrown(): boolean {
     if (!this.#isWhole || this.#bytes === this.#bytesMax) return false;
     const bytes = this.#lengthFor("soon");
     return bytes > this.#bytes && bytes !== this.#refusedBytes;
   }
 
-  /** How much of it `shrink` could free, in bytes. @internal */
+  /** How many bytes of the reserve `shrink` could free. @internal */
   get looseBytes(): number {
     return this.#isWhole && this.#estimate !== undefined ? Math.max(0, this.#bytes - stepBytes) : 0;
   }
 
-  /** Makes its length depend on `estimate`. Called by `openWal`. @internal */
+  /** Makes the size of the reserve depend on `estimate`. Called by `openWal`. @internal */
   follow(estimate: SnapshotEstimate): void {
     this.#estimate = estimate;
   }
 
-  /** Whether all of it is there. */
+  /** Whether the whole reserve is on the disk. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
 
   /**
-   * Frees the space for whoever needs it. Once that is done, resolves with whether there was any.
-   * Rejects with what the disk rejects with.
+   * Frees the reserved space for whoever needs it, and then resolves with whether there was any.
+   * Rejects with the error of the disk.
    */
   async giveUp(): Promise<boolean> {
     this.#wanted++;
@@ -119,7 +129,10 @@ export class Reserve {
     }
   }
 
-  /** Does `work`. If that finds the disk full, frees other room or else the reserve, and tries again. */
+  /**
+   * Runs `work`. If it finds the disk full, frees other space or else the reserve, and runs it
+   * again.
+   */
   async lend<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
@@ -132,9 +145,10 @@ export class Reserve {
   }
 
   /**
-   * Takes the space back, all of it or none. Resolves with whether the reserve is whole: it is not if there
-   * is too little room, or if somebody needs the space at once. One that grows begins again with what a
-   * snapshot needs now. Rejects with any other error of the disk.
+   * Takes the reserved space back, all of it or none, and resolves with whether the reserve is
+   * whole. It is not if there is too little room, or if somebody needs the space at once. A reserve
+   * that grows begins again with the size that a snapshot needs now. Rejects with any other error
+   * of the disk.
    */
   async restore(): Promise<boolean> {
     return await this.#serial.take(async () => {
@@ -156,8 +170,10 @@ export class Reserve {
   }
 
   /**
-   * Takes more space for as long as it `isOutgrown`. Resolves with false if there is too little room: it is
-   * then whole with what it has. Rejects with any other error of the disk.
+   * Takes more space for as long as `isOutgrown` is true. Resolves with false if there is too
+   * little room; the reserve is then whole at its present size. Rejects with any other error of the
+   * disk.
+   *
    * @internal
    */
   async grow(): Promise<boolean> {
@@ -170,7 +186,10 @@ export class Reserve {
     return true;
   }
 
-  /** Like `grow`, but by no more than a mebibyte. After a refusal, it is still outgrown. @internal */
+  /**
+   * Grows as `grow` does, but by no more than a mebibyte. After a refusal, `isOutgrown` is still
+   * true. @internal
+   */
   async growSlightly(): Promise<boolean> {
     const hasGrown = await this.#serial.take(() => this.#growBy(chunkBytes));
     if (!hasGrown) this.#refusedBytes = 0;
@@ -178,7 +197,9 @@ export class Reserve {
   }
 
   /**
-   * Frees what one that grows has beyond `limitBytes`. It stays whole. Rejects like `grow`.
+   * Frees the space that a growing reserve has beyond `limitBytes`. The reserve stays whole.
+   * Rejects as `grow` does.
+   *
    * @internal
    */
   async shrink(): Promise<void> {
@@ -191,7 +212,10 @@ export class Reserve {
     });
   }
 
-  /** Takes and gives up nothing more. Resolves when nothing is left running; the space stays as it is. */
+  /**
+   * Stops the reserve from taking or giving up any more space, and leaves the space as it is.
+   * Resolves when nothing is left running.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#serial.take(async () => {});

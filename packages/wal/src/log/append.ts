@@ -8,8 +8,8 @@ export interface Append {
   readonly hardState: HardState | undefined;
   /**
    * If set, the log starts afresh after this entry, whatever it held: a snapshot replaces
-   * everything up to it, and `entries` follow it. That snapshot must be stored already. The commit
-   * index was at most at this entry, and reaches it from now on.
+   * everything up to the entry, and `entries` follow it. That snapshot must already be stored. The
+   * commit index must not be beyond this entry, and is raised to it.
    */
   readonly reset?: EntryId | undefined;
   /**
@@ -36,10 +36,11 @@ export interface AppendOptions {
    */
   readonly makesDo?: boolean;
   /**
-   * Called when there is no room to write into a segment that exists: it is sparse, or see
-   * `Reserve.spareBytes`. The write is repeated when this resolves. If it rejects, the log is dead.
+   * Called when there is no room to write into an existing segment, because the segment is sparse
+   * or the file system copies on write (see `Reserve.spareBytes`). The write is repeated when the
+   * promise resolves. If it rejects, the log has failed for good.
    *
-   * @default the log is dead at once
+   * @default the log fails at once
    */
   readonly untilRoom?: () => Promise<void>;
 }

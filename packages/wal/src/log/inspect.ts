@@ -19,7 +19,7 @@ import type { StoredSnapshot } from "../snapshots/store.ts";
 
 /** How to inspect a log. */
 export interface InspectOptions {
-  /** Is told about every segment and every batch, as far as the log is intact. */
+  /** Receives every segment and every batch, as far as the log is intact. */
   readonly watcher?: LogWatcher;
   /**
    * Whether the result includes all entries. Without them, a log of any length takes little memory.
@@ -28,7 +28,8 @@ export interface InspectOptions {
    */
   readonly keepsEntries?: boolean;
   /**
-   * Whether the content of snapshots is verified as well. A start reads only that of the newest.
+   * Whether the content of snapshots is verified as well. A start reads only the content of the
+   * newest snapshot.
    *
    * @default false
    */
@@ -40,7 +41,7 @@ export interface SegmentFound {
   readonly name: string;
   /** The length of the file. */
   readonly bytes: number;
-  /** Where the next batch would go. */
+  /** The offset at which the next batch would be written. */
   readonly end: number;
 }
 
@@ -50,9 +51,12 @@ export interface SnapshotFound {
   /** The length of the file. */
   readonly bytes: number;
   readonly stored: StoredSnapshot;
-  /** Whether it is the one that counts. */
+  /** Whether this is the newest snapshot, which a start would use. */
   readonly isNewest: boolean;
-  /** What is wrong with its content, if that was read; also one of the damages of the log. */
+  /**
+   * What is wrong with the snapshot's content, if that was read. The error is also listed in the
+   * `damages` of the log.
+   */
   readonly flaw: RaftError | undefined;
 }
 
@@ -60,12 +64,12 @@ export interface SnapshotFound {
 export interface InspectedLog {
   /** Whose log it is; undefined if there is none, or if nothing of it can be read. */
   readonly identity: WalIdentity | undefined;
-  /** 16 bytes drawn when the log was created; undefined as `identity` is. */
+  /** 16 bytes that were drawn when the log was created. Undefined whenever `identity` is. */
   readonly incarnation: Uint8Array | undefined;
-  /** In order; those with batches, and at most two that have none. */
+  /** The segments in order: all that have batches, and at most two that have none. */
   readonly segments: readonly SegmentFound[];
   readonly snapshots: readonly SnapshotFound[];
-  /** Files that were being written at a crash, or are being written now. They do not count. */
+  /** Files that were being written at a crash, or are being written now. A start ignores them. */
   readonly temporaries: readonly string[];
   /** The entry before the first. */
   readonly base: EntryId;
@@ -76,7 +80,10 @@ export interface InspectedLog {
   readonly hardState: HardState;
   /** The entries after `base`, if they were asked for. */
   readonly entries: readonly Entry[];
-  /** What was cut short by a crash, or is being written now. It does not count. */
+  /**
+   * The places where a write was cut short by a crash, or is in progress now. A start ignores what
+   * they hold.
+   */
   readonly torn: readonly TornPlace[];
   /**
    * Whether the log lacks the entry of the newest snapshot, because a crash interrupted an install

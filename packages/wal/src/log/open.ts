@@ -35,7 +35,7 @@ import { Wal } from "./wal.ts";
 export interface WalStart {
   /** At index 0: the first configuration of the group, or `joiningSnapshot`. */
   readonly snapshot: Snapshot;
-  /** Who the members are. Never interpreted here. */
+  /** The encoded table of members, which the log never interprets. */
   readonly members: Uint8Array;
 }
 
@@ -71,17 +71,18 @@ export interface WalOptions {
    */
   readonly reserveBytes?: number;
   /**
-   * Whether `reserveBytes` is only the most. The reserve then begins with what the state needs, and
-   * `Reserve.grow` lets it follow the log.
+   * Whether `reserveBytes` is only the maximum size of the reserve. The reserve then begins with
+   * what the state needs, and `Reserve.grow` lets it follow the log.
    *
    * @default false
    * @internal
    */
   readonly reserveGrows?: boolean;
   /**
-   * How much memory the returned entries may take that the newest snapshot covers, in bytes. At least 0.
+   * How much memory may be taken by those of the returned entries that the newest snapshot covers,
+   * in bytes. At least 0.
    *
-   * @default all that the log still holds
+   * @default all such entries that the log still holds are returned
    */
   readonly coveredBytesMax?: number;
   /**
@@ -103,7 +104,9 @@ export interface OpenedWal {
    */
   readonly storage: Storage;
   readonly snapshots: SnapshotStore;
-  /** What snapshots fall back on. Not whole if the disk has no room for it. */
+  /**
+   * The disk space that snapshots can fall back on. It is not whole if the disk has no room for it.
+   */
   readonly reserve: Reserve;
   /** The members as of the newest snapshot; empty without one. */
   readonly members: Uint8Array;
@@ -126,10 +129,10 @@ const segmentBytesMax = 1024 * 1024 * 1024;
  *
  * Rejects with `corrupt` (bytes that were durable are damaged or gone; the message names file,
  * offset and remedy), `diverged` (see `markDiverged`), `wrong_identity`, `unsupported_version`,
- * `invalid_options`, or what the disk rejects with. Nothing has been cut or removed then, except
- * a torn last write, and what no longer counts.
+ * `invalid_options`, or what the disk rejects with. Nothing has been cut or removed then, except a
+ * torn last write, and what no longer counts.
  *
- * The content of snapshots is not read here; it is verified when it is.
+ * The content of snapshots is not read here; it is verified when it is read.
  */
 export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWal> {
   const lengths = validateOptions(options);

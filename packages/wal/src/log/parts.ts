@@ -14,16 +14,19 @@ export interface WalParts {
   readonly identity: WalIdentity;
   readonly incarnation: Uint8Array;
   readonly lengths: SegmentLengths;
-  /** See `WalOptions`. */
+  /** See `WalOptions.keepsVersion3`. */
   readonly keepsVersion3: () => boolean;
   /** The segments that hold batches, in order. */
   readonly segments: Segment[];
-  /** The file of the last of these; undefined if there are none. */
+  /** The file of the last segment, or undefined if there are no segments. */
   readonly file: DiskFile | undefined;
   readonly spare: OpenSegment | undefined;
-  /** Is told if overwriting takes room, too. */
+  /** The reserve, whose `spareBytes` the log sets if it finds that overwriting takes room too. */
   readonly reserve: Pick<Reserve, "isWhole" | "spareBytes">;
-  /** What was compacted away, or is about to be, must be covered by one of these. */
+  /**
+   * The stored snapshots. The newest must cover all entries that were compacted away, or are about
+   * to be.
+   */
   readonly snapshots: Pick<SnapshotStore, "newest">;
   readonly shape: LogShape;
   readonly hardState: HardState;

@@ -48,11 +48,14 @@ export interface FoundLog {
   repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog>;
 }
 
-/** What a crash has cut short. It was never acknowledged, unless damage has made it look like that. */
+/**
+ * The place of a write that a crash has cut short. The write was never acknowledged, unless damage
+ * has only made it look torn.
+ */
 export interface TornPlace {
-  /** The file. */
+  /** The name of the file. */
   readonly name: string;
-  /** Where its last complete batch ends. */
+  /** The offset at which the file's last complete batch ends. */
   readonly offset: number;
 }
 
@@ -80,18 +83,24 @@ export interface LogReading {
   readonly watcher?: LogWatcher | undefined;
 }
 
-/** Is told about the parts of a log, in order, while it is read. Reading waits for what it returns. */
+/**
+ * Receives the parts of a log, in order, while the log is read. Reading waits for the promises that
+ * it returns.
+ */
 export interface LogWatcher {
   /** A segment begins, in a file of `bytes` bytes. */
   onSegment(header: SegmentHeader, bytes: number): Promise<void>;
-  /** The next batch of that segment. It is complete, and contradicts nothing before it. */
+  /**
+   * Called with the next batch of the current segment. The batch is complete, and contradicts
+   * nothing before it.
+   */
   onBatch(found: FoundBatch): Promise<void>;
 }
 
 /** A batch and where it is. */
 export interface FoundBatch {
   readonly batch: Batch;
-  /** Where it starts in its file, and its length there. */
+  /** The offset at which the batch starts in its file. `bytes` is its length there. */
   readonly offset: number;
   readonly bytes: number;
 }

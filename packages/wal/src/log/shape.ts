@@ -13,7 +13,7 @@ export class LogShape {
     this.#lastIndex = base.index;
   }
 
-  /** The entry before the first. Others may follow it, but it cannot be replaced. */
+  /** The entry before the first. Other entries may follow it, but it cannot be replaced. */
   get base(): EntryId {
     return this.#base;
   }

@@ -100,12 +100,15 @@ export class Wal {
     return bytes;
   }
 
-  /** How much of that `dropKept` would free. @internal */
+  /** How many of `bytes` `dropKept` would free. @internal */
   get keptBytes(): number {
     return this.#kept.bytes;
   }
 
-  /** Whether there was no room for the next segment. `prepare` tries again, and an append does if it must. */
+  /**
+   * Whether there was no room for the next segment. `prepare` tries to create it again, and so does
+   * an append that needs it.
+   */
   get isShortOfRoom(): boolean {
     return this.#next.isShortOfRoom;
   }

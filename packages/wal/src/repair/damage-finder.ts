@@ -41,7 +41,7 @@ import { withFile } from "../files/with-file.ts";
 
 /** A log that was refused as `corrupt`, and what can be done about the first damage in it. */
 export interface DamagedLog {
-  /** Identifies this log: 16 bytes. */
+  /** The 16 bytes that identify this log. */
   readonly incarnation: Uint8Array;
   /** The members as of the newest snapshot. */
   readonly members: Uint8Array;

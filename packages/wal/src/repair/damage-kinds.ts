@@ -22,22 +22,26 @@ export interface MissingEntries {
   readonly first: LogIndex;
   readonly last: LogIndex;
   /**
-   * The term of the last one: a log that holds an entry of this term at `last` holds all of them, as they
-   * were here (§5.3). If it is `none`, a checksum tells whether entries are the ones that were here.
+   * The term of the last missing entry. A log that holds an entry of this term at `last` holds all
+   * the missing entries, exactly as this log had them (§5.3). If the term is `none`, a checksum
+   * decides whether other entries are the missing ones.
    */
   readonly lastTerm: Term;
 }
 
 /** Damage to a log that can be repaired. */
 export interface Damage {
-  /** File and byte, for people. */
+  /** The file and the byte offset of the damage, for people. */
   readonly place: string;
-  /** What must come from elsewhere; undefined if the log itself has all that is needed. */
+  /**
+   * The entries that must come from elsewhere. Undefined if the log itself has all that the repair
+   * needs.
+   */
   readonly missing: MissingEntries | undefined;
   /**
    * Repairs the damage with `entries`, which are all that is `missing`. Resolves with false, having
-   * changed nothing, if they are not what was here. Rejects with what the disk rejects with; the
-   * damage is then either as it was, or gone.
+   * changed nothing, if they are not the entries that the log had. Rejects with what the disk
+   * rejects with; the damage is then either as it was, or gone.
    */
   readonly mend: (entries: readonly Entry[]) => Promise<boolean>;
 }

@@ -31,7 +31,7 @@ export interface Batch {
   readonly number: number;
   /** The entry before the first of `entries`; the last entry of the log if there are none. */
   readonly prev: EntryId;
-  /** They replace everything after `prev`. */
+  /** The entries of the batch, which replace everything after `prev`. */
   readonly entries: readonly Entry[];
   /** Whether the log starts afresh after `prev`, whatever came before: a snapshot has replaced that. */
   readonly isReset: boolean;

@@ -18,19 +18,25 @@ import {
 export interface Segment {
   readonly header: SegmentHeader;
   readonly name: string;
-  /** The seed of its checksums. */
+  /** The seed of the segment's checksums. */
   readonly seed: number;
   /** The length of the file, without what a crash left at its end. */
   size: number;
-  /** Where the next batch goes. */
+  /** The offset at which the next batch is written. */
   end: number;
-  /** The earliest `prev` of its batches, from the last reset on; undefined while it holds none. */
+  /**
+   * The earliest `prev` of the segment's batches, from the last reset on. Undefined while it holds
+   * no batch.
+   */
   lowest: EntryId | undefined;
-  /** The highest index among its entries since the last reset, even if replaced later; else `none`. */
+  /**
+   * The highest index among the segment's entries since the last reset, even if that entry was
+   * replaced later. `none` if there is no such entry.
+   */
   highestIndex: LogIndex;
   /**
-   * Whether a later segment may use its file: only if it is certain which sectors have a stamp. Of a file
-   * that was found at the start, that is not known.
+   * Whether a later segment may reuse this segment's file. That is so only if it is certain which
+   * sectors have a stamp, which is not known of a file that was found at the start.
    */
   readonly isReusable: boolean;
 }

@@ -1,4 +1,7 @@
-/** How long the segments of a log are, in bytes. Both are the same unless the log grows with use. */
+/**
+ * The minimum and maximum length of a log's segments, in bytes. The two are equal unless the
+ * segments grow with use.
+ */
 export interface SegmentLengths {
   readonly least: number;
   readonly most: number;

@@ -27,7 +27,7 @@ export interface NextSegmentDeps {
   readonly identity: WalIdentity;
   readonly incarnation: Uint8Array;
   readonly lengths: SegmentLengths;
-  /** See `WalOptions`. */
+  /** See `WalOptions.keepsVersion3`. */
   readonly keepsVersion3: () => boolean;
   readonly kept: KeptFiles;
   /** The life of the log. */

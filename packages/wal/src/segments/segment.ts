@@ -81,7 +81,7 @@ function fillOf(header: Omit<SegmentHeader, "fill" | "isSparse">, isSparse: bool
   return fill;
 }
 
-/** The `segmentHeaderBytes` bytes of a header. */
+/** Encodes the header of a segment, which is `segmentHeaderBytes` long. */
 export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   // A header that a program has put together has no version.
   const version = header.version === 3 ? 3 : segmentVersion;
@@ -90,7 +90,10 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   return bytes;
 }
 
-/** Reads a header back. Throws like `decodeFileHeader`; `name` is for the message. */
+/**
+ * Decodes the header of a segment. Throws as `decodeFileHeader` does; `name` is used in the
+ * message.
+ */
 export function decodeSegmentHeader(bytes: Uint8Array, name: string): SegmentHeader {
   const { mark, ...header } = decodeFileHeader(segmentKind, bytes, name);
   const isSparse = header.version !== 3 && sameBytes(mark, fillOf(header, true));

@@ -33,7 +33,7 @@ export interface SnapshotFile {
   readonly size: number;
   /** Where the first block begins. */
   readonly blocksOffset: number;
-  /** The seed of its checksums. */
+  /** The seed of the file's checksums. */
   readonly seed: number;
   readonly stored: StoredSnapshot;
 }

@@ -8,10 +8,10 @@ import type { SnapshotReader } from "./store.ts";
 
 /** A snapshot file opened on its own: away from its log, or while another process uses that log. */
 export interface OpenedSnapshot {
-  /** The node whose log it belongs to. */
+  /** The node to whose log the snapshot belongs. */
   readonly identity: WalIdentity;
   readonly incarnation: Uint8Array;
-  /** Reads its content. Close it after use. */
+  /** Reads the snapshot's content. Close the reader after use. */
   readonly reader: SnapshotReader;
 }
 
@@ -40,9 +40,9 @@ export async function openSnapshot(
 }
 
 /**
- * The name of the snapshot on `disk` that counts, or undefined if there is none: the one with the
- * highest index, and the latest if there are several. Changes nothing. If the log is in use, the
- * file may be gone by the time this resolves. Rejects like `openSnapshot`.
+ * Returns the name of the newest snapshot on `disk`, or undefined if there is none. That is the one
+ * with the highest index, and the latest if there are several. Changes nothing. If the log is in
+ * use, the file may be gone by the time this resolves. Rejects like `openSnapshot`.
  */
 export async function newestSnapshotName(
   disk: Pick<Disk, "list" | "open">,

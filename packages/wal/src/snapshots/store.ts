@@ -4,7 +4,10 @@ import type { Snapshot } from "@quorate/core";
 export interface SnapshotMetadata {
   /** The last entry that the snapshot covers, and the configuration as of that entry. */
   readonly snapshot: Snapshot;
-  /** Who the members are, as of the same entry. Never interpreted here; at most 16 MiB. */
+  /**
+   * The encoded table of members as of the last entry that the snapshot covers, at most 16 MiB. The
+   * log never interprets it.
+   */
   readonly members: Uint8Array;
   /** 16 bytes that identify this snapshot among all ever taken; the same wherever it is stored. */
   readonly id: Uint8Array;
@@ -55,11 +58,12 @@ export interface SnapshotWriter {
 export interface SnapshotReader {
   readonly stored: StoredSnapshot;
   /**
-   * The content from `offset` on, each byte verified: `lengthMax` bytes of it, or whatever is left if that
-   * is less; none at the end. The caller owns the result. No more than that is held in memory. It may be a
-   * part of `spare`, if that has 64 bytes more, and nobody needs its content.
+   * Reads and verifies the content from `offset` on: `lengthMax` bytes, or whatever is left if that
+   * is less, and so no bytes at the end. No more than that is held in memory, and the caller owns
+   * the result. The result may be a part of `spare`, if that buffer has 64 bytes more than are read
+   * and the caller no longer needs its contents.
    *
-   * Rejects with `corrupt` if the file is damaged, with what the disk rejects with, or with `closed`.
+   * Rejects with `corrupt` if the file is damaged, with the error of the disk, or with `closed`.
    */
   read(offset: number, lengthMax: number, spare?: Uint8Array): Promise<Uint8Array>;
   /**
@@ -79,11 +83,14 @@ export interface SnapshotReader {
  * later call rejects with the same `storage_failed`. What was stored before may still be read.
  */
 export interface SnapshotStore {
-  /** The snapshot that counts: the durable one with the highest index, and of several such the latest. */
+  /**
+   * The newest snapshot: the durable one with the highest index or, if there are several, the
+   * latest of them.
+   */
   readonly newest: StoredSnapshot | undefined;
   /** The total length of the files of stored snapshots, in bytes. */
   readonly bytes: number;
-  /** How much content was accepted of those that are being written now, in bytes. */
+  /** How much content the snapshots that are being written have accepted so far, in bytes. */
   readonly unfinishedBytes: number;
   /**
    * Starts writing a snapshot. One that is older than `newest` may be written, but changes nothing.
@@ -92,10 +99,13 @@ export interface SnapshotStore {
    * `SnapshotWriter.write`.
    */
   create(metadata: SnapshotMetadata): Promise<SnapshotWriter>;
-  /** Opens the content of `stored`. Rejects with `snapshot_failed` if that was removed, or with `closed`. */
+  /**
+   * Opens the content of `stored`. Rejects with `snapshot_failed` if the snapshot was removed, or
+   * with `closed`.
+   */
   read(stored: StoredSnapshot): Promise<SnapshotReader>;
   /**
-   * Removes all snapshots except the newest and those being read; the latter go at a later call.
+   * Removes all snapshots except the newest and those being read; a later call removes those.
    * Resolves when the removal is durable. Rejects with `storage_failed` or `closed`.
    */
   prune(): Promise<void>;

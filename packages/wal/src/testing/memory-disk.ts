@@ -4,18 +4,21 @@ import { MemoryFile, type SurvivesSector } from "./memory-file.ts";
 
 /** One call that changes the disk, or makes a change durable. */
 export interface DiskOperation {
-  /** Numbers such calls, from 1. */
+  /** The number of this operation on its disk, counted from 1. */
   readonly number: number;
   readonly kind: "create" | "write" | "truncate" | "sync" | "rename" | "remove" | "sync-directory";
-  /** The file; the old name of a rename; empty for the directory. */
+  /** The name of the file. For a rename it is the old name, and for the directory it is empty. */
   readonly name: string;
 }
 
 /**
- * What can go wrong with an operation. `fail`: it rejects with `storage_failed`; a write is half
- * done, and after a failed sync, the file's unsynced bytes will never be durable, however often it
- * is synced again. `full`: it rejects with `disk_full` and has done nothing. `kill-before`,
- * `kill-after`: the process ends just before or just after the operation takes effect.
+ * What can go wrong with an operation:
+ *
+ * - `fail`: the operation rejects with `storage_failed`. A write is then half done. After a failed
+ *   sync, the file's unsynced bytes will never be durable, however often it is synced again.
+ * - `full`: the operation rejects with `disk_full`, and has done nothing.
+ * - `kill-before` and `kill-after`: the process ends just before or just after the operation takes
+ *   effect.
  */
 export type DiskFault = "fail" | "full" | "kill-before" | "kill-after";
 
@@ -73,7 +76,7 @@ type NameChange =
 export class MemoryDisk implements Disk {
   /** Called before every operation. Returns what goes wrong with it, if anything. */
   intercept: ((operation: DiskOperation) => DiskFault | undefined) | undefined;
-  /** See `MemoryDiskOptions`. May be changed at any time. */
+  /** The maximum size of all files together, in bytes. It may be changed at any time. */
   capacityBytes: number;
   readonly copiesOnWrite: boolean;
   readonly #delaysRemovals: boolean;
