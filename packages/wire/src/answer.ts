@@ -11,12 +11,12 @@ import { malformed, ProtoReader } from "./protobuf.ts";
 import { type FieldValue, readText } from "./record.ts";
 import { encodeUtf8 } from "./utf8.ts";
 
-/** The request failed: with the code, text and leader of a `RaftError`. */
+/** The answer to a request that has failed, with the code, message and leader of a `RaftError`. */
 export interface RequestFailed {
   readonly requestId: number;
   readonly ok: false;
   readonly code: ErrorCode;
-  /** For people. */
+  /** A description of the failure, for people. */
   readonly message: string;
   /** The node that leads, as far as the responder knows, or `none`. */
   readonly leader: NodeId;

@@ -11,11 +11,17 @@ export const callMethodMax = 0xffff;
 export interface Call {
   /** The sender's id for the request, repeated in the answer: a safe integer of at least 0. */
   readonly requestId: number;
-  /** What is asked for: from 1 to `callMethodMax`. What the numbers mean is up to the caller. */
+  /**
+   * The number of the method that is called, from 1 to `callMethodMax`. What the numbers mean is up
+   * to the caller.
+   */
   readonly method: number;
-  /** What the method needs. Never interpreted here. */
+  /** The arguments of the method, which this package never interprets. */
   readonly payload: Uint8Array;
-  /** How much longer the sender will wait: above 0, at most `forwardTimeoutMsMax`. Rounded up. */
+  /**
+   * How much longer the sender will wait, in milliseconds: above 0, and at most
+   * `forwardTimeoutMsMax`. It is rounded up when it is encoded.
+   */
   readonly timeoutMs: number;
 }
 
@@ -44,7 +50,10 @@ function isMethod(method: number): boolean {
   return Number.isInteger(method) && method >= 1 && method <= callMethodMax;
 }
 
-/** The `Call` in the payload of a frame; its own payload aliases that. Throws `malformed`. */
+/**
+ * Decodes the `Call` in the payload of a frame. The call's `payload` is a view of those bytes.
+ * Throws `malformed` if they are invalid.
+ */
 export function decodeCall(frame: Uint8Array): Call {
   const reader = new ProtoReader(frame);
   let requestId = 0;
@@ -82,9 +91,9 @@ export function encodeCallResult(result: CallResult): Uint8Array[] {
 }
 
 /**
- * The `CallResult` in the payload of a frame; its result aliases it. With a code, it is a failure.
- * Throws `malformed`, also if it has neither code nor result or has both, and for a code that this
- * version does not know.
+ * Decodes the `CallResult` in the payload of a frame. Its `result` is a view of the payload, and an
+ * answer with a code is a failure. Throws `malformed` if the bytes are invalid, have both a code
+ * and a result or neither, or have a code that this version does not know.
  */
 export function decodeCallResult(payload: Uint8Array): CallResult {
   const answer = decodeAnswer(payload);

@@ -2,8 +2,8 @@ import { assert } from "@quorate/core";
 import { viewOf, withItem, writeField, writeRaw, writeVarint } from "./protobuf.ts";
 
 /**
- * From this size on, in bytes, an encoded entry, a command or a result is not copied into a payload but
- * referenced. Below it, a copy costs less than one more chunk to write.
+ * The size in bytes from which an encoded entry, a command or a result is referenced by a payload
+ * instead of being copied into it. Below this size, a copy costs less than one more chunk to write.
  */
 export const referenceBytesMin = 1024;
 

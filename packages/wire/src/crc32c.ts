@@ -39,9 +39,10 @@ const nativeBytesMin = 512;
 const chosen = processWide<{ native: Crc32c | undefined }>("crc32c", () => ({ native: undefined }));
 
 /**
- * From now on, leaves the checksums of 512 bytes and more to `faster`, in the whole program. That helps
- * where WebAssembly is missing, which the built-in one uses. Does nothing and returns false if it gives
- * another checksum for a sample. Undefined goes back to the built-in one.
+ * Makes the whole program use `faster` for the checksums of 512 bytes and more. That helps where
+ * WebAssembly is missing, which the built-in implementation uses. Returns false, and changes
+ * nothing, if `faster` gives a wrong checksum for a sample. Passing undefined restores the built-in
+ * implementation.
  */
 export function useCrc32c(faster: Crc32c | undefined): boolean {
   const sample = Uint8Array.from({ length: 1021 }, (_, position) => (position * 167) % 251);

@@ -9,7 +9,10 @@ export interface Forward {
   /** The sender's id for the request, repeated in the answer: a safe integer of at least 0. */
   readonly requestId: number;
   readonly command: Uint8Array;
-  /** How much longer the sender will wait: above 0, at most `forwardTimeoutMsMax`. Rounded up. */
+  /**
+   * How much longer the sender will wait, in milliseconds: above 0, and at most
+   * `forwardTimeoutMsMax`. It is rounded up when it is encoded.
+   */
   readonly timeoutMs: number;
 }
 
@@ -22,7 +25,7 @@ export interface ForwardApplied {
   readonly ok: true;
   /** The index of the command in the log. At least 1. */
   readonly index: LogIndex;
-  /** What the state machine returned for it. */
+  /** What the state machine returned for the command. */
   readonly result: Uint8Array;
 }
 
@@ -34,7 +37,10 @@ export function encodeForward(forward: Forward): Uint8Array[] {
   return encodeRecord([forward.requestId, forward.command, wholeTimeout(forward.timeoutMs)]);
 }
 
-/** The `Forward` in the payload of a frame; its command aliases it. Throws `malformed`. */
+/**
+ * Decodes the `Forward` in the payload of a frame. Its `command` is a view of the payload. Throws
+ * `malformed` if the bytes are invalid.
+ */
 export function decodeForward(payload: Uint8Array): Forward {
   const reader = new ProtoReader(payload);
   let requestId = 0;
@@ -67,9 +73,9 @@ export function encodeForwardResult(result: ForwardResult): Uint8Array[] {
 }
 
 /**
- * The `ForwardResult` in the payload of a frame; its result aliases it. With a code, it is a
- * failure. Throws `malformed`, also if a result has neither code nor index or has both, and for a
- * code that this version does not know.
+ * Decodes the `ForwardResult` in the payload of a frame. Its `result` is a view of the payload, and
+ * an answer with a code is a failure. Throws `malformed` if the bytes are invalid, have both a code
+ * and an index or neither, or have a code that this version does not know.
  */
 export function decodeForwardResult(payload: Uint8Array): ForwardResult {
   const answer = decodeAnswer(payload);

@@ -3,11 +3,15 @@ import { crc32c, crc32cBetween, crc32cDifferenceAfter } from "./crc32c.ts";
 import { malformed, viewOf, writeRaw } from "./protobuf.ts";
 
 /**
- * What a frame carries. `hello`, `welcome` and `refusal` belong to the handshake of a connection;
- * `raft` carries a batch of messages; `forward` and `forward-result` carry a command to the leader,
- * and what became of it; the `snapshot-` types carry the state that a follower needs in place of
- * the log; `call` and `call-result` carry anything else that one replica asks of another; a `probe`
- * only tests its connection; `groups` carries what the groups of one host send to those of another.
+ * What a frame carries:
+ *
+ * - `hello`, `welcome` and `refusal` belong to the handshake of a connection.
+ * - `raft` carries a batch of messages.
+ * - `forward` carries a command to the leader, and `forward-result` what became of it.
+ * - The `snapshot-` types carry the state that a follower needs in place of the log.
+ * - `call` and `call-result` carry anything else that one replica asks of another.
+ * - `probe` only tests its connection.
+ * - `groups` carries what the groups of one host send to those of another.
  */
 export type FrameType = (typeof frameTypes)[number];
 

@@ -38,26 +38,29 @@ export interface Hello {
   readonly protocolVersion: number;
   /** The cluster that the caller belongs to: see `clusterIdFlaw`. */
   readonly clusterId: string;
-  /** The caller. At least 1. */
+  /** The id of the caller, at least 1. */
   readonly from: NodeId;
-  /** The node that the caller believes it has reached. At least 1. */
+  /** The id of the node that the caller believes it has reached, at least 1. */
   readonly to: NodeId;
-  /** Drawn when the caller's store was created: it tells a wiped disk from the old one. */
+  /**
+   * The bytes that were drawn when the caller's log was created. They distinguish a wiped disk from
+   * the old one.
+   */
   readonly incarnation: Uint8Array;
   /** Where the caller itself can be reached, if it says so: see `addressFlaw`. */
   readonly address?: string | undefined;
-  /** Where the caller's group began, if its log says so. */
+  /** The origin of the caller's group, if its log records one. */
   readonly origin?: Origin | undefined;
 }
 
 /** Accepts a `Hello`: frames may follow. It is repeated as long as the node that was called is alive. */
 export interface Welcome {
   readonly protocolVersion: number;
-  /** Identifies the store of the node that was called; earlier versions do not say. */
+  /** Identifies the log of the node that was called. Earlier versions do not send it. */
   readonly incarnation?: Uint8Array | undefined;
-  /** Where its group began, if its log says so. */
+  /** The origin of the called node's group, if its log records one. */
   readonly origin?: Origin | undefined;
-  /** How many bytes have arrived after the hello; earlier versions do not say. */
+  /** How many bytes have arrived after the hello. Earlier versions do not send this field. */
   readonly received?: number | undefined;
 }
 
@@ -65,7 +68,7 @@ export interface Welcome {
 export interface Probe {
   /** Whether to confirm at once whatever arrives from now on. */
   readonly prompt: boolean;
-  /** Makes the frame larger, and has no meaning. */
+  /** Bytes without meaning that make the frame larger. */
   readonly padding: Uint8Array;
   /** Whether the connection may be confirmed less often from now on, while it carries little. */
   readonly spare?: boolean;
@@ -78,11 +81,11 @@ export const paddingBytesMax = 1000;
 export interface Refusal {
   /** An `ErrorCode`, perhaps one that this version does not know: see `isErrorCode`. */
   readonly code: string;
-  /** For people. */
+  /** The reason for the refusal, for people. */
   readonly message: string;
-  /** Identifies the store of the node that refuses; earlier versions do not say. */
+  /** Identifies the log of the node that refuses. Earlier versions do not send it. */
   readonly incarnation?: Uint8Array | undefined;
-  /** Where its group began, if its log says so. */
+  /** The origin of the refusing node's group, if its log records one. */
   readonly origin?: Origin | undefined;
 }
 
@@ -104,7 +107,10 @@ export function encodeHello(hello: Hello): Uint8Array[] {
   ]);
 }
 
-/** The `Hello` in the payload of a frame; its incarnation aliases it. Throws `malformed`. */
+/**
+ * Decodes the `Hello` in the payload of a frame. Its `incarnation` is a view of the payload. Throws
+ * `malformed` if the bytes are invalid.
+ */
 export function decodeHello(payload: Uint8Array): Hello {
   const reader = new ProtoReader(payload);
   let version = 0;
@@ -178,7 +184,10 @@ export function encodeWelcome(welcome: Welcome): Uint8Array[] {
   return encodeRecord([version, incarnation, origin && encodeOrigin(origin), received]);
 }
 
-/** The `Welcome` in the payload of a frame; its incarnation aliases it. Throws `malformed`. */
+/**
+ * Decodes the `Welcome` in the payload of a frame. Its `incarnation` is a view of the payload.
+ * Throws `malformed` if the bytes are invalid.
+ */
 export function decodeWelcome(payload: Uint8Array): Welcome {
   const reader = new ProtoReader(payload);
   let version = 0;
@@ -231,7 +240,10 @@ export function encodeProbe({ prompt, padding, spare }: Probe): Uint8Array[] {
   return encodeRecord([prompt ? 1 : 0, padding, spare === true ? 1 : undefined]);
 }
 
-/** The `Probe` in the payload of a frame; its padding aliases it. Throws `malformed`. */
+/**
+ * Decodes the `Probe` in the payload of a frame. Its `padding` is a view of the payload. Throws
+ * `malformed` if the bytes are invalid.
+ */
 export function decodeProbe(payload: Uint8Array): Probe {
   const reader = new ProtoReader(payload);
   let prompt = false;
@@ -263,7 +275,10 @@ export function encodeRefusal(refusal: Refusal): Uint8Array[] {
   ]);
 }
 
-/** The `Refusal` in the payload of a frame; its incarnation aliases it. Throws `malformed`. */
+/**
+ * Decodes the `Refusal` in the payload of a frame. Its `incarnation` is a view of the payload.
+ * Throws `malformed` if the bytes are invalid.
+ */
 export function decodeRefusal(payload: Uint8Array): Refusal {
   const reader = new ProtoReader(payload);
   let code = "";

@@ -19,38 +19,55 @@ export const priorityMax = 1000;
 
 /** What a group knows about one of its members, besides whether it votes. */
 export interface Member {
-  /** At least 1. */
+  /** The id of the member, at least 1. */
   readonly id: NodeId;
-  /** Where it can be reached: see `addressFlaw`. Empty if that is not known. */
+  /**
+   * The address at which the member can be reached: see `addressFlaw`. Empty if it is not known.
+   */
   readonly address: string;
-  /** The incarnation of its store, `incarnationBytes` long; undefined until it is known. */
+  /**
+   * The incarnation of the member's log, which is `incarnationBytes` long. Undefined until it is
+   * known.
+   */
   readonly incarnation: Uint8Array | undefined;
-  /** How strongly it is preferred as leader: from 0 to `priorityMax`. */
+  /** How strongly the member is preferred as leader, from 0 to `priorityMax`. */
   readonly priority: number;
 }
 
-/** Everyone who is or was in a group. Lists are ascending; no id is in both of the first two. */
+/**
+ * All nodes that are or were members of a group. The lists are in ascending order of id, and no id
+ * is in both `members` and `removed`.
+ */
 export interface MemberTable {
   readonly members: readonly Member[];
   /** The ids of removed members. They are never used again. */
   readonly removed: readonly NodeId[];
-  /** Those of `removed` that may still be needed, since too few members are known to have learned of it. */
+  /**
+   * The removed members that may still be needed, since too few members are known to have learned
+   * of their removal.
+   */
   readonly leaving: readonly Member[];
-  /** Where the group began; undefined until its log says so. */
+  /** The origin of the group. Undefined until its log records one. */
   readonly origin?: Origin | undefined;
-  /** The last entry that the group took over from another one, if a restore or a recovery made it. */
+  /**
+   * The index of the last entry that this group took over from another group, if it was made by a
+   * restore or a recovery.
+   */
   readonly restoredIndex?: LogIndex | undefined;
 }
 
-/** What changes in a member table. Lists are ascending; no id is in both. */
+/**
+ * A change to a member table. The lists are in ascending order of id, and no id is in both `set`
+ * and `removed`.
+ */
 export interface MembersDelta {
   /** Members to add, or to replace if they are there already. */
   readonly set: readonly Member[];
   /** The ids of members to remove. */
   readonly removed: readonly NodeId[];
-  /** Where the group began; undefined if that stays as it is. */
+  /** The origin of the group, or undefined to leave it as it is. */
   readonly origin?: Origin | undefined;
-  /** As in `MemberTable`; undefined if that stays as it is. */
+  /** The new `restoredIndex` of the table, or undefined to leave it as it is. */
   readonly restoredIndex?: LogIndex | undefined;
 }
 
@@ -62,7 +79,10 @@ const tagRestored = tagOf(5, wireVarint);
 const tableFieldMax = 5;
 const memberFieldMax = 4;
 
-/** The bytes of `table`; none if it is empty. Throws `invalid_argument` if it breaks its type's rules. */
+/**
+ * Encodes `table`. An empty table has no bytes. Throws `invalid_argument` if the table breaks the
+ * rules of `MemberTable`.
+ */
 export function encodeMembers(table: MemberTable): Uint8Array {
   const problem = tableProblem(table);
   if (problem !== undefined) throw new RaftError("invalid_argument", problem);
@@ -93,7 +113,10 @@ export function encodeMembers(table: MemberTable): Uint8Array {
   return writer.finish()[0] ?? new Uint8Array(0);
 }
 
-/** The table in `bytes`, which it does not alias: the caller may change them. Throws `malformed`. */
+/**
+ * Decodes a member table. The result does not refer to `bytes`, so the caller may change them.
+ * Throws `malformed` if they are invalid.
+ */
 export function decodeMembers(bytes: Uint8Array): MemberTable {
   const reader = new ProtoReader(bytes);
   const members: Member[] = [];
@@ -130,15 +153,18 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
 }
 
 /**
- * The bytes of `delta`, the context of a configuration change; none if it changes nothing. Throws
- * `invalid_argument` if it breaks the rules of its type.
+ * Encodes `delta` as the context of a configuration change. A delta that changes nothing has no
+ * bytes. Throws `invalid_argument` if the delta breaks the rules of `MembersDelta`.
  */
 export function encodeMembersDelta(delta: MembersDelta): Uint8Array {
   const { set: members, removed, origin, restoredIndex } = delta;
   return encodeMembers({ members, removed, leaving: [], origin, restoredIndex });
 }
 
-/** The delta in `bytes`, which it does not alias: the caller may change them. Throws `malformed`. */
+/**
+ * Decodes a change to a member table. The result does not refer to `bytes`, so the caller may
+ * change them. Throws `malformed` if they are invalid.
+ */
 export function decodeMembersDelta(bytes: Uint8Array): MembersDelta {
   const { members: set, leaving: _, ...rest } = decodeMembers(bytes);
   return { set, ...rest };

@@ -15,11 +15,11 @@ export const originIdBytes = 16;
 export const founderCountMax = 100;
 
 /**
- * Where a group began. Two groups may have the same name, the same ids and the same addresses, but never the
- * same origin.
+ * Identifies the founding of a group. Two groups may have the same name, the same ids and the same
+ * addresses, but never the same origin.
  */
 export interface Origin {
-  /** Drawn by the group's first leader: `originIdBytes` long. */
+  /** The `originIdBytes` random bytes that the group's first leader has drawn. */
   readonly id: Uint8Array;
   /**
    * The voters that the group began with, ascending; empty if nobody knows them any more, or if there were

@@ -119,8 +119,9 @@ export function withItem<T>(list: T[] | undefined, item: T): T[] {
 }
 
 /**
- * Reads protobuf fields from bytes, from front to back. What it returns aliases them. Every method throws
- * `malformed` if the bytes end too soon or are invalid, and never reads beyond the end of the open message.
+ * Reads protobuf fields from bytes, from front to back. The arrays that it returns are views of
+ * those bytes. Every method throws `malformed` if the bytes end too soon or are invalid, and never
+ * reads beyond the end of the open message.
  */
 export class ProtoReader {
   readonly #bytes: Uint8Array;
@@ -153,7 +154,8 @@ export class ProtoReader {
   }
 
   /**
-   * Where the bytes begin in it.
+   * The offset in `buffer` at which the bytes begin.
+   *
    * @internal
    */
   get byteOffset(): number {
@@ -260,8 +262,9 @@ export class ProtoReader {
   }
 
   /**
-   * Skips a field that the caller does not know. It knows those up to number `knownMax`: one of
-   * them that ends up here has the wrong wire type.
+   * Skips a field that the caller does not know. The caller knows the fields up to number
+   * `knownMax`, so such a field has the wrong wire type if it ends up here, and makes this method
+   * throw.
    */
   skipUnknown(tag: number, knownMax: number): void {
     if (tag >>> 3 <= knownMax) throw malformed(`field ${tag >>> 3} has wire type ${tag & 7}`);

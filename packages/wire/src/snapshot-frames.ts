@@ -27,13 +27,16 @@ export interface SnapshotOffer {
   /** The sender's id for this stream, repeated in chunks and receipts. At least 1. */
   readonly streamId: number;
   /**
-   * Drawn when the snapshot was taken; `snapshotIdBytes` long. The same id means the same content,
-   * byte for byte, so a receiver that has part of it needs only the rest.
+   * The `snapshotIdBytes` bytes that were drawn when the snapshot was taken. The same id means the
+   * same content, byte for byte, so a receiver that has part of the content needs only the rest.
    */
   readonly snapshotId: Uint8Array;
   /** The term that the sender leads. At least 1, at most `termMax`. */
   readonly term: Term;
-  /** What the content stands for. It ends with an entry, whose term is at most the sender's. */
+  /**
+   * The last entry that the content covers, and the configuration at that entry. The entry's term
+   * is at most the sender's.
+   */
   readonly snapshot: Snapshot;
   /** The member table as of the snapshot: see `decodeMembers`. Not interpreted here. */
   readonly members: Uint8Array;
@@ -44,12 +47,12 @@ export interface SnapshotOffer {
 /** A piece of the content of a snapshot. */
 export type SnapshotChunk = SnapshotMiddle | SnapshotEnd;
 
-/** A piece that others follow. */
+/** A piece of a snapshot's content that is not the last. */
 export interface SnapshotMiddle {
   readonly streamId: number;
   /** Where the piece begins in the content, in bytes. */
   readonly offset: number;
-  /** At least one byte. */
+  /** The bytes of the piece, at least one. */
   readonly data: Uint8Array;
   readonly last: false;
 }
@@ -59,7 +62,7 @@ export interface SnapshotEnd {
   readonly streamId: number;
   /** Where the piece begins in the content, in bytes. */
   readonly offset: number;
-  /** May be empty. */
+  /** The bytes of the piece, which may be empty. */
   readonly data: Uint8Array;
   readonly last: true;
   /** The CRC-32C of the whole content, from its first byte: see `crc32c`. */
@@ -69,7 +72,10 @@ export interface SnapshotEnd {
 /** How far a receiver has got with a stream. Answers the offer, and then chunks. */
 export type SnapshotReceipt = SnapshotProgress | SnapshotRefusal;
 
-/** The receiver has `received` bytes; `installed` if that is all, durable and verified. */
+/**
+ * Says that the receiver has `received` bytes. The state is `installed` if that is the whole
+ * content, durable and verified.
+ */
 export interface SnapshotProgress {
   readonly streamId: number;
   /** How many bytes of the content the receiver has, from the first one on, without a hole. */
@@ -83,7 +89,7 @@ export interface SnapshotRefusal {
   readonly received: number;
   readonly state: "refused";
   readonly code: ErrorCode;
-  /** For people. */
+  /** The reason for the refusal, for people. */
   readonly message: string;
 }
 
@@ -106,7 +112,10 @@ export function encodeSnapshotOffer(offer: SnapshotOffer): Uint8Array[] {
   ]);
 }
 
-/** The `SnapshotOffer` in the payload of a frame; its bytes alias it. Throws `malformed`. */
+/**
+ * Decodes the `SnapshotOffer` in the payload of a frame. Its arrays are views of the payload.
+ * Throws `malformed` if the bytes are invalid.
+ */
 export function decodeSnapshotOffer(payload: Uint8Array): SnapshotOffer {
   const reader = new ProtoReader(payload);
   let streamId = 0;
@@ -177,7 +186,10 @@ export function encodeSnapshotChunk(chunk: SnapshotChunk): Uint8Array[] {
   return encodeRecord([streamId, offset, data, last ? chunk.checksum : undefined]);
 }
 
-/** The `SnapshotChunk` in the payload of a frame; its data aliases it. Throws `malformed`. */
+/**
+ * Decodes the `SnapshotChunk` in the payload of a frame. Its `data` is a view of the payload.
+ * Throws `malformed` if the bytes are invalid.
+ */
 export function decodeSnapshotChunk(payload: Uint8Array): SnapshotChunk {
   const reader = new ProtoReader(payload);
   let streamId = 0;

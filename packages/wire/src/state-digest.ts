@@ -3,7 +3,7 @@ import { ChunkWriter } from "./chunk-writer.ts";
 import { malformed, prefixedBytes, ProtoReader, tagOf, wireBytes } from "./protobuf.ts";
 import { encodeRecord } from "./record.ts";
 
-/** The longest digest of a state, in bytes. The shortest has one. */
+/** The maximum length of the digest of a state, in bytes. The minimum is one byte. */
 export const digestBytesMax = 64;
 
 /** The most digests that are sent at a time. */
@@ -11,11 +11,11 @@ export const digestCountMax = 64;
 
 /** A state machine's digest of its state, taken after it had applied the log up to an entry. */
 export interface StateDigest {
-  /** The entry: at least 1. */
+  /** The index of the entry, at least 1. */
   readonly index: LogIndex;
-  /** The term of that entry: at least 1. */
+  /** The term of the entry at `index`, at least 1. */
   readonly term: Term;
-  /** 1 to `digestBytesMax` bytes. Never interpreted here. */
+  /** The digest, of 1 to `digestBytesMax` bytes. This package never interprets it. */
   readonly digest: Uint8Array;
 }
 
@@ -40,7 +40,10 @@ export function encodeDigests(digests: readonly StateDigest[]): Uint8Array {
   return writer.finish()[0] ?? new Uint8Array(0);
 }
 
-/** The digests in `bytes`, which they do not alias: the caller may change them. Throws `malformed`. */
+/**
+ * Decodes a list of digests. The result does not refer to `bytes`, so the caller may change them.
+ * Throws `malformed` if they are invalid.
+ */
 export function decodeDigests(bytes: Uint8Array): readonly StateDigest[] {
   const reader = new ProtoReader(bytes);
   const digests: StateDigest[] = [];
