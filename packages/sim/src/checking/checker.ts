@@ -42,7 +42,7 @@ export type InvariantNumber =
   | "I27"
   | "I28";
 
-/** Something happened that must never happen. */
+/** The error that a checker throws when an invariant does not hold. */
 export class Violation extends Error {
   static {
     recognizeCopies(this, "Violation");
@@ -58,7 +58,7 @@ export class Violation extends Error {
   }
 }
 
-/** The real disks, which no node can see. */
+/** Access to what the simulated disks really hold, which no node can see. */
 export interface Disks {
   /** Whether the disk of `node` is certain to keep the entry identified by `id`. */
   holds(node: NodeId, id: EntryId): boolean;
@@ -69,20 +69,24 @@ export interface Disks {
 }
 
 /**
- * Watches a run from the outside: what nodes send and show, not their internal state. `Checkers` calls it
- * after each step, with the log at that point: the entry with index i is at offset i - 1. Arguments must be
- * copied if they are to be kept, except for entries and statuses.
+ * Watches a run from the outside. An observer sees what nodes send and report, not their internal
+ * state. `Checkers` calls it after each step, with the log at that point: the entry with index i is
+ * at offset i - 1. Arguments must be copied if they are to be kept, except for entries and
+ * statuses.
  */
 export interface Observer {
   /** A node starts for the first time, or after a crash. */
   started?(status: Status, log: readonly Entry[]): void;
-  /** Everything that follows happens at this time, in units since the start of the run. */
+  /**
+   * Called when simulated time has moved. The following calls happen at `now`, in units since the
+   * start of the run.
+   */
   advanced?(now: number): void;
   /** A node lost its power. */
   crashed?(node: NodeId): void;
-  /** Time passed on a node; `stepped` was called before. */
+  /** Called when a node has taken a tick, after `stepped` was called for that step. */
   ticked?(status: Status): void;
-  /** A node received a message; `stepped` was called before. */
+  /** Called when a node has received a message, after `stepped` was called for that step. */
   received?(before: Status, after: Status, message: Message): void;
   /** A host took a Ready from the node with this `status`, and will now do what it says. */
   readied?(status: Status, ready: Ready): void;

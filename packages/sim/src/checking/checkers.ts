@@ -11,7 +11,10 @@ import type {
 import type { Observer } from "./checker.ts";
 import { LogShadow } from "./log-shadow.ts";
 
-/** Sees every step of every node, and tells the observers what it means. */
+/**
+ * Sees every step of every node, works out what the step has changed, and reports that to the
+ * observers.
+ */
 export class Checkers {
   readonly #observers: readonly Observer[];
   readonly #shadows = new Map<NodeId, LogShadow>();

@@ -1,6 +1,8 @@
 import { at, SeededRandom } from "@quorate/core";
 
-/** Random decisions, drawn from a seed: the only source of chance in a simulation. */
+/**
+ * Random decisions that are drawn from a seed. They are the only source of chance in a simulation.
+ */
 export class Draw {
   readonly #random: SeededRandom;
 
@@ -29,7 +31,7 @@ export class Draw {
     return at(items, this.#random.below(items.length));
   }
 
-  /** `count` of `items`, at random and in random order. */
+  /** Picks `count` of `items` at random, and returns them in random order. */
   some<T>(items: readonly T[], count: number): T[] {
     const rest = [...items];
     const chosen: T[] = [];

@@ -1,6 +1,6 @@
 import { limitedMessage, type NodeId, recognizeCopies } from "@quorate/core";
 
-/** A text that is not a valid scenario. */
+/** The error for a text that is not a valid scenario. */
 export class ScenarioError extends Error {
   static {
     recognizeCopies(this, "ScenarioError");

@@ -16,8 +16,8 @@ export interface Bound {
   /** How many times a message is delivered again; `Infinity` for any number of times, for every message. */
   readonly duplicates: number;
   /**
-   * How many times a leader sends heartbeats; `Infinity` for any number. The latter requires any number of
-   * duplicates, too, or there would be no end of messages.
+   * How many times a leader sends heartbeats; `Infinity` for any number. `Infinity` requires any
+   * number of duplicates, too, or there would be no end of messages.
    */
   readonly heartbeats: number;
 }
@@ -48,7 +48,9 @@ function requireRange(name: string, value: number, least: number, most: number):
   throw new RaftError("invalid_argument", message);
 }
 
-/** A bound in words: `3 nodes, 2 terms, 2 entries, 1 crash, any duplicates, …`. */
+/**
+ * Describes a bound in words, such as `3 nodes, 2 terms, 2 entries, 1 crash, any duplicates, …`.
+ */
 export function describeBound(bound: Bound): string {
   const { nodes, terms, entries, crashes, duplicates, heartbeats } = bound;
   return [

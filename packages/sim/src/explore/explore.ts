@@ -30,8 +30,9 @@ export interface ExploreOptions {
   readonly gatherMax?: number;
 
   /**
-   * How many writes of a node may be in progress at once; one more, and the oldest completes immediately.
-   * With 0, a write completes as soon as it is requested, and a crash loses nothing.
+   * How many writes of a node may be in progress at once. When one more is requested, the oldest
+   * completes immediately. With 0, a write completes as soon as it is requested, and a crash loses
+   * nothing.
    *
    * @default `Infinity`
    */
@@ -63,7 +64,10 @@ export interface ExploreReport {
   readonly transitions: number;
   /** The number of states that were found but not explored. */
   readonly waiting: number;
-  /** The number of different states of a single machine, and of different messages. */
+  /**
+   * The number of different states of a single node with its host. `messages` is the number of
+   * different messages.
+   */
   readonly seats: number;
   readonly messages: number;
 }

@@ -25,10 +25,16 @@ export type HistoryVerdict<State, Input, Output> =
 
 /** How much a check may cost, not counting the history itself. */
 export interface CheckOptions {
-  /** The maximum number of model steps for the verdict, a safe integer of at least 1. Default 20,000,000. */
+  /**
+   * The maximum number of model steps for the verdict, a safe integer of at least 1.
+   *
+   * @default 20,000,000
+   */
   readonly stepsMax?: number;
   /**
-   * The maximum number of steps to find the smallest window, a safe integer of at least 0. Default 1,000,000.
+   * The maximum number of steps to find the smallest window, a safe integer of at least 0.
+   *
+   * @default 1,000,000
    */
   readonly windowStepsMax?: number;
   /**

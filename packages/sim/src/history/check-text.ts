@@ -28,14 +28,18 @@ export const modelNames = ["register", "kv", "counter", "list"] as const;
 
 /** How to check a history in text form. */
 export interface CheckTextOptions extends CheckOptions {
-  /** By default, the first event of the text decides. */
+  /** The format of the text. By default, it is recognized from the first event. */
   readonly format?: HistoryFormat;
-  /** By default, the model that the text names, or the first one that has the first operation. */
+  /**
+   * The model to check against. By default, it is the model that the text names, or else the first
+   * model that has the text's first operation.
+   */
   readonly model?: ModelName;
 }
 
 /**
- * Checks a history in text form. Throws a `HistoryError` if the history is unusable, and `invalid_options`.
+ * Checks whether a history in text form is linearizable. Throws a `HistoryError` if the history is
+ * unusable, and `invalid_options` if an option is wrong.
  */
 export function checkHistoryText(text: string, options: CheckTextOptions = {}): HistoryReport {
   if (text.length > historyTextMax) {

@@ -7,7 +7,10 @@ export type CounterInput =
   | { readonly kind: "total" }
   | { readonly kind: "add"; readonly amount: number };
 
-/** The total, also after an add that returns it; undefined for an add that does not. */
+/**
+ * The result of an operation on a counter. `total` is the counter's value after a `total`, or after
+ * an `add` that returns it. It is undefined for an `add` that does not.
+ */
 export interface CounterOutput {
   readonly total: number | undefined;
 }

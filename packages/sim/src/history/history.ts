@@ -2,11 +2,11 @@ import { assert, at } from "@quorate/core";
 
 /** How a call ended, as far as its client knows. */
 export type CallEnd<Output> =
-  /** It took effect, with this result, at some time between its call and `order`. */
+  /** The call took effect, with this result, at some time between its start and `order`. */
   | { readonly kind: "ok"; readonly output: Output; readonly order: number }
-  /** It never took effect and never will. */
+  /** The call never took effect and never will. */
   | { readonly kind: "fail"; readonly order: number }
-  /** It may have taken effect at any time after its call, may still do so, or may never. */
+  /** The call may have taken effect at any time after its start, may still do so, or may never. */
   | { readonly kind: "unknown" };
 
 /**
@@ -17,10 +17,10 @@ export interface Operation<Input, Output> {
   /** The position among the operations of the history, ordered by their calls, starting with 0. */
   readonly id: number;
   readonly client: number;
-  /** The object that it concerns. Objects are independent of one another. */
+  /** The object that the operation concerns. Objects are independent of one another. */
   readonly key: string;
   readonly input: Input;
-  /** When it was called. */
+  /** The position of the call in the order of all calls and ends. */
   readonly order: number;
   readonly end: CallEnd<Output>;
 }
@@ -39,7 +39,10 @@ export class HistoryRecorder<Input, Output> {
     return this.#order;
   }
 
-  /** `client` makes a call. Returns the id of the operation. A client may have several calls in progress. */
+  /**
+   * Records that `client` makes a call, and returns the id of the operation. A client may have
+   * several calls in progress.
+   */
   invoke(client: number, key: string, input: Input): number {
     const id = this.#operations.length;
     const order = this.#nextOrder();
@@ -48,18 +51,19 @@ export class HistoryRecorder<Input, Output> {
     return id;
   }
 
-  /** The operation took effect, and returned `output`. */
+  /** Records that the operation `id` took effect, and returned `output`. */
   ok(id: number, output: Output): void {
     this.#end(id, { kind: "ok", output, order: this.#nextOrder() });
   }
 
-  /** The operation certainly had no effect. */
+  /** Records that the operation `id` certainly had no effect. */
   fail(id: number): void {
     this.#end(id, { kind: "fail", order: this.#nextOrder() });
   }
 
   /**
-   * The client stopped waiting, so the outcome is unknown. The same applies to an operation that never ends.
+   * Records that the client stopped waiting for the operation `id`, so its outcome is unknown. An
+   * operation that never ends is treated in the same way.
    */
   unknown(id: number): void {
     this.#nextOrder();

@@ -22,7 +22,7 @@ export type OracleOutcome =
       readonly index?: LogIndex;
       readonly modifiedIndex?: LogIndex;
     }
-  /** It never took effect and never will. */
+  /** The call never took effect and never will. */
   | { readonly kind: "failed" }
   /** The outcome is unknown. */
   | { readonly kind: "unknown" };
@@ -65,17 +65,19 @@ interface Open {
 }
 
 /**
- * Checks what clients of a key-value store are told, as it happens. It takes logarithmic time per call, so it
- * can watch every run. No read may return a value that was never written, or whose write failed; no read may
- * return anything older than what any client knew before the read began; and at the end, nothing that was
- * acknowledged may be lost. If the service reports indexes of the log, they must increase over time, and must
- * not contradict each other.
+ * Checks what clients of a key-value store are told, as it happens. It takes logarithmic time per
+ * call, so it can watch every run. No read may return a value that was never written, or whose
+ * write failed; no read may return anything older than what any client knew before the read began;
+ * and at the end, nothing that was acknowledged may be lost. If the service reports indexes of the
+ * log, they must increase over time, and must not contradict each other.
  *
- * If there are only reads and writes, it finds every history that is not linearizable: when every write has a
- * different value, it is enough to compare the values in pairs (Gibbons and Korach). If a key may have been
- * deleted, a missing value proves nothing. All reads must be intended to be linearizable.
+ * If there are only reads and writes, it finds every history that is not linearizable: when every
+ * write has a different value, it is enough to compare the values in pairs (Gibbons and Korach). If
+ * a key may have been deleted, a missing value proves nothing. All reads must be intended to be
+ * linearizable.
  *
- * Each method throws a `Violation`: of I12 if something was lost, otherwise of I11.
+ * If a check fails, the method throws a `Violation`: of I12 if something was lost, and otherwise of
+ * I11.
  */
 export class KvOracle {
   readonly #keys = new Map<string, KeyState>();
@@ -86,7 +88,7 @@ export class KvOracle {
   /** Counts calls and ends. */
   #now = 0;
 
-  /** A client makes a call. `id` is unique within the run. */
+  /** Records that a client makes a call. `id` is unique within the run. */
   invoked(id: number, call: OracleCall): void {
     assert(!this.#open.has(id), "the id of a call is its own");
     this.#now += 1;
@@ -105,7 +107,10 @@ export class KvOracle {
     });
   }
 
-  /** Call `id` ended. A call that never ends is treated as one with an unknown outcome. */
+  /**
+   * Records that call `id` has ended. A call that never ends is treated as one with an unknown
+   * outcome.
+   */
   ended(id: number, outcome: OracleOutcome): void {
     const open = this.#open.get(id);
     assert(open !== undefined, "a call ends once, after it began");
@@ -127,8 +132,9 @@ export class KvOracle {
   }
 
   /**
-   * The run has ended, and `final` is what the service holds. Calls in progress may have taken effect. Throws
-   * I12 if something that was acknowledged is missing and was not replaced.
+   * Checks `final`, which is what the service holds at the end of the run. Calls in progress may
+   * have taken effect. Throws a `Violation` of I12 if something that was acknowledged is missing
+   * and was not replaced.
    */
   finish(final: ReadonlyMap<string, string>): void {
     this.#now += 1;

@@ -8,7 +8,10 @@ export type ListInput =
   /** Adds a value at the end. */
   | { readonly kind: "push"; readonly value: Scalar };
 
-/** All values in order for `items`, and an empty list for a push. */
+/**
+ * The result of an operation on a list: all values in order for `items`, and an empty list for
+ * `push`.
+ */
 export type ListOutput = readonly Scalar[];
 
 /** An append-only list: reads show which changes took effect, in which order, and how often. */

@@ -9,7 +9,10 @@ export type RegisterInput =
   /** Compare and set: writes `to` if the register holds `from`. */
   | { readonly kind: "cas"; readonly from: Scalar; readonly to: Scalar };
 
-/** The value for a read, whether the value was set for a compare-and-set, and null for a write. */
+/**
+ * The result of an operation on a register: the value for a read, whether the value was set for a
+ * compare-and-set, and null for a write.
+ */
 export type RegisterOutput = Scalar;
 
 /** A register with read, write and compare-and-set; there is one for each key. */

@@ -4,7 +4,10 @@ import { linesOf } from "./event.ts";
 /** The format of a history. */
 export type HistoryFormat = (typeof historyFormats)[number];
 
-/** JSON lines, as specified in HISTORY.md; the EDN of Jepsen and Knossos; the text of porcupine's tests. */
+/**
+ * The formats of histories: JSON lines, as specified in HISTORY.md; the EDN of Jepsen and Knossos;
+ * and the text of porcupine's tests.
+ */
 export const historyFormats = ["jsonl", "edn", "porcupine"] as const;
 
 /** Comments and code fences before the first event. `#` begins a tag in EDN, unless a space follows. */

@@ -5,7 +5,7 @@ export type Written = Readonly<Record<string, Scalar | readonly Scalar[]>>;
 
 /** How the operations of a model are written, as specified in HISTORY.md. */
 export interface Vocabulary<Input, Output> {
-  /** The names of its operations. */
+  /** The names of the model's operations. */
   readonly names: readonly string[];
   /** Reads the input from an `invoke` event. Throws a `HistoryError`. */
   readInput(name: string, fields: Fields): Input;

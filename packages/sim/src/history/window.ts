@@ -14,17 +14,23 @@ export interface OffendingWindow<State, Input, Output> {
    */
   readonly operations: readonly Operation<Input, Output>[];
   /**
-   * Whether all of them are needed, so that the rest would be possible without any one of them. False if the
-   * budget ran out.
+   * Whether all of `operations` are needed for the contradiction, so that the rest would be
+   * possible without any one of them. False if the budget ran out.
    */
   readonly isSmallest: boolean;
-  /** How many other changes were called in time. They may take effect at any time, which does not help. */
+  /**
+   * How many other changes were called early enough to matter. Letting them take effect at any time
+   * does not resolve the contradiction.
+   */
   readonly freeCount: number;
-  /** The history becomes illegal with the end of this operation; before that, it was possible. */
+  /**
+   * The operation with whose end the history becomes illegal. Up to that end, the history was
+   * possible.
+   */
   readonly last: Operation<Input, Output>;
-  /** The longest order of operations that reaches that end. */
+  /** The longest order of operations that reaches the end of `last`. */
   readonly longest: readonly Operation<Input, Output>[];
-  /** The states that are possible at that point, at most 16 of them. */
+  /** The states that are possible at the end of `last`, at most 16 of them. */
   readonly reachable: readonly State[];
   /** Operations that were reported as failed: if they had taken effect, they would explain everything. */
   readonly suspects: readonly Operation<Input, Output>[];

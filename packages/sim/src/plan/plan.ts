@@ -16,14 +16,23 @@ export interface NetworkPlan {
   readonly delayMax: number;
   readonly lossPerMille: number;
   readonly duplicatePerMille: number;
-  /** How many are delayed by up to `lateDelayMax`, far longer than any timeout. */
+  /**
+   * How many messages in a thousand are delayed by up to `lateDelayMax`, which is far longer than
+   * any timeout.
+   */
   readonly latePerMille: number;
   readonly lateDelayMax: number;
-  /** How many lost messages the sender's host notices and reports. */
+  /** How many lost messages in a thousand the sender's host notices and reports. */
   readonly unreachablePerMille: number;
-  /** How long the state of a snapshot travels; its message waits for it. */
+  /**
+   * How long the state of a snapshot travels. The message that announces the snapshot waits for the
+   * state.
+   */
   readonly stateDelayMax: number;
-  /** How many of them are sent twice, because the sender gave up on the first transfer. */
+  /**
+   * How many snapshots in a thousand are sent twice, because the sender gave up on the first
+   * transfer.
+   */
   readonly stateDuplicatePerMille: number;
 }
 
@@ -34,9 +43,9 @@ export interface HostPlan {
   readonly applyDelayMax: number;
   /** How many Readys may wait for the disk. */
   readonly writingCountMax: number;
-  /** How many Readys are requested and then thrown away. */
+  /** How many Readys in a thousand are requested and then thrown away. */
   readonly discardPerMille: number;
-  /** How many groups of writes end in a crash. */
+  /** How many groups of writes in a thousand end in a crash. */
   readonly diskCrashPerMille: number;
   /** How often a state machine stalls before it applies entries, and for how long. */
   readonly stallPerMille: number;
@@ -81,7 +90,7 @@ export interface OperatorPlan {
 export interface ClientPlan {
   readonly periodMax: number;
   readonly readPerMille: number;
-  /** How many calls go to a leader; the others go to any node. */
+  /** How many calls in a thousand go to a leader. The others go to any node. */
   readonly toLeaderPerMille: number;
   readonly commandBytesMost: number;
   readonly burstCountMax: number;
@@ -100,8 +109,8 @@ export interface HealingPlan {
   /** Whether all nodes must converge in the end, or only a majority, without the others. */
   readonly all: boolean;
   /**
-   * Whether each of the others can still exchange messages with one member of the majority. That is not
-   * enough for it to lead, and must not prevent the majority from having a leader.
+   * Whether each node outside the majority can still exchange messages with one member of it. That
+   * is not enough for such a node to lead, and must not prevent the majority from having a leader.
    */
   readonly bridge: boolean;
   readonly delayMax: number;
@@ -110,7 +119,7 @@ export interface HealingPlan {
 /** The nodes for which the world heals. */
 export interface Healing {
   readonly members: readonly NodeId[];
-  /** The member that the others can still reach, or `none`. */
+  /** The member that the nodes outside `members` can still reach, or `none`. */
   readonly bridge: NodeId;
 }
 
@@ -121,7 +130,7 @@ export interface Plan {
   readonly voterCount: number;
   /** The number of further nodes, which may be added. */
   readonly spareCount: number;
-  /** The same for all nodes, except for the seed and the storage. */
+  /** The options of the nodes, which are the same for all except for the seed and the storage. */
   readonly options: RaftOptions;
   readonly doors: readonly Door[];
   readonly machines: readonly MachineKind[];

@@ -11,10 +11,10 @@ export type Line = Exclude<Step, { readonly kind: "deliver" }> | Delivery | Conv
 /** Everything is healed, and the cluster must converge. */
 export interface Convergence {
   readonly kind: "converge";
-  /** The first of the members. */
+  /** The first of `members`. */
   readonly node: NodeId;
   readonly members: readonly NodeId[];
-  /** The member that the others can still reach, or `none`. */
+  /** The member that the nodes outside `members` can still reach, or `none`. */
   readonly bridge: NodeId;
   readonly seed: number;
   /** The maximum time that a message travels from then on, in units. */
@@ -30,7 +30,7 @@ export interface Delivery {
   readonly from: NodeId;
   readonly node: NodeId;
   readonly message: MessageKind;
-  /** The output of `nameMessage`. */
+  /** The text of the message, as `nameMessage` returns it. */
   readonly text: string;
 }
 
@@ -41,7 +41,7 @@ export interface Scenario {
   readonly cast: Cast;
   /** Whether hosts do all their pending work after each line, without being told to. */
   readonly auto: boolean;
-  /** The failure at the end, or "holds". */
+  /** The name of the failure that is expected at the end, or "holds" if none is. */
   readonly expect: string;
   readonly lines: readonly Line[];
   /**

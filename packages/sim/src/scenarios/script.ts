@@ -22,7 +22,7 @@ export interface Played {
   readonly stage: Stage;
 }
 
-/** Who watches a scenario. */
+/** The callbacks and observers that watch a scenario being played. */
 export interface ScriptAudience extends Audience {
   /** Called before each line, with its offset in the scenario. */
   readonly onLine?: ((offset: number) => void) | undefined;

@@ -40,9 +40,9 @@ export function nameFailure(error: unknown): string {
 }
 
 /**
- * Turns the failing run of `seed` into the smallest scenario that still fails in the same way. It records the
- * steps of the run, and removes as many as possible. Undefined if the seed does not fail, or if its steps
- * alone do not.
+ * Turns the failing run of `seed` into the smallest scenario that still fails in the same way. It
+ * records the steps of the run, and removes as many as possible. Resolves with undefined if the
+ * seed does not fail, or if replaying its steps does not.
  */
 export async function shrink(
   seed: number,

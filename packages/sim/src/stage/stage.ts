@@ -29,11 +29,11 @@ import { Trace } from "../engine/trace.ts";
 /** The maximum number of tasks of a host at once: after a start, it applies the log entry by entry. */
 const workCountMax = 100_000;
 
-/** Additional observers. */
+/** The callbacks and observers that watch a stage, in addition to its checkers. */
 export interface Audience {
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
-  /** These are told everything that the checkers are told. */
+  /** Observers that are told everything that the checkers are told. */
   readonly observers?: readonly Observer[] | undefined;
   /** Receives every step that is taken, and the stage as it is before that step. */
   readonly recorder?: ((step: Step, stage: Stage) => void) | undefined;

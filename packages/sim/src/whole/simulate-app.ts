@@ -53,9 +53,9 @@ export interface FinishedRun<Query, Answer> {
 
 /** One successful run. */
 export interface AppRun {
-  /** Undefined for a scenario. */
+  /** The seed of the run. Undefined for a scenario. */
   readonly seed: number | undefined;
-  /** The same for all runs of this seed, on every platform. */
+  /** The hash of the run, which is the same for all runs of this seed, on every platform. */
   readonly hash: string;
   readonly eventCount: number;
   /** How much simulated time passed, in milliseconds. */
@@ -72,14 +72,17 @@ export interface AppReport {
   readonly coverage: ReadonlyMap<WholeCoverageKind, number>;
 }
 
-/** A run went wrong. The message has the error, the smallest scenario found, and how to repeat it. */
+/**
+ * The error for a run that went wrong. The message has the cause, the smallest scenario that was
+ * found, and how to repeat the run.
+ */
 export class AppFailure extends Error {
   static {
     recognizeCopies(this, "AppFailure");
   }
 
   override readonly name = "AppFailure";
-  /** Undefined if a scenario failed. */
+  /** The seed of the run that failed. Undefined if a scenario failed. */
   readonly seed: number | undefined;
   /**
    * The events of the smallest run that fails in the same way. Pass it to `simulateApp` to repeat the run.

@@ -18,11 +18,11 @@ export type WholeService = "registers" | "store";
 
 /** The options of a whole-level run. */
 export interface SimulateWholeOptions {
-  /** @default "registers" */
+  /** The service that the replicas run. @default "registers" */
   readonly service?: WholeService | undefined;
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
-  /** Is told what can be seen of the run, which is the same with and without it. */
+  /** Receives what can be seen of the run. The run is the same with and without an observer. */
   readonly observer?: WholeObserver | undefined;
 }
 
@@ -32,7 +32,7 @@ type Viewers = Pick<SimulateWholeOptions, "writer" | "observer">;
 /** The result of one whole-level run. */
 export interface WholeReport {
   readonly seed: number;
-  /** The same for all runs of this seed. */
+  /** The hash of the run, which is the same for all runs of this seed. */
   readonly hash: string;
   /** How many events happened. */
   readonly eventCount: number;

@@ -7,9 +7,9 @@ import { World } from "./world.ts";
 
 /** What a story starts from. Everything else is calm. */
 export interface ClusterOptions {
-  /** From 1 to 9. Default 3. */
+  /** The number of voters, from 1 to 9. @default 3 */
   readonly voters?: number;
-  /** Default 1. A story should hold for any seed. */
+  /** The seed of the world. A story should hold for any seed. @default 1 */
   readonly seed?: number;
   /** Options of all nodes. */
   readonly raft?: RaftOptions;

@@ -2,7 +2,10 @@ import { unitsPerTick } from "../plan/plan.ts";
 
 /** The current condition of one node, and the work that is already scheduled for it. */
 export interface NodeCondition {
-  /** While true, time stands still for this node, and everything that arrives has to wait. */
+  /**
+   * Whether the node is paused. Time then stands still for it, and everything that arrives has to
+   * wait.
+   */
   isPaused: boolean;
   /** Simulated time between two ticks. */
   tickUnits: number;

@@ -27,7 +27,7 @@ export type Stall =
   /** A read was neither answered nor refused. */
   | "read-not-settled";
 
-/** A cluster without faults did not make progress in time. */
+/** The error for a cluster without faults that did not make progress in time. */
 export class LivenessFailure extends Error {
   static {
     recognizeCopies(this, "LivenessFailure");
@@ -58,7 +58,9 @@ interface Probe {
   readonly index: LogIndex;
 }
 
-/** Heals for all nodes, or for a random majority, as the plan says. */
+/**
+ * Draws the nodes for which the world heals: all of them, or a random majority, as the plan says.
+ */
 export function drawHealing({ plan, draw, ids }: World): Healing {
   const { all, bridge } = plan.healing;
   const count = all ? ids.length : draw.between(quorum(ids.length), ids.length);

@@ -8,7 +8,7 @@ import { World, type WorldOptions } from "./world.ts";
 /** The result of one run. */
 export interface SimReport {
   readonly seed: number;
-  /** The same for all runs of this seed. */
+  /** The hash of the run, which is the same for all runs of this seed. */
   readonly hash: string;
   /** How many events happened. */
   readonly eventCount: number;
@@ -17,7 +17,10 @@ export interface SimReport {
   readonly coverage: ReadonlyMap<CoverageKind, number>;
 }
 
-/** A run went wrong. The message gives the seed, the error, what led to it, and how to repeat the run. */
+/**
+ * The error for a run that went wrong. The message gives the seed, the cause, what led to it, and
+ * how to repeat the run.
+ */
 export class SimFailure extends Error {
   static {
     recognizeCopies(this, "SimFailure");
@@ -55,7 +58,10 @@ export function simulate(seed: number, options: SimOptions = {}): SimReport {
   }
 }
 
-/** Takes a new world through its faults, heals it, and waits until it has converged. Throws what it meets. */
+/**
+ * Takes a new world through its faults, heals it, and waits until it has converged. Throws the
+ * error of any check that fails.
+ */
 export function liveThrough(world: World): void {
   while (world.eventCount < world.plan.stepCount) world.advance();
   demandLiveness(world, drawHealing(world));

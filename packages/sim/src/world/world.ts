@@ -29,7 +29,10 @@ import type { Step } from "../stage/step.ts";
 export interface WorldOptions extends Audience {
   /** A defect that all hosts share, to show that the checkers detect it. */
   readonly flaw?: Flaw | undefined;
-  /** Nodes that have already run, but without a world; messages in flight are lost. */
+  /**
+   * A stage whose nodes have already run without a world. The messages that they had in flight are
+   * lost.
+   */
   readonly stage?: Stage | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { StateMachine } from "@quorate/runtime";
 import { Draw } from "../../engine/draw.ts";
 import type { AppCall, CallRecord } from "./call.ts";
 
-/** What is known when a call is made. */
+/** What the workload knows when a call is made. */
 export interface Told<Query> {
   readonly seed: number;
   readonly node: NodeId;
@@ -33,9 +33,9 @@ export interface App<Query, Answer> {
   prepared?(call: AppCall<Query>, told: Told<Query>): AppCall<Query>;
 
   /**
-   * Names what the result of a write shows, for coverage.
+   * Returns a name for what the result of a write shows, under which it is counted for coverage.
    *
-   * @default nothing
+   * @default nothing is counted
    */
   happening?(call: AppCall<Query>, result: Uint8Array): string | undefined;
 

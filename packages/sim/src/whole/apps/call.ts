@@ -45,16 +45,16 @@ export type CallEnding<Answer> =
   | { readonly kind: "pending" }
   | { readonly kind: "applied"; readonly index: LogIndex; readonly result: Uint8Array }
   | { readonly kind: "answered"; readonly index: LogIndex; readonly answer: Answer }
-  /** It had no effect and will have none. */
+  /** The call had no effect and will have none. */
   | { readonly kind: "failed"; readonly code: string }
-  /** It may have taken effect, or may yet. */
+  /** The call may have taken effect, or may still do so. */
   | { readonly kind: "unknown"; readonly code: string };
 
 /** One call by a client. */
 export interface CallRecord<Query, Answer> {
   readonly client: number;
   readonly node: NodeId;
-  /** Determines the request: calls with the same number make the same request. */
+  /** The number that determines the request: calls with the same number make the same request. */
   readonly number: number;
   readonly call: AppCall<Query>;
   /** The order of the call and of its end, in a common count of all calls and ends. */

@@ -23,7 +23,7 @@ export interface Committed {
   readonly index: LogIndex;
   readonly term: Term;
   readonly command: Uint8Array;
-  /** The result of the first state machine that applied it. */
+  /** The result of the first state machine that applied the command. */
   readonly result: Uint8Array;
 }
 
@@ -36,7 +36,10 @@ interface PositionTracker {
   onRestored(): void;
 }
 
-/** The service behaves incorrectly, because of its state machine and not because of the replication. */
+/**
+ * The error for a service that behaves incorrectly because of its state machine, and not because of
+ * the replication.
+ */
 export class AppDefect extends Error {
   static {
     recognizeCopies(this, "AppDefect");

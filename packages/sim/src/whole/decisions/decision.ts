@@ -95,9 +95,9 @@ export type WorldEvent =
       readonly client: number;
       readonly node: NodeId;
       readonly number: number;
-      /** 0 for the default timeout. */
+      /** The timeout of the call in milliseconds, or 0 for the default. */
       readonly timeoutMs: number;
-      /** When the client aborts the call; 0 for never. */
+      /** After how many milliseconds the client aborts the call, or 0 for never. */
       readonly abortMs: number;
     };
 

@@ -5,7 +5,7 @@ export type Operation =
   | {
       readonly kind: "change";
       readonly node: NodeId;
-      /** See `wishIn`. */
+      /** The change of members, as text. See `wishIn`. */
       readonly wish: string;
       /** 1 if the configuration must still be the one that the node knows. */
       readonly ifNow: number;

@@ -191,7 +191,10 @@ export const wholeCoverageKinds: readonly WholeCoverageKind[] = [
 /** What only the clients and the state of the registers bring about. */
 const ofRegisters = /^(session-|stray|diverged|write-repeated|read-at-least|read-bounded)/;
 
-/** The same for runs of the store. */
+/**
+ * Everything that must have occurred in a range of whole-level runs of the store, or the range
+ * proves little.
+ */
 export const storeCoverageKinds: readonly WholeCoverageKind[] = [
   ...wholeCoverageKinds.filter((kind) => !ofRegisters.test(kind)),
   ...storeEventKinds,

@@ -55,7 +55,7 @@ export interface WholePlan extends StorePlan {
   readonly snapshotKeepBytesMax: number;
   readonly snapshotChunkBytes: number;
   readonly snapshotWindowBytes: number;
-  /** 0 for no limit. */
+  /** The bandwidth for sending snapshots, or 0 for no limit. */
   readonly snapshotBytesPerSecond: number;
   readonly snapshotStallMs: number;
   readonly snapshotRetryMs: number;
@@ -79,7 +79,10 @@ export interface WholePlan extends StorePlan {
   readonly connectMs: number;
   /** How long it takes to look up a name: more than an attempt to connect may take, or 0. */
   readonly lookupMs: number;
-  /** On how many of the ways between nodes large packets get lost, healed or not. */
+  /**
+   * On how many in a thousand of the paths between nodes large packets get lost, even after the
+   * world has healed.
+   */
   readonly narrowPerMille: number;
   /** How long it takes to notice that a peer is silent. */
   readonly deadConnectionMs: number;

@@ -1,6 +1,9 @@
 /** The part of a plan that concerns the store. */
 export interface StorePlan {
-  /** 1 if the group runs the store, and 2 if that has users, too. With 0, nothing else here matters. */
+  /**
+   * 1 if the group runs the store, and 2 if the store also has users. With 0, the other fields of
+   * `StorePlan` are ignored.
+   */
   readonly store: number;
   /** The nodes that have `formatMax: 1` if they start before `heldMs`: bit `id - 1` for each. */
   readonly heldBits: number;

@@ -5,9 +5,9 @@ import type { Microseconds } from "./timeline.ts";
 /** What happens to one frame. */
 export type FrameFate =
   | { readonly kind: "lost" }
-  /** It arrives with an additional delay of `late`, possibly after newer frames. */
+  /** The frame arrives with an additional delay of `late`, possibly after newer frames. */
   | { readonly kind: "late"; readonly late: Microseconds }
-  /** It arrives, and then once more after another `late`. */
+  /** The frame arrives, and then arrives once more after another `late`. */
   | { readonly kind: "twice"; readonly late: Microseconds };
 
 /** One direction of a link. */

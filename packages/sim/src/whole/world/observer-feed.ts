@@ -9,7 +9,9 @@ import { type Microseconds, type Timeline, usPerMs } from "../ports/timeline.ts"
 
 /** Something that can be seen of a whole-level run. */
 export type WholeSight =
-  /** The first of all: the nodes that there may ever be, none of which runs yet. */
+  /**
+   * The first sight of a run. It lists all nodes that there may ever be, none of which runs yet.
+   */
   | { readonly kind: "begin"; readonly ids: readonly NodeId[]; readonly tickMs: number }
   /** A replica has started. If it `isApart`, it has the log of another group. */
   | { readonly kind: "start"; readonly status: ReplicaStatus; readonly isApart: boolean }
@@ -24,14 +26,20 @@ export type WholeSight =
     }
   /** A replica has taken a frame, possibly not for the first time, and has this status. */
   | { readonly kind: "deliver"; readonly frame: number; readonly status: ReplicaStatus }
-  /** A replica has done its work, which includes the sending before this. It may be as it was. */
+  /**
+   * A replica has done its pending work, which includes the sends that were reported just before.
+   * Its status may be unchanged.
+   */
   | { readonly kind: "work"; readonly status: ReplicaStatus }
   /** From now on, exactly these links are cut. */
   | { readonly kind: "cuts"; readonly links: readonly Link[] }
   /** A fault, a call, an operation or an event, as a line of the trace. `node` may be `none`. */
   | { readonly kind: "note"; readonly node: NodeId; readonly text: string };
 
-/** Is told of sights in order, with their simulated time. An error that it throws is the run's failure. */
+/**
+ * A function that receives the sights of a run in order, with their simulated time. An error that
+ * it throws becomes the run's failure.
+ */
 export type WholeObserver = (sight: WholeSight, timeMs: number) => void;
 
 /** What the feed needs from its world. */
