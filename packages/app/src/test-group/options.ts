@@ -15,8 +15,8 @@ export interface TestGroupOptions {
    */
   readonly now?: Date | number | string | undefined;
   /**
-   * The seed of all random choices, such as which instance is elected: an integer from 0 to 2^32 -
-   * 1.
+   * The seed of all random choices, such as which instance is elected. It is an unsigned 32-bit
+   * integer.
    *
    * @default 1
    */
