@@ -95,6 +95,10 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
     prefix?: StoreKey | KeySelection,
     options?: StoreListOptions & { readonly keysOnly?: false | undefined },
   ): Listing<T>;
+  /**
+   * Lists the keys that have a prefix or are in a selection. With `keysOnly`, every `value` is
+   * undefined.
+   */
   list(prefix: StoreKey | KeySelection, options: StoreListOptions): Listing<Value | undefined>;
 
   /** Counts the keys that have a prefix or are in a selection. By default, counts all keys. */
@@ -118,6 +122,10 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
     prefix?: StoreKey | KeySelection,
     options?: StoreWatchOptions & { readonly upToDate?: false | undefined },
   ): Watch<StoreChange<T>>;
+  /**
+   * Watches the keys that have a prefix or are in a selection. With `upToDate`, the watch also
+   * reports each time that it has caught up.
+   */
   watch<T extends Value = Value>(
     prefix: StoreKey | KeySelection,
     options: StoreWatchOptions,
@@ -174,16 +182,21 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   limitHistory(limits: HistoryLimits, options?: StoreWriteOptions): Promise<void>;
 
   /**
-   * Returns a view of the same keys whose values are encoded differently. Closing a view closes the
-   * store.
+   * Returns a view of the same keys whose values are strings, stored as UTF-8. Closing a view
+   * closes the store.
    */
   as(format: "text"): Store<string>;
+  /** Returns a view of the same keys whose values are bytes. Closing a view closes the store. */
   as(format: "bytes"): Store<Uint8Array>;
   /**
    * Returns a view of the same keys whose JSON values a Standard Schema validates, both when they
    * are written and when they are read. Closing a view closes the store.
    */
   as<T>(schema: ArgumentSchema<T>): Store<T>;
+  /**
+   * Returns a view of the same keys whose values are JSON, or are encoded by a codec of your own.
+   * Closing a view closes the store.
+   */
   as<T = Untyped>(format: "json" | ValueCodec<T>): Store<T>;
 
   /**
