@@ -36,6 +36,7 @@ import { leaveAtSignals } from "./signals.ts";
  * configured ids nor persistent disks.
  */
 export interface DiscoverOptions extends FormingOptions {
+  /** Where this instance finds the others, such as a DNS name that resolves to all of them. */
   readonly discover: Discover;
 
   /** `id` and `cluster` are only for fixed members. An instance gets its id from the group. */
@@ -79,9 +80,9 @@ export interface DiscoverOptions extends FormingOptions {
   readonly advertise?: string | undefined;
 
   /**
-   * Whether the instance leaves its group on SIGTERM and SIGINT, and when its `node:cluster` worker
-   * is disconnected. Unless the application handles that event itself, the process then exits. If
-   * false, the instance leaves only when it is closed.
+   * Whether the instance hands its vote to another on SIGTERM and SIGINT, and when its
+   * `node:cluster` worker is disconnected. Unless the application handles that event itself, the
+   * process then exits. If false, the instance hands over its vote only when it is closed.
    *
    * @default true
    */
