@@ -78,7 +78,10 @@ export interface LibraryHost<Query, Answer> extends CompanionHost<Query, Answer>
    * made by a restore or a recovery.
    */
   restoredIndex?(): LogIndex | undefined;
-  /** Gives up this member's place in a group that forms itself, and resolves once that is done. */
+  /**
+   * In a group that forms itself, hands this member's vote to another and resolves once that is
+   * done.
+   */
   leave?(): Promise<void>;
 }
 

@@ -26,8 +26,8 @@ export interface SnapshotOptions {
   readonly snapshotTailCount?: number;
 
   /**
-   * The maximum size, in bytes, of the entries that `snapshotTailCount` keeps in the log. At least
-   * 0.
+   * The maximum size, in bytes, of the entries that `snapshotTailCount` keeps in the log. It must
+   * not be negative.
    *
    * @default 16 MiB
    */

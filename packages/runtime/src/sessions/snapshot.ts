@@ -153,8 +153,10 @@ export interface ReadSessions {
 }
 
 /**
- * Reads the sessions from the beginning of a saved state, taking no more of `chunks` than necessary. Rejects
- * with `malformed` if it is not such a state, and with `unsupported_version` if it is from a later version.
+ * Reads the sessions from the beginning of a saved state, taking no more of `chunks` than
+ * necessary. A state that was saved without sessions gives an empty table. Rejects with `malformed`
+ * if the sessions are cut short or damaged, and with `unsupported_version` if they are from a later
+ * version.
  */
 export async function readSessions(chunks: AsyncIterator<Uint8Array>): Promise<ReadSessions> {
   const pieces = new Pieces(chunks);
