@@ -21,9 +21,9 @@ export interface ExploreOptions {
   readonly statesMax?: number;
 
   /**
-   * How many inputs a node may accumulate before its host asks it for a Ready. With 1, the host asks after
-   * each input; with more, one Ready can result from several inputs, and there are many more states. At least
-   * 1.
+   * How many inputs a node may accumulate before its host asks it for a Ready, at least 1. With 1,
+   * the host asks after each input. With more, one Ready can result from several inputs, and there
+   * are many more states.
    *
    * @default 1
    */
