@@ -10,6 +10,7 @@ import { textOf, utf8Of } from "./text.ts";
 export interface ValueCodec<Value> {
   /** Encodes a value. A string that is returned is stored as UTF-8. */
   encode(value: Value): Uint8Array | string;
+  /** Decodes the stored bytes of a value. */
   decode(bytes: Uint8Array): Value;
 }
 

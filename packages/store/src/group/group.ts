@@ -108,8 +108,8 @@ export class Group {
   }
 
   /**
-   * Gives up this member's place in a group that forms itself. Returns undefined in any other
-   * group.
+   * In a group that forms itself, hands this member's vote to another and resolves once that is
+   * done. Returns undefined in any other group.
    */
   leave(): Promise<void> | undefined {
     return this.#host.leave?.();

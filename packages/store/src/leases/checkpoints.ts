@@ -317,7 +317,7 @@ export class Checkpoints {
   async #mark(): Promise<void> {
     const { group, clocks, times } = this.#parts;
     const term = this.#term;
-    // Yield first, so that the marks of one turn of the event loop share entries.
+    // Yield first, so that marks which are made together share entries.
     await Promise.resolve();
     if (term !== none && group.isSoleVoter) {
       if (this.#caughtUpIn !== term) await this.#catchUp(term).catch(expected);
