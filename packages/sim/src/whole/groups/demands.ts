@@ -66,9 +66,12 @@ function problemOfNames(
   { names, groups }: CatalogState,
   operator: HostOperator | undefined,
 ): Problem | undefined {
+  const asking = cluster.born.find((id) => cluster.host(id).program?.isAsking !== false);
+  const unwanted = [...names.keys()].find((name) => !cluster.wishes.has(name));
+  // No new host runs a group that no program wants, so such a group would hold up the removal of a host.
+  if (unwanted !== undefined && asking === undefined) operator?.removeUnwanted(unwanted);
   const [pending] = operator?.pending ?? [];
   if (pending !== undefined) return ["change-not-finished", pending];
-  const asking = cluster.born.find((id) => cluster.host(id).program?.isAsking !== false);
   if (asking !== undefined) return ["call-not-settled", `host ${asking} asks for a group`];
   const missing = [...cluster.wishes.keys()].find((name) => !names.has(name));
   if (missing !== undefined) return ["not-placed", `there is no group ${missing}`];
@@ -76,10 +79,7 @@ function problemOfNames(
     if (groups.has(id) || log.commands.length === 0 || operator?.removedNames.has(name)) continue;
     throw new Violation("I12", `group ${id} is gone with its commands, and nobody removed it`);
   }
-  const unwanted = [...names.keys()].find((name) => !cluster.wishes.has(name));
-  if (unwanted === undefined) return undefined;
-  operator?.removeUnwanted(unwanted);
-  return ["not-removed", `the group ${unwanted}`];
+  return unwanted === undefined ? undefined : ["not-removed", `the group ${unwanted}`];
 }
 
 async function problemOfAll(cluster: Cluster, catalog: CatalogState): Promise<Problem | undefined> {

@@ -26,6 +26,8 @@ export class HostOperator {
   /** The hosts that will take copies, once all that was begun is done. */
   readonly #takers: Set<NodeId>;
   readonly #drained = new Set<NodeId>();
+  /** The names whose removal by `removeUnwanted` is queued or under way. */
+  readonly #unwantedNames = new Set<string>();
   readonly #last = { names: Promise.resolve(), hosts: Promise.resolve() };
   #begunCount = 0;
 
@@ -85,7 +87,13 @@ export class HostOperator {
 
   /** Removes a name that is not wanted: a program that was still asking for it has created it again. */
   removeUnwanted(name: string): void {
-    this.#queue("names", "group-removed", () => this.#removeName(name));
+    if (this.#unwantedNames.has(name)) return;
+    this.#unwantedNames.add(name);
+    this.#queue("names", "group-removed", async () => {
+      // An operation that was queued earlier may have asked for the name again.
+      if (!this.#cluster.wishes.has(name)) await this.#removeName(name);
+      this.#unwantedNames.delete(name);
+    });
   }
 
   async #removeName(name: string, avoided: readonly NodeId[] = []): Promise<void> {

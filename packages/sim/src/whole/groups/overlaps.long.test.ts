@@ -89,3 +89,14 @@ test("a successor waits for the slow apply of the removed copy on its host", asy
   await demandService(cluster, cluster.group(2), [follower]);
   expect(cluster.counts.get("successor-waits-for-call")).toBe(1);
 });
+
+test("a group that no program wants any more does not hold up the removal of a host", async () => {
+  const { cluster, operator } = await withGroup(3, { spares: 1 });
+  cluster.wishes.delete("a");
+  operator.begin("host-added");
+  await cluster.pass(5000);
+  expect(cluster.counts.get("host-added")).toBe(1);
+  operator.removeLost(1);
+  expect(await demandRecovery(cluster, operator)).toEqual([]);
+  expect(cluster.counts.get("host-removed")).toBe(1);
+});
