@@ -44,10 +44,13 @@ export class Load {
     return this.#unknownWrites;
   }
 
-  /** Waits until `count` more writes are acknowledged: the cluster makes progress. */
+  /** Waits until `count` more writes are acknowledged. Rejects if the writes stall, not if they are slow. */
   async progress(count: number): Promise<void> {
     const goal = this.#writeCount + count;
-    await until(`${count} more writes are acknowledged`, () => this.#writeCount >= goal);
+    while (this.#writeCount < goal) {
+      const before = this.#writeCount;
+      await until(`${goal - before} more writes are acknowledged`, () => this.#writeCount > before);
+    }
   }
 
   /** Waits until the reader at `endpoint` got `count` more answers. */
