@@ -86,18 +86,14 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
     detached: true,
   });
   let [output, hasEnded] = ["", false];
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+  }
   const ended = once(child, "close").finally(() => (hasEnded = true));
   const kill = (): void => {
     if (!hasEnded && child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
   };
-  // The limit ends an application that hangs. One that still prints is only slow.
   const timer = setTimeout(kill, timeoutMs);
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding("utf8").on("data", (text: string) => {
-      output += text;
-      timer.refresh();
-    });
-  }
   process.once("exit", kill);
   const app: App = {
     origin: `http://127.0.0.1:${port}`,
@@ -108,7 +104,7 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
         const answer = await ask();
         if (answer !== undefined) return answer;
       }
-      throw new Error(`the application has ended, or was killed for its silence, before ${what}`);
+      throw new Error(`the application has ended, or was killed for its time, before ${what}`);
     },
     async stop() {
       child.kill("SIGTERM");
@@ -126,9 +122,9 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
       cause: error,
     });
   } finally {
+    clearTimeout(timer);
     process.off("exit", kill);
     kill();
     await ended;
-    clearTimeout(timer);
   }
 }
