@@ -1,8 +1,7 @@
 // `@quorate/runtime` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
-export type { LibraryCompanion, LibraryHost } from "./api/companion.ts";
-export { type InnerHost } from "./api/companion.ts";
+export type { InnerHost, LibraryCompanion, LibraryHost } from "./api/companion.ts";
 export { ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf } from "./api/member-wish.ts";
@@ -13,14 +12,11 @@ export { noCompanion } from "./calls/companion-link.ts";
 export { noMemory } from "./calls/memory-guard.ts";
 export { instancesOf, type NextLoss, nextLoss, type SeatedInstance } from "./explain/loss.ts";
 export { repairWarning } from "./explain/repair.ts";
-export { overdueMs } from "./explain/words.ts";
-export { shortOrigin } from "./explain/words.ts";
+export { overdueMs, shortOrigin } from "./explain/words.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
-export { openHostedReplica } from "./loop/open-replica.ts";
-export { createLog } from "./loop/open-replica.ts";
-export { openInstanceReplica } from "./loop/open-replica.ts";
+export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";
 export { MembersCalls } from "./members/calls.ts";
 export {
   decodeChanged,
@@ -28,8 +24,13 @@ export {
   encodeChanged,
   encodeChangeMembers,
 } from "./members/codec.ts";
-export { foldMembership, restoredMembership, type Membership } from "./members/table.ts";
-export { emptyMemberTable, newMemberTable } from "./members/table.ts";
+export {
+  emptyMemberTable,
+  foldMembership,
+  type Membership,
+  newMemberTable,
+  restoredMembership,
+} from "./members/table.ts";
 export { newIncarnation } from "./network/incarnation.ts";
 export {
   confirmMs,
@@ -59,8 +60,7 @@ export {
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
 export { Attempts } from "./sessions/attempts.ts";
-export { lifeOf, withLife } from "./sessions/life.ts";
-export { InstanceLife } from "./sessions/life.ts";
+export { InstanceLife, lifeOf, withLife } from "./sessions/life.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { openOwnSession } from "./sessions/session.ts";
 export { encodeSessions } from "./sessions/snapshot.ts";
@@ -75,8 +75,7 @@ export { CallDeadline } from "./time/call-deadline.ts";
 export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";
 export { isLarge, isOneOfMany, usualSilenceMs } from "./time/idle.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
-export { Sleeper } from "./time/sleeper.ts";
-export { delay } from "./time/sleeper.ts";
+export { delay, Sleeper } from "./time/sleeper.ts";
 export { StopSignal } from "./time/stop-signal.ts";
 export { Ticker } from "./time/ticker.ts";
 export { decodeAbilities, encodeAbilities } from "./versions/codec.ts";
