@@ -36,6 +36,8 @@ test.each([
   ["packages/server/src/x.ts", "../../node/test/x.ts"],
   ["packages/store/test/x.ts", "../../runtime/src/x.ts"],
   ["packages/store/test/x.ts", "../../typed/test/x.ts"],
+  ["packages/runtime/test/x.ts", "../../forming/test/x.ts"],
+  ["packages/store/src/x.ts", "@quorate/forming"],
   ["packages/dashboard/src/x.ts", "../../server/test/x.ts"],
   ["packages/sim/test/x.ts", "../../node/test/x.ts"],
   ["packages/core/src/x.ts", "node:fs"],
@@ -47,6 +49,7 @@ test.each([
 });
 
 test.each([
+  ["packages/store/test/x.ts", "../../forming/test/x.ts"],
   ["packages/wire/src/x.ts", "@quorate/core"],
   ["packages/sim/src/x.ts", "@quorate/runtime/testing"],
   ["packages/node/src/x.ts", "node:fs"],
