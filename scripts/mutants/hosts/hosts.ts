@@ -2,12 +2,12 @@ import type { Mutant, Patch } from "../mutant.ts";
 
 const scenarios = {
   level: "unit",
-  tests: ["packages/sim/src/whole/groups/scenarios.test.ts"],
+  tests: ["packages/sim/src/whole/hosts/scenarios.test.ts"],
 } as const;
 
 const overlaps = {
   level: "unit",
-  tests: ["packages/sim/src/whole/groups/overlaps.long.test.ts"],
+  tests: ["packages/sim/src/whole/hosts/overlaps.long.test.ts"],
 } as const;
 
 function patch(name: string, find: string, replace: string): Patch {

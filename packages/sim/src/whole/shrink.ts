@@ -1,7 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { minimize } from "../engine/minimize.ts";
 import type { Decision } from "./decisions/decision.ts";
-import type { Link } from "./ports/network-host.ts";
+import type { Link } from "./ports/network-deps.ts";
 import { type Microseconds, usPerMs } from "./ports/timeline.ts";
 import { nameWholeFailure } from "./failure.ts";
 import { calmWholePlan, isSpare, type WholePlan } from "./plan/plan.ts";

@@ -4,7 +4,7 @@ import type { MemoryDisk } from "@quorate/wal/testing";
 import { incarnationBytes } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
 import { isQuorum } from "../checkers/group-shadow.ts";
-import type { Host } from "../hosts/host.ts";
+import type { Host } from "../computers/host.ts";
 import type { Committed } from "../checkers/one-log.ts";
 import { sameValue } from "../apps/same-value.ts";
 import type { WholePlan } from "../plan/plan.ts";

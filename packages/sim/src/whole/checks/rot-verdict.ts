@@ -3,7 +3,7 @@ import { findDamage, openWal } from "@quorate/wal";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { incarnationBytes } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
-import type { Host } from "../hosts/host.ts";
+import type { Host } from "../computers/host.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { WholeWorld } from "../world/world.ts";
 

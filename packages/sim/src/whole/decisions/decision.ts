@@ -1,5 +1,5 @@
 import { assert, isSafe, type NodeId, shown } from "@quorate/core";
-import type { FrameFate, Link } from "../ports/network-host.ts";
+import type { FrameFate, Link } from "../ports/network-deps.ts";
 import { type Rot, rotParts } from "../ports/rot.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import { wishIn } from "../plan/wish-text.ts";

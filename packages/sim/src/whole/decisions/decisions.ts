@@ -1,4 +1,4 @@
-import { type FrameFate, frameNameOf, type Link } from "../ports/network-host.ts";
+import { type FrameFate, frameNameOf, type Link } from "../ports/network-deps.ts";
 import type { Decision, WorldEvent } from "./decision.ts";
 import type { Microseconds } from "../ports/timeline.ts";
 

@@ -1,6 +1,6 @@
 import type { Draw } from "../../engine/draw.ts";
 import type { FaultRates } from "../plan/plan.ts";
-import type { FrameFate } from "../ports/network-host.ts";
+import type { FrameFate } from "../ports/network-deps.ts";
 import { usPerMs } from "../ports/timeline.ts";
 
 /** Draws what happens to a frame; undefined if it travels normally. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { Draw } from "../../engine/draw.ts";
-import type { Link } from "../ports/network-host.ts";
+import type { Link } from "../ports/network-deps.ts";
 import type { FaultName } from "../plan/plan.ts";
 
 /** The links that a partition cuts. */

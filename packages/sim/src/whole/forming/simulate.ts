@@ -1,4 +1,4 @@
-import { type EpisodeRun, runExplained, type Writer } from "../deploys/explained.ts";
+import { type EpisodeRun, runExplained, type Writer } from "../platform/explained.ts";
 import type { FormingCoverageKind } from "./context.ts";
 import { firstStart, formingEpisodes, outages } from "./episodes.ts";
 import { drawFormingPlan, type FormingPlan } from "./plan.ts";

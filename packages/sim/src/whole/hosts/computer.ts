@@ -1,201 +1,254 @@
-import { type NodeId, SeededRandom } from "@quorate/core";
-import type { DiskFault, MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
+import { decodeUtf8, encodeUtf8 } from "@quorate/wire";
+import { assert, type NodeId, RaftError } from "@quorate/core";
+import { type Host, openHost, partsOf, type ValueBytes } from "@quorate/host";
+import { Violation } from "../../checking/checker.ts";
+import { Deadline } from "../checkers/settlement.ts";
+import { isComplete } from "../checks/explanations.ts";
 import type { CrashKind } from "../decisions/decision.ts";
-import { scatter } from "../ports/scatter.ts";
-import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
-import { type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
-import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
-import type { Running } from "./process.ts";
-import { takeSprung, type Trap } from "./trap.ts";
-import type { ComputerWorld } from "./world.ts";
+import { Computer } from "../computers/computer.ts";
+import type { Running } from "../computers/process.ts";
+import { limitsOf } from "../plan/options.ts";
+import { addressOf } from "../plan/wish-text.ts";
+import type { FrameNetwork } from "../ports/frame-network.ts";
+import { usPerMs } from "../ports/timeline.ts";
+import { Directories, TimedDisks } from "./directories.ts";
+import { Machines } from "./machines.ts";
+import { Program, type ProgramWorld } from "./program.ts";
 
-/** What a new process runs on. */
-export interface Boot {
-  readonly life: Life;
-  readonly clock: SkewedClock;
-  readonly random: SeededRandom;
-  readonly diskHost: DiskDeps;
+/** What a computer with a host needs of its cluster. */
+export interface HostComputerWorld extends ProgramWorld {
+  readonly founders: readonly NodeId[];
+  readonly network: FrameNetwork;
+  /** Whether a fault explains that a copy on `host` has failed with `code`. */
+  mayFail(host: NodeId, code: string): boolean;
+  /** A process ended, and will not be heard from again. */
+  ended(host: NodeId): void;
 }
 
-/** What one crash leaves behind. */
-export interface Crash {
-  /** Whether a disk call that was in progress has its effect. */
-  readonly takesEffect: (call: DiskCall) => boolean;
-  /** Whether the unsynced data that these numbers name is kept. */
-  readonly survives: (...part: readonly number[]) => boolean;
-  /** What the next process finds on a disk. */
-  readonly leftOf: (memory: MemoryDisk) => MemoryDisk;
+/** What the processes of a computer have done. */
+export interface Work {
+  /** All that it has sent, and how much of that carried anything for a group other than the catalog's. */
+  frames: number;
+  bytes: number;
+  groupFrames: number;
+  groupBytes: number;
+  syncs: number;
+  appliedEntries: number;
 }
 
-/** What faults act on: a clock, a disk, and one process at a time, whatever that runs. */
-export abstract class Computer {
-  readonly id: NodeId;
-  readonly #world: ComputerWorld;
-  #runCount = 0;
-  #crashCount = 0;
-  /** A trap that springs once the current call has taken effect. */
-  #pending: Trap | undefined;
-  // Temporary conditions. Whatever set one also undoes it, unless it has been set again meanwhile.
-  diskFactor = 1;
-  diskStuckUntil: Microseconds = 0;
-  diskFullUntil: Microseconds = 0;
-  wasFull = false;
-  clockRatePerMille: number;
-  pausedUntil: Microseconds = 0;
-  readonly traps: Trap[] = [];
+const noWork: Work = {
+  frames: 0,
+  bytes: 0,
+  groupFrames: 0,
+  groupBytes: 0,
+  syncs: 0,
+  appliedEntries: 0,
+};
 
-  constructor(id: NodeId, world: ComputerWorld) {
-    this.id = id;
+interface HostProcess extends Running {
+  readonly disks: TimedDisks;
+  // These two are undefined until it has started.
+  host: Host | undefined;
+  program: Program | undefined;
+  isClosing: boolean;
+}
+
+/** The queries and answers of the simulated groups are small, and all JSON. */
+const values: ValueBytes = {
+  encode: (value) => encodeUtf8(JSON.stringify(value), Number.POSITIVE_INFINITY),
+  decode: (bytes): unknown => JSON.parse(decodeUtf8(bytes)),
+};
+
+/** A computer on which a host runs, with the program that uses it. */
+export class HostComputer extends Computer {
+  readonly directories: Directories;
+  readonly machines: Machines;
+  work: Work = { ...noWork };
+  /** Whether it stays down, whatever would start it. */
+  isHeldDown = false;
+  /** Whether it was removed from the cluster, or is lost for good. */
+  isGone = false;
+  readonly #world: HostComputerWorld;
+  #process: HostProcess | undefined;
+
+  constructor(id: NodeId, world: HostComputerWorld) {
+    super(id, world);
     this.#world = world;
-    this.clockRatePerMille = usualRateOf(world.plan, id);
+    this.directories = new Directories(world.plan.copiesOnWrite === 1);
+    this.machines = new Machines(id, world);
   }
 
-  abstract get process(): Running | undefined;
-  /** Starts a process, unless one is running. */
-  abstract start(): void;
-  /** Ends the process abruptly, and leaves on its disk what survives this kind of crash. */
-  abstract crash(how: CrashKind, survivePerMille: number): void;
-  /** Stops the process cleanly; calls `done` when nothing is left of it. */
-  abstract close(done: () => void): void;
-  /** Limits the free space on the disk to `roomBytes`, or removes the limit. */
-  abstract setFull(isFull: boolean, roomBytes?: number): void;
-  /** Gives a full disk this much more room, up to its real capacity. */
-  abstract grow(bytes: number): void;
-
-  /** How many processes have started. */
-  get runCount(): number {
-    return this.#runCount;
+  get process(): Running | undefined {
+    return this.#process;
   }
 
-  /** Whether any process has ever run. */
-  get hasRun(): boolean {
-    return this.#runCount > 0;
+  /** The host, once it has started. */
+  get host(): Host | undefined {
+    return this.#process?.host;
   }
 
-  /** Whether a process is running. It may still be starting. */
-  get isUp(): boolean {
-    return this.process !== undefined;
+  get program(): Program | undefined {
+    return this.#process?.program;
   }
 
-  get life(): Life | undefined {
-    return this.process?.life;
+  get isClosing(): boolean {
+    return this.#process?.isClosing === true;
   }
 
-  /** The clock of the current process. */
-  get clock(): SkewedClock | undefined {
-    return this.process?.clock;
+  /** Whether the disk has reported an error to this process. The remedy is to restart it. */
+  get hasDiskFailed(): boolean {
+    return this.#process?.diskFailed === true;
   }
 
-  get isPaused(): boolean {
-    return this.process?.life.isPaused ?? false;
-  }
-
-  pause(): void {
-    if (this.life !== undefined) this.life.isPaused = true;
-  }
-
-  /** Stops the machine and its clock, except for the time of day. */
-  suspend(): void {
-    this.pause();
-    this.process?.clock.suspend();
-  }
-
-  resume(): void {
-    const { life, clock } = this.process ?? {};
-    if (life?.isPaused !== true) return;
-    clock?.resume();
-    this.#world.timeline.resume(life);
-  }
-
-  /** Sets the rate of the clock; by default, its usual rate. */
-  setClockRate(perMille: number = usualRateOf(this.#world.plan, this.id)): void {
-    this.clockRatePerMille = perMille;
-    this.process?.clock.setRate(perMille);
-  }
-
-  setWall(by: Microseconds): void {
-    this.process?.clock.setWall(by);
-  }
-
-  jumpClock(by: Microseconds): void {
-    this.process?.clock.jump(by);
-  }
-
-  /** Ends all temporary conditions, except for a pause and a full disk. */
-  calm(): void {
-    this.traps.length = 0;
-    this.diskFactor = 1;
-    this.diskStuckUntil = 0;
-    if (this.clockRatePerMille !== trueRatePerMille) this.setClockRate(trueRatePerMille);
-  }
-
-  /** Makes what the next process runs on. */
-  boot(): Boot {
-    const { plan, timeline } = this.#world;
-    const run = ++this.#runCount;
-    const life: Life = { node: this.id, isAlive: true, isPaused: false };
-    return {
-      life,
-      clock: new SkewedClock(timeline, life, plan.deferUs, this.clockRatePerMille),
-      random: new SeededRandom(plan.seed, 1000 * this.id + run),
-      diskHost: {
-        latency: (call, number) => this.#latency(call, run, number),
-        before: (call, name) => this.#beforeCall(call, name),
-        after: (call) => this.#afterCall(call),
-      },
-    };
-  }
-
-  /** Decides what a crash leaves behind. */
-  crashed(how: CrashKind, survivePerMille: number): Crash {
-    const { plan, coverage, timeline } = this.#world;
-    const keys = [plan.seed, this.id, ++this.#crashCount];
-    this.traps.length = 0;
-    const survives = (...part: readonly number[]): boolean =>
-      scatter(1000, ...keys, ...part) < survivePerMille;
-    const isLeft = (part: UnsyncedPart): boolean => {
-      const sector = part.kind === "sector" ? part.sector : part.kind === "size" ? -1 : -2;
-      return survives(sector, part.name.codePointAt(part.name.length - 5) ?? 0);
-    };
-    let place = 0;
-    return {
-      takesEffect: (call) => {
-        if (call !== "read") coverage.count("crash-with-disk-call-under-way");
-        return scatter(2, ...keys, timeline.now, ++place) === 1;
-      },
-      survives,
-      leftOf: (memory) => (how === "kill" ? memory.afterKill() : memory.afterPowerLoss(isLeft)),
-    };
-  }
-
-  #latency(call: DiskCall, run: number, number: number): Microseconds {
-    const { plan, timeline } = this.#world;
-    const most = isSlowCall(call) ? plan.diskUsMax : Math.ceil(plan.diskUsMax / 20);
-    const usual = 1 + scatter(most, plan.seed, 77, this.id, run, number);
-    return Math.max(usual * this.diskFactor, this.diskStuckUntil - timeline.now);
-  }
-
-  #beforeCall(call: DiskCall, name: string): DiskFault | undefined {
-    this.#world.diskCalled(this.id, call, name);
-    const trap = takeSprung(this.traps, call);
-    if (trap === undefined) return undefined;
-    if (trap.trap === "fail") {
-      if (this.process !== undefined) this.process.diskFailed = true;
-      return "fail";
+  /** Makes a call in the process that runs, and requires it to end within `timeoutMs`. */
+  async timed<T>(timeoutMs: number, call: () => Promise<T>): Promise<T> {
+    assert(this.#process !== undefined, "a call is made in a process");
+    const { life, clock } = this.#process;
+    const deadline = new Deadline(clock, timeoutMs);
+    try {
+      return await call();
+    } finally {
+      const defect = life.isAlive && !life.isPaused ? deadline.defect : undefined;
+      if (defect !== undefined) this.#world.broken(defect);
     }
-    if (trap.trap.endsWith("before")) this.#spring(trap);
-    else this.#pending = trap;
-    return undefined;
   }
 
-  #afterCall(_: DiskCall): void {
-    const trap = this.#pending;
-    this.#pending = undefined;
-    if (trap !== undefined) this.#spring(trap);
+  forgetWork(): void {
+    this.work = { ...noWork };
   }
 
-  #spring({ trap, downMs }: Trap): void {
-    this.crash(trap.startsWith("kill") ? "kill" : "power", 500);
-    this.#world.timeline.add(downMs * usPerMs, "world", () => this.start());
+  restart(): void {
+    this.close(() => this.start());
+  }
+
+  start(): void {
+    if (this.isUp || this.isHeldDown || this.isGone) return;
+    const world = this.#world;
+    const { plan, timeline, founders } = world;
+    const boot = this.boot();
+    const { life, clock, random } = boot;
+    const disks = new TimedDisks(this.directories, timeline, boot, (error) => world.broken(error));
+    const waiting = { host: undefined, program: undefined, isClosing: false };
+    const process: HostProcess = { life, clock, disks, diskFailed: false, ...waiting };
+    this.#process = process;
+    world.tell(() => `host ${this.id} starts`);
+    const join = !founders.includes(this.id);
+    openHost({
+      id: this.id,
+      clusterId: "simulated",
+      join,
+      voters: join ? [] : founders,
+      addresses: new Map(join ? [] : founders.map((id) => [id, addressOf(id)])),
+      address: addressOf(this.id),
+      tickMs: plan.tickMs,
+      limits: { ...limitsOf(plan), flightRecorderBytes: 0 },
+      groups: world.clusterPlan.knowsAllNames
+        ? (name) => ({ stateMachine: world.machinesOf(name, life) })
+        : undefined,
+      onError: (error) => life.isAlive && this.#onError(process, error),
+      network: world.network.network(life),
+      disks,
+      clock,
+      random,
+      values,
+    }).then(
+      (host) => life.isAlive && this.#opened(process, host),
+      (error: unknown) => life.isAlive && this.#failedToOpen(process, error),
+    );
+  }
+
+  crash(how: CrashKind, survivePerMille: number): void {
+    const process = this.#process;
+    if (process === undefined) return;
+    const { plan } = this.#world;
+    this.#end(process, how === "kill" ? plan.connectMs : plan.deadConnectionMs);
+    const crash = this.crashed(how, survivePerMille);
+    process.disks.finish(crash.takesEffect);
+    this.directories.end(crash.leftOf);
+    this.machines.crash(how, crash);
+  }
+
+  close(done: () => void): void {
+    const process = this.#process;
+    if (process?.host === undefined || process.isClosing) return;
+    const { timeline, plan } = this.#world;
+    const closed = (): void => {
+      const { timerCount } = process.clock;
+      const { useCount } = process.disks;
+      if (timerCount + useCount > 0) {
+        this.#blame(`closed, and left ${timerCount} timers, and ${useCount} files or disk calls`);
+      }
+      this.#end(process, plan.connectMs);
+      this.directories.end((memory) => memory.afterKill());
+      done();
+    };
+    process.isClosing = true;
+    process.host.close().then(
+      () => {
+        const [busy] = process.life.isAlive ? this.machines.busyGroups : [];
+        if (busy !== undefined) {
+          this.#blame(`closed during a call of the state machine of group ${busy}`);
+        }
+        // The calls that closing has rejected need a moment to settle.
+        timeline.add(1, "call", closed, process.life);
+      },
+      (error: unknown) => this.#blame(`does not close: ${String(error)}`),
+    );
+  }
+
+  setFull(isFull: boolean, roomBytes = 0): void {
+    this.wasFull ||= isFull;
+    this.directories.setRoom(isFull ? roomBytes : Number.POSITIVE_INFINITY);
+  }
+
+  grow(bytes: number): void {
+    this.directories.grow(bytes);
+  }
+
+  #opened(process: HostProcess, host: Host): void {
+    const { life, clock } = process;
+    process.host = host;
+    process.program = new Program(this.#world, host, { life, clock: clock.beside });
+    partsOf(host).catalog.replica.subscribe((event) => {
+      if (!life.isAlive || (event.kind !== "failed" && event.kind !== "removed")) return;
+      this.isGone ||= event.kind === "removed";
+      this.#world.count(this.isGone ? "host-stopped-when-removed" : "host-failed");
+      this.restart();
+    });
+  }
+
+  #failedToOpen(process: HostProcess, error: unknown): void {
+    const { timeline, plan } = this.#world;
+    if (!this.#isOfDisk(process, error)) this.#blame(`does not start: ${String(error)}`);
+    this.crash("kill", 0);
+    timeline.add(plan.tickMs * usPerMs, "world", () => this.start());
+  }
+
+  /** A host may report what it waits for, and what faults have done to it, but nothing else. */
+  #onError(process: HostProcess, error: Error): void {
+    this.#world.tell(() => `host ${this.id} reports ${error.message}`);
+    const code = error instanceof RaftError ? error.code : "";
+    const isPossible =
+      ["unavailable", "catch_up_failed", "removed"].includes(code) ||
+      this.#isOfDisk(process, error) ||
+      this.#world.mayFail(this.id, code);
+    if (!isPossible || !isComplete(error.message)) this.#blame(`reports ${String(error)}`);
+  }
+
+  #isOfDisk({ diskFailed }: HostProcess, error: unknown): boolean {
+    const code = error instanceof RaftError ? error.code : "";
+    return (code === "storage_failed" && diskFailed) || (code === "disk_full" && this.wasFull);
+  }
+
+  #end({ life }: HostProcess, noticeMs: number): void {
+    life.isAlive = false;
+    this.#process = undefined;
+    this.#world.tell(() => `host ${this.id} ends`);
+    this.#world.network.end(this.id, noticeMs * usPerMs);
+    this.#world.ended(this.id);
+  }
+
+  #blame(what: string): void {
+    this.#world.broken(new Violation("contract", `host ${this.id} ${what}`));
   }
 }

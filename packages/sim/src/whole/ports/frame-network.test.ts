@@ -4,7 +4,7 @@ import { encodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { Trace } from "../../engine/trace.ts";
 import { FrameNetwork } from "./frame-network.ts";
-import type { FrameFate, Link, NetworkDeps } from "./network-host.ts";
+import type { FrameFate, Link, NetworkDeps } from "./network-deps.ts";
 import { type Life, Timeline } from "./timeline.ts";
 
 /** Three nodes, with everything that they were told, and the fates of the frames that they send. */

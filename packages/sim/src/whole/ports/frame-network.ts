@@ -2,7 +2,7 @@ import { assert, type NodeId } from "@quorate/core";
 import { type Introduction, type Network, PeerBook } from "@quorate/runtime";
 import { decodeFrame, type Frame } from "@quorate/wire";
 import { MtuBlackHoles } from "./mtu-black-holes.ts";
-import type { Link, NetworkDeps } from "./network-host.ts";
+import type { Link, NetworkDeps } from "./network-deps.ts";
 import { type Connection, type Port, Route } from "./route.ts";
 import { SlowNames } from "./slow-names.ts";
 import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline.ts";

@@ -4,7 +4,7 @@ import { SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";
 import { Trace } from "../../engine/trace.ts";
 import { FrameNetwork } from "./frame-network.ts";
-import type { NetworkDeps } from "./network-host.ts";
+import type { NetworkDeps } from "./network-deps.ts";
 import { SkewedClock } from "./skewed-clock.ts";
 import { TimedDisk } from "./timed-disk.ts";
 import { type Life, Timeline } from "./timeline.ts";

@@ -4,7 +4,7 @@ import { type KvAnswer, type KvQuery, StoreMember, type StorePlatform } from "@q
 import { digestOf } from "../checkers/one-log.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
-import type { Program } from "../hosts/process.ts";
+import type { Program } from "../computers/process.ts";
 import { isHeld } from "../plan/store-plan.ts";
 import { scatter } from "../ports/scatter.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";

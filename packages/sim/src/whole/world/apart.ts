@@ -1,5 +1,5 @@
 import { type App, callOf } from "../apps/app.ts";
-import type { Host } from "../hosts/host.ts";
+import type { Host } from "../computers/host.ts";
 import { probeNumberOf } from "./probe-call.ts";
 import { electionMsOf, type WholePlan } from "../plan/plan.ts";
 

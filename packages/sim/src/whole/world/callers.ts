@@ -3,7 +3,7 @@ import type { AbortSignalLike, Answered, Applied, CallOptions, Replica } from "@
 import { Violation } from "../../checking/checker.ts";
 import { type App, callOf } from "../apps/app.ts";
 import type { AppCall, CallEnding, CallRecord } from "../apps/call.ts";
-import type { Computer } from "../hosts/computer.ts";
+import type { Computer } from "../computers/computer.ts";
 import { AppDefect } from "../checkers/one-log.ts";
 import { Deadline, refusalDefect } from "../checkers/settlement.ts";
 import { type Life, type Timeline, usPerMs } from "../ports/timeline.ts";

@@ -2,7 +2,7 @@ import { type NodeId, RaftError } from "@quorate/core";
 import type { ReplicaEvent } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import type { CallRecord } from "../apps/call.ts";
-import type { Host } from "../hosts/host.ts";
+import type { Host } from "../computers/host.ts";
 import type { GroupShadow } from "../checkers/group-shadow.ts";
 import type { DiskCall } from "../ports/timed-disk.ts";
 import { AppDefect, type OneLog } from "../checkers/one-log.ts";

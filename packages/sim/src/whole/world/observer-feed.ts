@@ -4,7 +4,7 @@ import { decodeBatch, type Frame } from "@quorate/wire";
 import { formatDecision, type WorldEvent } from "../decisions/decision.ts";
 import type { WholePlan } from "../plan/plan.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
-import { frameNameOf, type Link } from "../ports/network-host.ts";
+import { frameNameOf, type Link } from "../ports/network-deps.ts";
 import { type Microseconds, type Timeline, usPerMs } from "../ports/timeline.ts";
 
 /** Something that can be seen of a whole-level run. */

@@ -4,7 +4,7 @@ import { Violation } from "../../checking/checker.ts";
 import type { Operation } from "../decisions/operation.ts";
 import type { FrameChecker } from "../checkers/frame-checker.ts";
 import type { GroupShadow } from "../checkers/group-shadow.ts";
-import type { Host } from "../hosts/host.ts";
+import type { Host } from "../computers/host.ts";
 import { refusalDefect } from "../checkers/settlement.ts";
 import type { Life, Timeline } from "../ports/timeline.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";

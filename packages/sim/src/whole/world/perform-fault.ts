@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { WorldEvent } from "../decisions/decision.ts";
-import type { Computer } from "../hosts/computer.ts";
+import type { Computer } from "../computers/computer.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import { type Timeline, usPerMs } from "../ports/timeline.ts";
 

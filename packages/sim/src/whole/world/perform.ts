@@ -4,7 +4,7 @@ import type { WholeCoverage } from "../plan/coverage.ts";
 import { type ApartWorld, beginAlone } from "./apart.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
 import { type GroupShadow, isQuorum } from "../checkers/group-shadow.ts";
-import type { Host } from "../hosts/host.ts";
+import type { Host } from "../computers/host.ts";
 import type { Rot } from "../ports/rot.ts";
 import type { Callers } from "./callers.ts";
 import type { Operators } from "./operators.ts";

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { WorldEvent } from "../decisions/decision.ts";
-import type { Program } from "../hosts/process.ts";
+import type { Program } from "../computers/process.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { Life } from "../ports/timeline.ts";
 

@@ -71,8 +71,8 @@ export class Host<Query, Answer> extends Computer {
     if (this.rotCase !== undefined) this.rotCase.isRefused = false;
     const { plan, timeline, network, coverage } = this.#world;
     const { id } = this;
-    const { life, clock, random, diskHost } = this.boot();
-    const disk = new TimedDisk(this.#memory, timeline, life, diskHost);
+    const { life, clock, random, diskDeps } = this.boot();
+    const disk = new TimedDisk(this.#memory, timeline, life, diskDeps);
     const process: Process<Query, Answer> = {
       life,
       clock,

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
-import type { Computer } from "../hosts/computer.ts";
-import type { ComputerWorld } from "../hosts/world.ts";
+import type { Computer } from "../computers/computer.ts";
+import type { ComputerWorld } from "../computers/world.ts";
 import type { WholeCoverageKind } from "../plan/coverage.ts";
 import { faultNames } from "../plan/plan.ts";
 import { type ClusterPlan, hostOperationNames, overlapNames, troubleNames } from "./plan.ts";

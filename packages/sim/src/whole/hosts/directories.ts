@@ -2,7 +2,7 @@ import type { Disks } from "@quorate/host";
 import type { Disk } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
-import type { Boot, Crash } from "../hosts/computer.ts";
+import type { Boot, Crash } from "../computers/computer.ts";
 import { TimedDisk } from "../ports/timed-disk.ts";
 import type { Timeline } from "../ports/timeline.ts";
 
@@ -70,14 +70,14 @@ export class TimedDisks implements Disks {
   constructor(
     directories: Directories,
     timeline: Timeline,
-    { life, diskHost }: Boot,
+    { life, diskDeps }: Boot,
     broken: (error: unknown) => void,
   ) {
     this.#directories = directories;
     this.#broken = broken;
     let callCount = 0;
-    const latency: typeof diskHost.latency = (call) => diskHost.latency(call, ++callCount);
-    this.#timed = (memory) => new TimedDisk(memory, timeline, life, { ...diskHost, latency });
+    const latency: typeof diskDeps.latency = (call) => diskDeps.latency(call, ++callCount);
+    this.#timed = (memory) => new TimedDisk(memory, timeline, life, { ...diskDeps, latency });
     this.#root = this.#timed(directories.root);
   }
 

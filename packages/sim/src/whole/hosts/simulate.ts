@@ -1,5 +1,5 @@
 import { Draw } from "../../engine/draw.ts";
-import { type EpisodeRun, runExplained, type Writer } from "../deploys/explained.ts";
+import { type EpisodeRun, runExplained, type Writer } from "../platform/explained.ts";
 import { Cluster } from "./cluster.ts";
 import type { HostsCoverageKind } from "./context.ts";
 import { checkFindings, checkLogs, demand, demandRecovery, demandService } from "./demands.ts";

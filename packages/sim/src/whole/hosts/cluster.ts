@@ -9,11 +9,11 @@ import {
 import type { Frame } from "@quorate/wire";
 import type { KvQuery } from "../apps/kv-app.ts";
 import { FrameChecker } from "../checkers/frame-checker.ts";
-import type { Writer } from "../deploys/explained.ts";
+import type { Writer } from "../platform/explained.ts";
 import { WholeCoverage } from "../plan/coverage.ts";
 import { electionMsOf, spareIdBase, type WholePlan } from "../plan/plan.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
-import type { FrameFate, Link } from "../ports/network-host.ts";
+import type { FrameFate, Link } from "../ports/network-deps.ts";
 import { scatter } from "../ports/scatter.ts";
 import { ScriptedWorld } from "../ports/scripted-world.ts";
 import { type DiskCall, diskCalls } from "../ports/timed-disk.ts";

@@ -1,0 +1,201 @@
+import { type NodeId, SeededRandom } from "@quorate/core";
+import type { DiskFault, MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
+import type { CrashKind } from "../decisions/decision.ts";
+import { scatter } from "../ports/scatter.ts";
+import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
+import { type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
+import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
+import type { Running } from "./process.ts";
+import { takeSprung, type Trap } from "./trap.ts";
+import type { ComputerWorld } from "./world.ts";
+
+/** What a new process runs on. */
+export interface Boot {
+  readonly life: Life;
+  readonly clock: SkewedClock;
+  readonly random: SeededRandom;
+  readonly diskDeps: DiskDeps;
+}
+
+/** What one crash leaves behind. */
+export interface Crash {
+  /** Whether a disk call that was in progress has its effect. */
+  readonly takesEffect: (call: DiskCall) => boolean;
+  /** Whether the unsynced data that these numbers name is kept. */
+  readonly survives: (...part: readonly number[]) => boolean;
+  /** What the next process finds on a disk. */
+  readonly leftOf: (memory: MemoryDisk) => MemoryDisk;
+}
+
+/** What faults act on: a clock, a disk, and one process at a time, whatever that runs. */
+export abstract class Computer {
+  readonly id: NodeId;
+  readonly #world: ComputerWorld;
+  #runCount = 0;
+  #crashCount = 0;
+  /** A trap that springs once the current call has taken effect. */
+  #pending: Trap | undefined;
+  // Temporary conditions. Whatever set one also undoes it, unless it has been set again meanwhile.
+  diskFactor = 1;
+  diskStuckUntil: Microseconds = 0;
+  diskFullUntil: Microseconds = 0;
+  wasFull = false;
+  clockRatePerMille: number;
+  pausedUntil: Microseconds = 0;
+  readonly traps: Trap[] = [];
+
+  constructor(id: NodeId, world: ComputerWorld) {
+    this.id = id;
+    this.#world = world;
+    this.clockRatePerMille = usualRateOf(world.plan, id);
+  }
+
+  abstract get process(): Running | undefined;
+  /** Starts a process, unless one is running. */
+  abstract start(): void;
+  /** Ends the process abruptly, and leaves on its disk what survives this kind of crash. */
+  abstract crash(how: CrashKind, survivePerMille: number): void;
+  /** Stops the process cleanly; calls `done` when nothing is left of it. */
+  abstract close(done: () => void): void;
+  /** Limits the free space on the disk to `roomBytes`, or removes the limit. */
+  abstract setFull(isFull: boolean, roomBytes?: number): void;
+  /** Gives a full disk this much more room, up to its real capacity. */
+  abstract grow(bytes: number): void;
+
+  /** How many processes have started. */
+  get runCount(): number {
+    return this.#runCount;
+  }
+
+  /** Whether any process has ever run. */
+  get hasRun(): boolean {
+    return this.#runCount > 0;
+  }
+
+  /** Whether a process is running. It may still be starting. */
+  get isUp(): boolean {
+    return this.process !== undefined;
+  }
+
+  get life(): Life | undefined {
+    return this.process?.life;
+  }
+
+  /** The clock of the current process. */
+  get clock(): SkewedClock | undefined {
+    return this.process?.clock;
+  }
+
+  get isPaused(): boolean {
+    return this.process?.life.isPaused ?? false;
+  }
+
+  pause(): void {
+    if (this.life !== undefined) this.life.isPaused = true;
+  }
+
+  /** Stops the machine and its clock, except for the time of day. */
+  suspend(): void {
+    this.pause();
+    this.process?.clock.suspend();
+  }
+
+  resume(): void {
+    const { life, clock } = this.process ?? {};
+    if (life?.isPaused !== true) return;
+    clock?.resume();
+    this.#world.timeline.resume(life);
+  }
+
+  /** Sets the rate of the clock; by default, its usual rate. */
+  setClockRate(perMille: number = usualRateOf(this.#world.plan, this.id)): void {
+    this.clockRatePerMille = perMille;
+    this.process?.clock.setRate(perMille);
+  }
+
+  setWall(by: Microseconds): void {
+    this.process?.clock.setWall(by);
+  }
+
+  jumpClock(by: Microseconds): void {
+    this.process?.clock.jump(by);
+  }
+
+  /** Ends all temporary conditions, except for a pause and a full disk. */
+  calm(): void {
+    this.traps.length = 0;
+    this.diskFactor = 1;
+    this.diskStuckUntil = 0;
+    if (this.clockRatePerMille !== trueRatePerMille) this.setClockRate(trueRatePerMille);
+  }
+
+  /** Makes what the next process runs on. */
+  boot(): Boot {
+    const { plan, timeline } = this.#world;
+    const run = ++this.#runCount;
+    const life: Life = { node: this.id, isAlive: true, isPaused: false };
+    return {
+      life,
+      clock: new SkewedClock(timeline, life, plan.deferUs, this.clockRatePerMille),
+      random: new SeededRandom(plan.seed, 1000 * this.id + run),
+      diskDeps: {
+        latency: (call, number) => this.#latency(call, run, number),
+        before: (call, name) => this.#beforeCall(call, name),
+        after: (call) => this.#afterCall(call),
+      },
+    };
+  }
+
+  /** Decides what a crash leaves behind. */
+  crashed(how: CrashKind, survivePerMille: number): Crash {
+    const { plan, coverage, timeline } = this.#world;
+    const keys = [plan.seed, this.id, ++this.#crashCount];
+    this.traps.length = 0;
+    const survives = (...part: readonly number[]): boolean =>
+      scatter(1000, ...keys, ...part) < survivePerMille;
+    const isLeft = (part: UnsyncedPart): boolean => {
+      const sector = part.kind === "sector" ? part.sector : part.kind === "size" ? -1 : -2;
+      return survives(sector, part.name.codePointAt(part.name.length - 5) ?? 0);
+    };
+    let place = 0;
+    return {
+      takesEffect: (call) => {
+        if (call !== "read") coverage.count("crash-with-disk-call-under-way");
+        return scatter(2, ...keys, timeline.now, ++place) === 1;
+      },
+      survives,
+      leftOf: (memory) => (how === "kill" ? memory.afterKill() : memory.afterPowerLoss(isLeft)),
+    };
+  }
+
+  #latency(call: DiskCall, run: number, number: number): Microseconds {
+    const { plan, timeline } = this.#world;
+    const most = isSlowCall(call) ? plan.diskUsMax : Math.ceil(plan.diskUsMax / 20);
+    const usual = 1 + scatter(most, plan.seed, 77, this.id, run, number);
+    return Math.max(usual * this.diskFactor, this.diskStuckUntil - timeline.now);
+  }
+
+  #beforeCall(call: DiskCall, name: string): DiskFault | undefined {
+    this.#world.diskCalled(this.id, call, name);
+    const trap = takeSprung(this.traps, call);
+    if (trap === undefined) return undefined;
+    if (trap.trap === "fail") {
+      if (this.process !== undefined) this.process.diskFailed = true;
+      return "fail";
+    }
+    if (trap.trap.endsWith("before")) this.#spring(trap);
+    else this.#pending = trap;
+    return undefined;
+  }
+
+  #afterCall(_: DiskCall): void {
+    const trap = this.#pending;
+    this.#pending = undefined;
+    if (trap !== undefined) this.#spring(trap);
+  }
+
+  #spring({ trap, downMs }: Trap): void {
+    this.crash(trap.startsWith("kill") ? "kill" : "power", 500);
+    this.#world.timeline.add(downMs * usPerMs, "world", () => this.start());
+  }
+}
