@@ -1,6 +1,6 @@
-import { oversightOn } from "@quorate/coordinate";
+import { Connection, oversightOn } from "@quorate/coordinate";
 import { storePlatform } from "@quorate/node";
-import { Connection, type KeyRange, type RawStore } from "@quorate/store";
+import type { KeyRange, RawStore } from "@quorate/store";
 import { type Target, textTarget } from "./target.ts";
 
 const lease = "00000000000000a1";

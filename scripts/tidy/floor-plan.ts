@@ -43,10 +43,8 @@ export const floorPlan: FloorPlan = {
     "group/",
     "leases/",
     "member/",
-    "front/",
-    "mirror/",
   ],
-  coordinate: ["locks/", "jobs/", "facade/"],
+  coordinate: ["front/", "mirror/", "locks/", "jobs/", "facade/"],
   sim: [
     "engine/",
     "checking/",

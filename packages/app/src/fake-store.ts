@@ -1,6 +1,5 @@
-import type { Store } from "@quorate/coordinate";
+import { disposable, invalid, type Store, type Untyped } from "@quorate/coordinate";
 import { shown } from "@quorate/core";
-import { disposable, invalid, type Untyped } from "@quorate/store";
 
 /**
  * The type of a method without its type parameters, so that a fake may return values of a single

@@ -84,10 +84,10 @@ export type {
 } from "@quorate/coordinate";
 
 // The store, and how to open it.
-export type { Store } from "@quorate/coordinate";
+export type { Store, ValueCodec } from "@quorate/coordinate";
 export type { InstanceStoreOptions, MemberStore, OpenStoreOptions } from "./open-store.ts";
 export type { ConnectStoreOptions } from "@quorate/client";
-export type { HistoryLimits, RawStore, StoreStatus, ValueCodec } from "@quorate/store";
+export type { HistoryLimits, RawStore, StoreStatus } from "@quorate/store";
 
 // Groups that form themselves.
 export type { DiscoverOptions, InstanceStartOptions } from "@quorate/node";
@@ -97,17 +97,15 @@ export type { FormingEvent, FormingStatus } from "@quorate/runtime";
 export type {
   KeySelection,
   Lease,
-  LeaseId,
   LeaseOptions,
   Listing,
   Mirror,
   RateLimit,
-  Revision,
   StepResult,
   StoreChange,
   StoreCondition,
-  StoreDeleteOptions,
   StoreDeleted,
+  StoreDeleteOptions,
   StoreEntry,
   StoreGetOptions,
   StoreKey,
@@ -121,7 +119,8 @@ export type {
   TransactionResult,
   UpToDate,
   Watch,
-} from "@quorate/store";
+} from "@quorate/coordinate";
+export type { LeaseId, Revision } from "@quorate/store";
 
 // Locks, leaders and presence.
 export type {

@@ -2,6 +2,38 @@
 export type { Store } from "./facade/store.ts";
 export { type Oversight, oversightOn } from "./facade/oversight.ts";
 export { storeOn } from "./facade/view.ts";
+export { checkFields, invalid } from "./front/checks.ts";
+export { isStructured, type ValueCodec } from "./front/codec.ts";
+export { Connection, type StoreWriteOptions } from "./front/connection.ts";
+export type { RateLimit } from "./front/counters.ts";
+export type { StoreEntry, Untyped } from "./front/entries.ts";
+export type { KeySelection, StoreKey } from "./front/keys.ts";
+export type { Lease, LeaseOptions } from "./front/lease.ts";
+export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing.ts";
+export {
+  disposable,
+  type Disposes,
+  type Flow,
+  type JobPlatform,
+  type PlatformSignal,
+  type Processes,
+  type SlotAfter,
+  type StorePlatform,
+} from "./front/platform.ts";
+export type {
+  StepResult,
+  StoreCondition,
+  StoreStep,
+  StoreTransaction,
+  TransactionResult,
+} from "./front/transaction.ts";
+export type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "./front/watch.ts";
+export type {
+  StoreDeleted,
+  StoreDeleteOptions,
+  StorePut,
+  StorePutOptions,
+} from "./front/writes.ts";
 export type {
   Job,
   JobAttempt,
@@ -39,3 +71,4 @@ export { type CronField, cronFields, partsOf, runsOnEither } from "./jobs/expres
 export { zoneRemedy } from "./jobs/zones.ts";
 export { holdersText } from "./locks/places.ts";
 export { warnOfUnscheduledJobs } from "./jobs/unscheduled.ts";
+export type { Mirror } from "./mirror/mirror.ts";

@@ -1,5 +1,5 @@
-import { Connection } from "@quorate/store";
 import { expect, test } from "vitest";
+import { Connection } from "../src/front/connection.ts";
 import { warnOfUnscheduledJobs } from "../src/jobs/unscheduled.ts";
 import { type JobWorld, world } from "./job-world.ts";
 

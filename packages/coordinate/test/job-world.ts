@@ -1,10 +1,11 @@
 import { RaftError } from "@quorate/core";
 import type { Clock, Timer } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
-import type { Activity, RawStore, RawWatch, StorePlatform } from "@quorate/store";
+import type { Activity, RawStore, RawWatch } from "@quorate/store";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
 import { storeOn } from "../src/facade/view.ts";
+import type { StorePlatform } from "../src/front/platform.ts";
 import type { Job, JobOptions, JobRun, JobWork } from "../src/jobs/job.ts";
 
 /** In milliseconds. */

@@ -26,81 +26,13 @@ export {
 } from "./format/released.ts";
 export { decodeStoreResult, refusalOfPlain } from "./format/result.ts";
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
-export {
-  callFields,
-  checkFields,
-  checkInteger,
-  type Fields,
-  invalid,
-  readFields,
-  writeFields,
-} from "./front/checks.ts";
-export {
-  codecOf,
-  isStructured,
-  onlyJsonCodec,
-  type ValueCodec,
-  type ValueFormat,
-} from "./front/codec.ts";
-export { jsonLossIn } from "./front/json-loss.ts";
-export { Connection, Steps, type StoreWriteOptions } from "./front/connection.ts";
-export {
-  Counters,
-  type IncrementOptions,
-  type RateLimit,
-  type RateLimitOptions,
-} from "./front/counters.ts";
-export { Entries, entryOf, type StoreEntry, type Untyped, withError } from "./front/entries.ts";
-export { keyOf, type KeySelection, rangeOf, type StoreKey } from "./front/keys.ts";
-export { holdLease, restoredError, type Lease, type LeaseOptions } from "./front/lease.ts";
-export {
-  type Listing,
-  PagedListing,
-  type StoreGetOptions,
-  type StoreListOptions,
-} from "./front/listing.ts";
-export {
-  type Aborter,
-  disposable,
-  type Disposes,
-  type Flow,
-  type JobPlatform,
-  type PlatformSignal,
-  type Processes,
-  type SlotAfter,
-  type StorePlatform,
-} from "./front/platform.ts";
-export {
-  type StepResult,
-  type StoreCondition,
-  type StoreStep,
-  type StoreTransaction,
-  transact,
-  type TransactionResult,
-} from "./front/transaction.ts";
-export { type StoreUpdateOptions, update } from "./front/update.ts";
-export {
-  beginWatch,
-  type StoreChange,
-  type StoreWatchOptions,
-  type UpToDate,
-  type Watch,
-} from "./front/watch.ts";
-export {
-  type StoreDeleted,
-  type StoreDeleteOptions,
-  type StorePut,
-  type StorePutOptions,
-  Writes,
-} from "./front/writes.ts";
 export { Activities, type Activity } from "./group/activities.ts";
+export { Waiters } from "./group/waiters.ts";
 export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
 export { StoreMember, skippedRenewalsOf, untilBumped } from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
-export type { Mirror } from "./mirror/mirror.ts";
-export { type MirrorOptions, openMirror } from "./mirror/open.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {
   type AccessChange,
@@ -115,11 +47,17 @@ export {
   root,
   type User,
 } from "./model/admin.ts";
-export { byteArrayOf, type Bytes, type ByteString, byteStringOf } from "./model/bytes.ts";
+export {
+  byteArrayOf,
+  type Bytes,
+  type ByteString,
+  byteStringOf,
+  compareBytes,
+} from "./model/bytes.ts";
 export { restoreOf } from "./admin/restore.ts";
 export { compactedError, hasChangesAfter } from "./state/view.ts";
 export { CompactedError } from "./model/compacted-error.ts";
-export type { Increment, Incremented } from "./model/counter.ts";
+export { counterIn, type Increment, type Incremented } from "./model/counter.ts";
 export {
   endOf,
   endOfKeys,
@@ -130,7 +68,7 @@ export {
   prefixRange,
   type Revision,
 } from "./model/keys.ts";
-export { isLeaseId, newLeaseId } from "./model/lease-id.ts";
+export { isLeaseId, LeaseIds, newLeaseId } from "./model/lease-id.ts";
 export {
   type HistoryLimits,
   keyBytesMax,
@@ -138,16 +76,18 @@ export {
   operationTotalMax,
   storedValueBytesMax,
   storeFormat,
+  ttlMsMax,
 } from "./model/limits.ts";
-export type {
-  Comparison,
-  DeleteOperation,
-  Operation,
-  OperationResult,
-  PutOperation,
-  RangeRequest,
-  RangeResult,
-  TransactionOperation,
+export {
+  type Comparison,
+  type DeleteOperation,
+  mayChange,
+  type Operation,
+  type OperationResult,
+  type PutOperation,
+  type RangeRequest,
+  type RangeResult,
+  type TransactionOperation,
 } from "./model/operations.ts";
 export { isSeries, overlapping, series } from "./model/operations.ts";
 export type {

@@ -2,8 +2,8 @@ import type { Mutant } from "../mutant.ts";
 import { simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
-const series = "packages/store/src/front/update-series.ts";
-const update = "packages/store/src/front/update.ts";
+const series = "packages/coordinate/src/front/update-series.ts";
+const update = "packages/coordinate/src/front/update.ts";
 const tested = { level: "unit", tests: ["packages/coordinate/test/counters.test.ts"] } as const;
 const counting = { rows: ["K43"], property: "LIN" } as const;
 const sharing = { rows: ["K44"], property: "LIN" } as const;

@@ -182,7 +182,7 @@ export const deployMutants: readonly Mutant[] = [
     ...deployed,
     patches: [
       {
-        file: "packages/store/src/front/lease.ts",
+        file: "packages/coordinate/src/front/lease.ts",
         find: "Math.ceil(this.ttlMs * certainShare), answerMsMax",
         replace: "Math.ceil(this.ttlMs * renewalShare), answerMsMax",
       },

@@ -2,7 +2,7 @@ import type { Mutant } from "../mutant.ts";
 import { guarded, simulated } from "./catchers.ts";
 
 const calls = "packages/store/src/member/calls.ts";
-const tracker = "packages/store/src/mirror/tracker.ts";
+const tracker = "packages/coordinate/src/mirror/tracker.ts";
 const home = "packages/store/src/member/context.ts";
 const watcher = "packages/store/src/watches/watcher.ts";
 

@@ -1,7 +1,6 @@
-import type { Store } from "@quorate/coordinate";
+import { disposable, type Disposes, invalid, type Store } from "@quorate/coordinate";
 import { RaftError, shownForNumber } from "@quorate/core";
 import type { Warn } from "@quorate/node";
-import { disposable, type Disposes, invalid } from "@quorate/store";
 import { shared } from "../shared.ts";
 import { forgetJobs, standIn } from "./as-default.ts";
 import { Callers } from "./callers.ts";

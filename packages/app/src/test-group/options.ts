@@ -1,7 +1,7 @@
-import type { JobTrouble } from "@quorate/coordinate";
+import { checkFields, invalid, type JobTrouble } from "@quorate/coordinate";
 import { messageOf, RaftError, shown, shownForNumber } from "@quorate/core";
 import { type Warn, warnThrough } from "@quorate/node";
-import { checkFields, checkWhole, invalid } from "@quorate/store";
+import { checkWhole } from "@quorate/store";
 
 /** Options of `testGroup`. */
 export interface TestGroupOptions {

@@ -1,14 +1,8 @@
-import type { Store } from "@quorate/coordinate";
+import type { Processes, Store } from "@quorate/coordinate";
 import { assert, type NodeId, SeededRandom } from "@quorate/core";
 import { jobPlatform, storeWith, type Warn } from "@quorate/node";
 import { type Network, openReplica, type Receiver, type Replica } from "@quorate/runtime";
-import {
-  Activities,
-  type KvAnswer,
-  type KvQuery,
-  type Processes,
-  StoreMember,
-} from "@quorate/store";
+import { Activities, type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import type { ProcessClock } from "./clock.ts";
 

@@ -1,5 +1,5 @@
-import type { Store } from "@quorate/coordinate";
-import type { RawStore, Watch } from "@quorate/store";
+import type { Store, Watch } from "@quorate/coordinate";
+import type { RawStore } from "@quorate/store";
 import { expect } from "vitest";
 
 /** A public call of a store. */

@@ -1,5 +1,6 @@
 import type { CallOptions } from "@quorate/runtime";
-import { callFields, checkFields, type Connection } from "@quorate/store";
+import { callFields, checkFields } from "../front/checks.ts";
+import type { Connection } from "../front/connection.ts";
 import { JobControls } from "../jobs/controls.ts";
 import type { JobStatus } from "../jobs/job.ts";
 import { JobReader } from "../jobs/status.ts";

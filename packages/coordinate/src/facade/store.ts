@@ -1,38 +1,25 @@
 import type { ArgumentSchema, CallOptions } from "@quorate/runtime";
+import type { HistoryLimits, RawStore, Revision } from "@quorate/store";
+import type { ValueCodec } from "../front/codec.ts";
+import type { StoreWriteOptions } from "../front/connection.ts";
+import type { IncrementOptions, RateLimit, RateLimitOptions } from "../front/counters.ts";
+import type { StoreEntry, Untyped } from "../front/entries.ts";
+import type { KeySelection, StoreKey } from "../front/keys.ts";
+import type { Lease, LeaseOptions } from "../front/lease.ts";
+import type { Listing, StoreGetOptions, StoreListOptions } from "../front/listing.ts";
+import type { Disposes } from "../front/platform.ts";
+import type { StoreTransaction, TransactionResult } from "../front/transaction.ts";
+import type { StoreUpdateOptions } from "../front/update.ts";
+import type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "../front/watch.ts";
 import type {
-  Disposes,
-  HistoryLimits,
-  IncrementOptions,
-  KeySelection,
-  Lease,
-  LeaseOptions,
-  Listing,
-  Mirror,
-  RateLimit,
-  RateLimitOptions,
-  RawStore,
-  Revision,
-  StoreChange,
   StoreDeleted,
   StoreDeleteOptions,
-  StoreEntry,
-  StoreGetOptions,
-  StoreKey,
-  StoreListOptions,
   StorePut,
   StorePutOptions,
-  StoreTransaction,
-  StoreUpdateOptions,
-  StoreWatchOptions,
-  StoreWriteOptions,
-  TransactionResult,
-  Untyped,
-  UpToDate,
-  ValueCodec,
-  Watch,
-} from "@quorate/store";
+} from "../front/writes.ts";
 import type { Job, JobOptions, JobWork } from "../jobs/job.ts";
 import type { Coordination } from "../locks/coordination.ts";
+import type { Mirror } from "../mirror/mirror.ts";
 import type { Oversight } from "./oversight.ts";
 
 /**

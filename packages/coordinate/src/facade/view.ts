@@ -1,60 +1,42 @@
 import { asError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
+import type { HistoryLimits, RawStore, Revision } from "@quorate/store";
+import { checkFields, checkInteger, readFields, writeFields } from "../front/checks.ts";
+import { codecOf, type ValueFormat } from "../front/codec.ts";
+import { Connection, type StoreWriteOptions } from "../front/connection.ts";
 import {
-  beginWatch,
-  checkFields,
-  checkInteger,
-  codecOf,
-  Connection,
   Counters,
-  disposable,
-  Entries,
-  entryOf,
-  type HistoryLimits,
-  holdLease,
   type IncrementOptions,
-  keyOf,
-  type KeySelection,
-  type Lease,
-  type LeaseOptions,
-  type Listing,
-  type Mirror,
-  type MirrorOptions,
-  openMirror,
-  PagedListing,
-  rangeOf,
   type RateLimit,
   type RateLimitOptions,
-  type RawStore,
-  readFields,
-  type Revision,
+} from "../front/counters.ts";
+import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
+import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
+import { holdLease, type Lease, type LeaseOptions } from "../front/lease.ts";
+import {
+  type Listing,
+  PagedListing,
+  type StoreGetOptions,
+  type StoreListOptions,
+} from "../front/listing.ts";
+import { disposable, type StorePlatform } from "../front/platform.ts";
+import { type StoreTransaction, transact, type TransactionResult } from "../front/transaction.ts";
+import { type StoreUpdateOptions, update } from "../front/update.ts";
+import { beginWatch, type StoreWatchOptions, type Watch } from "../front/watch.ts";
+import {
   type StoreDeleted,
   type StoreDeleteOptions,
-  type StoreEntry,
-  type StoreGetOptions,
-  type StoreKey,
-  type StoreListOptions,
-  type StorePlatform,
   type StorePut,
   type StorePutOptions,
-  type StoreTransaction,
-  type StoreUpdateOptions,
-  type StoreWatchOptions,
-  type StoreWriteOptions,
-  transact,
-  type TransactionResult,
-  type Untyped,
-  update,
-  type ValueFormat,
-  type Watch,
-  writeFields,
   Writes,
-} from "@quorate/store";
+} from "../front/writes.ts";
 import type { Job } from "../jobs/job.ts";
 import { scheduleJob } from "../jobs/scheduler.ts";
 import type { JobDefinition } from "../jobs/settings.ts";
 import type { Coordination } from "../locks/coordination.ts";
 import { coordinationOn } from "../locks/coordinator.ts";
+import type { Mirror } from "../mirror/mirror.ts";
+import { type MirrorOptions, openMirror } from "../mirror/open.ts";
 import { oversightOn } from "./oversight.ts";
 import type { Store } from "./store.ts";
 

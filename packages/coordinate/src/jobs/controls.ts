@@ -1,15 +1,8 @@
 import { assert, at, RaftError, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import {
-  callFields,
-  checkFields,
-  type Comparison,
-  type Connection,
-  invalid,
-  type Operation,
-  prefixRange,
-  Steps,
-} from "@quorate/store";
+import { type Comparison, type Operation, prefixRange } from "@quorate/store";
+import { callFields, checkFields, invalid } from "../front/checks.ts";
+import { type Connection, Steps } from "../front/connection.ts";
 import { jsonOf } from "../locks/json.ts";
 import { historyWith } from "./history.ts";
 import type { JobStatus } from "./job.ts";

@@ -1,5 +1,5 @@
 import { shown } from "@quorate/core";
-import { invalid } from "@quorate/store";
+import { invalid } from "../front/checks.ts";
 import type { JobOptions } from "./job.ts";
 
 /** A field of an expression. */

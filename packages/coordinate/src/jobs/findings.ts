@@ -1,6 +1,6 @@
 import { shortened, shown } from "@quorate/core";
 import { type Finding, type FindingCode, findingCodes } from "@quorate/runtime";
-import type { SlotAfter } from "@quorate/store";
+import type { SlotAfter } from "../front/platform.ts";
 import { timeText } from "../locks/time-text.ts";
 import { errorLengthMax } from "./history.ts";
 import type { JobAttempt, JobStatus } from "./job.ts";

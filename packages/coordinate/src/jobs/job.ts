@@ -1,5 +1,5 @@
 import type { Finding } from "@quorate/runtime";
-import type { Disposes, PlatformSignal } from "@quorate/store";
+import type { Disposes, PlatformSignal } from "../front/platform.ts";
 
 /** The argument that the work of a job receives for each attempt. */
 export interface JobRun {

@@ -1,13 +1,7 @@
 import { whenAborted } from "@quorate/runtime";
-import {
-  type Aborter,
-  type ByteString,
-  type Connection,
-  type PlatformSignal,
-  prefixRange,
-  type RawWatch,
-  type Revision,
-} from "@quorate/store";
+import { type ByteString, prefixRange, type RawWatch, type Revision } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
+import type { Aborter, PlatformSignal } from "../front/platform.ts";
 import { jobKeyOf, type JobRecords, recordsIn } from "./records.ts";
 import { pause, pauseMsAfter, repeat } from "./repeat.ts";
 

@@ -1,5 +1,6 @@
 import { hasCode } from "@quorate/core";
-import type { ByteString, Connection } from "@quorate/store";
+import type { ByteString } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
 import { Mirror } from "./mirror.ts";
 
 /** Hears what the mirrors learn: about `job`, or without one about all. */

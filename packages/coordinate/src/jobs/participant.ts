@@ -1,6 +1,8 @@
 import { RaftError } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
-import type { ByteString, Lease, Revision, StorePlatform } from "@quorate/store";
+import type { ByteString, Revision } from "@quorate/store";
+import type { Lease } from "../front/lease.ts";
+import type { StorePlatform } from "../front/platform.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Mirrors } from "./mirrors.ts";
 import { ending, firstState, idOf, isMissed, isSameSchedule, type Move } from "./moves.ts";

@@ -1,6 +1,6 @@
 import { type ErrorCode, RaftError } from "@quorate/core";
 import { type Clock, retrying, routinely, whenAborted } from "@quorate/runtime";
-import type { PlatformSignal } from "@quorate/store";
+import type { PlatformSignal } from "../front/platform.ts";
 
 /** What a healthy group answers for a moment, as when its leader changes. */
 const briefCodes: ReadonlySet<ErrorCode> = new Set([

@@ -1,5 +1,5 @@
 import { messageOf, RaftError, shown } from "@quorate/core";
-import type { StorePlatform } from "@quorate/store";
+import type { StorePlatform } from "../front/platform.ts";
 import type { JobSettings } from "./settings.ts";
 
 type Kind =

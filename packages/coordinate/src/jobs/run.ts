@@ -1,6 +1,8 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
-import { type Aborter, jsonLossIn, type Lease, type StorePlatform } from "@quorate/store";
+import { jsonLossIn } from "../front/json-loss.ts";
+import type { Lease } from "../front/lease.ts";
+import type { Aborter, StorePlatform } from "../front/platform.ts";
 import { type Claim, recordedLengthMax } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";

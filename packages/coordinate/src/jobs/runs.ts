@@ -1,4 +1,4 @@
-import type { StorePlatform } from "@quorate/store";
+import type { StorePlatform } from "../front/platform.ts";
 import { ending, idOf } from "./moves.ts";
 import type { Claim, JobState } from "./records.ts";
 import type { Trouble } from "./reports.ts";

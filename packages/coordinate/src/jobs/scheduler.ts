@@ -1,14 +1,9 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
 import { CallDeadline, type Routine, routinely, type Timer } from "@quorate/runtime";
-import {
-  type ByteString,
-  Connection,
-  disposable,
-  invalid,
-  type LeaseId,
-  type Operation,
-  type StorePlatform,
-} from "@quorate/store";
+import type { ByteString, LeaseId, Operation } from "@quorate/store";
+import { invalid } from "../front/checks.ts";
+import { Connection } from "../front/connection.ts";
+import { disposable, type StorePlatform } from "../front/platform.ts";
 import type { Job } from "./job.ts";
 import { Mirrors } from "./mirrors.ts";
 import { type Host, Participant } from "./participant.ts";

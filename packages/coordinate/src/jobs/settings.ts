@@ -1,12 +1,7 @@
 import { shown } from "@quorate/core";
-import {
-  checkChoice,
-  checkFields,
-  checkWhole,
-  invalid,
-  type JobPlatform,
-  type SlotAfter,
-} from "@quorate/store";
+import { checkChoice, checkWhole } from "@quorate/store";
+import { checkFields, invalid } from "../front/checks.ts";
+import type { JobPlatform, SlotAfter } from "../front/platform.ts";
 import { checkCronLength, daysWarning, stepWarning, withDays } from "./expression.ts";
 import type { JobOptions, JobWork } from "./job.ts";
 import { zoneWarning } from "./zones.ts";

@@ -1,4 +1,4 @@
-import type { SlotAfter } from "@quorate/store";
+import type { SlotAfter } from "../front/platform.ts";
 import { never, type Span } from "./records.ts";
 
 // A single mark for "done up to here" would let one wrong clock put a job to sleep until its time has come.

@@ -1,11 +1,7 @@
 import { whenAborted } from "@quorate/runtime";
-import {
-  type Aborter,
-  type Connection,
-  holdLease,
-  type Lease,
-  type PlatformSignal,
-} from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
+import { holdLease, type Lease } from "../front/lease.ts";
+import type { Aborter, PlatformSignal } from "../front/platform.ts";
 import { repeat } from "./repeat.ts";
 
 /** How long it is tried to end in order, in milliseconds. */

@@ -1,14 +1,13 @@
 import type { CallOptions } from "@quorate/runtime";
 import {
   type ByteString,
-  type Connection,
   type KeyValue,
   prefixRange,
   type Revision,
-  type SlotAfter,
-  type StorePlatform,
   type StoreReadOptions,
 } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
+import type { SlotAfter, StorePlatform } from "../front/platform.ts";
 import { type Folder, grouped, type NamedKeys, pageOf } from "../locks/pages.ts";
 import type { StatusPage, StatusPageOptions } from "../locks/status.ts";
 import { checkCronLength } from "./expression.ts";

@@ -1,6 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
-import type { Connection } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
 import { timeText } from "../locks/time-text.ts";
 import type { JobStatus } from "./job.ts";
 import { JobReader } from "./status.ts";

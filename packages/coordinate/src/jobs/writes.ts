@@ -1,12 +1,12 @@
 import type {
   ByteString,
   Comparison,
-  Lease,
   Operation,
   OperationResult,
   Revision,
   TransactionOperation,
 } from "@quorate/store";
+import type { Lease } from "../front/lease.ts";
 import { jsonOf } from "../locks/json.ts";
 import type { Heartbeat, JobState, SeenHeartbeat } from "./records.ts";
 

@@ -1,18 +1,17 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
 import {
-  type Aborter,
   type Activity,
   type Bytes,
   type ByteString,
   CompactedError,
   type Comparison,
-  type Connection,
   type Operation,
   type OperationResult,
-  type PlatformSignal,
-  restoredError,
   type Revision,
 } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
+import { restoredError } from "../front/lease.ts";
+import type { Aborter, PlatformSignal } from "../front/platform.ts";
 import type { SharedLease } from "./shared-leases.ts";
 import {
   atMost,

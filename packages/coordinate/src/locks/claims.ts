@@ -1,14 +1,10 @@
 import { isDiskFull, isError, RaftError, shown } from "@quorate/core";
 import { type CallOptions, checkCallOptions, type Timer } from "@quorate/runtime";
-import {
-  type ByteString,
-  checkInteger,
-  type Connection,
-  invalid,
-  keyOf,
-  type LeaseId,
-  type PlatformSignal,
-} from "@quorate/store";
+import type { ByteString, LeaseId } from "@quorate/store";
+import { checkInteger, invalid } from "../front/checks.ts";
+import type { Connection } from "../front/connection.ts";
+import { keyOf } from "../front/keys.ts";
+import type { PlatformSignal } from "../front/platform.ts";
 import { Claim } from "./claim.ts";
 import { Reaper } from "./reaper.ts";
 import { SharedLeases } from "./shared-leases.ts";

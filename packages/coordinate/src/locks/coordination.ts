@@ -1,6 +1,7 @@
 import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
-import type { Disposes, PlatformSignal, Untyped } from "@quorate/store";
+import type { Untyped } from "../front/entries.ts";
+import type { Disposes, PlatformSignal } from "../front/platform.ts";
 
 /** One period of holding a lock or of being the leader, as the work sees it. */
 export interface Tenure {

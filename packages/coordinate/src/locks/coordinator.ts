@@ -1,4 +1,4 @@
-import type { Connection } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
 import { Claims } from "./claims.ts";
 import type { Coordination } from "./coordination.ts";
 import { Leaders } from "./leaders.ts";

@@ -1,6 +1,7 @@
 import { assert, RaftError, shown } from "@quorate/core";
 import { isSignal } from "@quorate/runtime";
-import { checkFields, type Fields, invalid, prefixRange, type Revision } from "@quorate/store";
+import { prefixRange, type Revision } from "@quorate/store";
+import { checkFields, type Fields, invalid } from "../front/checks.ts";
 import { Challengers } from "./challengers.ts";
 import type { Claim } from "./claim.ts";
 import type { Claims } from "./claims.ts";

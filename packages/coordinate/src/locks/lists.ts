@@ -1,14 +1,8 @@
 import { hasCode } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import {
-  type ByteString,
-  type Connection,
-  keyOf,
-  type KeyValue,
-  type LeaseId,
-  noLease,
-  Steps,
-} from "@quorate/store";
+import { type ByteString, type KeyValue, type LeaseId, noLease } from "@quorate/store";
+import { type Connection, Steps } from "../front/connection.ts";
+import { keyOf } from "../front/keys.ts";
 import { escapedName, unescapedName } from "./claims.ts";
 import { parsed } from "./json.ts";
 import { type Folder, limitOf, type NamedKeys, oldestKeys, pageOf } from "./pages.ts";

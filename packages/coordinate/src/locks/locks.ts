@@ -1,13 +1,7 @@
 import { assert, RaftError, shown } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
-import {
-  callFields,
-  checkFields,
-  disposable,
-  type Fields,
-  type Flow,
-  invalid,
-} from "@quorate/store";
+import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
+import { disposable, type Flow } from "../front/platform.ts";
 import type { Claims } from "./claims.ts";
 import type { Lock, LockOptions, Work } from "./coordination.ts";
 import { Queues } from "./queues.ts";

@@ -1,16 +1,8 @@
 import { at, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import {
-  type ByteString,
-  callFields,
-  checkFields,
-  checkWhole,
-  type Connection,
-  invalid,
-  type KeyValue,
-  prefixRange,
-  Steps,
-} from "@quorate/store";
+import { type ByteString, checkWhole, type KeyValue, prefixRange } from "@quorate/store";
+import { callFields, checkFields, invalid } from "../front/checks.ts";
+import { type Connection, Steps } from "../front/connection.ts";
 import type { StatusPage, StatusPageOptions } from "./status.ts";
 
 const limitMax = 1000;

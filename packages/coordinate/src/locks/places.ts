@@ -1,6 +1,7 @@
 // What the key of a holder or a waiter says about its process.
 import { shortened, shown } from "@quorate/core";
-import { type ByteString, type KeyValue, noLease, type StorePlatform } from "@quorate/store";
+import { type ByteString, type KeyValue, noLease } from "@quorate/store";
+import type { StorePlatform } from "../front/platform.ts";
 import { parsed } from "./json.ts";
 import type { LockPlace } from "./status.ts";
 import { timeText } from "./time-text.ts";

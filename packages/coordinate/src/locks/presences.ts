@@ -1,19 +1,17 @@
 import { assert, hasCode, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
-  callFields,
-  checkFields,
-  onlyJsonCodec,
-  disposable,
-  Entries,
   type KeyRange,
   type KeyValue,
   newLeaseId,
   prefixRange,
   type Revision,
-  Steps,
-  withError,
 } from "@quorate/store";
+import { callFields, checkFields } from "../front/checks.ts";
+import { onlyJsonCodec } from "../front/codec.ts";
+import { Steps } from "../front/connection.ts";
+import { Entries, withError } from "../front/entries.ts";
+import { disposable } from "../front/platform.ts";
 import type { Claim } from "./claim.ts";
 import type { Attempt, Claims } from "./claims.ts";
 import type { JoinOptions, Participant, Participants, Presence } from "./coordination.ts";

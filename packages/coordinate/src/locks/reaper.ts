@@ -2,11 +2,11 @@ import type { AbortSignalLike, Timer } from "@quorate/runtime";
 import {
   type ByteString,
   byteStringOf,
-  type Connection,
   type KeyValue,
   type Operation,
   prefixRange,
 } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
 import { checkSignal, onAbort, persist, sleep } from "./waits.ts";
 
 /** How often processes are looked at, in milliseconds, and how many each time. */

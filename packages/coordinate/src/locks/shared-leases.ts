@@ -1,12 +1,9 @@
 import { hasCode } from "@quorate/core";
 import { type Clock, type Routine, routinely, type Timer } from "@quorate/runtime";
-import {
-  Connection,
-  holdLease,
-  type Lease,
-  type PlatformSignal,
-  type Revision,
-} from "@quorate/store";
+import type { Revision } from "@quorate/store";
+import { Connection } from "../front/connection.ts";
+import { holdLease, type Lease } from "../front/lease.ts";
+import type { PlatformSignal } from "../front/platform.ts";
 import { checkSignal, onAbort, partingMs } from "./waits.ts";
 import type { Warnings } from "./warnings.ts";
 

@@ -1,5 +1,6 @@
 import type { CallOptions } from "@quorate/runtime";
-import type { LeaseId, Untyped } from "@quorate/store";
+import type { LeaseId } from "@quorate/store";
+import type { Untyped } from "../front/entries.ts";
 
 /** Options that choose which page of a list of locks, leaders, presence or leases to read. */
 export interface StatusPageOptions extends CallOptions {

@@ -7,7 +7,8 @@ import {
   routinely,
   whenAborted,
 } from "@quorate/runtime";
-import type { Connection, RawChange, WatchRequest } from "@quorate/store";
+import type { RawChange, WatchRequest } from "@quorate/store";
+import type { Connection } from "../front/connection.ts";
 
 /** How long a caller waits for a key or a lease to be removed, in milliseconds. */
 export const partingMs = 1000;

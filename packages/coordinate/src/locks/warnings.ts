@@ -1,6 +1,7 @@
 import { isDiskFull, messageOf, RaftError } from "@quorate/core";
 import { routinely, type Timer } from "@quorate/runtime";
-import type { PlatformSignal, Revision, StorePlatform } from "@quorate/store";
+import type { Revision } from "@quorate/store";
+import type { PlatformSignal, StorePlatform } from "../front/platform.ts";
 
 /** Losses of a lease that are further apart than this are no trouble, in milliseconds. */
 const lossesApartMs = 3_600_000;

@@ -1,5 +1,10 @@
-import { type CronField, cronFields, partsOf, runsOnEither } from "@quorate/coordinate";
-import type { SlotAfter } from "@quorate/store";
+import {
+  type CronField,
+  cronFields,
+  partsOf,
+  runsOnEither,
+  type SlotAfter,
+} from "@quorate/coordinate";
 import { Cron, CronPattern } from "croner";
 
 // Croner finds the times. What only node-cron or cron accept is rewritten into what it knows.

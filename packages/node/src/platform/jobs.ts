@@ -1,6 +1,5 @@
-import { zoneRemedy } from "@quorate/coordinate";
+import { type JobPlatform, type SlotAfter, zoneRemedy } from "@quorate/coordinate";
 import { messageOf, RaftError, shortened, shown } from "@quorate/core";
-import type { JobPlatform, SlotAfter } from "@quorate/store";
 import { hostName } from "../system/machine.ts";
 import { printWarning } from "../system/warnings.ts";
 import { parseCron } from "./cron.ts";

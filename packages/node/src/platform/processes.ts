@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { stat } from "node:fs/promises";
+import type { Processes } from "@quorate/coordinate";
 import type { Replica } from "@quorate/runtime";
-import type { Processes } from "@quorate/store";
 import { localProcesses } from "../system/local-processes.ts";
 
 /** What any process knows: the fate of those on its machine. A name is `PROCESS` or `PROCESS:MEMBER:RUN`. */

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
-import { type Store, storeOn } from "@quorate/coordinate";
-import { Activities, type Flow, type RawStore, type StorePlatform } from "@quorate/store";
+import { type Flow, type Store, storeOn, type StorePlatform } from "@quorate/coordinate";
+import { Activities, type RawStore } from "@quorate/store";
 import { GuestClock, NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
 import { printWarning, type Warn } from "../system/warnings.ts";

@@ -1,5 +1,5 @@
+import { isStructured, type Untyped, type ValueCodec } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { isStructured, type Untyped, type ValueCodec } from "@quorate/store";
 import { decodeData, encodeData } from "@quorate/typed";
 
 /**

@@ -1,6 +1,6 @@
-import { warnOfUnscheduledJobs } from "@quorate/coordinate";
+import { Connection, warnOfUnscheduledJobs } from "@quorate/coordinate";
 import { type AbortSignalLike, type Clock, type Replica, whenAborted } from "@quorate/runtime";
-import { Connection, type StoreMember } from "@quorate/store";
+import type { StoreMember } from "@quorate/store";
 import { GuestClock } from "../system/clock.ts";
 import type { Warn } from "../system/warnings.ts";
 import { storePlatform } from "./store.ts";

@@ -9,6 +9,7 @@ import {
   targetOf,
 } from "@quorate/client/internal";
 import {
+  Connection,
   JobControls,
   JobReader,
   oversightOn,
@@ -17,7 +18,7 @@ import {
 } from "@quorate/coordinate";
 import { storePlatform } from "@quorate/node";
 import type { CallOptions } from "@quorate/runtime";
-import { Connection, type RawStore } from "@quorate/store";
+import type { RawStore } from "@quorate/store";
 
 /** A request about jobs, locks, leaders, presence or leases. */
 export interface CoordinationCall {

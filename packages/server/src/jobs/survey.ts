@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import {
+  Connection,
   type JobFindingCode,
   jobFindingCodes,
   jobFindingTexts,
@@ -12,7 +13,6 @@ import type { Finding, ReplicaStatus } from "@quorate/runtime";
 import {
   AccessError,
   type Caller,
-  Connection,
   guardRead,
   prefixRange,
   type RawStore,

@@ -1,6 +1,6 @@
+import type { Untyped } from "@quorate/coordinate";
 import { RaftError, shown } from "@quorate/core";
 import { warnThrough } from "@quorate/node";
-import type { Untyped } from "@quorate/store";
 import { type NodeRequest, type NodeResponse, serveNode, serveWeb } from "./frameworks.ts";
 import { Mount } from "./mount.ts";
 import { MountedStore, type StoreSource } from "./source.ts";

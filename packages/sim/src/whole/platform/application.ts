@@ -1,7 +1,6 @@
-import type { Job, JobRun, JobTrouble, Store, Tenure } from "@quorate/coordinate";
+import type { Job, JobRun, JobTrouble, PlatformSignal, Store, Tenure } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
-import type { PlatformSignal } from "@quorate/store";
 import { WholeLivenessFailure } from "../checks/liveness.ts";
 import { type JobPlan, periodOf } from "../plan/deploy-plan.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";

@@ -1,4 +1,4 @@
-import type { Processes } from "@quorate/store";
+import type { Processes } from "@quorate/coordinate";
 import type { Draw } from "../../engine/draw.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import type { DeployCheckers } from "./checkers/all.ts";

@@ -1,13 +1,7 @@
-import { storeOn } from "@quorate/coordinate";
+import { storeOn, type StorePlatform } from "@quorate/coordinate";
 import { type NodeId, SeededRandom } from "@quorate/core";
 import { openReplica, type Replica, type StateMachine } from "@quorate/runtime";
-import {
-  Activities,
-  type KvAnswer,
-  type KvQuery,
-  StoreMember,
-  type StorePlatform,
-} from "@quorate/store";
+import { Activities, type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
 import { digestOf } from "../checkers/one-log.ts";

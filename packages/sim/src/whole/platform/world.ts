@@ -1,5 +1,5 @@
+import type { Processes } from "@quorate/coordinate";
 import { assert, at, type NodeId, quorum } from "@quorate/core";
-import type { Processes } from "@quorate/store";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Draw } from "../../engine/draw.ts";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";

@@ -1,6 +1,7 @@
+import type { StorePlatform } from "@quorate/coordinate";
 import { type Entry, type NodeId, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
-import { type KvAnswer, type KvQuery, StoreMember, type StorePlatform } from "@quorate/store";
+import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import { digestOf } from "../checkers/one-log.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";

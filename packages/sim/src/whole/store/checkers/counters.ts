@@ -1,5 +1,6 @@
+import type { RateLimit, StoreEntry } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { byteStringOf, type KeyValue, type RateLimit, type StoreEntry } from "@quorate/store";
+import { byteStringOf, type KeyValue } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
 import type { State } from "../model/state.ts";
 import { textOf } from "./call.ts";

@@ -1,4 +1,5 @@
-import { byteStringOf, type Mirror, type Revision } from "@quorate/store";
+import type { Mirror } from "@quorate/coordinate";
+import { byteStringOf, type Revision } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
 import type { ReferenceStore } from "../model/reference-store.ts";
 import { textOf } from "./call.ts";

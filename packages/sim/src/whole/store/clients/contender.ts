@@ -1,6 +1,5 @@
-import { type Store, storeOn, type Tenure } from "@quorate/coordinate";
+import { type Store, storeOn, type StorePlatform, type Tenure } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import type { StorePlatform } from "@quorate/store";
 import { checkLeftovers, LockChecker } from "../checkers/locks.ts";
 import type { Key } from "../model/state.ts";
 import { type Client, outcomeOf } from "./client.ts";

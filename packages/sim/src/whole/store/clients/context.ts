@@ -1,5 +1,5 @@
+import type { StorePlatform } from "@quorate/coordinate";
 import type { NodeId } from "@quorate/core";
-import type { StorePlatform } from "@quorate/store";
 import type { Trace } from "../../../engine/trace.ts";
 import type { WholeCoverage } from "../../plan/coverage.ts";
 import type { WholePlan } from "../../plan/plan.ts";

@@ -1,7 +1,7 @@
-import { type Store, storeOn } from "@quorate/coordinate";
+import { type Mirror, type Store, storeOn } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
-import type { Mirror, RawStore, Revision } from "@quorate/store";
+import type { RawStore, Revision } from "@quorate/store";
 import { usPerMs } from "../../ports/timeline.ts";
 import { MirrorChecker } from "../checkers/mirrors.ts";
 import { type Client, outcomeOf } from "./client.ts";

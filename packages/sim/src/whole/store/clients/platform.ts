@@ -1,5 +1,5 @@
+import type { StorePlatform } from "@quorate/coordinate";
 import type { Clock } from "@quorate/runtime";
-import type { StorePlatform } from "@quorate/store";
 import type { Draw } from "../../../engine/draw.ts";
 
 /** What a typed store needs in a simulated process. All its text is ASCII. */

@@ -1,7 +1,7 @@
-import { type JobOptions, type JobRun, storeOn } from "@quorate/coordinate";
+import { type JobOptions, type JobPlatform, type JobRun, storeOn } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
-import { byteStringOf, type JobPlatform } from "@quorate/store";
+import { byteStringOf } from "@quorate/store";
 import { JobChecker } from "../checkers/jobs.ts";
 import type { Key } from "../model/state.ts";
 import { CheckedStore } from "./checked-store.ts";

@@ -1,6 +1,13 @@
 import { RaftError, shown } from "@quorate/core";
-import { byteArrayOf, type Bytes, type ByteString } from "../model/bytes.ts";
-import { type KeyValue, type LeaseId, noLease, type Revision } from "../model/keys.ts";
+import {
+  byteArrayOf,
+  type Bytes,
+  type ByteString,
+  type KeyValue,
+  type LeaseId,
+  noLease,
+  type Revision,
+} from "@quorate/store";
 import type { Codec } from "./codec.ts";
 import type { StorePlatform } from "./platform.ts";
 import { textOf } from "./text.ts";

@@ -1,6 +1,6 @@
 import { type ErrorCode, messageOf, RaftError, shown } from "@quorate/core";
+import type { ByteString } from "@quorate/store";
 import type { StorePlatform } from "../front/platform.ts";
-import type { ByteString } from "../model/bytes.ts";
 
 /** How long a mirror counts as current after it was last found to be, in milliseconds. */
 const currentMs = 10_000;

@@ -1,12 +1,13 @@
 import { assert, hasCode, RaftError } from "@quorate/core";
-import type { ByteString } from "../model/bytes.ts";
-import type { LeaseId, Revision } from "../model/keys.ts";
 import type {
+  ByteString,
   DeleteOperation,
+  LeaseId,
   OperationResult,
   PutOperation,
+  Revision,
   TransactionOperation,
-} from "../model/operations.ts";
+} from "@quorate/store";
 import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
 import { type Connection, Steps, type StoreWriteOptions } from "./connection.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";

@@ -1,7 +1,6 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
 import { type CallOptions, isPromiseLike, whenAborted } from "@quorate/runtime";
-import type { Bytes, ByteString } from "../model/bytes.ts";
-import type { KeyValue, Revision } from "../model/keys.ts";
+import type { Bytes, ByteString, KeyValue, Revision } from "@quorate/store";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";

@@ -1,7 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import { type CallOptions, isSignal, whenAborted } from "@quorate/runtime";
-import type { Revision } from "../model/keys.ts";
-import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
+import type { RawChange, RawWatch, Revision, WatchBatch, WatchRequest } from "@quorate/store";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import type { Connection } from "./connection.ts";
 import type { Entries, KeyName, StoreEntry, Untyped } from "./entries.ts";

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { ByteString } from "../model/bytes.ts";
+import type { ByteString } from "@quorate/store";
 import type { Connection } from "./connection.ts";
 import type { Series, SeriesTerms } from "./update-series.ts";
 

@@ -1,6 +1,6 @@
+import type { Revision } from "@quorate/store";
 import type { Untyped } from "../front/entries.ts";
 import type { Disposes } from "../front/platform.ts";
-import type { Revision } from "../model/keys.ts";
 
 /**
  * A local copy of the keys that have a prefix, as they were at one revision. The keys of the map do

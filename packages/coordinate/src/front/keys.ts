@@ -1,6 +1,11 @@
 import { shown } from "@quorate/core";
-import { type ByteString, byteStringOf } from "../model/bytes.ts";
-import { endOfKeys, type KeyRange, prefixRange } from "../model/keys.ts";
+import {
+  type ByteString,
+  byteStringOf,
+  endOfKeys,
+  type KeyRange,
+  prefixRange,
+} from "@quorate/store";
 import { checkFields, type Fields, invalid } from "./checks.ts";
 import type { StorePlatform } from "./platform.ts";
 import { utf8Of } from "./text.ts";

@@ -1,10 +1,16 @@
 import { assert, at, RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import type { Bytes, ByteString } from "../model/bytes.ts";
-import { type KeyValue, type LeaseId, noLease } from "../model/keys.ts";
-import { operationCountMax } from "../model/limits.ts";
-import { series, type TransactionOperation } from "../model/operations.ts";
-import type { RawWritten } from "../model/raw-store.ts";
+import {
+  type Bytes,
+  type ByteString,
+  type KeyValue,
+  type LeaseId,
+  noLease,
+  operationCountMax,
+  type RawWritten,
+  series,
+  type TransactionOperation,
+} from "@quorate/store";
 import type { Connection, Steps } from "./connection.ts";
 import { ifUnchanged } from "./writes.ts";
 

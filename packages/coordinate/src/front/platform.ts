@@ -1,7 +1,6 @@
 import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, Clock, Random } from "@quorate/runtime";
-import type { Activity } from "../group/activities.ts";
-import type { Bytes } from "../model/bytes.ts";
+import type { Activity, Bytes } from "@quorate/store";
 
 /**
  * The global `AbortSignal` if the program's types declare it, so that a signal can be passed on to

@@ -1,12 +1,13 @@
 import { assert, shown } from "@quorate/core";
-import type { LeaseId, Revision } from "../model/keys.ts";
-import { operationCountMax } from "../model/limits.ts";
-import type {
-  Comparison,
-  Operation,
-  OperationResult,
-  TransactionOperation,
-} from "../model/operations.ts";
+import {
+  type Comparison,
+  type LeaseId,
+  type Operation,
+  operationCountMax,
+  type OperationResult,
+  type Revision,
+  type TransactionOperation,
+} from "@quorate/store";
 import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
 import type { Connection, StoreWriteOptions } from "./connection.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";

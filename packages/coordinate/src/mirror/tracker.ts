@@ -1,10 +1,8 @@
 import { hasCode } from "@quorate/core";
 import { CallDeadline, type CallOptions } from "@quorate/runtime";
+import { type KeyRange, type RawWatch, type Revision, Waiters } from "@quorate/store";
 import type { Connection, LocalCopy } from "../front/connection.ts";
 import type { Aborter } from "../front/platform.ts";
-import { Waiters } from "../group/waiters.ts";
-import type { KeyRange, Revision } from "../model/keys.ts";
-import type { RawWatch } from "../model/raw-store.ts";
 import { bytesOf, type Changes, type Copy } from "./copy.ts";
 import type { Standing } from "./standing.ts";
 

@@ -1,11 +1,11 @@
 import { RaftError, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
+import type { Revision } from "@quorate/store";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
 import type { Entries } from "../front/entries.ts";
 import { rangeOf } from "../front/keys.ts";
 import { disposable } from "../front/platform.ts";
-import type { Revision } from "../model/keys.ts";
 import { Copy } from "./copy.ts";
 import { Tracker } from "./tracker.ts";
 import type { Mirror } from "./mirror.ts";

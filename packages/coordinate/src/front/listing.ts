@@ -1,5 +1,4 @@
-import type { Revision } from "../model/keys.ts";
-import type { RawStore, ScanRequest, StoreReadOptions } from "../model/raw-store.ts";
+import type { RawStore, Revision, ScanRequest, StoreReadOptions } from "@quorate/store";
 import { checkFields, type Fields, invalid, readFields } from "./checks.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";
 import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";

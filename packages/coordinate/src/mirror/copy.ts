@@ -1,7 +1,12 @@
 import { RaftError, shown } from "@quorate/core";
+import {
+  type Bytes,
+  type ByteString,
+  compareBytes,
+  type KeyValue,
+  type Revision,
+} from "@quorate/store";
 import type { Entries } from "../front/entries.ts";
-import { type Bytes, type ByteString, compareBytes } from "../model/bytes.ts";
-import type { KeyValue, Revision } from "../model/keys.ts";
 
 /** What a key costs besides its bytes and those of its value. */
 const keyBytes = 128;

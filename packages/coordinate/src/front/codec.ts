@@ -1,6 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import { type ArgumentSchema, issuesText } from "@quorate/runtime";
-import { byteArrayOf, type Bytes } from "../model/bytes.ts";
+import { byteArrayOf, type Bytes } from "@quorate/store";
 import { invalid } from "./checks.ts";
 import { type JsonLoss, jsonLossIn, lossOfClass, tagOf } from "./json-loss.ts";
 import type { StorePlatform } from "./platform.ts";

@@ -1,10 +1,14 @@
 import { RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import type { ByteString } from "../model/bytes.ts";
-import { counterIn, type Incremented } from "../model/counter.ts";
-import { type LeaseId, noLease } from "../model/keys.ts";
-import { ttlMsMax } from "../model/limits.ts";
-import { checkWhole } from "../model/rules.ts";
+import {
+  type ByteString,
+  checkWhole,
+  counterIn,
+  type Incremented,
+  type LeaseId,
+  noLease,
+  ttlMsMax,
+} from "@quorate/store";
 import {
   callFields,
   checkFields,

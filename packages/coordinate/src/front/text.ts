@@ -1,4 +1,4 @@
-import { type Bytes, compareBytes } from "../model/bytes.ts";
+import { type Bytes, compareBytes } from "@quorate/store";
 import { invalid } from "./checks.ts";
 import type { StorePlatform } from "./platform.ts";
 

@@ -1,10 +1,15 @@
 import { RaftError } from "@quorate/core";
 import { CallDeadline, type CallOptions, onceKeyBytesMax, type Timer } from "@quorate/runtime";
-import type { Increment } from "../model/counter.ts";
-import type { KeyRange, Revision } from "../model/keys.ts";
-import { LeaseIds } from "../model/lease-id.ts";
-import { mayChange, type Operation } from "../model/operations.ts";
-import type { RawStore, RawWriteOptions } from "../model/raw-store.ts";
+import {
+  type Increment,
+  type KeyRange,
+  LeaseIds,
+  mayChange,
+  type Operation,
+  type RawStore,
+  type RawWriteOptions,
+  type Revision,
+} from "@quorate/store";
 import { invalid } from "./checks.ts";
 import { keyOf } from "./keys.ts";
 import type { StorePlatform } from "./platform.ts";

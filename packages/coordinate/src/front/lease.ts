@@ -7,9 +7,14 @@ import {
   type Timer,
   whenAborted,
 } from "@quorate/runtime";
-import { CompactedError } from "../model/compacted-error.ts";
-import { type LeaseId, noLease, type Revision } from "../model/keys.ts";
-import { isLeaseId, newLeaseId } from "../model/lease-id.ts";
+import {
+  CompactedError,
+  isLeaseId,
+  type LeaseId,
+  newLeaseId,
+  noLease,
+  type Revision,
+} from "@quorate/store";
 import { callFields, checkFields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./platform.ts";
