@@ -50,7 +50,7 @@ test.each(["wall", "wal/nowhere", "--wal"])(
   "choiceOf refuses %s, and names the packages",
   (word) => {
     expect(() => choiceOf(checks, [site], ["core", word])).toThrow(
-      /is no package.*one of: bench, fuzz, app/s,
+      /is no package.*one of: bench, conformance, fuzz, app/s,
     );
   },
 );

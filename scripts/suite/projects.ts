@@ -29,6 +29,7 @@ const places: readonly (readonly [folder: string, project: Project])[] = [
   ["packages/app", "real"],
   ["packages/dashboard/test", "real"],
   ["fuzz", "real"],
+  ["conformance", "real"],
   ["bench", "real"],
 ];
 

@@ -17,7 +17,9 @@ export function noDeadFiles(files: readonly SourceText[]): readonly Finding[] {
   const tested = reach(tests, byPath);
   return files
     .filter(
-      (file) => isTypeScript(file) && /^(packages|bench|fuzz|scripts|examples)\//.test(file.path),
+      (file) =>
+        isTypeScript(file) &&
+        /^(packages|bench|conformance|fuzz|scripts|examples)\//.test(file.path),
     )
     .filter((file) => !live.has(file.path) && !(isTest(file) && tested.has(file.path)))
     .map(({ path }) => {

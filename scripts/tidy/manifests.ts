@@ -11,9 +11,11 @@ export function manifestsAgree(files: readonly SourceText[]): readonly Finding[]
     (file) => posix.basename(file.path) === "package.json" && !isOfOtherTool(file),
   );
   const versions = new Map<string, string | undefined>();
+  const folders = new Map(packageRules.map(({ name, folder }) => [name, folder]));
   for (const file of manifests) {
     const { name, version } = readManifest(file);
     versions.set(name, version);
+    if (file.path !== "package.json") folders.set(name, posix.dirname(file.path));
   }
   const root = manifests.find(({ path }) => path === "package.json");
   const node = root === undefined ? undefined : readManifest(root).node;
@@ -22,7 +24,7 @@ export function manifestsAgree(files: readonly SourceText[]): readonly Finding[]
     return [
       ...inManifest(manifest, versions, node),
       ...inOrder(file.path, manifest),
-      ...inReferences(file.path, manifest, files),
+      ...inReferences(file.path, manifest, files, folders),
       ...besideManifest(file.path, manifest, files),
     ].map((message) => ({ path: file.path, line: 1, rule: "manifests-agree", message }));
   });
@@ -96,14 +98,15 @@ function inReferences(
   path: string,
   manifest: Manifest,
   files: readonly SourceText[],
+  folders: ReadonlyMap<string, string>,
 ): readonly string[] {
   const folder = posix.dirname(path);
   const config = files.find((file) => file.path === posix.join(folder, "tsconfig.json"));
   if (config === undefined || folder === ".") return [];
   const referred = readReferences(config).map((to) => posix.normalize(posix.join(folder, to)));
-  const needed = packageRules
-    .filter(({ name }) => manifest.dependencies.has(name) || manifest.devDependencies.has(name))
-    .map((rule) => rule.folder);
+  const needed = [...folders]
+    .filter(([name]) => manifest.dependencies.has(name) || manifest.devDependencies.has(name))
+    .map(([, to]) => to);
   return [
     ...needed
       .filter((to) => !referred.includes(to))

@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { etcdBuild, Group, quorateProgram } from "../etcd-compare/group.ts";
 import type { Figure } from "../figure.ts";
 import { buildPeers, type PeerBuild, type PeerProgram } from "../peers/peer-builds.ts";
 import { figureBeside, type PeerFigures, type Sampled } from "../peers/peer-figures.ts";
 import { residentBytesOf } from "../process-memory.ts";
+import { etcdBuild, Group, quorateProgram } from "./group.ts";
 
 /** What the client does, and with how many calls at a time. */
 interface Setting {

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { MissingPeer } from "./peer-figures.ts";
 
-/** How to build a peer's program. Paths are below `bench/peers`. */
+/** How to build a peer's program. Paths are relative to `bench/peers`. */
 export interface PeerBuild {
   /** Where the build runs. */
   readonly folder: string;

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual, parseArgs } from "node:util";
-import { buildPeers, type PeerProgram } from "../peers/peer-builds.ts";
+import { etcdBuild, quorateProgram } from "@quorate/bench/etcd-group";
+import { buildPeers, type PeerProgram } from "@quorate/bench/peer-builds";
 import { Coverage } from "./coverage.ts";
 import { describe, type Episode, type Plan, runEpisode } from "./episode.ts";
-import { etcdBuild, quorateProgram } from "./group.ts";
 import { recordedSeeds, saveRecording } from "./recording.ts";
 
 const usage = `Usage: npm run etcd:compare -- [options]

@@ -1,6 +1,6 @@
+import { quorateProgram } from "@quorate/bench/etcd-group";
 import { expect, test } from "vitest";
 import { sampled, sized } from "../../scripts/suite/effort.ts";
-import { quorateProgram } from "../src/etcd-compare/group.ts";
 import { loadRecording, recordedSeeds, replay } from "../src/etcd-compare/recording.ts";
 
 const transcripts = await loadRecording();

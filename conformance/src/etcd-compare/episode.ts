@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import type { PeerProgram } from "../peers/peer-builds.ts";
+import type { PeerProgram } from "@quorate/bench/peer-builds";
 import type { Coverage } from "./coverage.ts";
 import { type Difference, knownAs } from "./known.ts";
 import { Script, type Setting } from "./script.ts";

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { buildPeers, goProgram } from "../peers/peer-builds.ts";
+import { buildPeers, type PeerBuild } from "@quorate/bench/peer-builds";
 import { EtcdProcess } from "./etcd-members.ts";
 import { type MixedRun, runMixed } from "./mixed-run.ts";
 
@@ -10,6 +10,12 @@ checks that all agree. Needs Go, and the network for the first build.
 
   --seeds N  how many groups (100)
   --seed S   the first seed (1); with --seeds 1, everything that happens is shown`;
+
+const etcdRaftBuild: PeerBuild = {
+  folder: "../../conformance/peers/mixed-etcd",
+  command: ["go", "build", "-p", "1", "-o", "../dist/", "."],
+  program: "../../conformance/peers/dist/mixed-etcd",
+};
 
 /** Runs the groups, and returns the exit status. */
 async function main(): Promise<number> {
@@ -25,7 +31,7 @@ async function main(): Promise<number> {
     console.log(usage);
     return values.help ? 0 : 2;
   }
-  const peer = { name: "etcd's raft library", build: goProgram("mixed-etcd") };
+  const peer = { name: "etcd's raft library", build: etcdRaftBuild };
   const { built, missing } = await buildPeers([peer], console.log);
   const program = built[0]?.program.command;
   if (program === undefined) {

@@ -1,6 +1,6 @@
 // Command mixed-etcd runs nodes of etcd's raft library for a group that they share with nodes of
 // Quorate. It has no clock, no disk, no network and, given a seed, no chance: one JSON object per line
-// comes in, and one answer per line goes out, with the shapes of bench/src/mixed/etcd-members.ts.
+// comes in, and one answer per line goes out, with the shapes of conformance/src/mixed/etcd-members.ts.
 package main
 
 import (

@@ -1,6 +1,6 @@
-import type { PeerProgram } from "../peers/peer-builds.ts";
+import { Group } from "@quorate/bench/etcd-group";
+import type { PeerProgram } from "@quorate/bench/peer-builds";
 import { Connection } from "./connection.ts";
-import { Group } from "./group.ts";
 import { Mask } from "./mask.ts";
 import {
   bytes,

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
-import type { PeerProgram } from "../peers/peer-builds.ts";
+import type { PeerProgram } from "@quorate/bench/peer-builds";
 import { describe, type Transcript } from "./episode.ts";
 import { knownAs } from "./known.ts";
 import { Side } from "./side.ts";

@@ -22,7 +22,7 @@ interface ProgramRequest {
   readonly to?: NodeId;
 }
 
-/** What the program answers: see `bench/peers/go/cmd/mixed-etcd`. */
+/** What the program answers: see `conformance/peers/mixed-etcd`. */
 interface ProgramAnswer {
   readonly messages: readonly string[] | null;
   readonly applied:
