@@ -17,6 +17,7 @@ import {
 } from "./mutants/result.ts";
 import { subjects } from "./mutants/rows.ts";
 import type { Range } from "./mutants/trial.ts";
+import { Progress } from "./progress.ts";
 import { root } from "./tree.ts";
 
 /**
@@ -27,17 +28,20 @@ async function main(args: readonly string[]): Promise<number> {
   const { isChosen, jobCount, range, json, write } = parseOptions(args);
   const mutants = catalogue.filter(isChosen);
   if (mutants.length === 0) throw new TypeError("no mutant is of that name");
-  const print = json ? () => undefined : (line: string) => console.log(line);
+  const progress = new Progress("mutants", mutants.length);
+  const print = json ? () => undefined : (line: string) => progress.print(line);
 
   const build = new Build();
   const unmutated = await tryUnmutated(build, mutants, range, jobCount);
   for (const result of unmutated) print(lineOfUnmutated(result));
   const results = await tryMutants(build, mutants, range, jobCount, (result) => {
+    progress.advance();
     print(lineOf(result));
     // At once, so that nothing is lost if this run is interrupted.
     if (write) record(result, range);
   });
   print(summaryOf(results.map(statusOf)));
+  progress.end();
   if (json) process.stdout.write(jsonOf(unmutated, results));
   return isUnmutatedClean(unmutated) && !results.some(isAlarming) ? 0 : 1;
 }
