@@ -1,8 +1,16 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
+export { assembleMember, type MemberAssembly } from "./assembly/member.ts";
+export {
+  assembleStore,
+  type StartedReplica,
+  type StoreAssembly,
+  type StoreProgram,
+} from "./assembly/store.ts";
 export type { Store } from "./facade/store.ts";
 export { type Oversight, oversightOn } from "./facade/oversight.ts";
 export { storeOn } from "./facade/view.ts";
 export { checkFields, invalid } from "./front/checks.ts";
+export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hooks.ts";
 export { isStructured, type ValueCodec } from "./front/codec.ts";
 export { Connection, type StoreWriteOptions } from "./front/connection.ts";
 export type { RateLimit } from "./front/counters.ts";
