@@ -133,65 +133,71 @@ export type ErrorCode =
   | "stopped";
 
 /**
- * What the caller may conclude from a failed call. `not-applied`: nothing happened and nothing
- * will, so the call is safe to repeat. `unknown`: the command may already be committed, or may be
- * later; repeat it only if it is idempotent.
+ * Why an error may go away by itself. A healthy group gives a "brief" error for a moment, as when its
+ * leader changes. An "outage" lasts until a majority, a node or disk space is back.
  */
-const outcomes: Record<ErrorCode, Outcome> = {
-  not_leader: "not-applied",
-  is_leader: "not-applied",
-  lease_promised: "not-applied",
-  leader_not_ready: "not-applied",
-  busy: "not-applied",
-  too_large: "not-applied",
-  invalid_argument: "not-applied",
-  invalid_options: "not-applied",
-  invalid_change: "not-applied",
-  change_pending: "not-applied",
-  configuration_changed: "not-applied",
-  catch_up_failed: "unknown",
-  transferring: "not-applied",
-  transfer_failed: "not-applied",
-  removed: "not-applied",
-  snapshot_failed: "not-applied",
-  invalid_message: "not-applied",
-  unknown_message: "not-applied",
-  stranger: "not-applied",
-  unauthenticated: "not-applied",
-  wrong_recipient: "not-applied",
-  log_lost: "not-applied",
-  stale_ready: "not-applied",
-  malformed: "not-applied",
-  unsupported_version: "not-applied",
-  locked: "not-applied",
-  wrong_identity: "not-applied",
-  corrupt: "not-applied",
-  disk_full: "not-applied",
-  storage_failed: "unknown",
-  state_machine_failed: "unknown",
-  diverged: "unknown",
-  session_expired: "unknown",
-  idempotency_conflict: "not-applied",
-  compacted: "not-applied",
-  future_revision: "not-applied",
-  key_not_found: "not-applied",
-  lease_not_found: "not-applied",
-  lease_exists: "not-applied",
-  permission_denied: "not-applied",
-  quota_exceeded: "not-applied",
-  precondition_failed: "not-applied",
-  superseded: "not-applied",
-  leadership_lost: "unknown",
-  unavailable: "not-applied",
-  deadline_exceeded: "unknown",
-  aborted: "unknown",
-  closed: "not-applied",
-  stopped: "unknown",
+type Transience = "brief" | "outage";
+
+/**
+ * What the caller may conclude from each code: the outcome of the call, and whether the error is
+ * transient. After `not-applied`, the call is safe to repeat. After `unknown`, the command may
+ * already be committed, or may be later; repeat it only if it is idempotent.
+ */
+const codes: Record<ErrorCode, readonly [outcome: Outcome, transience?: Transience]> = {
+  not_leader: ["not-applied", "brief"],
+  is_leader: ["not-applied"],
+  lease_promised: ["not-applied"],
+  leader_not_ready: ["not-applied", "brief"],
+  busy: ["not-applied", "brief"],
+  too_large: ["not-applied"],
+  invalid_argument: ["not-applied"],
+  invalid_options: ["not-applied"],
+  invalid_change: ["not-applied"],
+  change_pending: ["not-applied"],
+  configuration_changed: ["not-applied"],
+  catch_up_failed: ["unknown"],
+  transferring: ["not-applied", "brief"],
+  transfer_failed: ["not-applied"],
+  removed: ["not-applied"],
+  snapshot_failed: ["not-applied"],
+  invalid_message: ["not-applied"],
+  unknown_message: ["not-applied"],
+  stranger: ["not-applied"],
+  unauthenticated: ["not-applied"],
+  wrong_recipient: ["not-applied"],
+  log_lost: ["not-applied"],
+  stale_ready: ["not-applied"],
+  malformed: ["not-applied"],
+  unsupported_version: ["not-applied"],
+  locked: ["not-applied"],
+  wrong_identity: ["not-applied"],
+  corrupt: ["not-applied"],
+  disk_full: ["not-applied", "outage"],
+  storage_failed: ["unknown"],
+  state_machine_failed: ["unknown"],
+  diverged: ["unknown"],
+  session_expired: ["unknown", "brief"],
+  idempotency_conflict: ["not-applied"],
+  compacted: ["not-applied", "brief"],
+  future_revision: ["not-applied"],
+  key_not_found: ["not-applied"],
+  lease_not_found: ["not-applied", "brief"],
+  lease_exists: ["not-applied"],
+  permission_denied: ["not-applied"],
+  quota_exceeded: ["not-applied"],
+  precondition_failed: ["not-applied"],
+  superseded: ["not-applied", "brief"],
+  leadership_lost: ["unknown", "brief"],
+  unavailable: ["not-applied", "outage"],
+  deadline_exceeded: ["unknown", "outage"],
+  aborted: ["unknown"],
+  closed: ["not-applied"],
+  stopped: ["unknown", "outage"],
 };
 
 /** Whether `code`, which may come from the network, is an error code that this version knows. */
 export function isErrorCode(code: string): code is ErrorCode {
-  return Object.hasOwn(outcomes, code);
+  return Object.hasOwn(codes, code);
 }
 
 /** The optional properties of a `RaftError`. */
@@ -227,7 +233,7 @@ export class RaftError extends Error {
     );
     this.code = code;
     this.leader = options.leader ?? none;
-    this.outcome = options.outcome ?? outcomes[code];
+    this.outcome = options.outcome ?? codes[code]?.[0];
   }
 
   /** The message without the code, for texts that show the code elsewhere. */
@@ -239,6 +245,20 @@ export class RaftError extends Error {
 /** Whether `error` is a `RaftError` with `code`. */
 export function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof RaftError && error.code === code;
+}
+
+/** Returns the way in which `error` is transient, or undefined if it is not. */
+export function transienceOf(error: unknown): Transience | undefined {
+  // An error from a later version of this library may have a code that the table lacks.
+  return error instanceof RaftError ? codes[error.code]?.[1] : undefined;
+}
+
+/**
+ * Whether an operation that failed with `error` may succeed if it starts over, with a fresh revision,
+ * lease or session. The error's `outcome` says whether starting over is safe.
+ */
+export function isTransient(error: unknown): boolean {
+  return transienceOf(error) !== undefined;
 }
 
 /** Whether `error` says that there is no space on the disk, which may pass. */

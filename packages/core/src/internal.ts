@@ -7,7 +7,16 @@ export { completeOptions } from "./complete-options.ts";
 export { ascending } from "./conf-state.ts";
 export { entryMemoryBytes, idOf, isUpToDate } from "./entry.ts";
 export { processWide, recognizeCopies } from "./copies.ts";
-export { asError, expected, hasCode, isDiskFull, isError, messageOf } from "./errors.ts";
+export {
+  asError,
+  expected,
+  hasCode,
+  isDiskFull,
+  isError,
+  isTransient,
+  messageOf,
+  transienceOf,
+} from "./errors.ts";
 export { checkFlag, isOn, shownForNumber, withNumbers } from "./given.ts";
 export { isSafe } from "./ids.ts";
 export { committedIndex, voteResult, type VoteResult, quorum } from "./quorum.ts";
