@@ -71,13 +71,16 @@ export {
   encodeEntriesRequest,
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
+export { type Backoff, backoffMs } from "./time/backoff.ts";
 export { CallDeadline } from "./time/call-deadline.ts";
 export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";
 export { isLarge, isOneOfMany, usualSilenceMs } from "./time/idle.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
+export { Scope } from "./time/scope.ts";
 export { delay, Sleeper } from "./time/sleeper.ts";
 export { StopSignal } from "./time/stop-signal.ts";
 export { Ticker } from "./time/ticker.ts";
+export { WaitQueue } from "./time/wait-queue.ts";
 export { decodeAbilities, encodeAbilities } from "./versions/codec.ts";
 export {
   type CommandRegistry,
