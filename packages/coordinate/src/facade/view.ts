@@ -9,6 +9,7 @@ import {
   type IncrementOptions,
   type RateLimit,
   type RateLimitOptions,
+  type RateWindows,
 } from "../front/counters.ts";
 import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
@@ -21,6 +22,7 @@ import {
 } from "../front/listing.ts";
 import { disposable, type StorePlatform } from "../front/platform.ts";
 import { type StoreTransaction, transact, type TransactionResult } from "../front/transaction.ts";
+import type { Updates } from "../front/update-queue.ts";
 import { type StoreUpdateOptions, update } from "../front/update.ts";
 import { beginWatch, type StoreWatchOptions, type Watch } from "../front/watch.ts";
 import {
@@ -31,27 +33,43 @@ import {
   Writes,
 } from "../front/writes.ts";
 import type { Job } from "../jobs/job.ts";
-import { scheduleJob } from "../jobs/scheduler.ts";
+import { Scheduler } from "../jobs/scheduler.ts";
 import type { JobDefinition } from "../jobs/settings.ts";
 import type { Coordination } from "../locks/coordination.ts";
 import { coordinationOn } from "../locks/coordinator.ts";
 import type { Mirror } from "../mirror/mirror.ts";
 import { type MirrorOptions, openMirror } from "../mirror/open.ts";
+import { Rounds } from "../mirror/rounds.ts";
 import { oversightOn } from "./oversight.ts";
 import type { Store } from "./store.ts";
+
+/** What all views of one store share, whatever their format of values. */
+interface StoreParts {
+  readonly connection: Connection;
+  readonly coordination: Coordination;
+  readonly scheduler: Scheduler;
+  readonly rounds: Rounds;
+  readonly updates: Updates;
+  readonly windows: RateWindows;
+}
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
 export function storeOn(platform: StorePlatform, raw: RawStore): Store {
   const connection = new Connection(raw, platform);
-  return viewOf(connection, coordinationOn(connection), "json");
+  const parts: StoreParts = {
+    connection,
+    coordination: coordinationOn(connection),
+    scheduler: new Scheduler(connection),
+    rounds: new Rounds(connection),
+    updates: { queues: new Map(), aloneUntil: -Infinity },
+    windows: new Map(),
+  };
+  return viewOf(parts, "json");
 }
 
-function viewOf(connection: Connection, coordination: Coordination, format: ValueFormat): Store {
-  const view = Object.assign(
-    new StoreView(connection, coordination, format),
-    coordination,
-    oversightOn(connection),
-  );
+function viewOf(parts: StoreParts, format: ValueFormat): Store {
+  const { connection, coordination } = parts;
+  const view = Object.assign(new StoreView(parts, format), coordination, oversightOn(connection));
   return disposable(view, () => connection.close());
 }
 
@@ -61,18 +79,19 @@ const noOptions = {};
 class StoreView {
   readonly raw: RawStore;
   readonly #connection: Connection;
-  readonly #coordination: Coordination;
+  readonly #parts: StoreParts;
   readonly #entries: Entries;
   readonly #writes: Writes;
   readonly #counters: Counters;
 
-  constructor(connection: Connection, coordination: Coordination, format: ValueFormat) {
+  constructor(parts: StoreParts, format: ValueFormat) {
+    const { connection } = parts;
     this.raw = connection.raw;
     this.#connection = connection;
-    this.#coordination = coordination;
+    this.#parts = parts;
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
     this.#writes = new Writes(connection, this.#entries);
-    this.#counters = new Counters(connection, this.#entries);
+    this.#counters = new Counters(connection, this.#entries, parts.windows);
   }
 
   /** A local read takes about a microsecond, so the usual case skips what it can, even `await`. */
@@ -110,7 +129,7 @@ class StoreView {
     change: (value: Untyped) => unknown,
     options: StoreUpdateOptions = noOptions,
   ): Promise<StoreEntry> {
-    return update(this.#connection, this.#entries, key, change, options);
+    return update(this.#parts, this.#entries, key, change, options);
   }
 
   increment(key: StoreKey, by = 1, options: IncrementOptions = noOptions): Promise<number> {
@@ -153,7 +172,7 @@ class StoreView {
   }
 
   mirror(prefix: string, options: MirrorOptions = noOptions): Promise<Mirror> {
-    return openMirror(this.#connection, this.#entries, prefix, options);
+    return openMirror(this.#connection, this.#parts.rounds, this.#entries, prefix, options);
   }
 
   async lease(options: LeaseOptions = noOptions): Promise<Lease> {
@@ -165,7 +184,7 @@ class StoreView {
   }
 
   schedule(...definition: JobDefinition): Job {
-    return scheduleJob(this.#connection, definition);
+    return this.#parts.scheduler.schedule(definition);
   }
 
   async compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {
@@ -182,7 +201,7 @@ class StoreView {
   }
 
   as(format: ValueFormat): Store {
-    return viewOf(this.#connection, this.#coordination, format);
+    return viewOf(this.#parts, format);
   }
 
   close(): Promise<void> {

@@ -74,19 +74,19 @@ const windowCountMax = 10_000;
 /** A call waits for the next window if this one has no more than so many milliseconds left. */
 const endingMs = 5;
 
-const windowsOf = new WeakMap<Connection, Map<ByteString, Window>>();
+/** The windows that the views of one store remember, by the key of their counter. */
+export type RateWindows = Map<ByteString, Window>;
 
 /** The counters of a view, and the rate limits that are made of them. */
 export class Counters {
   readonly #connection: Connection;
   readonly #entries: Entries;
-  readonly #windows: Map<ByteString, Window>;
+  readonly #windows: RateWindows;
 
-  constructor(connection: Connection, entries: Entries) {
+  constructor(connection: Connection, entries: Entries, windows: RateWindows) {
     this.#connection = connection;
     this.#entries = entries;
-    this.#windows = windowsOf.get(connection) ?? new Map<ByteString, Window>();
-    windowsOf.set(connection, this.#windows);
+    this.#windows = windows;
   }
 
   async increment(given: StoreKey, by: number, options: IncrementOptions): Promise<number> {

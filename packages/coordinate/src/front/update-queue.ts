@@ -1,6 +1,5 @@
 import { RaftError } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
-import type { Connection } from "./connection.ts";
 import type { Series, SeriesTerms } from "./update-series.ts";
 
 /** The most updates of one key that a store has in progress. */
@@ -44,14 +43,12 @@ export class QueuedUpdate {
   }
 }
 
-/** The updates of one store. */
-interface Updates {
+/** The updates that the views of one store have in progress. */
+export interface Updates {
   readonly queues: Map<ByteString, UpdateQueue>;
-  /** Until then, by the store's clock, each writes alone. */
+  /** Until this time of the monotonic clock, no update joins the write of another. */
   aloneUntil: number;
 }
-
-const ofConnection = new WeakMap<Connection, Updates>();
 
 /** The updates of one key from one store, in the order of their calls. Only the first one writes. */
 export class UpdateQueue {
@@ -64,13 +61,8 @@ export class UpdateQueue {
     this.#key = key;
   }
 
-  static of(connection: Connection, key: ByteString): UpdateQueue {
-    const all: Updates = ofConnection.get(connection) ?? {
-      queues: new Map(),
-      aloneUntil: -Infinity,
-    };
+  static of(all: Updates, key: ByteString): UpdateQueue {
     const queue = all.queues.get(key) ?? new UpdateQueue(all, key);
-    ofConnection.set(connection, all);
     all.queues.set(key, queue);
     return queue;
   }

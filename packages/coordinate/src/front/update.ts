@@ -5,7 +5,7 @@ import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { type Connection, Steps } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
-import { QueuedUpdate, type Turn, UpdateQueue } from "./update-queue.ts";
+import { QueuedUpdate, type Turn, UpdateQueue, type Updates } from "./update-queue.ts";
 import { Series, type SeriesLease, type SeriesTerms, type Tried } from "./update-series.ts";
 import { withoutLease } from "./writes.ts";
 
@@ -19,6 +19,12 @@ export interface StoreUpdateOptions extends CallOptions {
   readonly ttlMs?: number | undefined;
 }
 
+/** What an update needs from its store. */
+export interface UpdateDeps {
+  readonly connection: Connection;
+  readonly updates: Updates;
+}
+
 type Change = (value: unknown) => unknown;
 
 const updateFields: Fields = { ttlMs: "positive", ...callFields };
@@ -29,7 +35,7 @@ const pauseMsMax = 1000;
  * wait join the write of the first, so a key takes many updates in one round trip.
  */
 export async function update(
-  connection: Connection,
+  deps: UpdateDeps,
   entries: Entries,
   given: StoreKey,
   change: Change,
@@ -39,8 +45,8 @@ export async function update(
   if (typeof change !== "function") {
     throw invalid("update takes a function, such as (n = 0) => n + 1");
   }
-  const key = keyOf(connection.platform, given);
-  return entries.entry(await new Update(connection, entries, key, change, options).run());
+  const key = keyOf(entries.platform, given);
+  return entries.entry(await new Update(deps, entries, key, change, options).run());
 }
 
 class Update {
@@ -60,7 +66,7 @@ class Update {
   #begun: { readonly revision: Revision; readonly changed: unknown } | undefined;
 
   constructor(
-    connection: Connection,
+    { connection, updates }: UpdateDeps,
     entries: Entries,
     key: ByteString,
     change: Change,
@@ -74,7 +80,7 @@ class Update {
     this.#change = change;
     this.#steps = new Steps(platform, options);
     this.#terms = { ttlMs, timeoutMs, steps: this.#steps, calledAt: platform.clock.now() };
-    this.#queue = UpdateQueue.of(connection, key);
+    this.#queue = UpdateQueue.of(updates, key);
     // One that awaits may act on its value, so it gets only values that were written.
     this.#isAsync = Reflect.get(change, Symbol.toStringTag) === "AsyncFunction";
     this.#queued = new QueuedUpdate(this.#terms, !this.#isAsync);

@@ -24,18 +24,6 @@ const tickMs = 1000;
 const stepMsMin = 250;
 const revokedCountMax = 1024;
 
-const schedulers = new WeakMap<Connection, Scheduler>();
-
-/** Takes part in a job, until it is stopped or the store is closed. Throws `invalid_argument` or `closed`. */
-export function scheduleJob(connection: Connection, definition: JobDefinition): Job {
-  const { jobs } = connection.platform;
-  if (jobs === undefined) throw invalid("the platform of this store cannot schedule jobs");
-  const settings = jobSettingsOf(jobs, definition);
-  const scheduler = schedulers.get(connection) ?? new Scheduler(connection);
-  schedulers.set(connection, scheduler);
-  return scheduler.schedule(settings);
-}
-
 /** The jobs that have one lease. */
 interface Group {
   readonly name: string;
@@ -52,7 +40,7 @@ interface Planned {
 }
 
 /** All jobs of a store. They share a watch, a timer, their transactions, and a lease for each `ttlMs`. */
-class Scheduler implements Host {
+export class Scheduler implements Host {
   readonly platform: StorePlatform;
   readonly mirrors: Mirrors;
   readonly reports: Reports;
@@ -96,7 +84,14 @@ class Scheduler implements Host {
     });
   }
 
-  schedule(job: JobSettings): Job {
+  /**
+   * Takes part in a job, until the job is stopped or the store is closed. Throws `invalid_argument`
+   * or `closed`.
+   */
+  schedule(definition: JobDefinition): Job {
+    const { jobs } = this.platform;
+    if (jobs === undefined) throw invalid("the platform of this store cannot schedule jobs");
+    const job = jobSettingsOf(jobs, definition);
     const { name } = job;
     if (this.#names.has(name)) {
       throw invalid(`job ${shown(name)} is scheduled already: use another name`);

@@ -9,7 +9,7 @@ import { disposable } from "../front/platform.ts";
 import { Copy } from "./copy.ts";
 import { Tracker } from "./tracker.ts";
 import type { Mirror } from "./mirror.ts";
-import { Rounds } from "./rounds.ts";
+import type { Rounds } from "./rounds.ts";
 import { Standing } from "./standing.ts";
 
 /** Options of `mirror`. */
@@ -22,6 +22,7 @@ const mirrorFields: Fields = { bytesMax: "positive", ...callFields };
 /** Loads a mirror. Rejects as a read does, and with `too_large`. */
 export async function openMirror(
   connection: Connection,
+  rounds: Rounds,
   entries: Entries,
   prefix: string,
   options: MirrorOptions,
@@ -35,7 +36,7 @@ export async function openMirror(
   const copy = new Copy(entries, prefix, bytesMax);
   const standing = new Standing(platform, prefix);
   const tracker = new Tracker(connection, rangeOf(platform, prefix, "prefix"), copy, standing);
-  const close = Rounds.of(connection).add(tracker);
+  const close = rounds.add(tracker);
   try {
     await tracker.begin(call);
     if (tracker.isClosed) throw new RaftError("closed", "the store was closed");

@@ -8,8 +8,6 @@ const pauseMs = 2000;
 /** How many mirrors a store may have. */
 const mirrorCountMax = 1000;
 
-const ofConnection = new WeakMap<Connection, Rounds>();
-
 /**
  * Checks all mirrors of a store together. A call keeps the process alive, and takes long while the group is
  * out of reach. So there must be times in which no mirror makes one.
@@ -25,14 +23,8 @@ export class Rounds {
     onSkipped: (ms) => this.#trackers.forEach(({ standing }) => standing.onSkipped(ms)),
   };
 
-  private constructor(connection: Connection) {
+  constructor(connection: Connection) {
     this.#connection = connection;
-  }
-
-  static of(connection: Connection): Rounds {
-    const rounds = ofConnection.get(connection) ?? new Rounds(connection);
-    ofConnection.set(connection, rounds);
-    return rounds;
   }
 
   /** Returns what closes `tracker`, as closing the store does. Throws `busy` or `closed`. */
