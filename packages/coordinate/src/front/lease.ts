@@ -52,8 +52,11 @@ const renewalShare = 0.25;
 /** The longest wait for an answer to a renewal, and between two attempts at it, in milliseconds. */
 const answerMsMax = 30_000;
 const attemptGapMsMax = 5000;
-/** How long `close` and `await using` try to revoke a lease, before they leave it to run out. */
-const partingMs = 1000;
+/**
+ * How long a process tries to revoke a lease or delete a key on it, in milliseconds. The wait can be
+ * short, since an abandoned lease expires by itself.
+ */
+export const partingMs = 1000;
 
 /** The id of `lease`. Throws `invalid_argument`. */
 export function leaseIdOf(lease: Lease | LeaseId | undefined): LeaseId {
@@ -80,7 +83,12 @@ export async function holdLease(connection: Connection, options: LeaseOptions): 
     }
   }
   const lease = new HeldLease(connection, { id, ttlMs, granted }, age);
-  return disposable(lease, () => lease.revoke({ timeoutMs: partingMs }).catch(() => {}));
+  return disposable(lease, () => relinquish(lease));
+}
+
+/** Revokes `lease` if the group answers soon, and otherwise lets it expire. Never rejects. */
+export async function relinquish(lease: Pick<Lease, "revoke"> | undefined): Promise<void> {
+  await lease?.revoke({ timeoutMs: partingMs }).catch(() => {});
 }
 
 /** Why a lease, and whatever was held with it, is lost in a restore. */

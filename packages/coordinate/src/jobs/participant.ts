@@ -1,8 +1,9 @@
 import { RaftError } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
 import type { ByteString, Revision } from "@quorate/store";
-import type { Lease } from "../front/lease.ts";
+import { type Lease, partingMs } from "../front/lease.ts";
 import type { StorePlatform } from "../front/platform.ts";
+import type { JobLease } from "./lease.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Mirrors } from "./mirrors.ts";
 import { ending, firstState, idOf, isMissed, isSameSchedule, type Move } from "./moves.ts";
@@ -21,7 +22,6 @@ import { refusal, type Reports, type Trouble } from "./reports.ts";
 import { isAsked } from "./roll-call.ts";
 import { Runs } from "./runs.ts";
 import type { JobSettings } from "./settings.ts";
-import { partingMs, type StandingLease } from "./standing-lease.ts";
 import { Voter } from "./voter.ts";
 import type { Done, JobWrite } from "./writes.ts";
 
@@ -62,7 +62,7 @@ interface Plan extends JobWrite, Pick<Move, "overrules"> {
  */
 export class Participant {
   readonly key: ByteString;
-  readonly lease: StandingLease;
+  readonly lease: JobLease;
   /** When to call `step` at the latest: by the monotonic clock, and by the time of day. */
   wakeAt: number = Infinity;
   wakeTime: number = Infinity;
@@ -90,7 +90,7 @@ export class Participant {
   #endWork: (() => void) | undefined;
   #stopTimer: Timer | undefined;
 
-  constructor(host: Host, job: JobSettings, lease: StandingLease) {
+  constructor(host: Host, job: JobSettings, lease: JobLease) {
     this.key = jobKey(job.name);
     this.lease = lease;
     this.#host = host;
@@ -201,7 +201,7 @@ export class Participant {
   }
 
   #follow({ state, revision }: JobRecords): void {
-    if (this.#phase !== "stopped") this.#runs.begin(state, this.lease);
+    if (this.#phase !== "stopped") this.#runs.begin(state, this.lease.held);
     this.#runs.forgetRecorded(state);
     const { outcome, slot } = state?.last ?? {};
     if (outcome === "succeeded" && slot !== this.#succeededSlot) {
@@ -243,7 +243,7 @@ export class Participant {
   #plan(records: JobRecords, now: number): Plan | undefined {
     const { key } = this;
     const { revision } = records;
-    const lease = this.lease.held;
+    const lease = this.lease.held?.lease;
     const own = lease && records.heartbeats.get(lease.id);
     const living = [...records.heartbeats.values()].filter(
       (one) => one === own || !this.#host.isGone(one),

@@ -1,10 +1,10 @@
+import type { SharedLease } from "../front/lease-pool.ts";
 import type { StorePlatform } from "../front/platform.ts";
 import { ending, idOf } from "./moves.ts";
 import type { Claim, JobState } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import { Run } from "./run.ts";
 import type { JobSettings } from "./settings.ts";
-import type { StandingLease } from "./standing-lease.ts";
 
 /** The runs of a job in this process, from their claim until their end is known to be recorded. */
 export class Runs {
@@ -34,14 +34,14 @@ export class Runs {
   }
 
   /** Starts what `state` has claimed under the lease that is held. */
-  begin(state: JobState | undefined, standing: StandingLease): void {
-    const lease = standing.held;
-    if (lease === undefined) return;
+  begin(state: JobState | undefined, shared: SharedLease | undefined): void {
+    if (shared === undefined) return;
+    const { lease } = shared;
     for (const claim of state?.open ?? []) {
       if (claim.outcome !== "running" || claim.lease !== lease.id) continue;
       if (this.#runs.has(idOf(claim))) continue;
       const run = new Run(this.#platform, lease, claim);
-      this.#runs.set(idOf(claim), { run, release: standing.use(lease) });
+      this.#runs.set(idOf(claim), { run, release: shared.use(run) });
       this.#claimed.push(run);
       this.#onClaimed?.();
     }

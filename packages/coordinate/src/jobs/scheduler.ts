@@ -2,15 +2,17 @@ import { hasCode, RaftError, shown } from "@quorate/core";
 import { CallDeadline, type Routine, routinely, type Timer } from "@quorate/runtime";
 import type { ByteString, LeaseId, Operation } from "@quorate/store";
 import { invalid } from "../front/checks.ts";
-import { Connection } from "../front/connection.ts";
+import type { Connection } from "../front/connection.ts";
+import { LeasePool, SharedLease } from "../front/lease-pool.ts";
+import { partingMs, relinquish } from "../front/lease.ts";
 import { disposable, type StorePlatform } from "../front/platform.ts";
 import type { Job } from "./job.ts";
+import { JobLease, type JobLeaseDeps } from "./lease.ts";
 import { Mirrors } from "./mirrors.ts";
 import { type Host, Participant } from "./participant.ts";
 import { jobKey, type SeenHeartbeat } from "./records.ts";
 import { refusal, Reports } from "./reports.ts";
 import { type JobDefinition, type JobSettings, jobSettingsOf } from "./settings.ts";
-import { partingMs, revoke, StandingLease } from "./standing-lease.ts";
 import { doneOf, type JobWrite, operationOf, transaction } from "./writes.ts";
 
 /** How many jobs, or bytes, share one turn of the event loop and one transaction. */
@@ -27,7 +29,7 @@ const revokedCountMax = 1024;
 /** The jobs that have one lease. */
 interface Group {
   readonly name: string;
-  readonly lease: StandingLease;
+  readonly lease: JobLease;
   readonly participants: Set<Participant>;
   /** What to call when each has stopped. With the last, the group ends. */
   readonly endings: Map<Participant, (over: Promise<void> | undefined) => void>;
@@ -45,9 +47,8 @@ export class Scheduler implements Host {
   readonly mirrors: Mirrors;
   readonly reports: Reports;
   callMs = 0;
-  readonly #store: Connection;
-  /** Not the store's own, whose closing would revoke the leases before the last runs are recorded. */
   readonly #connection: Connection;
+  readonly #leases: LeasePool;
   readonly #names = new Set<string>();
   readonly #groups = new Map<string, Group>();
   /** A job has several while one that was stopped still leaves. */
@@ -69,11 +70,12 @@ export class Scheduler implements Host {
       [...this.#groupOf.keys()].reduce((at, one) => Math.min(at, this.#wakeAtOf(one)), Infinity),
   };
 
-  constructor(store: Connection) {
-    this.#store = store;
-    this.#connection = new Connection(store.raw, store.platform);
-    this.platform = store.platform;
-    this.reports = new Reports(store.platform);
+  constructor(connection: Connection) {
+    const { platform } = connection;
+    this.#connection = connection;
+    this.#leases = new LeasePool(connection, (lease) => new SharedLease(platform.clock, lease, 0));
+    this.platform = platform;
+    this.reports = new Reports(platform);
     this.mirrors = new Mirrors(this.#connection, {
       onLoaded: (callMs, key) => {
         this.#noteCall(callMs);
@@ -96,7 +98,7 @@ export class Scheduler implements Host {
     if (this.#names.has(name)) {
       throw invalid(`job ${shown(name)} is scheduled already: use another name`);
     }
-    const unlisten = this.#store.onClose(() => close());
+    const unlisten = this.#connection.onClose(() => close());
     for (const warning of job.warnings) this.reports.warn(job, warning);
     const endWait = this.platform.hold?.("waiting");
     const group = this.#groupFor(job);
@@ -182,10 +184,13 @@ export class Scheduler implements Host {
     let group = this.#groups.get(name);
     if (group === undefined) {
       const participants = new Set<Participant>();
-      const lease = new StandingLease(this.#connection, ttlMs, {
+      const deps: JobLeaseDeps = {
+        platform: this.platform,
+        pool: this.#leases,
         onGranted: () => this.#wakeAll(participants),
         onFailure: (error) => tellAll(participants, error),
-      });
+      };
+      const lease = new JobLease(deps, ttlMs);
       this.#groups.set(name, (group = { name, lease, participants, endings: new Map() }));
     }
     return group;
@@ -234,7 +239,7 @@ export class Scheduler implements Host {
   /** Writes are planned only when they can be sent, so none waits in a queue and grows old. */
   #stepSome(): void {
     // A lease that has ended fails a whole transaction.
-    const batches = new Map<StandingLease, Planned[]>();
+    const batches = new Map<JobLease, Planned[]>();
     // So does a key that the user may not write.
     const countMax = this.mirrors.isShared ? batchCountMax : 1;
     let [count, batchBytes] = [0, 0];
@@ -254,7 +259,7 @@ export class Scheduler implements Host {
     for (const [lease, batch] of batches) void this.#send(lease, batch);
   }
 
-  async #send({ signal }: StandingLease, batch: readonly Planned[]): Promise<void> {
+  async #send({ signal }: JobLease, batch: readonly Planned[]): Promise<void> {
     const { clock } = this.platform;
     const startMs = clock.now();
     const whole = { ...transaction(), success: batch.map(({ operation }) => operation) };
@@ -265,7 +270,7 @@ export class Scheduler implements Host {
     if ("error" in outcome) {
       // Its next renewal would find that out too, but perhaps in minutes.
       const used = batch.find((one) => one.write.own !== undefined)?.write.own?.lease;
-      if (hasCode(outcome.error, "lease_not_found")) void revoke(used);
+      if (hasCode(outcome.error, "lease_not_found")) void relinquish(used);
       let { error } = outcome;
       if (hasCode(error, "permission_denied") && batch.length > 1) {
         this.mirrors.separate();

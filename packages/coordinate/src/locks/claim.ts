@@ -10,18 +10,10 @@ import {
   type Revision,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
-import { restoredError } from "../front/lease.ts";
+import { partingMs, restoredError } from "../front/lease.ts";
 import type { Aborter, PlatformSignal } from "../front/platform.ts";
-import type { SharedLease } from "./shared-leases.ts";
-import {
-  atMost,
-  changed,
-  checkSignal,
-  onAbort,
-  partingMs,
-  persist,
-  unlessAborted,
-} from "./waits.ts";
+import type { ClaimLease } from "./claim-lease.ts";
+import { atMost, changed, checkSignal, onAbort, persist, unlessAborted } from "./waits.ts";
 
 /** After how many milliseconds a key is watched. Most locks are released earlier, and save the watch. */
 const unwatchedMs = 100;
@@ -38,7 +30,7 @@ export class Claim {
   /** Called, perhaps repeatedly, once the key may be gone: it was released, or is lost. */
   onGone: (() => void) | undefined;
   readonly #connection: Connection;
-  readonly #shared: SharedLease;
+  readonly #shared: ClaimLease;
   readonly #gate: ByteString;
   readonly #aborter: Aborter;
   readonly #unuse: () => void;
@@ -50,7 +42,7 @@ export class Claim {
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
 
-  constructor(connection: Connection, shared: SharedLease, key: ByteString, subject: string) {
+  constructor(connection: Connection, shared: ClaimLease, key: ByteString, subject: string) {
     this.key = key;
     this.#keys = [key];
     this.#connection = connection;
@@ -58,7 +50,7 @@ export class Claim {
     this.#gate = `_quorate/gates/${shared.lease.id}`;
     // Asking a lease for its signal makes it look at the clock.
     this.#aborter = connection.platform.newAbortController(() => void shared.lease.signal);
-    this.#unuse = shared.use(subject);
+    this.#unuse = shared.use({ subject });
     this.endWith(shared.lease.signal);
   }
 

@@ -4,10 +4,11 @@ import type { ByteString, LeaseId } from "@quorate/store";
 import { checkInteger, invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
 import { keyOf } from "../front/keys.ts";
+import { LeasePool } from "../front/lease-pool.ts";
 import type { PlatformSignal } from "../front/platform.ts";
+import { ClaimLease } from "./claim-lease.ts";
 import { Claim } from "./claim.ts";
 import { Reaper } from "./reaper.ts";
-import { SharedLeases } from "./shared-leases.ts";
 import { atMost, checkSignal, onAbort, persist, unlessAborted } from "./waits.ts";
 import { type Progress, Warnings } from "./warnings.ts";
 
@@ -48,20 +49,24 @@ export class Claims {
   readonly closing: PlatformSignal;
   readonly reaper: Reaper;
   readonly warnings: Warnings;
-  readonly #leases: SharedLeases;
+  readonly #leases: LeasePool<ClaimLease>;
   readonly #working = new Set<Promise<unknown>>();
   #waitingCount = 0;
 
   constructor(connection: Connection) {
+    const { clock } = connection.platform;
     const closer = connection.platform.newAbortController();
     this.connection = connection;
     this.closing = closer.signal;
     this.reaper = new Reaper(connection);
     this.warnings = new Warnings(connection.platform);
-    this.#leases = new SharedLeases(connection, closer.signal, this.warnings);
+    this.#leases = new LeasePool(
+      connection,
+      (lease) => new ClaimLease(clock, lease, this.warnings),
+    );
     connection.onClose(async () => {
       closer.abort(new RaftError("closed", "the store is closed"));
-      await atMost(connection.platform.clock, windDownMs, Promise.allSettled(this.#working));
+      await atMost(clock, windDownMs, Promise.allSettled(this.#working));
       await this.#leases.revokeAll();
     });
     void this.reaper.sweepEarlierRuns(closer.signal);
@@ -175,7 +180,8 @@ export class Claims {
     signal: PlatformSignal,
     progress: Progress,
   ): Promise<Claim | undefined> {
-    const shared = await unlessAborted(signal, this.#leases.get(attempt.ttlMs));
+    checkSignal(this.closing);
+    const shared = await unlessAborted(signal, this.#leases.get(attempt.ttlMs, this.closing));
     const claim = new Claim(
       this.connection,
       shared,

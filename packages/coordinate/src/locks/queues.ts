@@ -9,12 +9,13 @@ import {
   type RangeRequest,
   type Revision,
 } from "@quorate/store";
+import { partingMs } from "../front/lease.ts";
 import { type Claim, deletedError } from "./claim.ts";
 import type { Claims, Obstacle } from "./claims.ts";
 import type { Tenure } from "./coordination.ts";
 import { jsonOf } from "./json.ts";
 import { holdersText, placeOf } from "./places.ts";
-import { changed, partingMs, persist, unlessAborted } from "./waits.ts";
+import { changed, persist, unlessAborted } from "./waits.ts";
 
 /** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
 const headCount = 16;

@@ -10,9 +10,6 @@ import {
 import type { RawChange, WatchRequest } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 
-/** How long a caller waits for a key or a lease to be removed, in milliseconds. */
-export const partingMs = 1000;
-
 const passingCodes: ReadonlySet<ErrorCode> = new Set([
   "busy",
   "compacted",

@@ -1,0 +1,90 @@
+import { type AbortSignalLike, type Clock, type Timer, whenAborted } from "@quorate/runtime";
+import { Connection } from "./connection.ts";
+import { holdLease, type Lease, relinquish } from "./lease.ts";
+
+/**
+ * A lease with several users, which is revoked when it is no longer used.
+ *
+ * - With an `idleMs` above 0, an unused lease is kept for that long in case another user comes. If
+ *   it is lost, it is left to expire.
+ * - With an `idleMs` of 0, the last user to leave revokes the lease, even a lost one. A lease that
+ *   this process has lost may still exist in the group, with keys that others wait for.
+ *
+ * Losing a lease never revokes it under its users: the time that it has left lets them stop.
+ */
+export class SharedLease<User extends object = object> {
+  readonly lease: Lease;
+  protected readonly users: Set<User> = new Set();
+  readonly #clock: Clock;
+  readonly #idleMs: number;
+  #idleTimer: Timer | undefined;
+
+  constructor(clock: Clock, lease: Lease, idleMs: number) {
+    this.lease = lease;
+    this.#clock = clock;
+    this.#idleMs = idleMs;
+    if (idleMs > 0) this.#onUnused();
+    whenAborted(lease.signal, () => this.#idleTimer?.cancel());
+  }
+
+  /** Keeps the lease for `user`, until the returned function is called. */
+  use(user: User): () => void {
+    this.#idleTimer?.cancel();
+    this.users.add(user);
+    return () => {
+      if (this.users.delete(user) && this.users.size === 0) this.#onUnused();
+    };
+  }
+
+  #onUnused(): void {
+    const { lease } = this;
+    if (this.#idleMs === 0) return void relinquish(lease);
+    if (lease.signal.aborted) return;
+    this.#idleTimer = this.#clock.setTimer(this.#idleMs, () => void relinquish(lease));
+    this.#idleTimer.keepAlive?.(false);
+  }
+}
+
+/**
+ * Grants leases on demand and lets callers share them, so that a thousand locks or jobs cost the
+ * renewals of one. A lease leaves the pool when it is lost or revoked.
+ *
+ * Closing the store does not revoke these leases, since they must outlast the work that a closing
+ * store waits for. The owner of the pool revokes them afterwards.
+ */
+export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> {
+  /** A second connection to the raw store, which is never closed. */
+  readonly #connection: Connection;
+  readonly #share: (lease: Lease) => Shared;
+  readonly #byKey = new Map<unknown, Promise<Shared>>();
+
+  /** The pool calls `share` once for each lease that it is granted. */
+  constructor({ raw, platform }: Connection, share: (lease: Lease) => Shared) {
+    this.#connection = new Connection(raw, platform);
+    this.#share = share;
+  }
+
+  /**
+   * Returns the lease of all callers with the same `key`, and requests one if there is none. They
+   * share that request as well, so they should pass the same `signal`. Rejects as a write does.
+   */
+  get(ttlMs: number, signal: AbortSignalLike, key: unknown = ttlMs): Promise<Shared> {
+    const known = this.#byKey.get(key);
+    if (known !== undefined) return known;
+    const forget = (): void => void this.#byKey.delete(key);
+    const shared = holdLease(this.#connection, { ttlMs, signal }).then((lease) => {
+      if (lease.signal.aborted) forget();
+      else whenAborted(lease.signal, forget);
+      return this.#share(lease);
+    });
+    shared.catch(forget);
+    this.#byKey.set(key, shared);
+    return shared;
+  }
+
+  /** Revokes all leases, even those that are in use or still being granted. Never rejects. */
+  async revokeAll(): Promise<void> {
+    const all = [...this.#byKey.values()];
+    await Promise.allSettled(all.map(async (shared) => relinquish((await shared).lease)));
+  }
+}

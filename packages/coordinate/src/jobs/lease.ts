@@ -1,0 +1,64 @@
+import { whenAborted } from "@quorate/runtime";
+import type { LeasePool, SharedLease } from "../front/lease-pool.ts";
+import { relinquish } from "../front/lease.ts";
+import type { Aborter, PlatformSignal, StorePlatform } from "../front/platform.ts";
+import { repeat } from "./repeat.ts";
+
+/** What a `JobLease` needs from its scheduler. */
+export interface JobLeaseDeps {
+  readonly platform: StorePlatform;
+  readonly pool: LeasePool;
+  onGranted(): void;
+  /** Called when a request for a lease has failed for a lasting reason. It will be repeated. */
+  onFailure(error: unknown): void;
+}
+
+/**
+ * Keeps some jobs supplied with a lease from the pool. Unlike a lock, a job needs one at all times,
+ * because its heartbeat is attached to it.
+ *
+ * It is *acquiring* until a lease is granted, *holding* until that lease is lost, and then acquiring
+ * again. `end` leaves either state for good. It remains a user of a lost lease until it has the next
+ * one, so the lost lease is revoked when the group can be reached again and its runs are recorded.
+ */
+export class JobLease {
+  readonly #ending: Aborter;
+  #latest: SharedLease | undefined;
+
+  constructor(deps: JobLeaseDeps, ttlMs: number) {
+    this.#ending = deps.platform.newAbortController();
+    void this.#keep(deps, ttlMs);
+  }
+
+  /** Aborts when `end` is called. */
+  get signal(): PlatformSignal {
+    return this.#ending.signal;
+  }
+
+  /** The lease that is valid now, if there is one. */
+  get held(): SharedLease | undefined {
+    return this.#latest?.lease.signal.aborted === false ? this.#latest : undefined;
+  }
+
+  /** Revokes the latest lease, even if runs still use it. Never rejects. */
+  async end(): Promise<void> {
+    this.#ending.abort(undefined);
+    await relinquish(this.#latest?.lease);
+  }
+
+  async #keep(deps: JobLeaseDeps, ttlMs: number): Promise<void> {
+    const { clock } = deps.platform;
+    const { signal } = this;
+    const acquire = (): Promise<SharedLease> => deps.pool.get(ttlMs, signal, this);
+    for (let release: (() => void) | undefined; ;) {
+      const shared = await repeat(clock, signal, acquire, (error) => deps.onFailure(error));
+      if (shared === undefined || signal.aborted) return relinquish(shared?.lease);
+      this.#latest = shared;
+      release?.();
+      release = shared.use(this);
+      deps.onGranted();
+      const lost = shared.lease.signal;
+      if (!lost.aborted) await new Promise<void>((resolve) => void whenAborted(lost, resolve));
+    }
+  }
+}

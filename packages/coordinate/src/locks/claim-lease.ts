@@ -1,0 +1,97 @@
+import { hasCode } from "@quorate/core";
+import { type Clock, type Routine, routinely, type Timer } from "@quorate/runtime";
+import type { Revision } from "@quorate/store";
+import { SharedLease } from "../front/lease-pool.ts";
+import type { Lease } from "../front/lease.ts";
+import { onAbort } from "./waits.ts";
+import type { Warnings } from "./warnings.ts";
+
+/** How long a lease that nobody uses is kept for the next one, in milliseconds. */
+const idleMs = 5000;
+/** How often in a time to live the lateness of a timer is measured. */
+const samplesPerTtl = 8;
+
+interface Claimant {
+  /** What is claimed, as messages name it: `the lock "x"`. */
+  readonly subject: string;
+}
+
+/**
+ * The lease of all claims of a store that have the same time to live. If it cannot be renewed in
+ * time, it reports which claims were lost, and whether the process was blocked.
+ */
+export class ClaimLease extends SharedLease<Claimant> {
+  /**
+   * The latest revision at which the gate of this lease may have been written, as far as this
+   * process knows. `Claim` explains the gate.
+   */
+  gateRevision: Revision = 0;
+  readonly #stalls: StallMeter;
+
+  constructor(clock: Clock, lease: Lease, warnings: Warnings) {
+    super(clock, lease, idleMs);
+    const { ttlMs } = lease;
+    this.#stalls = new StallMeter(clock, ttlMs);
+    onAbort(lease.signal, (reason) => {
+      const blockedMs = this.#stalls.stop();
+      if (this.users.size === 0 || !hasCode(reason, "unavailable")) return;
+      const subjects = [...new Set([...this.users].map(({ subject }) => subject))];
+      warnings.onLost({ ttlMs, subjects, blockedMs });
+    });
+  }
+
+  override use(user: Claimant): () => void {
+    // The lease may have expired while it was unused and the process was blocked. Reading its signal
+    // finds that out before there is a user, so that no loss is reported.
+    if (this.lease.signal.aborted) return () => {};
+    const release = super.use(user);
+    this.#stalls.start();
+    return () => {
+      release();
+      if (!this.lease.signal.aborted && this.users.size === 0) this.#stalls.stop();
+    };
+  }
+}
+
+/** Finds out how late timers are, which tells a process that was blocked from a group that was slow. */
+class StallMeter {
+  readonly #clock: Clock;
+  readonly #periodMs: number;
+  /** How late each of the timers of the last time to live was, in milliseconds. */
+  readonly #latenesses: number[] = [];
+  readonly #routine: Routine = {
+    onSkipped: () => void (this.#dueMs = Math.max(this.#dueMs, this.#clock.now())),
+  };
+  #dueMs = 0;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, ttlMs: number) {
+    this.#clock = clock;
+    this.#periodMs = ttlMs / samplesPerTtl;
+  }
+
+  start(): void {
+    if (this.#timer === undefined) this.#wait();
+  }
+
+  /** Returns about how many milliseconds the longest recent stall took. */
+  stop(): number {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    return (
+      Math.max(...this.#latenesses.splice(0), this.#clock.now() - this.#dueMs) + this.#periodMs / 2
+    );
+  }
+
+  #wait(): void {
+    this.#dueMs = this.#clock.now() + this.#periodMs;
+    this.#timer = this.#clock.setTimer(this.#periodMs, () => {
+      this.#latenesses.push(this.#clock.now() - this.#dueMs);
+      if (this.#latenesses.length > samplesPerTtl) this.#latenesses.shift();
+      this.#wait();
+    });
+    routinely(this.#timer, this.#routine);
+    // A claim that is lost may never be released.
+    this.#timer.keepAlive?.(false);
+  }
+}
