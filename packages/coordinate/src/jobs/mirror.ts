@@ -1,7 +1,7 @@
-import { whenAborted } from "@quorate/runtime";
-import { type ByteString, prefixRange, type RawWatch, type Revision } from "@quorate/store";
+import { type ByteString, prefixRange, type Revision, type WatchBatch } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import type { Aborter, PlatformSignal } from "../front/platform.ts";
+import { RangeFollower, type RangeLoader } from "../front/range-follower.ts";
 import { jobKeyOf, type JobRecords, recordsIn } from "./records.ts";
 import { pause, pauseMsAfter, repeat } from "./repeat.ts";
 
@@ -20,6 +20,7 @@ export class Mirror {
   revision: Revision = 0;
   readonly #connection: Connection;
   readonly #listener: MirrorListener;
+  readonly #follower: RangeFollower;
   /** What the keys of all jobs here begin with. */
   #prefix: ByteString | undefined;
   /** Undefined while they are being read. */
@@ -29,6 +30,7 @@ export class Mirror {
   constructor(connection: Connection, listener: MirrorListener) {
     this.#connection = connection;
     this.#listener = listener;
+    this.#follower = new RangeFollower(connection.raw);
   }
 
   /** Undefined while the keys are being read. */
@@ -60,6 +62,7 @@ export class Mirror {
   /** Forgets everything, until the next `cover`. */
   stop(): void {
     this.#following?.abort(undefined);
+    this.#follower.stop();
     this.#prefix = undefined;
     this.#records = undefined;
   }
@@ -69,18 +72,13 @@ export class Mirror {
     const onFailure = (error: unknown): void => this.#listener.onFailure(error);
     for (let breakCount = 0; !signal.aborted; breakCount++) {
       const loaded = await repeat(clock, signal, () => this.#load(prefix, signal), onFailure);
-      if (loaded === undefined) return;
-      const { records, revision, watch, callMs } = loaded;
-      const unlisten = whenAborted(signal, () => watch.close());
-      if (!signal.aborted) {
-        [this.#records, this.revision] = [records, revision];
-        this.#listener.onLoaded(callMs);
-        // If the cause lasts, the next read reports it.
-        await this.#apply(watch, records).catch(() => {});
-      }
-      unlisten();
-      watch.close();
-      if (this.#records !== records) return;
+      if (loaded === undefined || signal.aborted) return;
+      const { records, revision, callMs } = loaded;
+      [this.#records, this.revision] = [records, revision];
+      this.#listener.onLoaded(callMs);
+      // The error that ends a watch is not reported. If its cause lasts, the next load fails too.
+      await this.#follower.follow((batch) => this.#apply(batch, records));
+      if (signal.aborted) return;
       this.#records = undefined;
       if (this.revision > revision) breakCount = 0;
       await pause(clock, signal, pauseMsAfter(breakCount));
@@ -88,34 +86,32 @@ export class Mirror {
   }
 
   async #load(prefix: ByteString, signal: PlatformSignal) {
-    const { raw, platform } = this.#connection;
-    const range = prefixRange(prefix);
+    const { clock } = this.#connection.platform;
     const records = new Map<ByteString, JobRecords>();
-    let revision = 0;
-    for await (const page of raw.scan(range, { signal })) {
-      const now = platform.clock.now();
-      for (const entry of page.entries) recordsIn(records, entry.key).put(entry, now);
-      revision = page.revision;
-    }
-    const startMs = platform.clock.now();
-    const watch = await raw.watch({ ...range, from: revision + 1 }, { signal });
-    return { records, revision, watch, callMs: platform.clock.now() - startMs };
+    let [revision, scannedAt] = [0, 0];
+    const loader: RangeLoader = {
+      onPage: (entries) => {
+        const now = clock.now();
+        for (const entry of entries) recordsIn(records, entry.key).put(entry, now);
+      },
+      onScanned: (scanned) => {
+        [revision, scannedAt] = [scanned, clock.now()];
+      },
+    };
+    await this.#follower.load(prefixRange(prefix), { signal }, loader);
+    return { records, revision, callMs: clock.now() - scannedAt };
   }
 
-  async #apply(watch: RawWatch, records: Map<ByteString, JobRecords>): Promise<void> {
-    for (;;) {
-      const batch = await watch.next();
-      if (batch === undefined || this.#records !== records) return;
-      const now = this.#connection.platform.clock.now();
-      for (const { kind, entry } of batch.changes) {
-        const job = jobKeyOf(entry.key);
-        const changed = recordsIn(records, job);
-        if (kind === "put") changed.put(entry, now);
-        else changed.delete(entry.key);
-        if (changed.isEmpty) records.delete(job);
-        this.#listener.onChanged(job);
-      }
-      this.revision = Math.max(this.revision, batch.revision);
+  #apply(batch: WatchBatch, records: Map<ByteString, JobRecords>): void {
+    const now = this.#connection.platform.clock.now();
+    for (const { kind, entry } of batch.changes) {
+      const job = jobKeyOf(entry.key);
+      const changed = recordsIn(records, job);
+      if (kind === "put") changed.put(entry, now);
+      else changed.delete(entry.key);
+      if (changed.isEmpty) records.delete(job);
+      this.#listener.onChanged(job);
     }
+    this.revision = Math.max(this.revision, batch.revision);
   }
 }

@@ -1,8 +1,9 @@
 import { hasCode } from "@quorate/core";
 import { CallDeadline, type CallOptions } from "@quorate/runtime";
-import { type KeyRange, type RawWatch, type Revision, Waiters } from "@quorate/store";
+import { type KeyRange, type Revision, Waiters, type WatchBatch } from "@quorate/store";
 import type { Connection, LocalCopy } from "../front/connection.ts";
 import type { Aborter } from "../front/platform.ts";
+import { RangeFollower } from "../front/range-follower.ts";
 import { bytesOf, type Changes, type Copy } from "./copy.ts";
 import type { Standing } from "./standing.ts";
 
@@ -25,7 +26,7 @@ export class Tracker implements LocalCopy {
   readonly #closing: Aborter;
   /** They look whenever the copy has a new revision, and when the watch has ended. */
   readonly #waiters = new Waiters();
-  #watch: RawWatch | undefined;
+  readonly #follower: RangeFollower;
   #checking: Promise<void> | undefined;
   #renewalCount = 0;
 
@@ -33,6 +34,7 @@ export class Tracker implements LocalCopy {
     this.range = range;
     this.#connection = connection;
     this.#copy = copy;
+    this.#follower = new RangeFollower(connection.raw, { isBackground: true });
     this.standing = standing;
     this.#closing = connection.platform.newAbortController();
   }
@@ -74,7 +76,8 @@ export class Tracker implements LocalCopy {
   close(): void {
     this.#closing.abort(undefined);
     this.listeners.clear();
-    this.#unwatch();
+    this.#follower.stop();
+    this.#waiters.look();
   }
 
   /** Begins a check, unless one is under way. Never rejects. */
@@ -104,7 +107,7 @@ export class Tracker implements LocalCopy {
     const { raw, platform } = this.#connection;
     const copy = this.#copy;
     let deadline: CallDeadline | undefined;
-    for (let target = Infinity; this.#watch !== undefined;) {
+    for (let target = Infinity; this.#follower.isWatching;) {
       if (copy.revision >= target) return true;
       const { revision, newest, count } = copy;
       const latest = { sortBy: "modRevision", descending: true, limit: 1, keysOnly: true } as const;
@@ -118,7 +121,7 @@ export class Tracker implements LocalCopy {
       if (isSame && copy.revision === revision) this.#commit(new Map(), page.revision);
       deadline ??= new CallDeadline(platform.clock, options);
       const hasMoved = (): boolean => copy.revision > revision || copy.revision >= target;
-      await this.#until(deadline, () => hasMoved() || this.#watch === undefined);
+      await this.#until(deadline, () => hasMoved() || !this.#follower.isWatching);
       if (!hasMoved()) return false;
     }
     return false;
@@ -126,59 +129,44 @@ export class Tracker implements LocalCopy {
 
   /** Reads all keys, and watches from their revision. Readers see the former ones until then. */
   async #load(options: CallOptions): Promise<void> {
-    const { raw } = this.#connection;
-    const copy = this.#copy;
-    this.#unwatch();
-    const changes = copy.clearing();
-    let [revision, bytes] = [0, 0];
-    for await (const page of raw.scan(this.range, options)) {
-      for (const entry of page.entries) {
-        const decoded = copy.decode(entry);
-        copy.checkSize((bytes += bytesOf(entry.key, decoded)));
-        changes.set(entry.key, decoded);
-      }
-      revision = page.revision;
-    }
     if (this.isClosed) return;
-    this.#commit(changes, revision);
-    const watch = await raw.watch(
-      { ...this.range, from: revision + 1, isBackground: true },
-      options,
-    );
-    if (this.isClosed) watch.close();
-    else void this.#follow((this.#watch = watch));
-  }
-
-  async #follow(watch: RawWatch): Promise<void> {
     const copy = this.#copy;
-    let isUnreachable = false;
-    try {
-      for (let batch; (batch = await watch.next()) !== undefined && this.#watch === watch;) {
-        const changes: Changes = new Map();
-        for (const { kind, entry } of batch.changes) {
-          // A check may have found that these changes cancel out.
-          if (entry.modRevision <= copy.revision) continue;
-          changes.set(entry.key, kind === "put" ? copy.decode(entry) : undefined);
+    const changes = copy.clearing();
+    let bytes = 0;
+    await this.#follower.load(this.range, options, {
+      onPage: (entries) => {
+        for (const entry of entries) {
+          const decoded = copy.decode(entry);
+          copy.checkSize((bytes += bytesOf(entry.key, decoded)));
+          changes.set(entry.key, decoded);
         }
-        if (batch.revision > copy.revision) this.#commit(changes, batch.revision);
-      }
-    } catch (error) {
-      // If any other cause lasts, the next read reports it.
-      if (hasCode(error, "too_large")) this.standing.onFailure(error);
-      isUnreachable = hasCode(error, "unavailable");
-    }
-    if (this.#watch !== watch) return;
-    this.#unwatch();
-    // It has tried for some seconds already. Until the next round, the process can end.
-    if (isUnreachable) return;
-    await this.#checking;
-    if (this.#watch === undefined && ++this.#renewalCount <= renewalCountMax) void this.#check();
+      },
+      onScanned: (revision) => this.#commit(changes, revision),
+    });
+    void this.#follow();
   }
 
-  #unwatch(): void {
-    this.#watch?.close();
-    this.#watch = undefined;
+  async #follow(): Promise<void> {
+    const end = await this.#follower.follow((batch) => this.#apply(batch));
+    if (end === undefined) return;
+    // If any other cause lasts, the next read reports it.
+    if (hasCode(end.error, "too_large")) this.standing.onFailure(end.error);
     this.#waiters.look();
+    // The watch has already tried for some seconds. A pause until the next round lets the process end.
+    if (hasCode(end.error, "unavailable")) return;
+    await this.#checking;
+    if (!this.#follower.isWatching && ++this.#renewalCount <= renewalCountMax) void this.#check();
+  }
+
+  #apply(batch: WatchBatch): void {
+    const copy = this.#copy;
+    const changes: Changes = new Map();
+    for (const { kind, entry } of batch.changes) {
+      // A check may have found that these changes cancel out.
+      if (entry.modRevision <= copy.revision) continue;
+      changes.set(entry.key, kind === "put" ? copy.decode(entry) : undefined);
+    }
+    if (batch.revision > copy.revision) this.#commit(changes, batch.revision);
   }
 
   /** Throws `too_large`. */
