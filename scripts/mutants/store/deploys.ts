@@ -113,7 +113,7 @@ export const deployMutants: readonly Mutant[] = [
     property: "AVAIL",
     ...deployed,
     patches: [
-      { file: `${jobs}/participant.ts`, find: "plan?.overrules === true", replace: "false" },
+      { file: `${jobs}/participant.ts`, find: "plan.overrules === true", replace: "false" },
     ],
     why: "A process with outdated votes and the majority move a job back and forth without a pause.",
   },

@@ -3,10 +3,11 @@ import type { Timer } from "@quorate/runtime";
 import type { ByteString, Revision } from "@quorate/store";
 import { type Lease, partingMs } from "../front/lease.ts";
 import type { StorePlatform } from "../front/platform.ts";
+import { isOutdated } from "./heartbeats.ts";
 import type { JobLease } from "./lease.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Mirrors } from "./mirrors.ts";
-import { ending, firstState, idOf, isMissed, isSameSchedule, type Move } from "./moves.ts";
+import { ending, firstState, idOf, isSameSchedule, type Move } from "./moves.ts";
 import { skipToOrigin } from "./origins.ts";
 import {
   type Claim,
@@ -17,16 +18,15 @@ import {
   never,
   type SeenHeartbeat,
 } from "./records.ts";
-import { isLasting, pauseMsAfter } from "./repeat.ts";
+import { isLasting } from "./repeat.ts";
 import { refusal, type Reports, type Trouble } from "./reports.ts";
 import { isAsked } from "./roll-call.ts";
 import { Runs } from "./runs.ts";
 import type { JobSettings } from "./settings.ts";
 import { Voter } from "./voter.ts";
+import { WriteCycle } from "./write-cycle.ts";
 import type { Done, JobWrite } from "./writes.ts";
 
-/** How long the mirror may take to show a write, before its watch counts as broken. */
-const mirrorMs = 5000;
 /** How long `stop` tries to record the last runs, unless the lease is shorter. */
 const recordMsMax = 10_000;
 /** How often a lasting trouble is looked at, so that it does not become news again. */
@@ -56,9 +56,41 @@ interface Plan extends JobWrite, Pick<Move, "overrules"> {
 }
 
 /**
- * This process in one job. It looks at the mirror, makes one write, and waits until the mirror shows that. It
- * acts only on what it has read, so a write with an unknown outcome needs no care: a claim that went through
- * is found, and then run.
+ * Where a participant is in its life. It only moves down this list, and may skip phases.
+ *
+ * - `new`: it has planned no write, so the store has nothing of it. Its first write leads to
+ *   `active`, and `stop` straight to `left`.
+ * - `active`: it keeps a heartbeat, votes and claims slots. `stop` leads to `draining`.
+ * - `draining`: it claims nothing more and has no vote, but finishes and records its runs. That
+ *   includes the run of a claim which was in flight. Removing its heartbeat leads to `left`. If the
+ *   group takes too long, or the store closes, `giveUp` leads to `abandoned`.
+ * - `abandoned`: the caller of `stop` no longer waits, and no run starts. While other jobs keep its
+ *   lease alive, it still tries to record its runs and remove its heartbeat, which leads to `left`.
+ * - `left`: the scheduler has forgotten it.
+ */
+type Phase = "new" | "active" | "draining" | "abandoned" | "left";
+
+/** What a participant knows when it plans a write. */
+interface Situation {
+  /** The job's state with the changes of `recording`, and the revision of the stored state. */
+  readonly state: JobState | undefined;
+  readonly revision: Revision;
+  /** The write that records ended runs and forfeited slots, if the stored state lacks any. */
+  readonly recording: Plan | undefined;
+  readonly own: SeenHeartbeat | undefined;
+  /** The heartbeats of the other processes, except those that are known to have ended. */
+  readonly others: readonly SeenHeartbeat[];
+  /** The monotonic clock and the wall clock. */
+  readonly now: number;
+  readonly time: number;
+}
+
+/**
+ * The part that this process plays in one job. Its states are described at `Phase`, and those of its
+ * current write at `WriteCycle`.
+ *
+ * It acts only on what the cache shows, so a write with an unknown outcome needs no special care: if
+ * a claim was applied, the participant finds it in the cache, and only then starts the run.
  */
 export class Participant {
   readonly key: ByteString;
@@ -71,18 +103,13 @@ export class Participant {
   readonly #host: Host;
   readonly #job: JobSettings;
   readonly #runs: Runs;
-  #phase: "active" | "stopping" | "stopped" = "active";
+  readonly #writes: WriteCycle<Plan>;
+  #phase: Phase = "new";
   #voter: Voter | undefined;
-  /** The write on its way, and what the mirror showed when it was planned. */
-  #sent: { readonly plan: Plan; readonly revision: Revision } | undefined;
-  /** The revision that the mirror must reach before the next write, and by when. */
-  #awaited: { readonly revision: Revision; readonly until: number } | undefined;
   /** The revision of the state that a claim would replace, which may still go through. */
   #claimedOn: Revision | undefined;
-  #hasWritten = false;
   #isEndChecked = false;
-  #failureCount = 0;
-  #pausedUntil = 0;
+  /** The trouble last reported for a write whose outcome is unknown. */
   #unsure: Trouble | undefined;
   #succeededSlot: number | undefined;
   /** When each attempt that waits for a retry was first seen. */
@@ -95,6 +122,7 @@ export class Participant {
     this.lease = lease;
     this.#host = host;
     this.#job = job;
+    this.#writes = new WriteCycle(host.platform.clock, job.ttlMs / 10);
     this.#runs = new Runs(host.platform, job, this.#report, () => {
       this.#awaitStop();
       host.wake(this);
@@ -103,9 +131,9 @@ export class Participant {
 
   /** Claims no more, and leaves once its runs are recorded. */
   stop(): void {
+    if (this.#phase === "new") return this.#leave();
     if (this.#phase !== "active") return;
-    this.#phase = "stopping";
-    if (!this.#hasWritten) return this.#leave();
+    this.#phase = "draining";
     this.#awaitStop();
     this.#host.wake(this);
   }
@@ -116,8 +144,8 @@ export class Participant {
 
   /** Waits no longer for what `stop` has begun. */
   giveUp(): void {
-    if (this.#phase === "stopped") return;
-    this.#phase = "stopped";
+    if (this.#isStopped) return;
+    this.#phase = "abandoned";
     this.#stopTimer?.cancel();
     this.#holdWhileWorking();
     this.#host.onStopped(this);
@@ -130,7 +158,7 @@ export class Participant {
 
   /** A call that all jobs need has failed. */
   onFailure(trouble: Trouble): void {
-    if (this.#phase === "active") this.#report(trouble);
+    if (this.#isScheduled) this.#report(trouble);
   }
 
   /** Does what is due. After a write is returned, `onWritten` or `onUnwritten` must follow. */
@@ -145,14 +173,15 @@ export class Participant {
     if (problem === undefined) {
       this.#follow(records);
       this.#checkEnd(records);
-      if (this.#mayWrite(now)) plan = this.#plan(records, now);
+      if (this.#writes.poll(mirror, now)) plan = this.#plan(records, now);
+      else this.wakeAt = this.#writes.wakeAt;
     } else {
       this.onFailure({ kind: "malformed", error: problem });
       this.wakeAt = now + troubleMs;
     }
     if (plan !== undefined) {
-      this.#sent = { plan, revision: mirror.revision };
-      this.#hasWritten = true;
+      this.#writes.onSent(plan, mirror.revision);
+      if (this.#phase === "new") this.#phase = "active";
     }
     this.#holdWhileWorking();
     return plan;
@@ -160,16 +189,12 @@ export class Participant {
 
   /** The group has answered, at `revision`. */
   onWritten(done: Done, revision: Revision): void {
-    const { plan, revision: known = 0 } = this.#sent ?? {};
-    this.#sent = undefined;
-    this.#failureCount = 0;
-    const until = this.#host.platform.clock.now() + mirrorMs;
-    this.#awaited = { revision: done === "nothing" ? known + 1 : revision, until };
+    const plan = this.#writes.onAnswered(done, revision);
     if (done === "all") {
-      this.#reportMove(plan?.trouble, true);
+      this.#reportMove(plan.trouble, true);
       // Whoever disagrees has spoken since these votes, so they must not overrule it a second time.
-      if (plan?.overrules === true) this.#voter?.rollCall.forget();
-      if (plan?.isLast === true) this.#leave();
+      if (plan.overrules === true) this.#voter?.rollCall.forget();
+      if (plan.isLast === true) this.#leave();
     } else {
       this.#claimedOn = undefined;
       for (const run of this.#runs.all) run.isOvertaken = run.ended !== undefined;
@@ -178,12 +203,18 @@ export class Participant {
 
   /** The write has failed, or nobody knows. */
   onUnwritten(error: unknown): void {
+    const { plan, failureCount } = this.#writes.onFailed();
     const isRefused = error instanceof RaftError && error.outcome === "not-applied";
-    if (!isRefused) this.#reportMove(this.#sent?.plan.trouble, false);
-    this.#sent = undefined;
-    const pauseMs = Math.min(pauseMsAfter(++this.#failureCount), this.#job.ttlMs / 10);
-    this.#pausedUntil = this.#host.platform.clock.now() + pauseMs;
-    if (isLasting(error, this.#failureCount)) this.onFailure(refusal(error));
+    if (!isRefused) this.#reportMove(plan.trouble, false);
+    if (isLasting(error, failureCount)) this.onFailure(refusal(error));
+  }
+
+  get #isScheduled(): boolean {
+    return this.#phase === "new" || this.#phase === "active";
+  }
+
+  get #isStopped(): boolean {
+    return this.#phase === "abandoned" || this.#phase === "left";
   }
 
   get #mirror(): Mirror {
@@ -201,7 +232,7 @@ export class Participant {
   }
 
   #follow({ state, revision }: JobRecords): void {
-    if (this.#phase !== "stopped") this.#runs.begin(state, this.lease.held);
+    if (!this.#isStopped) this.#runs.begin(state, this.lease.held);
     this.#runs.forgetRecorded(state);
     const { outcome, slot } = state?.last ?? {};
     if (outcome === "succeeded" && slot !== this.#succeededSlot) {
@@ -214,7 +245,7 @@ export class Participant {
   /** Says once if the expression has no slot left, unless it has had one: then the job is simply done. */
   #checkEnd({ state }: JobRecords): void {
     const job = this.#job;
-    if (this.#isEndChecked || state?.nextSlot !== never || this.#phase !== "active") return;
+    if (this.#isEndChecked || state?.nextSlot !== never || !this.#isScheduled) return;
     if (state.paused !== undefined || !isSameSchedule(state, job)) return;
     // A clock that was ahead may have left the job without a slot, and this process will turn it back.
     if (job.slotAfter(this.#host.platform.clock.wall()) !== undefined) return;
@@ -224,69 +255,84 @@ export class Participant {
     this.#host.reports.onNoSlot(job);
   }
 
-  #mayWrite(now: number): boolean {
-    if (this.#sent !== undefined) return false;
-    const mirror = this.#mirror;
-    if (this.#awaited !== undefined && mirror.revision < this.#awaited.revision) {
-      if (now < this.#awaited.until) this.wakeAt = this.#awaited.until;
-      else {
-        this.#awaited = undefined;
-        mirror.reload();
-      }
-      return false;
-    }
-    this.#awaited = undefined;
-    if (now < this.#pausedUntil) this.wakeAt = this.#pausedUntil;
-    return now >= this.#pausedUntil;
+  #plan(records: JobRecords, now: number): Plan | undefined {
+    const lease = this.lease.held?.lease;
+    const situation = this.#situation(records, lease, now);
+    if (!this.#isScheduled) return this.#planDraining(situation, lease);
+    if (lease === undefined) return situation.recording;
+    return (
+      this.#planWrite(situation, lease, this.#nextMove(situation)) ?? this.#planEviction(situation)
+    );
   }
 
-  #plan(records: JobRecords, now: number): Plan | undefined {
+  #situation(records: JobRecords, lease: Lease | undefined, now: number): Situation {
     const { key } = this;
     const { revision } = records;
-    const lease = this.lease.held?.lease;
     const own = lease && records.heartbeats.get(lease.id);
     const living = [...records.heartbeats.values()].filter(
       (one) => one === own || !this.#host.isGone(one),
     );
     const time = Math.floor(this.#host.platform.clock.wall());
-    // Part of any write of the state, after which the change of origin no longer shows.
+    // Every write of the state must include this skip. Afterwards, the state's revision no longer
+    // shows that it comes from an earlier group.
     const skip = records.state && this.#skip(records.state, revision, time);
     const state = this.#withEndings(skip?.state ?? records.state, living);
     const recording = state === records.state ? undefined : { ...skip, key, revision, state };
-    if (this.#phase !== "active" && (own === undefined || this.#runs.count === 0)) {
-      if (this.#runs.count > 0) return recording;
-      // Either this goes through, or the claim.
-      if (own !== undefined) return { key, revision: this.#claimedOn, removed: own, isLast: true };
+    const others = living.filter((one) => one !== own);
+    return { state, revision, recording, own, others, now, time };
+  }
+
+  /** Plans to record the remaining runs, and after the last one to remove the heartbeat. */
+  #planDraining(situation: Situation, lease: Lease | undefined): Plan | undefined {
+    const { own, recording } = situation;
+    if (this.#runs.count > 0) return own && lease ? this.#planWrite(situation, lease) : recording;
+    if (own === undefined) {
       this.#leave();
       return undefined;
     }
-    if (lease === undefined) return recording;
-    const others = living.filter((one) => one !== own);
-    let move: Move | undefined;
-    if (this.#phase === "active") {
-      this.#voter ??= new Voter(this.#mirror.revision, time, this.#report);
-      if (state === undefined) move = { state: firstState(this.#job, time) };
-      else if (own !== undefined) move = this.#decide(this.#voter, state, own, others, now, time);
-      if (move?.overrules === true) move = { ...move, ...this.#skip(move.state, revision, time) };
-    }
-    this.#wakeFor(state, others, time);
-    const isOutdated = own === undefined || this.#isOutdated(own, others, state, time);
+    // A claim may still be in flight. It requires the heartbeat, and this removal requires the state
+    // from before the claim, so only one of the two can be applied.
+    return { key: this.key, revision: this.#claimedOn, removed: own, isLast: true };
+  }
+
+  /** Combines the heartbeat, the recording and `move` in one write, if any of them is needed. */
+  #planWrite(situation: Situation, lease: Lease, move?: Move): Plan | undefined {
+    const { state, revision, recording, own, others, time } = situation;
+    this.#wakeFor(situation);
+    const fresh = this.#heartbeat(time);
+    const isDue =
+      own === undefined || isAsked(own, others) || isOutdated(this.#job, state, own, fresh);
     const plan = {
-      key,
+      key: this.key,
       own: { lease, createRevision: own?.createRevision ?? 0 },
-      heartbeat: isOutdated ? this.#heartbeat(time) : undefined,
+      heartbeat: isDue ? fresh : undefined,
       ...recording,
       ...(move && { revision, ...move }),
     };
     if (move?.state.open.some((one) => isClaimedBy(one, lease))) this.#claimedOn = revision;
-    if (plan.heartbeat !== undefined || plan.state !== undefined) return plan;
-    // Then no other process waits for it, and no list shows it. If it is alive, it comes back.
+    return isDue || plan.state !== undefined ? plan : undefined;
+  }
+
+  /**
+   * Plans to delete the heartbeat of a process that answers no roll call and has no run, so that
+   * nobody waits for it or lists it. If that process is alive, it writes its heartbeat again.
+   */
+  #planEviction({ state, revision, others }: Situation): Plan | undefined {
     const removed = others.find(
       (one) =>
         this.#voter?.rollCall.isSilent(one) &&
         !state?.open.some((claim) => isClaimedBy(claim, { id: one.lease })),
     );
-    return removed && this.#phase === "active" ? { key, revision, removed } : undefined;
+    // While the move was decided, a report may have run an `onError` that stopped the job.
+    return removed && this.#isScheduled ? { key: this.key, revision, removed } : undefined;
+  }
+
+  #nextMove(situation: Situation): Move | undefined {
+    const { state, revision, own, time } = situation;
+    this.#voter ??= new Voter(this.#mirror.revision, time, this.#report);
+    if (state === undefined) return { state: firstState(this.#job, time) };
+    const move = own && this.#decide(this.#voter, state, own, situation);
+    return move?.overrules === true ? { ...move, ...this.#skip(move.state, revision, time) } : move;
   }
 
   #skip(state: JobState, written: Revision, time: number): Move | undefined {
@@ -307,9 +353,7 @@ export class Participant {
     voter: Voter,
     state: JobState,
     own: SeenHeartbeat,
-    others: readonly SeenHeartbeat[],
-    now: number,
-    time: number,
+    { others, now, time }: Situation,
   ): Move | undefined {
     const job = this.#job;
     const failed = state.open.filter(({ outcome }) => outcome !== "running");
@@ -333,32 +377,13 @@ export class Participant {
     return move;
   }
 
-  #wakeFor(state: JobState | undefined, others: readonly SeenHeartbeat[], time: number): void {
+  #wakeFor({ state, others, time }: Situation): void {
     const job = this.#job;
     const slot = state?.nextSlot ?? never;
     const times = [job.slotAfter(time) ?? never, slot, slot + job.lateMsMax];
     this.wakeTime = Math.min(...times.filter((one) => one > time));
     const isIdle = state?.open.length === 0 && slot > time && isSameSchedule(state, job);
     this.watched = isIdle ? [] : others;
-  }
-
-  /** Whether the others would decide differently if they heard from this process now. */
-  #isOutdated(
-    said: SeenHeartbeat,
-    others: readonly SeenHeartbeat[],
-    state: JobState | undefined,
-    time: number,
-  ): boolean {
-    const job = this.#job;
-    const fresh = this.#heartbeat(time);
-    if (time < said.time || isAsked(said, others)) return true;
-    if (said.asks !== fresh.asks || said.isLeaving !== fresh.isLeaving) return true;
-    const told = new Set(said.ended?.map(idOf));
-    if (fresh.ended?.some((one) => !told.has(idOf(one)))) return true;
-    if (state === undefined || !isSameSchedule(state, job)) return false;
-    const slot = state.nextSlot;
-    if (isMissed(job, slot, time) !== isMissed(job, slot, said.time)) return true;
-    return said.time < slot && Math.min(slot, job.slotAfter(said.time) ?? never) <= time;
   }
 
   #heartbeat(time: number): Heartbeat {
@@ -374,13 +399,13 @@ export class Participant {
       timeoutMs,
       skips: overlap === "skip" || undefined,
       self: this.#host.platform.processes?.self,
-      isLeaving: this.#phase === "active" ? undefined : true,
+      isLeaving: this.#isScheduled ? undefined : true,
       ended: ended.length > 0 ? ended : undefined,
     };
   }
 
   #holdWhileWorking(): void {
-    const isWorking = this.#phase !== "stopped" && this.#hasDuty;
+    const isWorking = !this.#isStopped && this.#hasDuty;
     if (isWorking) this.#endWork ??= this.#host.platform.hold?.("working");
     else {
       const end = this.#endWork;
@@ -395,7 +420,7 @@ export class Participant {
 
   /** `stop` waits for work as long as that takes, but not for the group. */
   #awaitStop(): void {
-    if (this.#phase !== "stopping") return;
+    if (this.#phase !== "draining") return;
     this.#stopTimer?.cancel();
     const waitMs = this.#hasDuty ? Math.min(this.#job.ttlMs, recordMsMax) : 0;
     this.#stopTimer = this.#host.platform.clock.setTimer(Math.max(waitMs, partingMs), () => {
@@ -406,6 +431,7 @@ export class Participant {
   #leave(): void {
     this.#claimedOn = undefined;
     this.giveUp();
+    this.#phase = "left";
     this.#host.onLeft(this);
   }
 }
