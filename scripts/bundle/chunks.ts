@@ -14,7 +14,7 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
-    /\/(abort-signal|sequence-window|network\/names|model\/(keys|limits)|api\/(duration|version))\./,
+    /\/(abort-signal|alerts|sequence-window|network\/names|model\/(keys|limits)|api\/(duration|version))\./,
   "runtime-clients":
     /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/call-deadline)\./,
   runtime: /packages\/(runtime|forming)\/src\/index\./,

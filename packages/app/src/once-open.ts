@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Job, Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
+import { Alerts, whenChanged } from "@quorate/runtime";
 import { claimWaitMs, tryDefaultStore } from "./default-store.ts";
 import { onError, shared } from "./shared.ts";
 
@@ -16,7 +17,7 @@ export interface WaitingJob {
 interface Waiter {
   readonly job: WaitingJob;
   readonly end: (started?: Job) => void;
-  reported: string;
+  readonly failures: Alerts;
 }
 
 const waiters = new Set<Waiter>();
@@ -32,7 +33,7 @@ export function onceOpen(job: WaitingJob, signal: AbortSignal): Promise<Job | un
       trying?.abort();
       trying = undefined;
     };
-    const waiter = { job, end, reported: "" };
+    const waiter = { job, end, failures: new Alerts(whenChanged) };
     if (signal.aborted) return end();
     signal.addEventListener("abort", () => end());
     waiters.add(waiter);
@@ -42,7 +43,8 @@ export function onceOpen(job: WaitingJob, signal: AbortSignal): Promise<Job | un
 
 async function keepTrying(signal: AbortSignal): Promise<void> {
   const quietUntil = performance.now() + claimWaitMs;
-  for (let reported = ""; !signal.aborted;) {
+  const printed = new Alerts(whenChanged);
+  while (!signal.aborted) {
     let pauseMs = 5000;
     try {
       const store = await tryDefaultStore();
@@ -53,9 +55,8 @@ async function keepTrying(signal: AbortSignal): Promise<void> {
         pauseMs = 500;
       } else if (!signal.aborted) {
         for (const waiter of waiters) {
-          const isSaid = !waiter.job.hasOnError && reported === String(error);
-          if (!waiter.job.hasOnError) reported = String(error);
-          fail(waiter, error, isSaid);
+          const isPrinted = !waiter.job.hasOnError && !printed.note(String(error));
+          fail(waiter, error, isPrinted);
         }
       }
     }
@@ -73,10 +74,9 @@ function startAll(store: Store): void {
   }
 }
 
-function fail(waiter: Waiter, error: unknown, isSaid: boolean): void {
+function fail(waiter: Waiter, error: unknown, isPrinted: boolean): void {
   if (hasCode(error, "closed")) return waiter.end();
-  if (!isSaid && waiter.reported !== String(error)) waiter.job.report(error);
-  waiter.reported = String(error);
+  if (waiter.failures.note(String(error)) && !isPrinted) waiter.job.report(error);
 }
 
 function standBy({ reason }: RaftError): void {

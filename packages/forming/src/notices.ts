@@ -1,10 +1,22 @@
 import { RaftError } from "@quorate/core";
-import { type Clock, type FormingEvent, type FormingStatus, shortOrigin } from "@quorate/runtime";
+import {
+  type AlertOptions,
+  Alerts,
+  type Clock,
+  type FormingEvent,
+  type FormingStatus,
+  shortOrigin,
+} from "@quorate/runtime";
 import { times } from "./rules/limits.ts";
 import type { Wait } from "./rules/view.ts";
 
-/** How long all must be well before a cause is warned of again, in milliseconds. */
-const calmMs = 60_000;
+/** A cause is warned of again only after it has been gone for a minute. */
+const waitAlerts: AlertOptions = {
+  isPolled: true,
+  gapMsMax: times.step,
+  pendingClearsAfterMs: 2000,
+  clearsAfterMs: 60_000,
+};
 
 /** Tells the user what an instance waits for, once for each cause, and what has happened to it. */
 export class Notices {
@@ -17,11 +29,9 @@ export class Notices {
     continued: 0,
     left: 0,
   };
-  readonly #clock: Clock;
   readonly #warn: (error: RaftError) => void;
   readonly #onForming: (event: FormingEvent) => void;
-  /** How long each cause has lasted, when it was last seen, and whether it was warned of. Causes are few. */
-  readonly #causes = new Map<string, { lastedMs: number; seenAt: number; isTold: boolean }>();
+  readonly #alerts: Alerts;
   #wait: Wait | undefined;
   #pairs: readonly string[] = [];
 
@@ -30,7 +40,7 @@ export class Notices {
     warn: (error: RaftError) => void,
     onForming: (event: FormingEvent) => void,
   ) {
-    this.#clock = clock;
+    this.#alerts = new Alerts(waitAlerts, clock);
     this.#warn = warn;
     this.#onForming = onForming;
   }
@@ -41,21 +51,11 @@ export class Notices {
 
   /** What the instance waits for now, if anything. */
   onWait(wait: Wait | undefined): void {
-    const now = this.#clock.now();
     this.#wait = wait;
-    for (const [name, { seenAt, isTold }] of this.#causes) {
-      if (name !== wait?.cause && now - seenAt >= (isTold ? calmMs : 2000)) {
-        this.#causes.delete(name);
-      }
+    if (wait !== undefined && this.#alerts.note(wait.cause, { afterMs: wait.usualMs })) {
+      this.#warn(new RaftError(wait.code, wait.reason));
     }
-    if (wait === undefined) return;
-    const cause = this.#causes.get(wait.cause) ?? { lastedMs: 0, seenAt: now, isTold: false };
-    this.#causes.set(wait.cause, cause);
-    cause.lastedMs += Math.min(now - cause.seenAt, times.step);
-    cause.seenAt = now;
-    if (cause.isTold || cause.lastedMs < wait.usualMs) return;
-    cause.isTold = true;
-    this.#warn(new RaftError(wait.code, wait.reason));
+    this.#alerts.sweep();
   }
 
   /** Of two groups that have met, it tells only once, whichever of them the instance belongs to by then. */
@@ -67,7 +67,7 @@ export class Notices {
     }
     if (event.kind === "continued" || event.kind === "yielded") {
       // What it has waited for so far concerned the group that it gives up.
-      for (const [name, { isTold }] of this.#causes) if (!isTold) this.#causes.delete(name);
+      this.#alerts.clearPending();
     }
     this.eventCounts = { ...this.eventCounts, [event.kind]: this.eventCounts[event.kind] + 1 };
     const warning = warningOf(event);

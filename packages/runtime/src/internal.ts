@@ -71,6 +71,7 @@ export {
   encodeEntriesRequest,
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
+export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";
 export { CallDeadline } from "./time/call-deadline.ts";
 export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";

@@ -221,7 +221,7 @@ export const deployMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${locks}/warnings.ts`,
-        find: 'this.#tell("unplaced", message, failure);',
+        find: 'this.#warnOnce("unplaced", message, failure);',
         replace: "",
       },
     ],
@@ -232,9 +232,7 @@ export const deployMutants: readonly Mutant[] = [
     rows: ["K39"],
     property: "AVAIL",
     ...deployed,
-    patches: [
-      { file: `${locks}/warnings.ts`, find: "this.#tell(`lease ${ttlMs}`, message);", replace: "" },
-    ],
+    patches: [{ file: `${locks}/warnings.ts`, find: "this.#warn(message);", replace: "" }],
     why: "A task that always loses its lease is restarted for ever without a word.",
   },
   {
@@ -266,7 +264,7 @@ export const deployMutants: readonly Mutant[] = [
     rows: ["K39"],
     property: "AVAIL",
     ...deployed,
-    patches: [{ file: `${jobs}/reports.ts`, find: "times.set(kind, now);", replace: "" }],
+    patches: [{ file: `${jobs}/reports.ts`, find: "(wasOver ? 1 : 10) * minuteMs", replace: "0" }],
     why: "Each call that fails for want of a majority is reported.",
   },
   {

@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { Alerts } from "@quorate/runtime";
 import { nextTurn, UnfakedClock } from "@quorate/node";
 import type { Timeline } from "./clock.ts";
 import type { Instances } from "./instances.ts";
@@ -56,7 +57,7 @@ export class Driver {
   readonly #calls = new Map<Call, Since>();
   /** With how many real milliseconds the clock has waited for each. */
   readonly #works = new Map<Work, number>();
-  readonly #warnedOf = new Set<string>();
+  readonly #slowWork = new Alerts();
   /** Called whenever the time has moved. */
   onMoved: () => void = () => {};
   /** Since when, and for how many turns, there has always been something to do while time was to pass. */
@@ -208,8 +209,7 @@ export class Driver {
   #giveUp(work: Work): void {
     const { workWaitMs, warnsOfWork, warn } = this.#settings;
     this.#works.delete(work);
-    if (!warnsOfWork || this.#warnedOf.has(work.subject)) return;
-    this.#warnedOf.add(work.subject);
+    if (!warnsOfWork || !this.#slowWork.note(work.subject)) return;
     const message =
       `${work.subject} still runs after ${workWaitMs} ms of real time, so the group's time goes on ` +
       "beside it. If it waits for a fake timer or is meant to last, await group.sleep in it, or set " +

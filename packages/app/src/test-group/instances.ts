@@ -1,4 +1,5 @@
 import { at } from "@quorate/core";
+import { Alerts } from "@quorate/runtime";
 import type { Warn } from "@quorate/node";
 import { LoopbackHub } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
@@ -33,7 +34,7 @@ export class Instances {
   /** The latest of each instance. */
   readonly #processes: TestProcess[] = [];
   readonly #windingUp = new Set<ProcessClock>();
-  readonly #toldInVain = new Set<string>();
+  readonly #lastingWarnings = new Alerts();
   /** When a process last began, ended, or had a fault or the end of one. */
   #disturbedAt = 0;
   /** Whether nothing would change if all ticks and heartbeats were left out. */
@@ -79,8 +80,7 @@ export class Instances {
       warn: (error, job) => {
         // Attempts that thin out would make a lasting trouble look new each time.
         const key = JSON.stringify([instance, job, String(error)]);
-        if (process.clock.askingLateMs > 0 && this.#toldInVain.has(key)) return;
-        if (process.clock.askingLateMs > 0) this.#toldInVain.add(key);
+        if (process.clock.askingLateMs > 0 && !this.#lastingWarnings.note(key)) return;
         this.#warn(instance)(error, job);
       },
       onEnded: () => {
@@ -152,7 +152,7 @@ export class Instances {
   #disturb(): void {
     this.#disturbedAt = this.#timeline.now;
     this.#isCalm = false;
-    this.#toldInVain.clear();
+    this.#lastingWarnings.clearAll();
     for (const { clock } of this.#processes) clock.askingLateMs = 0;
   }
 

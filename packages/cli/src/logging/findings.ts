@@ -1,4 +1,6 @@
 import {
+  type AlertOptions,
+  Alerts,
   explain,
   type Finding,
   findingKey,
@@ -8,10 +10,17 @@ import {
 import type { Logger } from "pino";
 
 /** How often to check for findings, in milliseconds. */
-const lookMs = 1_000;
+const pollMs = 1_000;
 
-/** For this many checks after a finding was logged, it is logged only at level debug if it comes back. */
-const quietLookCount = 60;
+/** A finding counts as present, or as absent, from the second poll in a row: one may show a passing moment. */
+const streakAlerts: AlertOptions = {
+  afterCount: 2,
+  clearsAfterMs: 2 * pollMs,
+  warningCountMax: Infinity,
+};
+
+/** For a minute after a finding was logged, it is logged only at level debug if it comes back. */
+const recentAlerts: AlertOptions = { windowMs: 60 * pollMs };
 
 /** How serious a finding is: more is worse. */
 const ranks: Record<Severity, number> = { info: 0, warning: 1, error: 2 };
@@ -21,15 +30,8 @@ interface Watched {
   finding: Finding;
   /** The most serious that it has been. */
   worst: Severity;
-  /**
-   * In how many consecutive checks it was present, or absent: a single check may show only a passing moment.
-   */
-  presentCount: number;
-  absentCount: number;
   /** Whether it was logged at the level of its severity, or only at level debug; undefined if not yet. */
-  told: "aloud" | "quietly" | undefined;
-  /** The number of checks since it was last logged. */
-  toldAgoCount: number;
+  logged?: "aloud" | "quietly" | undefined;
 }
 
 /**
@@ -40,6 +42,9 @@ interface Watched {
 export class FindingLog {
   readonly #log: Logger;
   readonly #watched = new Map<string, Watched>();
+  #polledMs = 0;
+  readonly #streaks = new Alerts(streakAlerts, { now: () => this.#polledMs });
+  readonly #recent = new Alerts(recentAlerts, { now: () => this.#polledMs });
 
   constructor(log: Logger) {
     this.#log = log;
@@ -47,60 +52,47 @@ export class FindingLog {
 
   /** Handles the current findings. Call this at regular intervals. */
   look(findings: readonly Finding[]): void {
+    this.#polledMs += pollMs;
+    this.#streaks.sweep();
+    this.#recent.sweep();
     const present = new Map(findings.map((finding) => [findingKey(finding), finding]));
     for (const [key, finding] of present) {
-      if (!this.#watched.has(key)) this.#watched.set(key, newWatched(finding));
+      if (!this.#watched.has(key)) this.#watched.set(key, { finding, worst: finding.severity });
     }
     for (const [key, watched] of this.#watched) {
-      watched.toldAgoCount++;
       const finding = present.get(key);
       if (finding === undefined) this.#onAbsent(key, watched);
-      else this.#onPresent(watched, finding);
+      else this.#onPresent(key, watched, finding);
     }
   }
 
-  #onPresent(watched: Watched, finding: Finding): void {
-    // One that keeps changing is told again only after a while.
-    const before = watched.toldAgoCount < quietLookCount ? watched.worst : watched.finding.severity;
+  #onPresent(key: string, watched: Watched, finding: Finding): void {
+    // A finding whose severity keeps changing is logged again only after a while.
+    const before = this.#recent.has(key) ? watched.worst : watched.finding.severity;
     const isWorse = ranks[finding.severity] > ranks[before];
     if (ranks[finding.severity] > ranks[watched.worst]) watched.worst = finding.severity;
     watched.finding = finding;
-    watched.presentCount++;
-    watched.absentCount = 0;
-    if ((watched.told !== undefined && !isWorse) || watched.presentCount < 2) return;
+    if (!this.#streaks.note(`present ${key}`)) return;
+    if (isWorse) this.#recent.clear(key);
+    else if (watched.logged !== undefined) return;
     const { severity, code, message, remedy, peers, index } = finding;
-    const isNews = isWorse || watched.toldAgoCount >= quietLookCount;
+    const isNews = this.#recent.note(key);
     const level = severity === "warning" ? "warn" : severity;
-    watched.told = isNews && level !== "info" ? "aloud" : "quietly";
+    watched.logged = isNews && level !== "info" ? "aloud" : "quietly";
     const detail = { code, peers, index, remedy };
-    this.#log[watched.told === "aloud" ? level : "debug"](detail, message);
-    if (isNews) watched.toldAgoCount = 0;
+    this.#log[watched.logged === "aloud" ? level : "debug"](detail, message);
   }
 
   #onAbsent(key: string, watched: Watched): void {
-    const { told, finding, toldAgoCount } = watched;
-    watched.presentCount = 0;
-    watched.absentCount++;
-    if (told !== undefined && watched.absentCount >= 2) {
+    const { logged, finding } = watched;
+    if (logged !== undefined && this.#streaks.note(`absent ${key}`)) {
       const { code, peers, message } = finding;
-      this.#log[told === "aloud" ? "info" : "debug"]({ code, peers }, `resolved: ${message}`);
-      watched.told = undefined;
+      this.#log[logged === "aloud" ? "info" : "debug"]({ code, peers }, `resolved: ${message}`);
+      watched.logged = undefined;
     }
     // Findings that were never logged are forgotten at once, the others when they would be logged again.
-    if (watched.told === undefined && toldAgoCount >= quietLookCount) this.#watched.delete(key);
+    if (watched.logged === undefined && !this.#recent.has(key)) this.#watched.delete(key);
   }
-}
-
-function newWatched(finding: Finding): Watched {
-  const toldAgoCount = quietLookCount;
-  return {
-    finding,
-    worst: finding.severity,
-    presentCount: 0,
-    absentCount: 0,
-    told: undefined,
-    toldAgoCount,
-  };
 }
 
 /**
@@ -112,7 +104,7 @@ export function logFindings(statusOf: () => ReplicaStatus, log: Logger): () => v
   const timer = setInterval(() => {
     const status = statusOf();
     if (status.state === "running" || status.state === "full") findingLog.look(explain(status));
-  }, lookMs);
+  }, pollMs);
   timer.unref();
   return () => clearInterval(timer);
 }

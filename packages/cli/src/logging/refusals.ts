@@ -1,3 +1,4 @@
+import { Alerts } from "@quorate/runtime";
 import type { RefusedClient } from "@quorate/server";
 import type { Logger } from "pino";
 
@@ -18,17 +19,16 @@ export function refusalLogger(
   log: Pick<Logger, "warn">,
   now: () => number = () => performance.now(),
 ): (refused: RefusedClient) => void {
-  const told = { client: { count: 0, at: -quietMs }, total: { count: 0, at: -quietMs } };
+  const alerts = new Alerts({ windowMs: quietMs }, { now });
   return ({ client, limit }) => {
-    const last = told[limit];
-    last.count += 1;
-    if (now() - last.at < quietMs) return;
+    // The previous line covered the first note of its window. This line covers the others, and this one.
+    const count = alerts.latest(limit)?.noteCount ?? 1;
+    if (!alerts.note(limit)) return;
     log.warn(
-      { event: "clients-refused", client, option: options[limit], count: last.count },
+      { event: "clients-refused", client, option: options[limit], count },
       limit === "client"
         ? "connections closed: one client address has too many"
         : "connections closed: there are too many",
     );
-    told[limit] = { count: 0, at: now() };
   };
 }

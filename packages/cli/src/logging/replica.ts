@@ -1,9 +1,19 @@
 import { none, RaftError } from "@quorate/core";
-import type { LeadershipEnd, Mended, Missing, ReplicaEvent } from "@quorate/runtime";
+import {
+  type AlertOptions,
+  Alerts,
+  type LeadershipEnd,
+  type Mended,
+  type Missing,
+  type ReplicaEvent,
+} from "@quorate/runtime";
 import type { Logger } from "pino";
 
 /** The reasons for which a node stops leading because somebody wanted it to. */
 const planned: ReadonlySet<LeadershipEnd> = new Set(["transferred", "shutting-down", "asked"]);
+
+/** Only the latest refusals are remembered, since strangers can use any number of ids. */
+const refusalAlerts: AlertOptions = { keyCountMax: 1024, whenFull: "forget-idlest" };
 
 /**
  * A listener that logs what happens to a replica: one line per election and per change of leader, none per
@@ -11,7 +21,7 @@ const planned: ReadonlySet<LeadershipEnd> = new Set(["transferred", "shutting-do
  * its event in `event`; the guide on operation lists them, with their fields.
  */
 export function replicaLogger(replicaLog: Logger): (event: ReplicaEvent) => void {
-  const refused = new ReportedEvents();
+  const refused = new Alerts(refusalAlerts);
   return (event) => {
     const log = replicaLog.child({ event: event.kind });
     switch (event.kind) {
@@ -33,7 +43,7 @@ export function replicaLogger(replicaLog: Logger): (event: ReplicaEvent) => void
       case "message-refused": {
         const { peer, error } = event;
         const kind = `${peer} ${error instanceof RaftError ? error.code : error.name}`;
-        const level = refused.isNew(kind) ? "warn" : "debug";
+        const level = refused.note(kind) ? "warn" : "debug";
         log[level]({ peer, reason: error.message }, "message refused");
         return;
       }
@@ -91,23 +101,6 @@ export function repairLogger(log: Logger): {
       );
     },
   };
-}
-
-/** How many reported events are remembered. */
-const toldCountMax = 1024;
-
-/** Remembers the latest reported events: strangers can use any number of ids. */
-class ReportedEvents {
-  readonly #told = new Set<string>();
-
-  /** Whether `kind` is reported for the first time, as far as is remembered. */
-  isNew(kind: string): boolean {
-    const isNew = !this.#told.delete(kind);
-    this.#told.add(kind);
-    const [oldest = kind] = this.#told;
-    if (this.#told.size > toldCountMax) this.#told.delete(oldest);
-    return isNew;
-  }
 }
 
 function logRole(

@@ -1,4 +1,5 @@
 import { messageOf, RaftError, shown } from "@quorate/core";
+import { type AlertOptions, Alerts } from "@quorate/runtime";
 import type { StorePlatform } from "../front/platform.ts";
 import type { JobSettings } from "./settings.ts";
 
@@ -27,35 +28,38 @@ const minuteMs = 60_000;
 /** How long calls go on failing before a silence is printed: members start some seconds apart. */
 const silenceMs = 5000;
 
-/** An `onError` of the job hears of each of these. */
+/** The kinds that concern one slot. The `onError` of a job receives every occurrence of them. */
 const ofSlots: ReadonlySet<Kind> = new Set(["failed", "lost", "missed"]);
-/** These are the same for all jobs of a store. */
+/** The kinds that affect all jobs of a store alike, and are printed for only one of them. */
 const ofStores: ReadonlySet<Kind> = new Set(["clock", "refused"]);
 
-/** These last although runs succeed. */
+/** The kinds that a successful run does not end. */
 const ofProcesses: ReadonlySet<Kind> = new Set(["clock", "expression"]);
 
 /** Of how many jobs one kind of trouble is printed in a minute. */
 const printCountMax = 5;
 
-/** How many different warnings a store gives about its jobs. */
-const warningCountMax = 100;
+/** One more warning than `printCountMax` says that the others are left out. */
+const printAlerts: AlertOptions = { windowMs: minuteMs, warningCountMax: printCountMax + 1 };
 
-type LastTimes = Map<Kind, number>;
+/** A store gives each piece of advice about its jobs once, and no more than 100 in all. */
+const adviceAlerts: AlertOptions = { keyCountMax: 100, whenFull: "ignore-new" };
 
-/** Says what goes wrong with the jobs of a store: each thing once. */
+/** Warns of what goes wrong with the jobs of a store, without repeating itself. */
 export class Reports {
   readonly #platform: StorePlatform;
-  readonly #ofJobs = new WeakMap<JobSettings, LastTimes>();
-  readonly #ofStore: LastTimes = new Map();
+  readonly #ofJobs = new WeakMap<JobSettings, Alerts<Kind>>();
+  readonly #ofStore: Alerts<Kind>;
   readonly #succeededAt = new WeakMap<JobSettings, number>();
-  readonly #printed = new Map<Kind, { since: number; count: number }>();
-  readonly #warned = new Set<string>();
+  readonly #printed: Alerts<Kind>;
+  readonly #advice = new Alerts(adviceAlerts);
   /** When the first call failed since the group last answered. */
   #silentSince: number | undefined;
 
   constructor(platform: StorePlatform) {
     this.#platform = platform;
+    this.#ofStore = new Alerts({}, platform.clock);
+    this.#printed = new Alerts(printAlerts, platform.clock);
   }
 
   /** A run of `job` has succeeded, in any process. */
@@ -63,10 +67,9 @@ export class Reports {
     this.#succeededAt.set(job, this.#platform.clock.now());
   }
 
-  /** Says what keeps no run from succeeding, so not to the `onError` of the job. Once for all jobs. */
+  /** Gives advice, once for all jobs. It goes to the store's `onError` and not the job's, since no run has failed. */
   warn({ name }: JobSettings, warning: string): void {
-    if (this.#warned.has(warning) || this.#warned.size >= warningCountMax) return;
-    this.#warned.add(warning);
+    if (!this.#advice.note(warning)) return;
     this.#platform.warn?.(new RaftError("invalid_argument", `job ${shown(name)}: ${warning}`));
   }
 
@@ -84,32 +87,27 @@ export class Reports {
   }
 
   /**
-   * Call this whenever a trouble shows. It is news if none of its kind has for ten minutes, or for one if it
-   * was over meanwhile. Never throws.
+   * Call this whenever a trouble shows. It is reported if none of its kind has shown for ten minutes, or for
+   * one minute if it was over in between. Never throws.
    */
   tell(job: JobSettings, { kind, error, slot, isSilence = false }: Trouble): void {
     if (kind === "result") return this.#warnOfResult(job, error);
     const now = this.#platform.clock.now();
     if (isSilence && !job.hasOnError && now - (this.#silentSince ??= now) < silenceMs) return;
-    const times = ofStores.has(kind) && !job.hasOnError ? this.#ofStore : this.#timesOf(job);
-    const lastAt = times.get(kind) ?? -Infinity;
+    const alerts = ofStores.has(kind) && !job.hasOnError ? this.#ofStore : this.#alertsOf(job);
+    const lastAt = alerts.latest(kind)?.notedAt ?? -Infinity;
     const wasOver =
       kind === "refused" ||
       (!ofProcesses.has(kind) && (this.#succeededAt.get(job) ?? lastAt) > lastAt);
-    const isNews = now - lastAt >= (wasOver ? 1 : 10) * minuteMs;
-    times.set(kind, now);
+    const isNews = alerts.note(kind, { clearsAfterMs: (wasOver ? 1 : 10) * minuteMs });
     if (job.hasOnError) {
       if (isNews || ofSlots.has(kind)) job.report(error, slot);
       return;
     }
-    if (!isNews) return;
-    let printed = this.#printed.get(kind);
-    if (printed === undefined || now - printed.since >= minuteMs) {
-      this.#printed.set(kind, (printed = { since: now, count: 0 }));
-    }
-    printed.count += 1;
-    if (printed.count <= printCountMax) job.report(error, slot);
-    else if (printed.count === printCountMax + 1) {
+    if (!isNews || !this.#printed.note(kind)) return;
+    const isOneTooMany = this.#printed.latest(kind)?.warningCount === printCountMax + 1;
+    if (!isOneTooMany) job.report(error, slot);
+    else {
       const message =
         `more than ${printCountMax} jobs have such trouble (${kind}), and the others are not shown: ` +
         "see store.jobs(), or give each an onError";
@@ -118,15 +116,13 @@ export class Reports {
   }
 
   #warnOfResult(job: JobSettings, error: unknown): void {
-    const times = this.#timesOf(job);
-    if (!times.has("result")) this.warn(job, messageOf(error));
-    times.set("result", this.#platform.clock.now());
+    if (this.#alertsOf(job).note("result")) this.warn(job, messageOf(error));
   }
 
-  #timesOf(job: JobSettings): LastTimes {
-    const times = this.#ofJobs.get(job) ?? new Map();
-    this.#ofJobs.set(job, times);
-    return times;
+  #alertsOf(job: JobSettings): Alerts<Kind> {
+    const alerts = this.#ofJobs.get(job) ?? new Alerts<Kind>({}, this.#platform.clock);
+    this.#ofJobs.set(job, alerts);
+    return alerts;
   }
 }
 

@@ -1,46 +1,49 @@
 import { RaftError, shown } from "@quorate/core";
-import type { Timer } from "@quorate/runtime";
+import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import type { Connection } from "../front/connection.ts";
 import { timeText } from "../locks/time-text.ts";
 import type { JobStatus } from "./job.ts";
 import { JobReader } from "./status.ts";
 
 /** How often the jobs are read, in milliseconds. */
-const lookMs = 30_000;
+const pollMs = 30_000;
 /** How long a slot must have been due: the default of `lateMsMax`, after which it no longer starts. */
 const overdueMs = 60_000;
 /** How many jobs one warning names. */
 const namedCountMax = 3;
+/**
+ * A job must be overdue in two polls in a row, since its processes may be about to start after a stop of the
+ * whole group. It is warned of again only if a process has scheduled it in between.
+ */
+const overdueAlerts: AlertOptions = { isPolled: true, afterCount: 2, clearsAfterMs: pollMs };
 
 /**
  * Warns of jobs whose slots pass while no process schedules them, until the result is cancelled. The work of
  * a job is not stored, so one that was added at run time ends with its process, which cannot know that it is
- * the last. So a member looks at its own copy of the keys, whenever `isLeader` says so.
- *
- * A job must be found so twice in a row, since its processes may be about to start after a stop of the whole
- * group. It is told again only if a process has scheduled it in between.
+ * the last. So a member polls its own copy of the keys, whenever `isLeader` says so.
  */
 export function warnOfUnscheduledJobs(connection: Connection, isLeader: () => boolean): Timer {
   const { platform } = connection;
-  let suspected = new Set<string>();
-  let told = new Set<string>();
+  let polledMs = 0;
+  const alerts = new Alerts(overdueAlerts, { now: () => polledMs });
   let isCancelled = false;
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const jobs = isLeader() ? await overdueJobs(connection).catch(() => undefined) : undefined;
     if (isCancelled) return;
-    const confirmed = jobs?.filter(({ name }) => suspected.has(name) || told.has(name)) ?? [];
-    const news = confirmed.filter(({ name }) => !told.has(name));
-    suspected = new Set(jobs?.map(({ name }) => name));
-    if (jobs !== undefined) told = new Set(confirmed.map(({ name }) => name));
-    timer = nextLook();
+    polledMs += pollMs;
+    const news = jobs?.filter(({ name }) => alerts.note(name)) ?? [];
+    // A poll without a result does not show that any job has been scheduled again.
+    if (jobs === undefined) alerts.clearPending();
+    else alerts.sweep();
+    timer = nextPoll();
     if (news.length > 0) platform.warn?.(warningOf(news));
   };
-  const nextLook = (): Timer => {
-    const next = platform.clock.setTimer(lookMs, () => void look());
+  const nextPoll = (): Timer => {
+    const next = platform.clock.setTimer(pollMs, () => void poll());
     next.keepAlive?.(false);
     return next;
   };
-  let timer = nextLook();
+  let timer = nextPoll();
   return {
     cancel() {
       isCancelled = true;
@@ -55,7 +58,7 @@ async function overdueJobs(connection: Connection): Promise<JobStatus[]> {
   const found: JobStatus[] = [];
   for await (const jobs of new JobReader(connection).all({
     consistency: "local",
-    timeoutMs: lookMs,
+    timeoutMs: pollMs,
   })) {
     found.push(...jobs.filter((job) => job.processes.length === 0 && dueAt(job) <= latest));
   }

@@ -1,5 +1,5 @@
 import { assert, RaftError, shown } from "@quorate/core";
-import type { Timer } from "@quorate/runtime";
+import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
 import { disposable, type Flow } from "../front/platform.ts";
 import type { Claims } from "./claims.ts";
@@ -10,8 +10,8 @@ import { checkSignal } from "./waits.ts";
 const holdersMax = 1000;
 /** How long a call waits behind the `withLock` that it descends from before the user is told. */
 const reentryMs = 2000;
-/** About how many names that is said, once each. */
-const suspectsMax = 16;
+/** The warning about re-entry is given once for each name, and for no more than 16 names. */
+const reentryAlerts: AlertOptions = { keyCountMax: 16, whenFull: "ignore-new" };
 const lockFields: Fields = { holders: "positive", ttlMs: "other", ...callFields };
 
 type Call = "lock" | "tryLock" | "withLock";
@@ -22,7 +22,7 @@ export class Locks {
   readonly #queues: Queues;
   /** The calls of `withLock` from whose work the running code descends. */
   readonly #flow: Flow<readonly { name: string; isRunning: boolean }[]> | undefined;
-  readonly #suspects = new Set<string>();
+  readonly #suspects = new Alerts(reentryAlerts);
 
   constructor(claims: Claims) {
     this.#claims = claims;
@@ -92,9 +92,7 @@ export class Locks {
     if (holder === undefined) return undefined;
     const { platform } = this.#claims.connection;
     return platform.clock.setTimer(reentryMs, () => {
-      const suspects = this.#suspects;
-      if (!holder.isRunning || suspects.has(name) || suspects.size >= suspectsMax) return;
-      suspects.add(name);
+      if (!holder.isRunning || !this.#suspects.note(name)) return;
       const message =
         `code that was started within withLock(${shown(name)}) waits for the same lock. Locks are not ` +
         "re-entrant: if the holder awaits that code, pass on the lock that it has";

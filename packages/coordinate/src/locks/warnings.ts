@@ -1,12 +1,12 @@
 import { isDiskFull, messageOf, RaftError } from "@quorate/core";
-import { routinely, type Timer } from "@quorate/runtime";
+import { type AlertOptions, type AlertRule, Alerts, routinely, type Timer } from "@quorate/runtime";
 import type { Revision } from "@quorate/store";
 import type { PlatformSignal, StorePlatform } from "../front/platform.ts";
 
-/** Losses of a lease that are further apart than this are no trouble, in milliseconds. */
-const lossesApartMs = 3_600_000;
-/** How many troubles are remembered as told. */
-const toldCountMax = 1000;
+/** Keys contain names that users choose, so their number is limited. */
+const bounded: AlertOptions = { keyCountMax: 1000, whenFull: "forget-all" };
+/** To lose a lease once is ordinary. A second loss within an hour deserves a warning. */
+const lossRule: AlertRule = { afterCount: 2, clearsAfterMs: 3_600_000 };
 /** How often a call without a deadline is checked, in milliseconds, and how often in a row it may fail. */
 const checkMs = 5000;
 const missCountMax = 3;
@@ -26,24 +26,19 @@ export interface LeaseLoss {
   readonly blockedMs: number;
 }
 
-/** Tells the user, once, what keeps the locks, leaders and presences of a store from making progress. */
+/** Warns of what keeps the locks, leaders and presences of a store from making progress. */
 export class Warnings {
   readonly #platform: StorePlatform;
-  readonly #told = new Set<string>();
-  /** When a lease was last lost, by its time to live. */
-  readonly #lostMs = new Map<number, number>();
+  readonly #alerts: Alerts;
 
   constructor(platform: StorePlatform) {
     this.#platform = platform;
+    this.#alerts = new Alerts(bounded, platform.clock);
   }
 
-  /** One loss is ordinary, and the second is told. */
+  /** Call this when a lease has expired. Leases with the same time to live share one alert. */
   onLost({ ttlMs, subjects, blockedMs }: LeaseLoss): void {
-    const nowMs = this.#platform.clock.now();
-    const isAgain = nowMs - (this.#lostMs.get(ttlMs) ?? -Infinity) < lossesApartMs;
-    if (this.#lostMs.size >= toldCountMax) this.#lostMs.clear();
-    this.#lostMs.set(ttlMs, nowMs);
-    if (!isAgain) return void this.#told.delete(`lease ${ttlMs}`);
+    if (!this.#alerts.note(`lease ${ttlMs}`, lossRule)) return;
     const more = subjects.length > 3 ? ` and ${subjects.length - 3} more` : "";
     const why =
       blockedMs > ttlMs / 3
@@ -52,10 +47,10 @@ export class Warnings {
         : "the group does not confirm its renewals in time. Check that a majority runs and can be " +
           `reached; if it is only slow, raise ttlMs from ${ttlMs} to ${enough(3 * ttlMs)}`;
     const message = `this process keeps losing ${subjects.slice(0, 3).join(", ")}${more}: ${why}`;
-    this.#tell(`lease ${ttlMs}`, message);
+    this.#warn(message);
   }
 
-  /** Until it is cancelled, tells if a call has no key in the store. All such calls are one trouble. */
+  /** Warns if a call stays without a key in the store, until the timer is cancelled. All calls share one alert. */
   unlessPlaced(subject: string, progress: Progress): Timer {
     const { clock } = this.#platform;
     let missCount = 0;
@@ -77,7 +72,7 @@ export class Warnings {
         const message =
           `this process has tried for ${missCountMax * checkMs} ms to ask for ${subject}: ${why}. ` +
           `It keeps trying${remedy}`;
-        this.#tell("unplaced", message, failure);
+        this.#warnOnce("unplaced", message, failure);
       }
     };
     let timer = clock.setTimer(checkMs, check);
@@ -86,33 +81,34 @@ export class Warnings {
 
   /** A key has got into the store. */
   onPlaced(): void {
-    this.#told.delete("unplaced");
+    this.#alerts.clear("unplaced");
   }
 
   onSignalIgnored(subject: string, ms: number): void {
     const message =
       `the function for ${subject} still runs ${ms} ms after its signal has aborted, so it holds up a ` +
       "successor, or runs beside one: pass the signal on, and return when it aborts";
-    this.#tell(`ignored ${subject}`, message);
+    this.#warnOnce(`ignored ${subject}`, message);
   }
 
   /** A presence was lost, and the store refuses to take it back. */
   onGivenUp(subject: string, cause: unknown): void {
     const message = `this process has lost ${subject}: ${reasonOf(cause)}. Correct that, and join again`;
-    this.#tell(`given up ${subject}`, message, cause);
+    this.#warnOnce(`given up ${subject}`, message, cause);
   }
 
   onCrashLoop(subject: string): void {
     const message =
       `processes with a higher priority keep asking for ${subject} and ending, so each must now stay ` +
       "longer before it takes over: find out why they end, or lower their priority";
-    this.#tell(`crashes ${subject}`, message);
+    this.#warnOnce(`crashes ${subject}`, message);
   }
 
-  #tell(trouble: string, message: string, cause?: unknown): void {
-    if (this.#told.has(trouble)) return;
-    if (this.#told.size >= toldCountMax) this.#told.clear();
-    this.#told.add(trouble);
+  #warnOnce(key: string, message: string, cause?: unknown): void {
+    if (this.#alerts.note(key)) this.#warn(message, cause);
+  }
+
+  #warn(message: string, cause?: unknown): void {
     this.#platform.warn?.(
       new RaftError("unavailable", message, cause === undefined ? {} : { cause }),
     );

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { type Clock, type Missing, repairWarning } from "@quorate/runtime";
+import { Alerts, type Clock, type Missing, repairWarning } from "@quorate/runtime";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import { errorForHosts } from "../observe/advice.ts";
 import { groupsNamed } from "../observe/words.ts";
@@ -8,29 +8,28 @@ import { directoryOf } from "./directories.ts";
 /** Makes the error for a cause. `groups` names those that it concerns, such as `the group "orders"`. */
 export type Explanation = (groups: string) => Error;
 
-/** For how many election timeouts a cause must not have been noted before it is told again. */
-const overTimeouts = 60;
+/** A cause is over once it has not been noted for more than this many election timeouts. */
+const gapTimeoutsMax = 60;
 
-/** Tells the program what is wrong: once for each cause, however many groups it concerns. */
+/** Warns of what is wrong with a host: once for each cause, however many groups it concerns. */
 export class Troubles {
   readonly #onError: (error: Error) => void;
-  readonly #clock: Clock;
-  readonly #overMs: number;
-  readonly #untold = new Map<string, { readonly names: Set<string>; explain: Explanation }>();
-  /** When each cause was last noted. */
-  readonly #notedAt = new Map<string, number>();
+  readonly #alerts: Alerts;
+  /** The warnings that the next `flush` emits, by cause. Until then they collect the names of groups. */
+  readonly #queued = new Map<string, { readonly names: Set<string>; explain: Explanation }>();
 
   constructor(onError: (error: Error) => void, clock: Clock, electionMs: number) {
     this.#onError = onError;
-    this.#clock = clock;
-    this.#overMs = overTimeouts * electionMs;
+    this.#alerts = new Alerts(
+      { isPolled: true, clearsAfterMs: gapTimeoutsMax * electionMs + 1 },
+      clock,
+    );
   }
 
-  /** `cause` is the case, for the group `name` if it has to do with one. */
+  /** Notes that `cause` holds. `name` is the group that it concerns, if any. */
   note(cause: string, name: string | undefined, explain: Explanation): void {
-    if (!this.#notedAt.has(cause)) this.#untold.set(cause, { names: new Set(), explain });
-    this.#notedAt.set(cause, this.#clock.now());
-    if (name !== undefined) this.#untold.get(cause)?.names.add(name);
+    if (this.#alerts.note(cause)) this.#queued.set(cause, { names: new Set(), explain });
+    if (name !== undefined) this.#queued.get(cause)?.names.add(name);
   }
 
   /** The `onMissing` of the copy `node` of a group. Each damaged place is a cause of its own. */
@@ -43,15 +42,12 @@ export class Troubles {
     };
   }
 
-  /** Tells what is new since the last call. */
-  tell(): void {
-    for (const [cause, { names, explain }] of this.#untold) {
-      this.#untold.delete(cause);
+  /** Emits the warnings that have been queued since the last call. */
+  flush(): void {
+    for (const [cause, { names, explain }] of this.#queued) {
+      this.#queued.delete(cause);
       this.#onError(errorForHosts(explain(groupsNamed([...names]))));
     }
-    const now = this.#clock.now();
-    for (const [cause, atMs] of this.#notedAt) {
-      if (now - atMs > this.#overMs) this.#notedAt.delete(cause);
-    }
+    this.#alerts.sweep();
   }
 }

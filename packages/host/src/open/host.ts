@@ -121,7 +121,7 @@ export class RunningHost implements Host {
     await copies.close();
     // It closes the links, which the copies needed to hand over.
     await catalog.close();
-    troubles.tell();
+    troubles.flush();
     await this.#parts.onClosed?.();
   }
 
@@ -220,7 +220,7 @@ export class RunningHost implements Host {
 
   #end(reason: RaftError): void {
     this.#parts.troubles.note("end", undefined, () => reason);
-    this.#parts.troubles.tell();
+    this.#parts.troubles.flush();
     // Whoever closes it learns how that went.
     void Promise.allSettled([this.close()]);
   }

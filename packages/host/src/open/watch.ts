@@ -92,7 +92,7 @@ export class Watch {
         troubles.note("overdue", nameOf(group), overdue);
       }
     }
-    troubles.tell();
+    troubles.flush();
   }
 
   /** Returns whether a host has been silent for long. */

@@ -1,5 +1,11 @@
 import { isErrorCode, type NodeId, none, RaftError, shown } from "@quorate/core";
-import { type Introduction, type PeerBook, probeBytesMin } from "@quorate/runtime";
+import {
+  type AlertOptions,
+  Alerts,
+  type Introduction,
+  type PeerBook,
+  probeBytesMin,
+} from "@quorate/runtime";
 import {
   decodeRefusal,
   decodeWelcome,
@@ -168,8 +174,7 @@ export function readRefusal(payload: Uint8Array): RaftError {
 /** How many refusals are remembered, so that they are not reported twice. */
 const reportedCountMax = 1024;
 /** How many refusals of incoming connections are reported per minute: strangers can make up any id. */
-const incomingPerMinuteMax = 100;
-const minuteMs = 60_000;
+const incomingAlerts: AlertOptions = { windowMs: 60_000, warningCountMax: 100 };
 
 /**
  * Reports each distinct refusal once, by direction, peer and code; a host stands for a peer that did not say
@@ -179,41 +184,27 @@ const minuteMs = 60_000;
  */
 export class RefusalReporter {
   readonly #report: (refusal: RefusedConnection) => void;
-  readonly #now: () => number;
-  /** What was reported, oldest first. */
-  readonly #reported = new Set<string>();
-  #minuteEnd = 0;
-  #minuteCount = 0;
+  readonly #reported = new Alerts({ keyCountMax: reportedCountMax });
+  readonly #rate: Alerts<"incoming">;
 
   /** `now` is a monotonic clock, in milliseconds. */
   constructor(report: (refusal: RefusedConnection) => void, now: () => number) {
     this.#report = report;
-    this.#now = now;
+    this.#rate = new Alerts(incomingAlerts, { now });
   }
 
   refused(refusal: RefusedConnection): void {
     const { direction, peer, address, error } = refusal;
     const whose = peer === none ? address.replace(/:\d+$/, "") : peer;
     const key = `${direction} ${whose} ${error.code}`;
-    if (this.#reported.has(key) || (direction === "incoming" && !this.#hasRoom())) return;
-    this.#reported.add(key);
-    const [oldest = key] = this.#reported;
-    if (this.#reported.size > reportedCountMax) this.#reported.delete(oldest);
+    if (this.#reported.has(key)) return;
+    if (direction === "incoming" && !this.#rate.note(direction)) return;
+    this.#reported.note(key);
     this.#report(refusal);
   }
 
   succeeded(direction: RefusedConnection["direction"], peer: NodeId): void {
     const prefix = `${direction} ${peer} `;
-    for (const key of this.#reported) if (key.startsWith(prefix)) this.#reported.delete(key);
-  }
-
-  #hasRoom(): boolean {
-    const now = this.#now();
-    if (now >= this.#minuteEnd) {
-      this.#minuteEnd = now + minuteMs;
-      this.#minuteCount = 0;
-    }
-    this.#minuteCount += 1;
-    return this.#minuteCount <= incomingPerMinuteMax;
+    this.#reported.clearAll((key) => key.startsWith(prefix));
   }
 }

@@ -1,5 +1,7 @@
 import { type ErrorCode, type NodeId, none, RaftError } from "@quorate/core";
 import {
+  type AlertOptions,
+  Alerts,
   type Clock,
   explain,
   type Finding,
@@ -11,34 +13,38 @@ import {
 import type { RefusedConnection } from "../network/handshake.ts";
 import { GuestClock } from "../system/clock.ts";
 
-/** Waits are counted in looks, so a process that was suspended has not waited meanwhile. */
-const lookMs = 1000;
+/** How often the status is polled. Time is counted in polls, so it stands still while the process is paused. */
+const pollMs = 1000;
 
-/** After this many seconds without an event or a trouble, there is only one look in as many. */
-const calmLooks = 10;
+/** After this many seconds without an event or an alert, the status is polled only once in as many seconds. */
+const calmPolls = 10;
 
-/** After how many looks without it a trouble is over. One that flickers is one trouble. */
-const overLooks = 10;
+/** A finding must show in consecutive polls. Once it was warned of, it may flicker without a new warning. */
+const findingAlerts: AlertOptions = {
+  isPolled: true,
+  pendingClearsAfterMs: pollMs,
+  clearsAfterMs: 10 * pollMs,
+};
 
-/** How a kind of finding is told. Findings with the same subject are the same trouble. */
+/** How a kind of finding becomes a warning. Findings with the same subject share one alert. */
 interface Rule {
   readonly subject: string;
   readonly code: ErrorCode;
-  /** In how many looks in a row it must be found: more than a start or a deploy takes. */
-  readonly looks: number;
+  /** In how many polls in a row the finding must show: more than a start or a deploy takes. */
+  readonly afterCount: number;
 }
 
-const noLeader: Rule = { subject: "progress", code: "unavailable", looks: 10 };
-const peerAway: Rule = { subject: "peer", code: "unavailable", looks: 120 };
-const peerNeverHeard: Rule = { ...peerAway, looks: 30 };
+const noLeader: Rule = { subject: "progress", code: "unavailable", afterCount: 10 };
+const peerAway: Rule = { subject: "peer", code: "unavailable", afterCount: 120 };
+const peerNeverHeard: Rule = { ...peerAway, afterCount: 30 };
 
 const rules: { readonly [Code in FindingCode]?: Rule } = {
-  states_differ: { subject: "states", code: "diverged", looks: 1 },
-  different_groups: { subject: "groups", code: "wrong_identity", looks: 2 },
-  disk_full: { subject: "disk", code: "disk_full", looks: 1 },
-  disk_stuck: { subject: "disk", code: "unavailable", looks: 5 },
-  memory_low: { subject: "memory", code: "busy", looks: 2 },
-  certificate_expires: { subject: "certificate", code: "unauthenticated", looks: 1 },
+  states_differ: { subject: "states", code: "diverged", afterCount: 1 },
+  different_groups: { subject: "groups", code: "wrong_identity", afterCount: 2 },
+  disk_full: { subject: "disk", code: "disk_full", afterCount: 1 },
+  disk_stuck: { subject: "disk", code: "unavailable", afterCount: 5 },
+  memory_low: { subject: "memory", code: "busy", afterCount: 2 },
+  certificate_expires: { subject: "certificate", code: "unauthenticated", afterCount: 1 },
   no_majority: noLeader,
   log_behind: noLeader,
   votes_withheld: noLeader,
@@ -47,38 +53,33 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   election_under_way: noLeader,
   leader_silent: noLeader,
   commit_stalled: noLeader,
-  not_a_member: { ...noLeader, looks: 30 },
-  apply_stalled: { subject: "state machine", code: "unavailable", looks: 30 },
+  not_a_member: { ...noLeader, afterCount: 30 },
+  apply_stalled: { subject: "state machine", code: "unavailable", afterCount: 30 },
   peer_one_way: peerAway,
   peer_unreachable: peerAway,
   peer_silent: peerAway,
   peer_stalled: peerAway,
-  no_spare_voter: { subject: "spare voter", code: "unavailable", looks: 60 },
+  no_spare_voter: { subject: "spare voter", code: "unavailable", afterCount: 60 },
 };
 
-/** As warnings, these hold up nothing yet. */
+/** The findings that hold up nothing as long as their severity is only "warning". */
 const onlyAsErrors: ReadonlySet<FindingCode> = new Set(["memory_low", "certificate_expires"]);
-
-interface Trouble {
-  foundCount: number;
-  missedCount: number;
-  isTold: boolean;
-}
 
 /** What `Troubles` uses of a replica. */
 type Watched = Pick<Replica<never, unknown>, "status" | "subscribe">;
 
-/** Tells what keeps a replica from making progress, with the remedy: once, and again only if it was over. */
+/** Warns of what keeps a replica from making progress, and names the remedy. */
 export class Troubles {
   readonly #warn: (error: RaftError) => void;
   readonly #clock: Clock;
-  readonly #troubles = new Map<string, Trouble>();
+  #polledMs = 0;
+  readonly #alerts = new Alerts(findingAlerts, { now: () => this.#polledMs });
   /** The reasons of refusals, by peer and code, until the peer connects. */
   readonly #refusals = new Map<string, string>();
   /** The group that peers belonged to while this node had no data. */
   #earlierOrigin: string | undefined;
   #id: NodeId | undefined;
-  /** Seconds without an event or a trouble. */
+  /** Seconds without an event or an alert. */
   #calmCount = 0;
   #hasEnded = false;
 
@@ -87,20 +88,21 @@ export class Troubles {
     this.#clock = clock;
   }
 
-  /** Looks at `replica` until it ends. Keeps no process alive. */
+  /** Polls `replica` until it ends. Keeps no process alive. */
   watch(replica: Watched): void {
-    this.#keepLooking(new WeakRef(replica));
-    // The process may end with the replica, before the next look.
+    this.#keepPolling(new WeakRef(replica));
+    // The process may end with the replica, before the next poll.
     replica.subscribe((event) => this.#onEvent(event, replica));
     const status = replica.status();
     this.#id = status.id;
-    // A program that fails for a full disk may not live until the first look.
-    if (status.state !== "running") this.#look(status);
+    // A program that fails for a full disk may not live until the first poll.
+    if (status.state !== "running") this.#poll(status);
   }
 
-  #look(status: ReplicaStatus): void {
+  #poll(status: ReplicaStatus): void {
     if (!isAlive(status)) return this.#end(status);
     if (status.forming === undefined) this.#compareOrigin(status);
+    this.#polledMs += pollMs;
     const found = new Set<string>();
     for (const finding of explain(status)) {
       const rule = ruleOf(finding, status);
@@ -108,19 +110,9 @@ export class Troubles {
       const key = rule.subject === "peer" ? `peer ${String(finding.peers)}` : rule.subject;
       if (found.has(key)) continue;
       found.add(key);
-      const trouble = this.#troubles.get(key) ?? { foundCount: 0, missedCount: 0, isTold: false };
-      this.#troubles.set(key, trouble);
-      trouble.foundCount += 1;
-      trouble.missedCount = 0;
-      if (trouble.isTold || trouble.foundCount < rule.looks) continue;
-      trouble.isTold = true;
-      this.#warn(new RaftError(rule.code, textOf(finding)));
+      if (this.#alerts.note(key, rule)) this.#warn(new RaftError(rule.code, textOf(finding)));
     }
-    for (const [key, trouble] of this.#troubles) {
-      if (found.has(key)) continue;
-      trouble.missedCount += 1;
-      if (!trouble.isTold || trouble.missedCount >= overLooks) this.#troubles.delete(key);
-    }
+    this.#alerts.sweep();
   }
 
   /** A connection was refused, by either side. */
@@ -134,25 +126,25 @@ export class Troubles {
     // Both directions, and all peers, tend to have the same reason.
     const key = `${peer} ${code}`;
     const refusals = this.#refusals;
-    const isTold = refusals.has(key) || [...refusals.values()].includes(reason);
+    const isDuplicate = refusals.has(key) || [...refusals.values()].includes(reason);
     refusals.set(key, reason);
     const [oldest = key] = refusals.keys();
     if (refusals.size > refusalsMax) refusals.delete(oldest);
-    if (isTold) return;
+    if (isDuplicate) return;
     const who = peer === none ? address : `node ${peer} at ${address}`;
     const remedy = remedies[code] ?? "";
     this.#warn(new RaftError(code, `The connection with ${who} was refused: ${reason}.${remedy}`));
   }
 
-  /** Holds `replica` weakly, since it may be closed long before the next look. */
-  #keepLooking(replica: WeakRef<Watched>): void {
-    const timer = this.#clock.setTimer(lookMs, () => {
-      this.#calmCount = this.#troubles.size === 0 ? this.#calmCount + 1 : 0;
+  /** Holds `replica` weakly, since it may be closed long before the next poll. */
+  #keepPolling(replica: WeakRef<Watched>): void {
+    const timer = this.#clock.setTimer(pollMs, () => {
+      this.#calmCount = this.#alerts.size === 0 ? this.#calmCount + 1 : 0;
       const watched = replica.deref();
       if (watched === undefined) return;
-      const isDue = this.#calmCount <= calmLooks || this.#calmCount % calmLooks === 0;
-      if (isDue) this.#look(watched.status());
-      if (!this.#hasEnded) this.#keepLooking(replica);
+      const isDue = this.#calmCount <= calmPolls || this.#calmCount % calmPolls === 0;
+      if (isDue) this.#poll(watched.status());
+      if (!this.#hasEnded) this.#keepPolling(replica);
     });
     timer.keepAlive?.(false);
   }
@@ -198,7 +190,7 @@ export class Troubles {
   }
 }
 
-/** Strangers can make up any id. */
+/** How many refusals are remembered. A limit is needed because strangers can make up any id. */
 const refusalsMax = 256;
 
 const idsRemedy = "Give each member an id of its own, and all the same list of addresses.";
@@ -217,16 +209,16 @@ function ruleOf({ code, severity, peers }: Finding, status: ReplicaStatus): Rule
   if (severity === "info" || (severity === "warning" && onlyAsErrors.has(code))) return undefined;
   const rule = rules[code];
   if (status.forming !== undefined) {
-    // Its instance tells what it waits for, and that it has met another group.
+    // The instance gives its own warnings while it waits to join, and when it meets another group.
     const isWaiting = status.forming.phase !== "joined" && rule?.subject === noLeader.subject;
     return isWaiting || code === "different_groups" ? undefined : rule;
   }
-  // It waits on purpose, as `different_groups` says.
+  // A replica without data waits on purpose here, which the finding `different_groups` explains.
   if (rule === noLeader && status.origin === undefined && status.apart.length > 0) return undefined;
   if (rule !== peerAway) return rule;
   const peer = status.peers.find(({ id }) => id === peers?.[0]);
   // Followers send one another nothing, so one that was connected has answered too.
-  const isNew = peer?.heardAgoMs === undefined && (peer?.forMs ?? 0) >= status.runningMs - lookMs;
+  const isNew = peer?.heardAgoMs === undefined && (peer?.forMs ?? 0) >= status.runningMs - pollMs;
   return isNew ? peerNeverHeard : peerAway;
 }
 

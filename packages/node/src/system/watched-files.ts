@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { messageOf, processWide, RaftError, shownForNumber } from "@quorate/core";
+import { Alerts, whenChanged } from "@quorate/runtime";
 
 /** A value that is read from files which may change while the process runs. */
 export interface WatchedFilesOptions<Value> {
@@ -51,7 +52,7 @@ export class WatchedFiles<Value> {
   /** What the last check found. */
   #found: readonly Buffer[] | RaftError;
   #value: Value;
-  #problem = "";
+  readonly #problems = new Alerts(whenChanged);
   #timer: NodeJS.Timeout | undefined;
   /** The checks so far: each waits for the previous one, whose contents may be older. */
   #checks = Promise.resolve();
@@ -116,12 +117,12 @@ export class WatchedFiles<Value> {
   #check(isFinal: boolean): Promise<void> {
     this.#checks = this.#checks
       .then(() => this.#look(isFinal))
-      .catch((error: unknown) => this.#tell(asProblem(error)));
+      .catch((error: unknown) => this.#report(asProblem(error)));
     return this.#checks;
   }
 
   async #look(isFinal: boolean): Promise<void> {
-    if (isFinal) this.#problem = "";
+    if (isFinal) this.#problems.clearAll();
     const before = this.#found;
     const found = await Promise.all(this.#options.paths.map(readBounded)).catch(asProblem);
     this.#found = found;
@@ -129,20 +130,18 @@ export class WatchedFiles<Value> {
     if (this.#isClosed || !(isFinal || isSame(found, before))) return;
     if (found instanceof RaftError) throw found;
     if (isSame(found, this.#contents)) {
-      this.#problem = "";
+      this.#problems.clearAll();
       return;
     }
     this.#value = this.#options.parse(found);
     this.#contents = found;
-    this.#problem = "";
+    this.#problems.clearAll();
     this.#options.onChange?.(this.#value);
   }
 
   /** Reports an error unless it was already reported. */
-  #tell(error: RaftError): void {
-    if (this.#isClosed || error.message === this.#problem) return;
-    this.#problem = error.message;
-    this.#options.onFlaw?.(error);
+  #report(error: RaftError): void {
+    if (!this.#isClosed && this.#problems.note(error.message)) this.#options.onFlaw?.(error);
   }
 }
 

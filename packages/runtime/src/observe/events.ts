@@ -1,6 +1,7 @@
 import { type NodeId, none, RaftError, shown } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
+import { Alerts } from "../time/alerts.ts";
 
 /** The minimum time between two `message-refused` events about the same peer, in milliseconds. */
 const refusalMs = 1000;
@@ -10,14 +11,15 @@ export class Events {
   readonly #clock: Clock;
   readonly #isMember: (id: NodeId) => boolean;
   readonly #listeners = new Set<(event: ReplicaEvent) => void>();
-  /** When recent refusals were reported, oldest first, by member; `none` stands for all other nodes. */
-  readonly #refusedAt = new Map<NodeId, number>();
+  /** The recent refusals, by member; `none` stands for all other nodes. */
+  readonly #refusals: Alerts<NodeId>;
   readonly #counts = new Map<ReplicaEvent["kind"], number>();
 
   /** `isMember` distinguishes members from others, who may use any id. */
   constructor(clock: Clock, isMember: (id: NodeId) => boolean) {
     this.#clock = clock;
     this.#isMember = isMember;
+    this.#refusals = new Alerts({ windowMs: refusalMs }, clock);
   }
 
   /** Calls `listener` for every event until the returned function is called. */
@@ -60,15 +62,8 @@ export class Events {
    * any non-member, is too recent.
    */
   refuse(peer: NodeId, error: Error): void {
-    const now = this.#clock.now();
-    const name = this.#isMember(peer) ? peer : none;
-    const last = this.#refusedAt.get(name);
-    if (last !== undefined && now - last < refusalMs) return;
-    for (const [told, at] of this.#refusedAt) {
-      if (now - at < refusalMs) break;
-      this.#refusedAt.delete(told);
-    }
-    this.#refusedAt.set(name, now);
+    if (!this.#refusals.note(this.#isMember(peer) ? peer : none)) return;
+    this.#refusals.sweep();
     this.emit({ kind: "message-refused", peer, error });
   }
 }

@@ -4,7 +4,7 @@ import type { Store } from "@quorate/coordinate";
 import { messageOf, RaftError } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import type { Warn } from "@quorate/node";
-import { isPromiseLike } from "@quorate/runtime";
+import { Alerts, isPromiseLike, whenChanged } from "@quorate/runtime";
 import { relayToHost } from "./hosts.ts";
 
 /** A host, or the part of a store that the dashboard uses, whatever the type of its values. */
@@ -27,7 +27,7 @@ export class MountedStore {
   readonly #warn: Warn;
   #opening: Promise<AnyStore | ApiError> | undefined;
   #hostRelay: Relay | undefined;
-  #warned: string | undefined;
+  readonly #failures = new Alerts(whenChanged);
   readonly #checks = new Map<boolean, Promise<boolean>>();
 
   /** Throws `invalid_options` if `source` is none of the things that `StoreSource` allows. */
@@ -104,8 +104,7 @@ export class MountedStore {
       return store;
     } catch (error) {
       const reason = error instanceof RaftError ? error.reason : messageOf(error);
-      if (reason !== this.#warned) this.#warn(error);
-      this.#warned = reason;
+      if (this.#failures.note(reason)) this.#warn(error);
       return new ApiError("unavailable", `the store could not be opened: ${reason}`);
     }
   }
