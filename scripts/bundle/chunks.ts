@@ -19,8 +19,9 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
     /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/call-deadline)\./,
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
-  "store-front": /packages\/(store\/src\/(model\/|group\/(activities|waiters))|coordinate\/src\/)/,
-  store: /packages\/(store|typed)\/src\//,
+  "store-front":
+    /packages\/(store\/src\/(model\/|group\/(activities|waiters))|coordinate\/src\/(?!assembly|index))/,
+  store: /packages\/(store|typed|coordinate)\/src\//,
   // What a server of HTTP needs of the adapters, and then what a client needs.
   "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,
   "node-clients":
