@@ -1,7 +1,8 @@
-import type { StorePlatform } from "@quorate/coordinate";
+import { assembleMember, type MemberAssembly, type StorePlatform } from "@quorate/coordinate";
 import { type Entry, type NodeId, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
-import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
+import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
+import { Draw } from "../../engine/draw.ts";
 import { digestOf } from "../checkers/one-log.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
@@ -24,6 +25,7 @@ import { CheckedStore } from "./clients/checked-store.ts";
 import { Client, outcomeOf } from "./clients/client.ts";
 import { Connection } from "./clients/connection.ts";
 import type { ClientContext } from "./clients/context.ts";
+import { platformOf } from "./clients/platform.ts";
 import { workloadOf } from "./clients/workloads.ts";
 import { demandStoreLiveness } from "./liveness.ts";
 import { ReferenceStore } from "./model/reference-store.ts";
@@ -63,20 +65,20 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     const isOld = isHeld(plan, node) && !isHealed && timeline.now < plan.heldMs * usPerMs;
     // No uptime may run faster than this one, which makes leases end as early as they may.
     const uptime = { boot: node, ms: () => this.#fastest.now() };
-    const member = new StoreMember({
-      clock,
+    const assembly = assembleMember({
+      platform: platformOf(clock, new Draw(plan.seed, node)),
       uptime: scatter(2, plan.seed, 83) === 0 ? uptime : undefined,
       callTimeoutMs,
       formatMax: isOld ? 1 : undefined,
       history: { countMax: plan.historyCountMax, bytesMax: plan.historyBytesMax },
       tuning: { sliceEffort, watchQueueCountMax, pageCountMax, batchBytesMax },
     });
-    const { stateMachine, companion } = member;
-    if (this.world.host(node).damage === "apart") return { stateMachine, companion };
+    const { member, program } = assembly;
+    if (this.world.host(node).damage === "apart") return program;
     if (!isOld) this.#format.agrees(node);
     this.stores.get(node)?.connection.cut();
     this.stores.set(node, new CheckedStore(this, member, new Connection(this, life, clock)));
-    return { stateMachine: this.#machineOf(node, member), companion: this.#companionOf(member) };
+    return { stateMachine: this.#machineOf(node, member), companion: this.#companionOf(assembly) };
   }
 
   /** A process sees the end of those on its machine. Odd nodes share one, and even nodes another. */
@@ -176,8 +178,8 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   }
 
   /** The companion of `member`, which tells the checker of formats whom it cannot reach. */
-  #companionOf(member: StoreMember): Companion<KvQuery, KvAnswer> {
-    const { companion, machine } = member;
+  #companionOf({ member, program: { companion } }: MemberAssembly): Companion<KvQuery, KvAnswer> {
+    const { machine } = member;
     const start = (host: CompanionHost<KvQuery, KvAnswer>): void => {
       const { replica, node } = host;
       const ask: typeof host.ask = (to, ...question) => {
