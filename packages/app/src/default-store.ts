@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectStore } from "@quorate/client";
-import type { Store } from "@quorate/coordinate";
+import { beforeClose, type Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
   type DiscoverOptions,
@@ -12,7 +12,7 @@ import {
 import { parseTokens } from "@quorate/server/internal";
 import { contentOf, type InstanceConfig, planOf, type StorePlan } from "./environment.ts";
 import { orTemporary } from "./instance-directory.ts";
-import { beforeClose, openMember } from "./member.ts";
+import { openMember } from "./member.ts";
 import { absentStore, isBuilding } from "./next.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "./open-store.ts";
 import { openServed } from "./served-member.ts";
@@ -98,7 +98,10 @@ export function tryDefaultStore(): Promise<Store> {
   const isAbsent = isBuilding() && variable(here, "ENDPOINTS") === undefined;
   if (isAbsent) return Promise.resolve(absentStore());
   shared.opening = open(here, planOf(here, shared.hooks)).then(
-    (store) => beforeClose(store, forget),
+    (store) => {
+      beforeClose(store.raw, forget);
+      return store;
+    },
     (error: unknown) => {
       shared.opening = undefined;
       throw error;

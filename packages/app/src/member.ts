@@ -1,4 +1,4 @@
-import type { Store } from "@quorate/coordinate";
+import { beforeClose } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { findHolder, type Warn } from "@quorate/node";
 import { loggedMembers } from "./alone.ts";
@@ -62,7 +62,7 @@ async function keepSole(store: MemberStore, sole: SoleMember, warn: Warn): Promi
   const problem = await sole.problem(true);
   if (problem !== undefined) throw problem;
   const closing = new AbortController();
-  beforeClose(store, () => closing.abort());
+  beforeClose(store.raw, () => closing.abort());
   const watch = async (): Promise<void> => {
     const later = await sole.laterProblem(closing.signal);
     if (later === undefined) return;
@@ -75,12 +75,4 @@ async function keepSole(store: MemberStore, sole: SoleMember, warn: Warn): Promi
     await store.close();
   };
   watch().catch(warn);
-}
-
-/** Calls `end` before `store` closes. Every view of a store ends by closing `raw`. */
-export function beforeClose(store: Store, end: () => unknown): Store {
-  const close = store.raw.close.bind(store.raw);
-  let closing: Promise<void> | undefined;
-  store.raw.close = () => (closing ??= Promise.resolve(end()).then(close, close));
-  return store;
 }

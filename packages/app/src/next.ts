@@ -1,7 +1,6 @@
 // What the default store and `schedule` do differently under Next.js.
-import type { Store } from "@quorate/coordinate";
+import { CloseHooks, type HookedRawStore, type Store } from "@quorate/coordinate";
 import { environmentVariable, guestStore } from "@quorate/node";
-import type { RawStore } from "@quorate/store";
 import { onError } from "./shared.ts";
 import { misconfigured } from "./variables.ts";
 
@@ -22,7 +21,8 @@ export function isBuilding(): boolean {
 
 /** A store that a module can keep, but whose calls reject: an empty one would put wrong data into pages. */
 export function absentStore(): Store {
-  const raw: RawStore = {
+  const closeHooks = new CloseHooks(() => {});
+  const raw: HookedRawStore = {
     range: refuse,
     scan: () => ({ [Symbol.asyncIterator]: () => ({ next: refuse }) }),
     write: refuse,
@@ -35,7 +35,8 @@ export function absentStore(): Store {
     revoke: refuse,
     lease: refuse,
     leases: refuse,
-    close: () => Promise.resolve(),
+    closeHooks,
+    close: closeHooks.close,
   };
   return guestStore(raw, { warn: onError });
 }

@@ -1,4 +1,10 @@
-import type { JobTrouble, Store } from "@quorate/coordinate";
+import {
+  assembleStore,
+  type JobTrouble,
+  type StartedReplica,
+  type Store,
+  type StoreProgram,
+} from "@quorate/coordinate";
 import { checkFlag, type NodeId, RaftError, shown } from "@quorate/core";
 import {
   type DiscoverOptions,
@@ -10,21 +16,13 @@ import {
   startInstance,
   type StartOptions,
   storeObjectBytesMax,
-  storeWith,
+  storePlatform,
   UnfakedClock,
   warnThrough,
-  watchJobs,
 } from "@quorate/node";
-import { checkWanted, type Clock, lifeOf, type Replica } from "@quorate/runtime";
+import type { Clock, Replica } from "@quorate/runtime";
 import { GroupOverview } from "@quorate/server/internal";
-import {
-  Activities,
-  type HistoryLimits,
-  type KvAnswer,
-  type KvQuery,
-  StoreMember,
-  type StoreStatus,
-} from "@quorate/store";
+import type { HistoryLimits, KvAnswer, KvQuery, StoreMember, StoreStatus } from "@quorate/store";
 import { startAlone } from "./alone.ts";
 import { show } from "./shown-member.ts";
 
@@ -101,7 +99,10 @@ export interface MemberStore extends Store {
   status(): StoreStatus;
 }
 
-/** The microsecond at which this process began. In containers, its `pid` alone would tell none apart. */
+/**
+ * Identifies this process by the microsecond at which it began. The `pid` alone is not enough, since
+ * it is often the same in every container.
+ */
 const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
 
 /**
@@ -134,96 +135,54 @@ export async function openStore(
 ): Promise<MemberStore> {
   const problem = problemOf(options);
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
-  const { history, formatMax, callTimeoutMs, isMemoryFull } = options;
+  const { history, formatMax, callTimeoutMs, signal } = options;
   const warn = warnThrough(options.onError);
   const clock = isInMemory(options) ? new UnfakedClock() : new GuestClock();
-  const activities = new Activities(clock);
-  const member = new StoreMember({
-    clock,
+  const overview = new GroupOverview(clock);
+  const ports = {
+    platform: storePlatform({ clock, warn }),
+    applicationId,
     uptime: machineUptime(),
+    objectBytesMax: storeObjectBytesMax(),
     history,
     formatMax,
     callTimeoutMs,
-    application: { id: applicationId, activities },
-    warn,
-  });
-  const objectBytesMax = storeObjectBytesMax();
-  const stopping = new AbortController();
-  const stop = (): void => {
-    member.companion.stop();
-    stopping.abort();
+    signal,
   };
-  const overview = new GroupOverview(clock);
-  const settings = {
-    leadsAlone: options.leadsAlone ?? true,
-    isMemoryFull: isMemoryFull ?? (() => member.machine.objectBytes > objectBytesMax),
-    stateMachine: member.stateMachine,
-    companion: overview.companion({ ...member.companion, stop }),
-    observer: overview.observer(options.observer),
-  };
-  try {
-    const { replica, dataDir, isAlone } = await start(options, settings, clock);
-    // The member knows only the replica within, which does not release the directory.
-    const leave = member.close.bind(member);
-    member.close = async () => {
-      await leave();
-      await replica.close();
-    };
-    if ((isAlone || discovers(options)) && formatMax !== 1) {
-      // So that its status and local reads are current, also in a group that was just founded. If it cannot
-      // serve, its calls will say why.
-      const consistency = isAlone ? "linearizable" : "local";
-      await member.range({ key: "\0" }, { consistency, signal: options.signal }).catch(() => {});
-      checkWanted(options.signal);
-    }
-    show(member, { replica, overview, warn, stopped: stopping.signal });
-    const parts = {
-      clock,
-      hold: activities.hold,
-      warn,
-      stopped: stopping.signal,
-      instance: lifeOf(replica),
-      ...(dataDir === undefined ? {} : { processes: await memberProcesses(replica, dataDir) }),
-    };
-    watchJobs(member, replica, warn, stopping.signal, clock);
-    return Object.assign(storeWith(member, parts), {
-      raw: member,
-      replica,
-      status: () => member.status(),
-    });
-  } catch (error) {
-    await member.close();
-    throw error;
-  }
+  const { store, member, replica, stopped } = await assembleStore(ports, (program) =>
+    start(options, clock, {
+      stateMachine: program.stateMachine,
+      companion: overview.companion(program.companion),
+      observer: overview.observer(options.observer),
+      leadsAlone: options.leadsAlone ?? program.leadsAlone,
+      isMemoryFull: options.isMemoryFull ?? program.isMemoryFull,
+    }),
+  );
+  show(member, { replica, overview, warn, stopped });
+  return Object.assign(store, { raw: member, replica, status: () => member.status() });
 }
 
-/** The replica of a store, and the directory that it has locked. */
-interface Started {
-  readonly replica: Replica<KvQuery, KvAnswer>;
-  readonly dataDir: string | undefined;
-  readonly isAlone: boolean;
-}
-
+/** Starts the kind of replica that `options` ask for, with the store's `own` options on top. */
 async function start(
   options: OpenStoreOptions | InstanceStoreOptions,
-  own: Pick<
-    ReplicaSettings,
-    "stateMachine" | "companion" | "observer" | "isMemoryFull" | "leadsAlone"
-  >,
   clock: Clock,
-): Promise<Started> {
+  own: StoreProgram & Pick<ReplicaSettings, "observer">,
+): Promise<StartedReplica> {
   if (discovers(options)) {
     const { instance, dataDir } = await startInstance({ ...options, ...own });
-    // The folder of a local process may pass to another while both run, so it proves nobody gone.
-    const kept = options.discover === "local" ? undefined : dataDir;
-    return { replica: await instance.joined, dataDir: kept, isAlone: false };
+    const replica = await instance.joined;
+    // In a local group, a directory may pass from one running process to another, so holding its lock
+    // does not prove that its earlier holder has ended.
+    if (options.discover === "local") return { replica };
+    return { replica, processes: () => memberProcesses(replica, dataDir) };
   }
   const { id = 1, cluster, dataDir } = options;
   const settings = { ...options, ...own, id };
   const replica = await (cluster === undefined
     ? startAlone(dataDir, settings, clock)
     : startGuest({ ...settings, cluster, dataDir }));
-  return { replica, dataDir, isAlone: cluster === undefined };
+  const processes = dataDir === undefined ? undefined : () => memberProcesses(replica, dataDir);
+  return { replica, processes, isAlone: cluster === undefined };
 }
 
 function isInMemory(options: OpenStoreOptions | InstanceStoreOptions): boolean {

@@ -1,9 +1,9 @@
+import { beforeClose } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { parseAddress } from "@quorate/node";
 import type { ReplicaObserver } from "@quorate/runtime";
 import type { NodeMetrics } from "@quorate/server";
 import type { InstanceConfig, MemberConfig } from "./environment.ts";
-import { beforeClose } from "./member.ts";
 import type { MemberStore } from "./open-store.ts";
 import { overviewOf } from "./shown-member.ts";
 import { misconfigured } from "./variables.ts";
@@ -41,7 +41,7 @@ export async function openServed<Config extends MemberConfig | InstanceConfig>(
       },
       onRefusedClient: (refused) => metrics?.countRefusedClient(refused),
     });
-    beforeClose(store, () => server.close());
+    beforeClose(raw, () => server.close());
     const { host, port } = parseAddress(http);
     await server.listen(host, port);
     return store;

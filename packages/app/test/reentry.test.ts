@@ -1,4 +1,5 @@
-import { storeWith } from "@quorate/node";
+import { storeOn } from "@quorate/coordinate";
+import { storePlatform } from "@quorate/node";
 import { expect, test } from "vitest";
 import { Members } from "../../store/test/members.ts";
 
@@ -7,7 +8,11 @@ async function group() {
   const members = await Members.ready();
   const told: string[] = [];
   const warn = (error: unknown): void => void told.push(String(error));
-  return { members, told, store: storeWith(members.leader.store, { clock: members.clock, warn }) };
+  return {
+    members,
+    told,
+    store: storeOn(storePlatform({ clock: members.clock, warn }), members.leader.store),
+  };
 }
 
 test("a task that a holder has started, and does not await, waits its turn", async () => {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import { assembleMember } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { freePorts, NodeClock } from "@quorate/node";
-import { StoreMember } from "@quorate/store";
+import { freePorts, storePlatform } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
@@ -125,13 +125,13 @@ longTest(
 );
 
 test("a new group does not wait a whole call's time for a lost answer about the format", async () => {
-  const member = new StoreMember({ clock: new NodeClock(), callTimeoutMs: 600_000 });
+  const { member, program } = assembleMember({ platform: storePlatform(), callTimeoutMs: 600_000 });
   onTestFinished(() => member.close());
   const waits: number[] = [];
-  const companion: typeof member.companion = {
-    ...member.companion,
+  const companion: typeof program.companion = {
+    ...program.companion,
     start: (host) =>
-      member.companion.start({
+      program.companion.start({
         ...host,
         ask: (to, request, timeoutMs) =>
           waits.push(timeoutMs) === 1
@@ -139,12 +139,7 @@ test("a new group does not wait a whole call's time for a lost answer about the 
             : host.ask(to, request, timeoutMs),
       }),
   };
-  await startAlone(undefined, {
-    id: 1,
-    leadsAlone: true,
-    stateMachine: member.stateMachine,
-    companion,
-  });
+  await startAlone(undefined, { ...program, companion, id: 1, leadsAlone: true });
   await member.range({ key: "a" });
   expect(waits.slice(0, 2)).toEqual([500, 1000]);
 });

@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NodeClock, startReplica } from "@quorate/node";
+import { assembleMember } from "@quorate/coordinate";
+import { startReplica, storePlatform } from "@quorate/node";
 import { createHttpServer, GroupOverview, type KvReplica } from "@quorate/server";
-import { StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
 
 /** An instance in this process, which serves the page. */
@@ -25,11 +25,12 @@ export async function formingGroup(): Promise<
     await rm(dataDir, { recursive: true });
   });
   return async (zone, host) => {
-    const [store, overview] = [new StoreMember({ clock: new NodeClock() }), new GroupOverview()];
+    const { member: store, program } = assembleMember({ platform: storePlatform({ warn() {} }) });
+    const overview = new GroupOverview();
     const replica = await startReplica({
       ...{ discover: "local", dataDir, zone, host, leavesAtSignal: false, onError: () => {} },
-      stateMachine: store.stateMachine,
-      companion: overview.companion(store.companion),
+      ...program,
+      companion: overview.companion(program.companion),
       observer: overview.observer(),
     });
     const server = createHttpServer(replica, { store, overview });

@@ -78,5 +78,4 @@ export type {
 export { type CronField, cronFields, partsOf, runsOnEither } from "./jobs/expression.ts";
 export { zoneRemedy } from "./jobs/zones.ts";
 export { holdersText } from "./locks/places.ts";
-export { warnOfUnscheduledJobs } from "./jobs/unscheduled.ts";
 export type { Mirror } from "./mirror/mirror.ts";

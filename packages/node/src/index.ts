@@ -33,7 +33,7 @@ export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
 export { memberProcesses } from "./platform/processes.ts";
 export { replicated } from "./platform/replicated.ts";
-export { guestStore, storeOver, storePlatform, storeWith } from "./platform/store.ts";
+export { guestStore, storeOver, storePlatform } from "./platform/store.ts";
 export {
   inspectDataDir,
   type InspectedDataDir,
@@ -105,5 +105,4 @@ export {
   type TraceHeaders,
 } from "./tracing/registered-tracer.ts";
 export { type Span, type Tracer, withTracing } from "./tracing/tracing.ts";
-export { watchJobs } from "./platform/unscheduled-jobs.ts";
 export { structured } from "./platform/structured.ts";

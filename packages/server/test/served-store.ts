@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
-import type { Store } from "@quorate/coordinate";
-import { freePorts, NodeClock, startReplica } from "@quorate/node";
-import { storeFormat, StoreMember } from "@quorate/store";
+import { assembleMember, type Store } from "@quorate/coordinate";
+import { freePorts, startReplica, storePlatform } from "@quorate/node";
+import { storeFormat, type StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
 import { elect, steady } from "../../node/test/elections.ts";
 import { until } from "../../node/test/until.ts";
@@ -50,8 +50,9 @@ export async function group(
   const ports = await freePorts(formats.length);
   const cluster = Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
   const members = formats.map(async (formatMax, at) => {
-    const member = new StoreMember({ clock: new NodeClock(), formatMax });
-    const { stateMachine, companion } = member;
+    const platform = storePlatform({ warn() {} });
+    const { member, program } = assembleMember({ platform, formatMax });
+    const { stateMachine, companion } = program;
     const place = { id: at + 1, cluster, dataDir: join(directory, String(at)) };
     const replica = await startReplica({
       ...place,

@@ -1,8 +1,15 @@
-import type { Processes, Store } from "@quorate/coordinate";
+import {
+  assembleStore,
+  type Processes,
+  type StartedReplica,
+  type Store,
+  type StoreAssembly,
+  type StoreProgram,
+} from "@quorate/coordinate";
 import { assert, type NodeId, SeededRandom } from "@quorate/core";
-import { jobPlatform, storeWith, type Warn } from "@quorate/node";
+import { jobPlatform, storePlatform, type Warn } from "@quorate/node";
 import { type Network, openReplica, type Receiver, type Replica } from "@quorate/runtime";
-import { Activities, type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
+import type { Activities, KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import type { ProcessClock } from "./clock.ts";
 
@@ -22,35 +29,26 @@ export interface ProcessPlan {
   readonly onEnded: () => void;
 }
 
-interface Opened {
-  readonly replica: Replica<KvQuery, KvAnswer>;
-  readonly store: Store;
-}
-
 /** One run of an instance: what `openStore` makes, on ports in memory. */
 export class TestProcess {
   readonly instance: number;
   readonly clock: ProcessClock;
-  readonly member: StoreMember;
-  readonly activities: Activities;
   readonly #plan: ProcessPlan;
-  readonly #stopping = new AbortController();
-  #opened: Opened | undefined;
+  #opened: StoreAssembly | undefined;
   #hasCrashed = false;
 
   constructor(plan: ProcessPlan) {
-    const { clock, instance } = plan;
     this.#plan = plan;
-    this.instance = instance;
-    this.clock = clock;
-    this.activities = new Activities(clock);
-    this.member = new StoreMember({
-      clock,
-      uptime: { boot: instance + 1, ms: () => clock.now() },
-      // As members of one program, they close without waiting for each other's signals.
-      application: { id: 1, activities: this.activities },
-      warn: this.#warn,
-    });
+    this.instance = plan.instance;
+    this.clock = plan.clock;
+  }
+
+  get member(): StoreMember {
+    return this.#parts.member;
+  }
+
+  get activities(): Activities {
+    return this.#parts.activities;
   }
 
   get store(): Store {
@@ -62,7 +60,7 @@ export class TestProcess {
   }
 
   get hasEnded(): boolean {
-    return this.#stopping.signal.aborted;
+    return this.#opened?.stopped.aborted === true;
   }
 
   get hasCrashed(): boolean {
@@ -70,20 +68,47 @@ export class TestProcess {
   }
 
   async open(): Promise<void> {
-    const { instance, run, voters, seed, clock, disk, network } = this.#plan;
-    const { member } = this;
+    const { instance, run, seed, clock } = this.#plan;
     const random = new SeededRandom(seed, 16 * run + instance);
+    const warn = this.#warn;
+    const jobs = { ...jobPlatform(), process: `instance-${instance}`, print: warn };
+    const ports = {
+      platform: storePlatform({ clock, random, warn, jobs, processes: processesOf(instance, run) }),
+      uptime: { boot: instance + 1, ms: () => clock.now() },
+      // Members with the same application close without waiting for each other's signals.
+      applicationId: 1,
+      // The timer of that watch would keep the clock from skipping more than 30 s at once.
+      watchesJobs: false,
+    };
+    this.#opened = await assembleStore(ports, (program) => this.#start(program, random));
+  }
+
+  /**
+   * Imitates a crash. Call this once the process can reach neither the others nor the disk of its
+   * successor. Running code cannot be killed, so the store is closed, which tells that code to end.
+   */
+  crash(): void {
+    if (this.hasEnded) return;
+    this.#hasCrashed = true;
+    void this.store.close().catch(() => {});
+    this.#parts.abort();
+    this.#plan.onEnded();
+    void this.replica.close();
+    this.clock.resume();
+  }
+
+  async #start(program: StoreProgram, random: SeededRandom): Promise<StartedReplica> {
+    const { instance, voters, clock, disk, network, onEnded } = this.#plan;
     const stop = (): void => {
-      member.companion.stop();
-      this.#end();
+      program.companion.stop();
+      if (!this.#hasCrashed) onEnded();
     };
     const replica = await openReplica({
+      ...program,
+      companion: { ...program.companion, stop },
       id: instance + 1,
       voters,
       clusterId: "test",
-      leadsAlone: true,
-      stateMachine: member.stateMachine,
-      companion: { ...member.companion, stop },
       disk,
       network: { ...network, open: (to, ...rest) => network.open(behind(clock, to), ...rest) },
       clock,
@@ -93,32 +118,10 @@ export class TestProcess {
       flightRecorderBytes: 0,
     });
     replica.subscribe((event) => event.kind === "failed" && this.#warn(event.error));
-    const store = storeWith(member, {
-      clock,
-      random,
-      hold: this.activities.hold,
-      warn: this.#warn,
-      stopped: this.#stopping.signal,
-      jobs: { ...jobPlatform(), process: `instance-${instance}`, print: this.#warn },
-      processes: processesOf(instance, run),
-    });
-    this.#opened = { replica, store };
+    return { replica };
   }
 
-  /**
-   * Call this once it can reach neither the others nor the disk of its successor. Code cannot be killed, so
-   * its store is closed, which tells that code to end.
-   */
-  crash(): void {
-    if (this.hasEnded) return;
-    this.#hasCrashed = true;
-    void this.store.close().catch(() => {});
-    this.#end();
-    void this.replica.close();
-    this.clock.resume();
-  }
-
-  get #parts(): Opened {
+  get #parts(): StoreAssembly {
     assert(this.#opened !== undefined, "a process is used only once it is open");
     return this.#opened;
   }
@@ -126,12 +129,6 @@ export class TestProcess {
   readonly #warn: Warn = (error, job) => {
     if (!this.#hasCrashed) this.#plan.warn(error, job);
   };
-
-  #end(): void {
-    if (this.hasEnded) return;
-    this.#stopping.abort();
-    this.#plan.onEnded();
-  }
 }
 
 /** Each instance has a machine of its own, so it can prove the end only of its own earlier runs. */

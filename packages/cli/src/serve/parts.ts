@@ -1,18 +1,18 @@
-import { assert, messageOf, type RaftError } from "@quorate/core";
+import { assembleMember, type MemberAssembly } from "@quorate/coordinate";
+import { assert, messageOf } from "@quorate/core";
 import type { EtcdServer, EtcdServerOptions } from "@quorate/etcd";
 import {
   type Address,
   formatAddress,
   machineUptime,
-  NodeClock,
   openSnapshotArchive,
   type RefusedConnection,
   type RegisteredTracer,
   registeredTracer,
   type StartOptions,
   storeObjectBytesMax,
+  storePlatform,
   warnOfWeakSync,
-  watchJobs,
   withTracing,
 } from "@quorate/node";
 import type { Companion } from "@quorate/runtime";
@@ -27,7 +27,7 @@ import {
   type InstanceHttpServer,
   version,
 } from "@quorate/server/internal";
-import { type KvAnswer, type KvQuery, StoreMember, type StoreMemberOptions } from "@quorate/store";
+import type { KvAnswer, KvQuery, StoreMemberOptions } from "@quorate/store";
 import type { Logger } from "pino";
 import { logFindings } from "../logging/findings.ts";
 import { logFormat } from "../logging/format.ts";
@@ -42,7 +42,7 @@ import { runNode, type ServingNode } from "./run.ts";
 
 /** What a node serves, however it comes by its group. */
 export interface ServingPlan {
-  readonly store: Omit<StoreMemberOptions, "clock">;
+  readonly store: Omit<StoreMemberOptions, "clock" | "warn" | "application">;
   /** Where to serve the HTTP interface, if at all. */
   readonly http: (HttpServerOptions & { readonly address: Address }) | undefined;
   /** The same for etcd's API. */
@@ -73,7 +73,7 @@ export class NodeParts {
   readonly #plan: ServingPlan;
   readonly #self: NodeProcess;
   readonly #tracer: RegisteredTracer | undefined;
-  readonly #store: StoreMember;
+  readonly #assembly: MemberAssembly;
   readonly #overview = new GroupOverview();
   readonly #metrics = new NodeMetrics();
   #attached: { readonly replica: KvReplica; readonly home: Home } | undefined;
@@ -82,12 +82,16 @@ export class NodeParts {
   #etcd: EtcdServer | undefined;
 
   private constructor(plan: ServingPlan, self: NodeProcess, tracer: RegisteredTracer | undefined) {
-    const warn = ({ message }: RaftError): void => self.log.warn(message);
+    const warn = (error: unknown): void => self.log.warn(messageOf(error));
     this.#plan = plan;
     this.#self = self;
     this.#tracer = tracer;
-    const clock = new NodeClock();
-    this.#store = new StoreMember({ ...plan.store, clock, uptime: machineUptime(), warn });
+    this.#assembly = assembleMember({
+      ...plan.store,
+      platform: storePlatform({ warn }),
+      uptime: machineUptime(),
+      objectBytesMax: storeObjectBytesMax(),
+    });
     warnOfWeakSync(warn);
   }
 
@@ -98,12 +102,10 @@ export class NodeParts {
   /** What the replica must be started with. A signal to the process aborts the start. */
   get replicaOptions(): OwnOptions {
     const { log, signal } = this.#self;
-    const store = this.#store;
-    const objectBytesMax = storeObjectBytesMax();
+    const { program } = this.#assembly;
     return {
-      stateMachine: store.stateMachine,
-      companion: this.#overview.companion(store.companion),
-      isMemoryFull: () => store.machine.objectBytes > objectBytesMax,
+      ...program,
+      companion: this.#overview.companion(program.companion),
       observer: this.#overview.observer(this.#metrics.observer),
       signal,
       handOverTimeoutMs: handOverMs,
@@ -118,7 +120,7 @@ export class NodeParts {
     const replica = this.#tracer === undefined ? started : withTracing(started, this.#tracer);
     this.#attached = { replica, home };
     replica.subscribe(replicaLogger(this.#self.log));
-    this.#metrics.watch(replica, this.#store);
+    this.#metrics.watch(replica, this.#assembly.member);
     this.#self.keepRecord(replica, home);
     this.#http?.attach(replica);
   }
@@ -156,7 +158,7 @@ export class NodeParts {
     try {
       this.#etcd = await createEtcdServer({
         ...options,
-        store: { raw: this.#store, replica },
+        store: { raw: this.#assembly.member, replica },
         metrics: async () => (await this.#metrics.text(replica.status())).text,
         onError: (error) => logDefect(log, error),
       });
@@ -171,17 +173,15 @@ export class NodeParts {
   /** Says that the node serves, and does so until it stops: see `runNode`. */
   run(duties: Pick<ServingNode, "membership" | "leave">): Promise<number> {
     const [{ log, stop }, { replica, home }] = [this.#self, this.#started];
-    const [store, http, etcd] = [this.#store, this.#http, this.#etcd];
+    const [store, http, etcd] = [this.#assembly.member, this.#http, this.#etcd];
     const stopFindings = logFindings(() => (http ?? replica).status(), log);
     const stopFormat = logFormat(() => store.status(), log);
-    const ended = new AbortController();
-    watchJobs(store, replica, (error) => log.warn(messageOf(error)), ended.signal);
+    this.#assembly.attach(replica);
     const where = { http: this.#httpAddress, etcd: etcd?.urls.join(","), dataDir: home.dataDir };
     log.info({ version, pid: process.pid, ...where }, `node ${replica.id} serves`);
     void etcd?.ready.then((isReady) => isReady && log.info("ready to serve client requests"));
     compileSooner();
     return runNode({ replica, store, http, etcd, log, stop, ...duties })
-      .finally(() => ended.abort())
       .finally(stopFindings)
       .finally(stopFormat);
   }
@@ -197,7 +197,7 @@ export class NodeParts {
     return {
       ...given,
       continueTrace: this.#tracer?.continueTrace,
-      store: this.#store,
+      store: this.#assembly.member,
       overview: this.#overview,
       onDefect: (error) => logDefect(log, error.cause ?? error),
       openSnapshot: () => openSnapshotArchive(this.#started.home.dataDir),

@@ -2,9 +2,9 @@ import { rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Client, connectStore } from "@quorate/client";
+import { assembleMember } from "@quorate/coordinate";
 import { at } from "@quorate/core";
-import { NodeClock, startReplica } from "@quorate/node";
-import { StoreMember } from "@quorate/store";
+import { startReplica, storePlatform } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import { releasesWith } from "../releases.ts";
 import { until } from "../../../node/test/until.ts";
@@ -136,10 +136,12 @@ test("users and their rights outlast a restore, and so does a client that is log
   const cluster = await Cluster.prepare(1, []);
   const node = at(cluster.nodes, 0);
   const backup = join(dirname(node.dataDir), "backup.snap");
-  const member = new StoreMember({ clock: new NodeClock(), callTimeoutMs: budget.timeoutMs });
-  const { stateMachine, companion } = member;
+  const { member, program } = assembleMember({
+    platform: storePlatform(),
+    callTimeoutMs: budget.timeoutMs,
+  });
   const place = { id: 1, cluster: { 1: node.address }, dataDir: node.dataDir };
-  const replica = await startReplica({ ...place, stateMachine, companion, leadsAlone: true });
+  const replica = await startReplica({ ...place, ...program, leadsAlone: true });
   onTestFinished(() => replica.close());
   await control(member);
   await replica.close();

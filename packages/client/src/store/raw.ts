@@ -1,4 +1,4 @@
-import type { Store } from "@quorate/coordinate";
+import { CloseHooks, type HookedRawStore, type Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { guestStore, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
@@ -72,7 +72,9 @@ export function httpStore(options: ConnectStoreOptions): Store {
   }
 }
 
-class HttpRawStore implements RawStore {
+class HttpRawStore implements HookedRawStore {
+  readonly closeHooks = new CloseHooks(() => this.#disconnect());
+  readonly close = this.closeHooks.close;
   readonly #requests: ClientRequests;
   readonly #watches: ClientWatches;
   readonly #pages: Pages;
@@ -219,7 +221,7 @@ class HttpRawStore implements RawStore {
     });
   }
 
-  async close(): Promise<void> {
+  #disconnect(): void {
     this.#requests.close();
     this.#watches.close();
     this.#pages.close();

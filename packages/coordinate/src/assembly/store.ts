@@ -41,7 +41,7 @@ export interface StartedReplica {
 }
 
 /** An open store with all its parts. */
-export interface StoreAssembly extends Pick<MemberAssembly, "member" | "stopped" | "abort"> {
+export interface StoreAssembly extends Omit<MemberAssembly, "program" | "attach"> {
   readonly replica: Replica<KvQuery, KvAnswer>;
   readonly store: Store;
 }
@@ -87,7 +87,7 @@ export async function assembleStore(
       stopped,
       instance,
     };
-    return { store: front(platform, member), member, replica, stopped, abort };
+    return { store: front(platform, member), member, replica, activities, stopped, abort };
   } catch (error) {
     await member.close();
     throw error;

@@ -1,6 +1,12 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
-import { type Flow, type Store, storeOn, type StorePlatform } from "@quorate/coordinate";
+import {
+  type Flow,
+  type HookedRawStore,
+  type Store,
+  storeOn,
+  type StorePlatform,
+} from "@quorate/coordinate";
 import { Activities, type RawStore } from "@quorate/store";
 import { GuestClock, NodeClock } from "../system/clock.ts";
 import { NodeRandom } from "../system/random.ts";
@@ -10,15 +16,10 @@ import { nodeProcesses } from "./processes.ts";
 
 /** Wraps `raw` as a `Store`. Closing the store closes `raw`. */
 export function storeOver(raw: RawStore): Store {
-  return storeWith(raw, {});
+  return storeOn(storePlatform(), raw);
 }
 
-/** The same, with parts of the platform that depend on how the store was opened. */
-export function storeWith(raw: RawStore, parts: Partial<StorePlatform> & { warn?: Warn }): Store {
-  return storeOn(storePlatform(parts), raw);
-}
-
-/** What a store needs of Node.js, with these `parts` in place of the usual ones. */
+/** Returns the ports of a store on Node.js, with `parts` in place of the usual ones. */
 export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = {}): StorePlatform {
   const { warn = printWarning } = parts;
   return {
@@ -35,13 +36,12 @@ export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = 
   };
 }
 
-/** The same for a client, which keeps the process alive only while something is under way. */
-export function guestStore(raw: RawStore, parts: { warn?: Warn }): Store {
+/** Wraps the raw store of a client, which keeps the process alive only while work is in progress. */
+export function guestStore(raw: HookedRawStore, parts: { warn?: Warn }): Store {
   const clock = new GuestClock();
   const activities = new Activities(clock);
-  const close = raw.close.bind(raw);
-  raw.close = () => close().finally(() => activities.end());
-  return storeWith(raw, { ...parts, clock, hold: activities.hold });
+  raw.closeHooks.append(() => activities.end());
+  return storeOn(storePlatform({ ...parts, clock, hold: activities.hold }), raw);
 }
 
 function bytesOf(text: string): string {
