@@ -1,0 +1,103 @@
+import { openReplica, whenAborted } from "@quorate/runtime";
+import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
+import { MemoryDisk } from "@quorate/wal/testing";
+import { expect, test } from "vitest";
+import { VirtualTime } from "../../../runtime/test/virtual-time.ts";
+import { beforeClose } from "../front/close-hooks.ts";
+import { assembleStore, type StoreAssembly, type StorePorts, type StoreProgram } from "./store.ts";
+
+/** A process whose store is a group of one. A job's expression is its period in milliseconds. */
+class Process extends VirtualTime {
+  /** The warnings and the steps of the shutdown, in order. */
+  readonly log: string[] = [];
+  program: StoreProgram | undefined;
+
+  constructor() {
+    super(new ManualClock());
+  }
+
+  open(ports: Partial<StorePorts> = {}): Promise<StoreAssembly> {
+    const { clock, log } = this;
+    const random = new SeededRandom(1);
+    const warn = (error: unknown): void => void log.push(String(error));
+    const platform: StorePorts["platform"] = {
+      clock,
+      random,
+      warn,
+      encodeText: String,
+      decodeText: String,
+      newAbortController: () => new AbortController(),
+      jobs: {
+        process: "test",
+        slotsOf: (period) => (time) => time - (time % Number(period)) + Number(period),
+        print: warn,
+      },
+    };
+    const opening = assembleStore({ platform, applicationId: 1, ...ports }, async (program) => {
+      this.program = program;
+      const inner = await openReplica({
+        ...program,
+        id: 1,
+        voters: [1],
+        clusterId: "test",
+        disk: new MemoryDisk(),
+        network: new LoopbackHub(clock).network(1),
+        clock,
+        random,
+        segmentBytes: 16 * 1024,
+      });
+      const close = (): Promise<void> => inner.close().then(() => void log.push("released"));
+      const wrapper = { id: 1, status: () => inner.status(), close };
+      return { replica: wrapper as typeof inner, isAlone: true };
+    });
+    return this.done(opening);
+  }
+}
+
+test.each([
+  ["store", ["lease", "hook", "stopped", "released"]],
+  ["member", ["hook", "stopped", "lease", "released"]],
+  ["replica", ["stopped", "lease", "released"]],
+] as const)("closing the %s shuts down in the order %j", async (part, order) => {
+  const process = new Process();
+  const assembly = await process.open();
+  whenAborted(assembly.stopped, () => process.log.push("stopped"));
+  beforeClose(assembly.store.raw, () => process.log.push("hook"));
+  const lease = await process.done(assembly.store.lease());
+  whenAborted(lease.signal, () => process.log.push("lease"));
+  await process.done(assembly[part].close());
+  expect(process.log).toEqual(order);
+});
+
+test("the status of a group of one is current as soon as the store is open", async () => {
+  const { member } = await new Process().open();
+  expect(member.status().format.used).toBeGreaterThan(1);
+});
+
+test("a store that is given up after its replica has started releases the replica", async () => {
+  const process = new Process();
+  const opening = process.open({ signal: AbortSignal.abort() });
+  await expect(opening).rejects.toMatchObject({ code: "aborted" });
+  expect(process.log).toEqual(["released"]);
+});
+
+test("memory is full once the store's objects exceed their limit", async () => {
+  const process = new Process();
+  const { store } = await process.open({ objectBytesMax: 10_000 });
+  expect(process.program?.isMemoryFull()).toBe(false);
+  await process.done(Promise.all(Array.from({ length: 200 }, (_, n) => store.put(`key-${n}`, n))));
+  expect(process.program?.isMemoryFull()).toBe(true);
+});
+
+test.each([
+  [undefined, [expect.stringContaining("no process schedules")]],
+  [false, []],
+])("watchesJobs: %s decides whether an abandoned job is reported", async (watchesJobs, log) => {
+  const process = new Process();
+  const { store } = await process.open({ watchesJobs });
+  const job = store.schedule("1000", "report", () => {});
+  await process.run(3000);
+  await process.done(job.stop());
+  await process.run(150_000, 500);
+  expect(process.log).toEqual(log);
+});
