@@ -27,7 +27,6 @@ export {
 export { decodeStoreResult, refusalOfPlain } from "./format/result.ts";
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
 export { Activities, type Activity } from "./group/activities.ts";
-export { Waiters } from "./group/waiters.ts";
 export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";

@@ -1,5 +1,11 @@
 import { RaftError } from "@quorate/core";
-import { CallDeadline, type CallOptions, onceKeyBytesMax, type Timer } from "@quorate/runtime";
+import {
+  type AbortSignalLike,
+  type CallOptions,
+  checkCallOptions,
+  onceKeyBytesMax,
+  Scope,
+} from "@quorate/runtime";
 import {
   type Increment,
   type KeyRange,
@@ -13,6 +19,9 @@ import {
 import { invalid } from "./checks.ts";
 import { keyOf } from "./keys.ts";
 import type { StorePlatform } from "./platform.ts";
+
+/** How long a call without a timeout may wait between its steps, in milliseconds. */
+const callMs = 30_000;
 
 /** Options of a write to a store. */
 export interface StoreWriteOptions extends CallOptions {
@@ -102,28 +111,30 @@ export class Connection {
   /** Waits for the watches that are beginning, and returns what is left of `options`. */
   async afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
     if (this.#held === undefined) return options;
-    const steps = new Steps(this.platform, options);
-    await steps.wait("an earlier watch to begin", this.#held);
-    return { ...options, ...steps.nextWrite() };
+    const scope = new CallScope(this.platform, options);
+    await scope.wait("an earlier watch to begin", this.#held);
+    return { ...options, ...scope.nextWrite() };
+  }
+
+  /** Returns a scope without a deadline, for work that goes on until `signal` aborts. */
+  scope(signal?: AbortSignalLike): Scope {
+    return new Scope(this.platform.clock, signal);
   }
 
   /** Waits for `step` of a call, or rejects with `closed`. */
-  whileOpen(steps: Steps, what: string, step: PromiseLike<unknown>): Promise<unknown> {
+  whileOpen(scope: CallScope, what: string, step: PromiseLike<unknown>): Promise<unknown> {
     let leave: (() => void) | undefined;
     const ended = new Promise((resolve, reject) => {
       step.then(resolve, reject);
       leave = this.onClose(() => reject(new RaftError("closed", "the store was closed")));
     });
-    return steps.wait(what, ended).finally(leave);
+    return scope.wait(what, ended).finally(leave);
   }
 
-  /** The same for `ms` to pass. */
-  async pause(steps: Steps, what: string, ms: number): Promise<void> {
-    let timer: Timer | undefined;
-    const paused = new Promise<void>((resolve) => {
-      timer = this.platform.clock.setTimer(ms, resolve);
-    });
-    await this.whileOpen(steps, what, paused).finally(() => timer?.cancel());
+  /** Waits `ms` milliseconds within a call, or rejects with `closed`. */
+  async pause(scope: CallScope, what: string, ms: number): Promise<void> {
+    const sleeper = this.scope();
+    await this.whileOpen(scope, what, sleeper.sleep(ms)).finally(() => sleeper.stop());
   }
 
   /** Calls `end` before the store is closed, until the returned function is called. Throws `closed`. */
@@ -144,14 +155,16 @@ export class Connection {
 }
 
 /**
- * The time of a call with several steps. The caller's timeout is for all of them. Without one, each has the
- * default of the raw store, and waits between them end 30 s after the call.
+ * The scope of a call that makes several calls to the raw store. The caller's timeout covers all of
+ * them. Without one, each has the raw store's default, and waits between them end `callMs` after it began.
  */
-export class Steps extends CallDeadline {
+export class CallScope extends Scope {
   readonly #hasTimeout: boolean;
 
   constructor({ clock }: StorePlatform, { signal, timeoutMs }: CallOptions) {
-    super(clock, { signal, timeoutMs: timeoutMs ?? 30_000 });
+    const refusal = checkCallOptions({ signal, timeoutMs: timeoutMs ?? callMs });
+    if (refusal !== undefined) throw refusal;
+    super(clock, signal, timeoutMs ?? callMs);
     this.#hasTimeout = timeoutMs !== undefined;
   }
 
@@ -160,7 +173,7 @@ export class Steps extends CallDeadline {
     return this.#hasTimeout ? this.left : { signal: this.left.signal };
   }
 
-  /** The same for a call that may take effect. Throws `unavailable` if the caller's time is over. */
+  /** The options of the next write. Throws `unavailable` if the caller's time is over. */
   nextWrite(): CallOptions {
     return this.#hasTimeout ? this.leftToWrite() : this.next;
   }

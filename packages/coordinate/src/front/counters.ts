@@ -17,7 +17,7 @@ import {
   invalid,
   writeFields,
 } from "./checks.ts";
-import { type Connection, Steps, type StoreWriteOptions } from "./connection.ts";
+import { CallScope, type Connection, type StoreWriteOptions } from "./connection.ts";
 import type { Entries } from "./entries.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
 
@@ -113,29 +113,25 @@ export class Counters {
     if (cost > limit) throw invalid(`a cost of ${cost} is above the limit of ${limit}`);
     const connection = this.#connection;
     const key = keyOf(connection.platform, given);
-    const steps = new Steps(connection.platform, options);
+    const scope = new CallScope(connection.platform, options);
     const increment = { key, by: cost, max: limit, ttlMs: windowMs };
     for (let firstLease: LeaseId | undefined; ;) {
       const result =
-        (await this.#refusal(key, limit - cost, steps)) ??
-        (await connection.increment(increment, steps.nextWrite())).result;
+        (await this.#refusal(key, limit - cost, scope)) ??
+        (await connection.increment(increment, scope.nextWrite())).result;
       const value = this.#valueOf(key, result);
-      const resetMs = await this.#timeLeft(key, { ...result, value }, windowMs, steps);
+      const resetMs = await this.#timeLeft(key, { ...result, value }, windowMs, scope);
       const remaining = Math.min(limit, Math.max(0, limit - value));
       if (result.succeeded) {
         return { allowed: true, count: value, remaining, retryAfterMs: 0, resetMs };
       }
       // Who has waited as long as they were told must not be refused because the key is not deleted yet.
       firstLease ??= result.lease;
-      if (
-        resetMs > endingMs ||
-        result.lease !== firstLease ||
-        steps.left.timeoutMs <= 2 * endingMs
-      ) {
+      if (resetMs > endingMs || result.lease !== firstLease || scope.leftMs <= 2 * endingMs) {
         const retryAfterMs = Math.max(1, resetMs);
         return { allowed: false, count: value + cost, remaining, retryAfterMs, resetMs };
       }
-      await connection.pause(steps, "the next window", endingMs);
+      await connection.pause(scope, "the next window", endingMs);
     }
   }
 
@@ -146,12 +142,16 @@ export class Counters {
   }
 
   /** A window that was full is only read, so that a flood of refused calls writes nothing to the log. */
-  async #refusal(key: ByteString, room: number, steps: Steps): Promise<Incremented | undefined> {
+  async #refusal(
+    key: ByteString,
+    room: number,
+    scope: CallScope,
+  ): Promise<Incremented | undefined> {
     const window = this.#windows.get(key);
     const { raw, platform } = this.#connection;
     if (window === undefined || window.value <= room) return undefined;
     if (window.asking === undefined && window.endMs <= platform.clock.now()) return undefined;
-    const [entry] = (await raw.range({ key }, steps.next)).entries;
+    const [entry] = (await raw.range({ key }, scope.next)).entries;
     const value = entry && counterIn(entry.value);
     if (entry === undefined || value === undefined || value <= room) return undefined;
     return { succeeded: false, value, lease: entry.lease, isNewLease: false };
@@ -162,7 +162,7 @@ export class Counters {
     key: ByteString,
     { lease, isNewLease, value }: Incremented & { readonly value: number },
     windowMs: number,
-    steps: Steps,
+    scope: CallScope,
   ): Promise<number> {
     if (lease === noLease) {
       const reason = `${this.#entries.shown(key)} is at its limit, and never expires: delete it`;
@@ -180,7 +180,7 @@ export class Counters {
         .then((state) => void (window.endMs = clock.now() + (state?.leftMs ?? 0)))
         .finally(() => (window.asking = undefined));
       try {
-        await steps.wait("the end of the window", window.asking);
+        await scope.wait("the end of the window", window.asking);
       } catch (error) {
         // The call was counted or refused all the same, and a window is never longer than this.
         if (error instanceof RaftError) return windowMs;

@@ -16,7 +16,7 @@ import {
   type Revision,
 } from "@quorate/store";
 import { callFields, checkFields, invalid } from "./checks.ts";
-import { type Connection, Steps } from "./connection.ts";
+import { CallScope, type Connection } from "./connection.ts";
 import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./platform.ts";
 
 /** Options of `lease`. The signal and the timeout apply until the lease is granted. */
@@ -71,14 +71,14 @@ export async function holdLease(connection: Connection, options: LeaseOptions): 
   checkFields("the options of lease", options, { ttlMs: "positive", ...callFields });
   const { raw, platform } = connection;
   const { ttlMs = 10_000 } = options;
-  const steps = new Steps(platform, options);
+  const scope = new CallScope(platform, options);
   const id = newLeaseId(platform.random);
   let age = stopwatch(platform.clock);
-  const { revision: granted } = await raw.grant(id, ttlMs, steps.next);
+  const { revision: granted } = await raw.grant(id, ttlMs, scope.next);
   if (age() > ttlMs * renewalShare) {
     // The grant may have waited for a leader, so that little of the lease is certain.
     age = stopwatch(platform.clock);
-    if ((await raw.renew(id, steps.next)) === 0 || age() >= ttlMs * certainShare) {
+    if ((await raw.renew(id, scope.next)) === 0 || age() >= ttlMs * certainShare) {
       throw new RaftError("lease_not_found", `a lease of ${ttlMs} ms ran out at once: raise ttlMs`);
     }
   }

@@ -11,7 +11,7 @@ import {
   series,
   type TransactionOperation,
 } from "@quorate/store";
-import type { Connection, Steps } from "./connection.ts";
+import type { CallScope, Connection } from "./connection.ts";
 import { ifUnchanged } from "./writes.ts";
 
 /** The most that the keys and values of a series have together, unless it has only one. */
@@ -21,7 +21,7 @@ const seriesBytesMax = 256 * 1024;
 export interface SeriesTerms {
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number | undefined;
-  readonly steps: Steps;
+  readonly scope: CallScope;
   /** When it was called, by the store's clock. */
   readonly calledAt: number;
 }
@@ -77,12 +77,12 @@ export class Series {
   }
 
   /** Whether an update with `terms` may follow. It gets all its time to live, and half its timeout. */
-  admits({ ttlMs, timeoutMs, steps, calledAt }: SeriesTerms): boolean {
+  admits({ ttlMs, timeoutMs, scope, calledAt }: SeriesTerms): boolean {
     const first = this.#terms;
     if (++this.#count >= operationCountMax || this.#bytes >= seriesBytesMax) return false;
     if (ttlMs !== first.ttlMs || calledAt > (this.#lease?.askedAt ?? Infinity)) return false;
     if (timeoutMs !== first.timeoutMs) return false;
-    return timeoutMs === undefined || steps.left.timeoutMs <= 2 * first.steps.left.timeoutMs;
+    return timeoutMs === undefined || scope.leftMs <= 2 * first.scope.leftMs;
   }
 
   /** Returns false if there is no room for `value`. */

@@ -1,8 +1,8 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
-import { type CallOptions, isPromiseLike, whenAborted } from "@quorate/runtime";
+import { type CallOptions, isPromiseLike } from "@quorate/runtime";
 import type { Bytes, ByteString, KeyValue, Revision } from "@quorate/store";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
-import { type Connection, Steps } from "./connection.ts";
+import { CallScope, type Connection } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
 import { QueuedUpdate, type Turn, UpdateQueue, type Updates } from "./update-queue.ts";
@@ -54,7 +54,7 @@ class Update {
   readonly #entries: Entries;
   readonly #key: ByteString;
   readonly #change: Change;
-  readonly #steps: Steps;
+  readonly #scope: CallScope;
   readonly #terms: SeriesTerms;
   readonly #queue: UpdateQueue;
   readonly #queued: QueuedUpdate;
@@ -78,8 +78,8 @@ class Update {
     this.#entries = entries;
     this.#key = key;
     this.#change = change;
-    this.#steps = new Steps(platform, options);
-    this.#terms = { ttlMs, timeoutMs, steps: this.#steps, calledAt: platform.clock.now() };
+    this.#scope = new CallScope(platform, options);
+    this.#terms = { ttlMs, timeoutMs, scope: this.#scope, calledAt: platform.clock.now() };
     this.#queue = UpdateQueue.of(updates, key);
     // One that awaits may act on its value, so it gets only values that were written.
     this.#isAsync = Reflect.get(change, Symbol.toStringTag) === "AsyncFunction";
@@ -91,7 +91,7 @@ class Update {
     this.#queue.add(this.#queued, shownKey);
     try {
       for (;;) {
-        await this.#steps.wait(() => `earlier updates of ${shownKey()}`, this.#queued.untilTurn());
+        await this.#scope.wait(() => `earlier updates of ${shownKey()}`, this.#queued.untilTurn());
         const turn = this.#queued.take();
         assert(turn !== undefined, "it has its turn");
         const written = await (turn === "first" ? this.#compareAndSet() : this.#follow(turn));
@@ -103,7 +103,7 @@ class Update {
   }
 
   get #isAborted(): boolean {
-    return this.#steps.left.signal?.aborted === true;
+    return this.#scope.left.signal?.aborted === true;
   }
 
   /** Adds its value to the series of another update. Resolves with undefined if it needs another turn. */
@@ -140,14 +140,14 @@ class Update {
 
   async #compareAndSet(): Promise<KeyValue> {
     const { clock, random } = this.#connection.platform;
-    const steps = this.#steps;
+    const scope = this.#scope;
     let current = await this.#read();
     for (let attempt = 1; ; attempt++) {
       const value = await this.#valueAfter(current);
       const startMs = clock.now();
       const tried = await this.#write(current, value);
       if (tried.isWritten) return tried.entry;
-      if (steps.left.timeoutMs <= 1) {
+      if (scope.leftMs <= 1) {
         const message = `others changed ${this.#entries.shown(this.#key)} first, ${attempt} times`;
         throw new RaftError("unavailable", `${message}: try again`);
       }
@@ -156,13 +156,13 @@ class Update {
       if (attempt % 2 === 1) continue;
       const boundMs = Math.min(Math.max(1, clock.now() - startMs) * attempt, pauseMsMax);
       const pauseMs = (boundMs * random.uint32()) / 2 ** 32;
-      await this.#connection.pause(steps, "a turn to update the key", pauseMs);
+      await this.#connection.pause(scope, "a turn to update the key", pauseMs);
       current = await this.#read();
     }
   }
 
   async #read(): Promise<KeyValue | undefined> {
-    return (await this.#connection.raw.range({ key: this.#key }, this.#steps.next)).entries[0];
+    return (await this.#connection.raw.range({ key: this.#key }, this.#scope.next)).entries[0];
   }
 
   async #valueAfter(current: KeyValue | undefined): Promise<Bytes> {
@@ -172,7 +172,7 @@ class Update {
     if (!isPromiseLike(changed)) return this.#encoded(changed);
     this.#mayLead = this.#isAsync;
     const what = "the function of update";
-    return this.#encoded(await this.#connection.whileOpen(this.#steps, what, changed));
+    return this.#encoded(await this.#connection.whileOpen(this.#scope, what, changed));
   }
 
   #encoded(changed: unknown): Bytes {
@@ -186,12 +186,12 @@ class Update {
     const isLeaseOld = this.#lease !== undefined;
     this.#lease ??= await this.#grant();
     // Before others join the series, who would wait for it.
-    const { signal } = this.#steps.nextWrite();
+    const { signal } = this.#scope.nextWrite();
     const series = new Series(this.#key, current, this.#terms, this.#lease);
     series.add(value);
     if (this.#mayLead && !this.#isAborted) await this.#queue.gather(series, clock.now());
     // The signal of this call must not end the others.
-    const options = { ...this.#steps.next, signal: undefined };
+    const options = { ...this.#scope.next, signal: undefined };
     const isShared = series.length > 1;
     try {
       return await (isShared
@@ -210,23 +210,21 @@ class Update {
     if (ttlMs === undefined) return undefined;
     const { raw, platform, leaseIds } = this.#connection;
     const lease = { id: leaseIds.next(), askedAt: platform.clock.now() };
-    await raw.grant(lease.id, ttlMs, { isHeld: false, ...this.#steps.next }).catch(withoutLease);
+    await raw.grant(lease.id, ttlMs, { isHeld: false, ...this.#scope.next }).catch(withoutLease);
     return lease;
   }
 
   /** Waits for a write that has its own deadline, but not the signal of this call. */
   #unlessAborted<T>(step: Promise<T>, outcome: RaftError["outcome"]): Promise<T> {
-    const { signal } = this.#steps.left;
+    const { signal } = this.#scope.left;
     if (signal === undefined) return step;
-    return new Promise<T>((resolve, reject) => {
-      const abort = (): void => {
-        reject(
-          new RaftError("aborted", "the update was aborted", { outcome, cause: signal.reason }),
-        );
-      };
-      void step.then(resolve, reject).finally(whenAborted(signal, abort));
-      if (signal.aborted) abort();
-    });
+    return this.#connection
+      .scope(signal)
+      .wait("the write", step)
+      .catch((cause: unknown) => {
+        if (!signal.aborted || cause !== signal.reason) throw cause;
+        throw new RaftError("aborted", "the update was aborted", { outcome, cause });
+      });
   }
 }
 

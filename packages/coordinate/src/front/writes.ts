@@ -9,7 +9,7 @@ import type {
   TransactionOperation,
 } from "@quorate/store";
 import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
-import { type Connection, Steps, type StoreWriteOptions } from "./connection.ts";
+import { CallScope, type Connection, type StoreWriteOptions } from "./connection.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
 import { type Lease, leaseIdOf } from "./lease.ts";
@@ -176,7 +176,7 @@ export class Writes {
     options: StoreWriteOptions,
   ): Promise<Done> {
     const { raw, platform, leaseIds } = this.#connection;
-    const steps = new Steps(platform, options);
+    const scope = new CallScope(platform, options);
     const { idempotencyKey } = options;
     const { idempotency } = this.#connection.rawOptions(options);
     const isNamed = idempotency?.kind === "once";
@@ -184,21 +184,21 @@ export class Writes {
       ? leaseIdFor(JSON.stringify([idempotency.key, put.key, ttlMs]))
       : leaseIds.next();
     await raw
-      .grant(lease, ttlMs, { isHeld: false, ...steps.next })
+      .grant(lease, ttlMs, { isHeld: false, ...scope.next })
       .catch((error: unknown) => {
         if (!isNamed || !hasCode(error, "lease_exists")) throw error;
-        return raw.renew(lease, steps.next);
+        return raw.renew(lease, scope.next);
       })
       .catch(withoutLease);
     try {
       return await this.#write({ ...put, lease }, expected, {
         idempotencyKey,
-        ...steps.nextWrite(),
+        ...scope.nextWrite(),
       });
     } catch (error) {
       // Somebody who polls with `ifAbsent` must not pile up leases.
       if (!isNamed && hasCode(error, "precondition_failed")) {
-        await raw.revoke(lease, steps.next).catch(() => {});
+        await raw.revoke(lease, scope.next).catch(() => {});
       }
       throw error;
     }

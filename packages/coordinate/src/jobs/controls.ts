@@ -1,8 +1,8 @@
 import { assert, at, RaftError, shown } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
+import { backoffMs, type CallOptions, retrying } from "@quorate/runtime";
 import { type Comparison, type Operation, prefixRange } from "@quorate/store";
 import { callFields, checkFields, invalid } from "../front/checks.ts";
-import { type Connection, Steps } from "../front/connection.ts";
+import { CallScope, type Connection } from "../front/connection.ts";
 import { jsonOf } from "../locks/json.ts";
 import { historyWith } from "./history.ts";
 import type { JobStatus } from "./job.ts";
@@ -16,7 +16,7 @@ import {
   requestCountMax,
   type SeenHeartbeat,
 } from "./records.ts";
-import { pause, pauseMsAfter } from "./repeat.ts";
+import { backoff } from "./retries.ts";
 import { agreedTime, freeSlotAfter } from "./slots.ts";
 import { JobReader, slotsOf } from "./status.ts";
 
@@ -33,7 +33,7 @@ export class JobControls {
   readonly #connection: Connection;
   readonly #reader: JobReader;
   readonly #name: string;
-  readonly #steps: Steps;
+  readonly #scope: CallScope;
 
   /** For one call. Throws `invalid_argument`. */
   constructor(connection: Connection, name: string, options: CallOptions) {
@@ -44,11 +44,11 @@ export class JobControls {
     this.#connection = connection;
     this.#reader = new JobReader(connection);
     this.#name = name;
-    this.#steps = new Steps(connection.platform, options);
+    this.#scope = new CallScope(connection.platform, options);
   }
 
   async status(): Promise<JobStatus | undefined> {
-    const { records } = await this.#reader.read(this.#name, this.#steps.next);
+    const { records } = await this.#reader.read(this.#name, this.#scope.next);
     return records.isKnown ? this.#reader.statusOf(this.#name, records) : undefined;
   }
 
@@ -150,7 +150,7 @@ export class JobControls {
   }
 
   async #read(): Promise<{ records: JobRecords; revision: number }> {
-    const read = await this.#reader.read(this.#name, this.#steps.next);
+    const read = await this.#reader.read(this.#name, this.#scope.next);
     if (read.records.isKnown) return read;
     throw this.#refusal("key_not_found", "is unknown: no process has scheduled it in this group");
   }
@@ -158,22 +158,22 @@ export class JobControls {
   async #writeIf(comparison: Comparison, operation: Operation): Promise<boolean> {
     const { result } = await this.#connection.write(
       { kind: "transaction", comparisons: [comparison], success: [operation], failure: [] },
-      this.#steps.nextWrite(),
+      this.#scope.nextWrite(),
     );
     return result.kind === "transaction" && result.succeeded;
   }
 
   /** Waits after so many attempts that others have overtaken. */
   async #rest(count: number): Promise<void> {
-    const { clock, random } = this.#connection.platform;
-    const ms = (pauseMsAfter(count - 1) * random.uint32()) / 2 ** 32;
-    if (this.#steps.left.timeoutMs <= ms + 1) {
+    const connection = this.#connection;
+    const { random } = connection.platform;
+    const ms = (backoffMs(count - 1, backoff) * random.uint32()) / 2 ** 32;
+    if (this.#scope.leftMs <= ms + 1) {
       throw this.#refusal("unavailable", `was changed by others first, ${count} times: try again`);
     }
-    const closing = this.#connection.platform.newAbortController();
-    const leave = this.#connection.onClose(() => closing.abort(undefined));
-    await pause(clock, closing.signal, ms);
-    leave();
+    await connection
+      .scope()
+      .within<void>(ms, (end) => connection.onClose(end), { routine: retrying });
   }
 
   #refusal(code: RaftError["code"], why: string): RaftError {

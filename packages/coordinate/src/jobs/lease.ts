@@ -1,8 +1,8 @@
-import { whenAborted } from "@quorate/runtime";
+import { Scope } from "@quorate/runtime";
 import type { LeasePool, SharedLease } from "../front/lease-pool.ts";
 import { relinquish } from "../front/lease.ts";
 import type { Aborter, PlatformSignal, StorePlatform } from "../front/platform.ts";
-import { repeat } from "./repeat.ts";
+import { retryAll } from "./retries.ts";
 
 /** What a `JobLease` needs from its scheduler. */
 export interface JobLeaseDeps {
@@ -50,15 +50,17 @@ export class JobLease {
     const { clock } = deps.platform;
     const { signal } = this;
     const acquire = (): Promise<SharedLease> => deps.pool.get(ttlMs, signal, this);
-    for (let release: (() => void) | undefined; ;) {
-      const shared = await repeat(clock, signal, acquire, (error) => deps.onFailure(error));
+    const scope = new Scope(clock, signal);
+    const policy = retryAll((error) => deps.onFailure(error));
+    let release: (() => void) | undefined;
+    while (scope.isRunning) {
+      const shared = await scope.retry(acquire, policy).catch(() => undefined);
       if (shared === undefined || signal.aborted) return relinquish(shared?.lease);
       this.#latest = shared;
       release?.();
       release = shared.use(this);
       deps.onGranted();
-      const lost = shared.lease.signal;
-      if (!lost.aborted) await new Promise<void>((resolve) => void whenAborted(lost, resolve));
+      await new Scope(clock, shared.lease.signal).sleep(Infinity);
     }
   }
 }

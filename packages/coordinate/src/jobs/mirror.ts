@@ -1,9 +1,10 @@
+import { backoffMs, retrying } from "@quorate/runtime";
 import { type ByteString, prefixRange, type Revision, type WatchBatch } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import type { Aborter, PlatformSignal } from "../front/platform.ts";
 import { RangeFollower, type RangeLoader } from "../front/range-follower.ts";
 import { jobKeyOf, type JobRecords, recordsIn } from "./records.ts";
-import { pause, pauseMsAfter, repeat } from "./repeat.ts";
+import { backoff, retryAll } from "./retries.ts";
 
 /** Hears what a mirror learns. */
 export interface MirrorListener {
@@ -68,10 +69,12 @@ export class Mirror {
   }
 
   async #follow(prefix: ByteString, signal: PlatformSignal): Promise<void> {
-    const { clock } = this.#connection.platform;
-    const onFailure = (error: unknown): void => this.#listener.onFailure(error);
+    const scope = this.#connection.scope(signal);
+    const policy = retryAll((error) => this.#listener.onFailure(error));
     for (let breakCount = 0; !signal.aborted; breakCount++) {
-      const loaded = await repeat(clock, signal, () => this.#load(prefix, signal), onFailure);
+      const loaded = await scope
+        .retry(() => this.#load(prefix, signal), policy)
+        .catch(() => undefined);
       if (loaded === undefined || signal.aborted) return;
       const { records, revision, callMs } = loaded;
       [this.#records, this.revision] = [records, revision];
@@ -81,7 +84,7 @@ export class Mirror {
       if (signal.aborted) return;
       this.#records = undefined;
       if (this.revision > revision) breakCount = 0;
-      await pause(clock, signal, pauseMsAfter(breakCount));
+      await scope.sleep(backoffMs(breakCount, backoff), { routine: retrying });
     }
   }
 

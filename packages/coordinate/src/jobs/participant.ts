@@ -18,7 +18,7 @@ import {
   never,
   type SeenHeartbeat,
 } from "./records.ts";
-import { isLasting } from "./repeat.ts";
+import { isLasting } from "./retries.ts";
 import { refusal, type Reports, type Trouble } from "./reports.ts";
 import { isAsked } from "./roll-call.ts";
 import { Runs } from "./runs.ts";

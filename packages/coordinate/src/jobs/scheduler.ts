@@ -1,5 +1,5 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
-import { CallDeadline, type Routine, routinely, type Timer } from "@quorate/runtime";
+import { type Routine, routinely, Scope, type Timer } from "@quorate/runtime";
 import type { ByteString, LeaseId, Operation } from "@quorate/store";
 import { invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
@@ -121,8 +121,8 @@ export class Scheduler implements Host {
     };
     const close = async (): Promise<void> => {
       participant.abortRuns(new RaftError("closed", "the store of this job was closed"));
-      const deadline = new CallDeadline(this.platform.clock, {}, partingMs);
-      await deadline.wait("runs", stop()).catch(() => participant.giveUp());
+      const scope = new Scope(this.platform.clock, undefined, partingMs);
+      await scope.wait("runs", stop()).catch(() => participant.giveUp());
       await over;
     };
     const { key } = participant;

@@ -1,8 +1,8 @@
 import { assert } from "@quorate/core";
-import type { Clock } from "@quorate/runtime";
+import { backoffMs, type Clock } from "@quorate/runtime";
 import type { Revision } from "@quorate/store";
 import type { Mirror } from "./mirror.ts";
-import { pauseMsAfter } from "./repeat.ts";
+import { backoff } from "./retries.ts";
 import type { Done } from "./writes.ts";
 
 /** How long the cache may take to show a write before its watch counts as broken, in milliseconds. */
@@ -73,7 +73,7 @@ export class WriteCycle<Plan> {
     assert(this.#state.kind === "sent", "only a write that was sent can fail");
     const { plan } = this.#state;
     const failureCount = ++this.#failureCount;
-    const delayMs = Math.min(pauseMsAfter(failureCount), this.#delayMsMax);
+    const delayMs = Math.min(backoffMs(failureCount, backoff), this.#delayMsMax);
     this.#state = { kind: "backing-off", until: this.#clock.now() + delayMs };
     return { plan, failureCount };
   }

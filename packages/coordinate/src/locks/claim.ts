@@ -1,4 +1,5 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
+import type { Scope } from "@quorate/runtime";
 import {
   type Activity,
   type Bytes,
@@ -13,7 +14,7 @@ import type { Connection } from "../front/connection.ts";
 import { partingMs, restoredError } from "../front/lease.ts";
 import type { Aborter, PlatformSignal } from "../front/platform.ts";
 import type { ClaimLease } from "./claim-lease.ts";
-import { atMost, changed, checkSignal, onAbort, persist, unlessAborted } from "./waits.ts";
+import { backoff, changed, checkSignal, onAbort } from "./waits.ts";
 
 /** After how many milliseconds a key is watched. Most locks are released earlier, and save the watch. */
 const unwatchedMs = 100;
@@ -25,6 +26,8 @@ const unwatchedMs = 100;
  */
 export class Claim {
   readonly key: ByteString;
+  /** Bounds every wait on behalf of this claim. It ends when `signal` aborts. */
+  readonly scope: Scope;
   /** When the key was put. */
   revision: Revision = 0;
   /** Called, perhaps repeatedly, once the key may be gone: it was released, or is lost. */
@@ -50,6 +53,7 @@ export class Claim {
     this.#gate = `_quorate/gates/${shared.lease.id}`;
     // Asking a lease for its signal makes it look at the clock.
     this.#aborter = connection.platform.newAbortController(() => void shared.lease.signal);
+    this.scope = connection.scope(this.signal);
     this.#unuse = shared.use({ subject });
     this.endWith(shared.lease.signal);
   }
@@ -86,7 +90,7 @@ export class Claim {
     const put: Operation = { kind: "put", key: this.key, value, lease: this.#shared.lease.id };
     const putting = this.#pass(transaction(comparisons, [put, ...reads]));
     this.#putting = putting;
-    return unlessAborted(this.signal, putting);
+    return this.scope.wait("the put", putting);
   }
 
   /** Puts a second key, which goes with the first, unless this user may not write it. */
@@ -96,7 +100,7 @@ export class Claim {
     );
     this.#putting = putting;
     this.#keys.push(key);
-    await unlessAborted(this.signal, putting).catch((error: unknown) => {
+    await this.scope.wait("the put", putting).catch((error: unknown) => {
       if (!hasCode(error, "permission_denied")) throw error;
       this.#keys.pop();
     });
@@ -129,7 +133,10 @@ export class Claim {
     // The end of the work: a majority should stay to hear of it.
     const end = platform.hold?.("working");
     this.#end(new RaftError("aborted", "it was released", { outcome: "not-applied" }));
-    this.#releasing ??= atMost(platform.clock, partingMs, this.#remove());
+    this.#releasing ??= this.#connection
+      .scope()
+      .within(partingMs, this.#remove())
+      .catch(() => {});
     if (end !== undefined) void this.#releasing.then(end);
     return this.#releasing;
   }
@@ -167,9 +174,9 @@ export class Claim {
 
   async #watch(): Promise<never> {
     const { key, signal } = this;
-    const { raw, platform } = this.#connection;
+    const { raw } = this.#connection;
     for (;;) {
-      const page = await persist(platform.clock, signal, () => raw.range({ key }, { signal }));
+      const page = await this.scope.retry(() => raw.range({ key }, { signal }), backoff);
       if (page.entries.length === 0) throw deletedError();
       const from = page.revision + 1;
       const failure = await changed(this.#connection, signal, { key, from, only: "delete" });
@@ -178,11 +185,10 @@ export class Claim {
   }
 
   async #remove(): Promise<void> {
-    const { clock } = this.#connection.platform;
     try {
       await this.#putting?.catch(() => {});
       if (this.#state === "absent") return;
-      await persist(clock, this.#shared.lease.signal, () => this.#delete());
+      await this.#connection.scope(this.#shared.lease.signal).retry(() => this.#delete(), backoff);
     } finally {
       this.#unuse();
       this.onGone?.();

@@ -9,7 +9,7 @@ import type { PlatformSignal } from "../front/platform.ts";
 import { ClaimLease } from "./claim-lease.ts";
 import { Claim } from "./claim.ts";
 import { Reaper } from "./reaper.ts";
-import { atMost, checkSignal, onAbort, persist, unlessAborted } from "./waits.ts";
+import { backoff, checkSignal, onAbort } from "./waits.ts";
 import { type Progress, Warnings } from "./warnings.ts";
 
 const nameBytesMax = 256;
@@ -66,7 +66,7 @@ export class Claims {
     );
     connection.onClose(async () => {
       closer.abort(new RaftError("closed", "the store is closed"));
-      await atMost(clock, windDownMs, Promise.allSettled(this.#working));
+      await connection.scope().within(windDownMs, Promise.allSettled(this.#working));
       await this.#leases.revokeAll();
     });
     void this.reaper.sweepEarlierRuns(closer.signal);
@@ -146,13 +146,13 @@ export class Claims {
     const unlisten = onAbort(signal, (cause) => giveUp("aborted", "aborted while waiting", cause));
     const leave = onAbort(this.closing, (reason) => wait.abort(reason));
     this.#waitingCount += 1;
+    const tryOnce = (): Promise<Claim | undefined> =>
+      this.#try(attempt, wait.signal, progress).catch((error: unknown) => {
+        progress.failure = error;
+        throw error;
+      });
     try {
-      return await persist(platform.clock, wait.signal, () =>
-        this.#try(attempt, wait.signal, progress).catch((error: unknown) => {
-          progress.failure = error;
-          throw error;
-        }),
-      );
+      return await this.connection.scope(wait.signal).retry(tryOnce, backoff);
     } catch (error) {
       throw timedOut === undefined ? error : await timedOut();
     } finally {
@@ -166,13 +166,9 @@ export class Claims {
 
   /** The more exact words for an obstacle, if the group answers soon; otherwise those that it has. */
   async #lookUp({ text, lookUp }: Obstacle, waitedMs = 0): Promise<string> {
-    let exact: string | undefined;
-    const read = async (): Promise<void> => {
-      exact = await lookUp?.();
-    };
     const limitMs = Math.min(Math.max(Math.floor(waitedMs / 10), lookUpMsMin), lookUpMsMax);
-    await atMost(this.connection.platform.clock, limitMs, read());
-    return exact ?? text;
+    const reading = lookUp?.().catch(() => undefined);
+    return (reading && (await this.connection.scope().within(limitMs, reading))) ?? text;
   }
 
   async #try(
@@ -181,7 +177,8 @@ export class Claims {
     progress: Progress,
   ): Promise<Claim | undefined> {
     checkSignal(this.closing);
-    const shared = await unlessAborted(signal, this.#leases.get(attempt.ttlMs, this.closing));
+    const scope = this.connection.scope(signal);
+    const shared = await scope.wait("a lease", this.#leases.get(attempt.ttlMs, this.closing));
     const claim = new Claim(
       this.connection,
       shared,
@@ -197,7 +194,7 @@ export class Claims {
       }
       checkSignal(claim.signal);
     } catch (error) {
-      await unlessAborted(signal, claim.release());
+      await scope.wait("the release", claim.release());
       throw error;
     }
     unlisten();

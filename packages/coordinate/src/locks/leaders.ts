@@ -7,7 +7,7 @@ import type { Claim } from "./claim.ts";
 import type { Claims } from "./claims.ts";
 import type { LeadOptions, Work } from "./coordination.ts";
 import { type QueueRequest, Queues } from "./queues.ts";
-import { changed, checkSignal, onAbort, persist, sleep } from "./waits.ts";
+import { backoff, changed, checkSignal, onAbort } from "./waits.ts";
 
 const leadFields: Fields = { priority: "whole", ttlMs: "other", signal: "other" };
 /** How many challengers in a row must have been replaced for a warning. */
@@ -67,10 +67,10 @@ export class Leaders {
   async #giveWay(claim: Claim, request: QueueRequest, challengers: Challengers): Promise<void> {
     const { connection, reaper, warnings } = this.#claims;
     const { clock } = connection.platform;
-    const { signal } = claim;
+    const { signal, scope } = claim;
     const queue = prefixRange(request.prefix);
     const look = async (): Promise<{ waitMs: number; from: Revision }> => {
-      const page = await persist(clock, signal, () => connection.raw.range(queue, { signal }));
+      const page = await scope.retry(() => connection.raw.range(queue, { signal }), backoff);
       // They would hold up a successor who cannot see that they are gone.
       reaper.reap(page.entries, signal).catch(() => {});
       const alive = page.entries.filter((entry) => !reaper.isGone(entry));
@@ -88,7 +88,7 @@ export class Leaders {
           ? changed(connection, signal, { ...queue, from }, ({ entry }) =>
               challengers.includes(entry),
             )
-          : sleep(clock, waitMs, signal));
+          : scope.pause("the turn of a challenger", waitMs));
       }
     };
     watch().catch((error: unknown) => claim.abort(error));

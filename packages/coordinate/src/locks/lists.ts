@@ -1,7 +1,7 @@
 import { hasCode } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { type ByteString, type KeyValue, type LeaseId, noLease } from "@quorate/store";
-import { type Connection, Steps } from "../front/connection.ts";
+import { CallScope, type Connection } from "../front/connection.ts";
 import { keyOf } from "../front/keys.ts";
 import { escapedName, unescapedName } from "./claims.ts";
 import { parsed } from "./json.ts";
@@ -59,9 +59,9 @@ export async function listPresence(
   const { platform } = connection;
   const folder = folderOf(connection, "members");
   limitOf(options);
-  const steps = new Steps(platform, options);
+  const scope = new CallScope(platform, options);
   const statusOf = async ({ prefix, entries, count }: NamedKeys): Promise<PresenceStatus[]> => {
-    const notes = await processesOf(connection, prefix, steps.next);
+    const notes = await processesOf(connection, prefix, scope.next);
     const alive = byAge(entries).filter(({ key }) => {
       const note = notes.get(processKeyOf(key));
       const process = note && processOf(note);
@@ -89,16 +89,16 @@ export async function listLeases(
 ): Promise<StatusPage<LeaseStatus>> {
   const limit = limitOf(options);
   const { name, prefix = "", cursor = noLease } = options;
-  const steps = new Steps(platform, options);
+  const scope = new CallScope(platform, options);
   const start = name ?? prefix;
   let ids: readonly LeaseId[] = [];
   if (/^[\da-f]{16}$/.test(start)) ids = /[^0]/.test(start) ? [start] : [];
   else if (name === undefined && /^[\da-f]*$/.test(prefix)) {
-    const found = await raw.leases(cursor > prefix ? cursor : prefix, limit + 1, steps.next);
+    const found = await raw.leases(cursor > prefix ? cursor : prefix, limit + 1, scope.next);
     ids = found.filter((id) => id.startsWith(prefix));
   }
   const items = await flatMapped(ids.slice(0, limit), async (id) => {
-    const lease = await raw.lease(id, steps.next);
+    const lease = await raw.lease(id, scope.next);
     return lease ? [{ id, ttlMs: lease.ttlMs, leftMs: Math.max(0, Math.floor(lease.leftMs)) }] : [];
   });
   const more = ids.length > limit;

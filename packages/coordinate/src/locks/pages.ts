@@ -2,7 +2,7 @@ import { at, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { type ByteString, checkWhole, type KeyValue, prefixRange } from "@quorate/store";
 import { callFields, checkFields, invalid } from "../front/checks.ts";
-import { type Connection, Steps } from "../front/connection.ts";
+import { CallScope, type Connection } from "../front/connection.ts";
 import type { StatusPage, StatusPageOptions } from "./status.ts";
 
 const limitMax = 1000;
@@ -60,7 +60,7 @@ export async function pageOf<Item>(
   const { root } = folder;
   const { name, prefix = "", cursor = "" } = options;
   const range = prefixRange(root + folder.encode(name ?? prefix) + (name === undefined ? "" : "/"));
-  const steps = new Steps(platform, options);
+  const scope = new CallScope(platform, options);
   const items: Item[] = [];
   const cutAt = (key: ByteString): StatusPage<Item> => {
     return { items, more: true, cursor: hexOf(key.slice(root.length)) };
@@ -72,7 +72,7 @@ export async function pageOf<Item>(
     const request = { key: from, end: range.end, bytesMax };
     const { entries, more } = await raw.range(
       { ...request, limit: Math.min(16 + 4 * limit, keyCountMax) },
-      steps.next,
+      scope.next,
     );
     const names = [...grouped(root, entries)];
     from = more ? `${at(entries, entries.length - 1).key}\0` : range.end;
@@ -83,7 +83,7 @@ export async function pageOf<Item>(
         // The rest of its keys were not read. The next read begins with it, unless this one has.
         from = place > 0 ? ownPrefix : prefixRange(ownPrefix).end;
         if (place > 0) break;
-        keys = await folder.readLarge(ownPrefix, steps.next);
+        keys = await folder.readLarge(ownPrefix, scope.next);
       }
       const item = itemOf(keys);
       if (item !== undefined) items.push(item);

@@ -9,7 +9,7 @@ import {
 } from "@quorate/store";
 import { callFields, checkFields } from "../front/checks.ts";
 import { onlyJsonCodec } from "../front/codec.ts";
-import { Steps } from "../front/connection.ts";
+import { CallScope } from "../front/connection.ts";
 import { Entries, withError } from "../front/entries.ts";
 import { disposable } from "../front/platform.ts";
 import type { Claim } from "./claim.ts";
@@ -17,7 +17,7 @@ import type { Attempt, Claims } from "./claims.ts";
 import type { JoinOptions, Participant, Participants, Presence } from "./coordination.ts";
 import { jsonOf } from "./json.ts";
 import { processKeyOf } from "./reaper.ts";
-import { changed, onAbort, persist } from "./waits.ts";
+import { backoff, changed, onAbort } from "./waits.ts";
 
 /** Who is alive: one key for each, which is put again whenever it is lost. */
 export class Presences {
@@ -66,7 +66,7 @@ export class Presences {
         claim.endWith(leaving.signal);
         // This may be a restart, and those who read the list may be on other machines.
         void claims.reaper.sweep(processKeyOf(prefix), lost);
-        await new Promise((resolve) => void onAbort(lost, resolve));
+        await claim.scope.sleep(Infinity);
         await claim.release();
       }
     };
@@ -107,11 +107,9 @@ export class Presences {
     );
     try {
       for (let told: string | undefined; ;) {
-        const { entries, processes, revision } = await persist(
-          connection.platform.clock,
-          signal,
-          () => this.#look(range, { ...options, signal }),
-        );
+        const { entries, processes, revision } = await connection
+          .scope(signal)
+          .retry(() => this.#look(range, { ...options, signal }), backoff);
         const state = entries.map(({ modRevision }) => modRevision).join();
         if (state !== told) yield this.#listOf(range, entries);
         told = state;
@@ -136,10 +134,10 @@ export class Presences {
     options: CallOptions,
   ): Promise<{ entries: KeyValue[]; processes: KeyValue[]; revision: Revision }> {
     const { connection, reaper } = this.#claims;
-    const steps = new Steps(connection.platform, options);
-    const { entries, revision } = await this.#scan(range, steps.next);
+    const scope = new CallScope(connection.platform, options);
+    const { entries, revision } = await this.#scan(range, scope.next);
     if (entries.length === 0 || !reaper.isAble) return { entries, processes: [], revision };
-    const processes = await this.#scan(prefixRange(processKeyOf(range.key)), steps.next).then(
+    const processes = await this.#scan(prefixRange(processKeyOf(range.key)), scope.next).then(
       (found) => found.entries,
       (error: unknown) => {
         if (hasCode(error, "permission_denied")) return [];

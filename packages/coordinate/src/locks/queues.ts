@@ -15,7 +15,7 @@ import type { Claims, Obstacle } from "./claims.ts";
 import type { Tenure } from "./coordination.ts";
 import { jsonOf } from "./json.ts";
 import { holdersText, placeOf } from "./places.ts";
-import { changed, persist, unlessAborted } from "./waits.ts";
+import { backoff, changed } from "./waits.ts";
 
 /** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
 const headCount = 16;
@@ -129,7 +129,7 @@ export class Queues {
     const place: QueuePosition = { claim, isHeld: false };
     const turn = this.#lineUp(request, place);
     if (!isFree) {
-      await unlessAborted(claim.signal, turn);
+      await claim.scope.wait("its turn", turn);
       await this.#advance(request, claim, at(found.entries, 0).key);
     }
     place.isHeld = true;
@@ -191,8 +191,9 @@ export class Queues {
       limit: holders + 1,
     };
     for (;;) {
-      const { entries, revision } = await persist(connection.platform.clock, signal, () =>
-        connection.raw.range(request, { signal }),
+      const { entries, revision } = await claim.scope.retry(
+        () => connection.raw.range(request, { signal }),
+        backoff,
       );
       if (entries[0]?.key !== claim.key) throw deletedError();
       if (entries.length <= holders) return;

@@ -1,4 +1,4 @@
-import type { AbortSignalLike, Timer } from "@quorate/runtime";
+import type { AbortSignalLike, Scope, Timer } from "@quorate/runtime";
 import {
   type ByteString,
   byteStringOf,
@@ -7,7 +7,7 @@ import {
   prefixRange,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
-import { checkSignal, onAbort, persist, sleep } from "./waits.ts";
+import { backoff } from "./waits.ts";
 
 /** How often processes are looked at, in milliseconds, and how many each time. */
 const pollMs = 50;
@@ -61,24 +61,24 @@ export class Reaper {
     const gone = entries.filter((entry) => this.isGone(entry));
     for (let offset = 0; offset < gone.length; offset += deleteCountMax) {
       const success = gone.slice(offset, offset + deleteCountMax).flatMap(deletesOf);
-      await persist(connection.platform.clock, signal, () =>
-        connection.write(
-          { kind: "transaction", comparisons: [], success, failure: [] },
-          { signal },
-        ),
-      );
+      const deletes: Operation = { kind: "transaction", comparisons: [], success, failure: [] };
+      await connection.scope(signal).retry(() => connection.write(deletes, { signal }), backoff);
     }
     return gone;
   }
 
   /** Deletes what is gone under `prefix`. Never rejects: what it may not delete goes with its lease. */
   async sweep(prefix: ByteString, signal: AbortSignalLike): Promise<void> {
-    const { raw, platform } = this.#connection;
-    await persist(platform.clock, signal, async () => {
+    const { raw } = this.#connection;
+    const attempt = async (): Promise<void> => {
       for await (const { entries } of raw.scan(prefixRange(prefix), { signal })) {
         await this.reap(entries, signal);
       }
-    }).catch(() => {});
+    };
+    await this.#connection
+      .scope(signal)
+      .retry(attempt, backoff)
+      .catch(() => {});
   }
 
   /** Deletes what earlier runs of this member have left, which nobody on another machine can. */
@@ -100,13 +100,14 @@ export class Reaper {
     const { platform } = this.#connection;
     const ending = platform.newAbortController();
     const { signal } = ending;
+    const scope = this.#connection.scope(signal);
     const follow = async (): Promise<void> => {
-      await sleep(platform.clock, pollMs, signal);
+      await scope.pause("the first poll", pollMs);
       const deleted = new Set<ByteString>();
       for (;;) {
-        const found = await persist(platform.clock, signal, () => read(signal));
+        const found = await scope.retry(() => read(signal), backoff);
         const entries = found.filter(({ key }) => !deleted.has(key));
-        if (!entries.some((entry) => this.isGone(entry))) await this.#endOfAny(entries, signal);
+        if (!entries.some((entry) => this.isGone(entry))) await this.#endOfAny(entries, scope);
         for (const { key } of await this.reap(entries, signal)) deleted.add(key);
       }
     };
@@ -119,29 +120,24 @@ export class Reaper {
     }
   }
 
-  async #endOfAny(entries: readonly KeyValue[], signal: AbortSignalLike): Promise<void> {
+  #endOfAny(entries: readonly KeyValue[], scope: Scope): Promise<void> {
     const { processes } = this.#connection.platform;
     const visible = [...new Set(entries.flatMap((entry) => processOf(entry) ?? []))].filter(
       (process) => process !== this.self && (processes?.isVisible?.(process) ?? true),
     );
-    await new Promise<void>((resolve) => {
-      let unlisten: (() => void) | undefined = undefined;
-      const wake = (): void => {
+    return scope.wait<void>("a process to end", (wake) => {
+      for (const process of visible) {
+        this.#awaited.set(process, (this.#awaited.get(process) ?? new Set()).add(wake));
+      }
+      this.#schedule();
+      return () => {
         for (const process of visible) {
           const waiters = this.#awaited.get(process);
           if (waiters?.delete(wake) === true && waiters.size === 0) this.#awaited.delete(process);
         }
         this.#schedule();
-        unlisten?.();
-        resolve();
       };
-      for (const process of visible) {
-        this.#awaited.set(process, (this.#awaited.get(process) ?? new Set()).add(wake));
-      }
-      this.#schedule();
-      unlisten = onAbort(signal, wake);
     });
-    checkSignal(signal);
   }
 
   /** There is a timer only while a process is awaited. */

@@ -1,35 +1,10 @@
-import { type ErrorCode, RaftError } from "@quorate/core";
-import {
-  type AbortSignalLike,
-  type Clock,
-  retrying,
-  type Routine,
-  routinely,
-  whenAborted,
-} from "@quorate/runtime";
+import { isTransient } from "@quorate/core";
+import { type AbortSignalLike, type Backoff, retrying, whenAborted } from "@quorate/runtime";
 import type { RawChange, WatchRequest } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 
-const passingCodes: ReadonlySet<ErrorCode> = new Set([
-  "busy",
-  "compacted",
-  "deadline_exceeded",
-  "disk_full",
-  "leader_not_ready",
-  "leadership_lost",
-  "lease_not_found",
-  "not_leader",
-  "session_expired",
-  "stopped",
-  "superseded",
-  "transferring",
-  "unavailable",
-]);
-
-/** Whether another attempt may succeed without anybody changing the program. */
-export function isPassing(error: unknown): boolean {
-  return error instanceof RaftError && passingCodes.has(error.code);
-}
+/** The pauses between the attempts at a call that locks, leaders and presences make. */
+export const backoff: Backoff = { firstMs: 10, maxMs: 500 };
 
 /** Calls `listener` when `signal` aborts, or now if it has, until the returned function is called. */
 export function onAbort(
@@ -46,75 +21,19 @@ export function checkSignal(signal: AbortSignalLike): void {
   if (signal.aborted) throw signal.reason;
 }
 
-/** Settles as `step` does, or earlier with the reason of `signal`. */
-export function unlessAborted<T>(signal: AbortSignalLike, step: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    void step.then(resolve, reject).then(onAbort(signal, reject));
-  });
-}
-
-/** Waits for `step` to settle either way, but at most `ms`. */
-export function atMost(
-  clock: Clock,
-  ms: number,
-  step: Promise<unknown>,
-  routine?: Routine,
-): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(ms, resolve);
-    if (routine !== undefined) routinely(timer, routine);
-    const end = (): void => {
-      timer.cancel();
-      resolve();
-    };
-    step.then(end, end);
-  });
-}
-
-/** Waits for `ms`. Throws the reason of `signal` as soon as it aborts. */
-export async function sleep(
-  clock: Clock,
-  ms: number,
-  signal: AbortSignalLike,
-  routine?: Routine,
-): Promise<void> {
-  let unlisten: (() => void) | undefined;
-  const aborted = new Promise((wake) => void (unlisten = onAbort(signal, wake)));
-  await atMost(clock, ms, aborted, routine);
-  unlisten?.();
-  checkSignal(signal);
-}
-
-/** Repeats `attempt` while it fails for a passing reason. Once `signal` has aborted, throws its reason. */
-export async function persist<T>(
-  clock: Clock,
-  signal: AbortSignalLike,
-  attempt: () => Promise<T>,
-): Promise<T> {
-  for (let delayMs = 10; ; delayMs = Math.min(2 * delayMs, 500)) {
-    try {
-      return await attempt();
-    } catch (error) {
-      checkSignal(signal);
-      if (!isPassing(error)) throw error;
-    }
-    await sleep(clock, delayMs, signal, retrying);
-  }
-}
-
 /**
  * Waits for a change that `matters`, or until one may have been missed, and then returns why. Either way,
  * the caller reads again.
  */
 export async function changed(
-  { raw, platform }: Connection,
+  connection: Connection,
   signal: AbortSignalLike,
   request: WatchRequest,
   matters: (change: RawChange) => boolean = () => true,
 ): Promise<unknown> {
   let failure: unknown;
-  const wait = async (): Promise<void> => {
-    const watch = await raw.watch(request, { signal });
+  try {
+    const watch = await connection.raw.watch(request, { signal });
     const unlisten = onAbort(signal, () => watch.close());
     try {
       let batch = await watch.next();
@@ -123,14 +42,12 @@ export async function changed(
       unlisten();
       watch.close();
     }
-  };
-  await persist(platform.clock, signal, async () => {
-    if (failure !== undefined) return;
-    await wait().catch((error: unknown) => {
-      failure = error;
-      throw error;
-    });
-  });
+  } catch (error) {
+    checkSignal(signal);
+    if (!isTransient(error)) throw error;
+    failure = error;
+    await connection.scope(signal).sleep(backoff.firstMs, { routine: retrying });
+  }
   checkSignal(signal);
   return failure;
 }

@@ -1,6 +1,6 @@
 import { hasCode } from "@quorate/core";
-import { CallDeadline, type CallOptions } from "@quorate/runtime";
-import { type KeyRange, type Revision, Waiters, type WatchBatch } from "@quorate/store";
+import { type CallOptions, Scope, WaitQueue } from "@quorate/runtime";
+import type { KeyRange, Revision, WatchBatch } from "@quorate/store";
 import type { Connection, LocalCopy } from "../front/connection.ts";
 import type { Aborter } from "../front/platform.ts";
 import { RangeFollower } from "../front/range-follower.ts";
@@ -25,7 +25,7 @@ export class Tracker implements LocalCopy {
   readonly #copy: Copy;
   readonly #closing: Aborter;
   /** They look whenever the copy has a new revision, and when the watch has ended. */
-  readonly #waiters = new Waiters();
+  readonly #waiters = new WaitQueue();
   readonly #follower: RangeFollower;
   #checking: Promise<void> | undefined;
   #renewalCount = 0;
@@ -62,13 +62,10 @@ export class Tracker implements LocalCopy {
     if (isOver()) return;
     if (!this.standing.isResting && signal?.aborted !== true && timeoutMs >= 1) {
       const { clock } = this.#connection.platform;
-      const deadline = new CallDeadline(clock, {
-        signal,
-        timeoutMs: Math.min(timeoutMs, attemptMs),
-      });
+      const scope = new Scope(clock, signal, Math.min(timeoutMs, attemptMs));
       // The watch is silent about a write that has changed nothing. The first check may be older than it.
       void this.#check().then(() => (isOver() ? undefined : this.#check()));
-      await this.#until(deadline, () => isOver() || this.standing.isResting);
+      await this.#until(scope, () => isOver() || this.standing.isResting);
     }
     if (!isOver()) this.standing.onBehind();
   }
@@ -77,7 +74,7 @@ export class Tracker implements LocalCopy {
     this.#closing.abort(undefined);
     this.listeners.clear();
     this.#follower.stop();
-    this.#waiters.look();
+    this.#waiters.notify();
   }
 
   /** Begins a check, unless one is under way. Never rejects. */
@@ -98,7 +95,7 @@ export class Tracker implements LocalCopy {
       this.standing.onConfirmed(startMs);
     } catch (error) {
       if (!this.isClosed) this.standing.onFailure(error);
-      this.#waiters.look();
+      this.#waiters.notify();
     }
   }
 
@@ -106,7 +103,7 @@ export class Tracker implements LocalCopy {
   async #confirm(options: CallOptions): Promise<boolean> {
     const { raw, platform } = this.#connection;
     const copy = this.#copy;
-    let deadline: CallDeadline | undefined;
+    let scope: Scope | undefined;
     for (let target = Infinity; this.#follower.isWatching;) {
       if (copy.revision >= target) return true;
       const { revision, newest, count } = copy;
@@ -119,9 +116,9 @@ export class Tracker implements LocalCopy {
       // Another store has taken the place of this one, and counts its revisions anew.
       if (page.revision < revision || (page.revision === revision && !isSame)) return false;
       if (isSame && copy.revision === revision) this.#commit(new Map(), page.revision);
-      deadline ??= new CallDeadline(platform.clock, options);
+      scope ??= Scope.ofCall(platform.clock, options);
       const hasMoved = (): boolean => copy.revision > revision || copy.revision >= target;
-      await this.#until(deadline, () => hasMoved() || !this.#follower.isWatching);
+      await this.#until(scope, () => hasMoved() || !this.#follower.isWatching);
       if (!hasMoved()) return false;
     }
     return false;
@@ -151,7 +148,7 @@ export class Tracker implements LocalCopy {
     if (end === undefined) return;
     // If any other cause lasts, the next read reports it.
     if (hasCode(end.error, "too_large")) this.standing.onFailure(end.error);
-    this.#waiters.look();
+    this.#waiters.notify();
     // The watch has already tried for some seconds. A pause until the next round lets the process end.
     if (hasCode(end.error, "unavailable")) return;
     await this.#checking;
@@ -172,7 +169,7 @@ export class Tracker implements LocalCopy {
   /** Throws `too_large`. */
   #commit(changes: Changes, revision: Revision): void {
     const names = Object.freeze(this.#copy.apply(changes, revision));
-    this.#waiters.look();
+    this.#waiters.notify();
     this.standing.onKeys(this.#copy.errors);
     if (names.length === 0) return;
     for (const listener of Array.from(this.listeners)) {
@@ -181,9 +178,9 @@ export class Tracker implements LocalCopy {
     }
   }
 
-  /** Waits until something `isOver`, or the deadline is. */
-  async #until(deadline: CallDeadline, isOver: () => boolean): Promise<void> {
+  /** Waits until something `isOver`, or `scope` ends. */
+  async #until(scope: Scope, isOver: () => boolean): Promise<void> {
     if (isOver()) return;
-    await this.#waiters.wait("a mirror", deadline, () => isOver() || undefined).catch(() => {});
+    await scope.until("a mirror", this.#waiters, () => isOver() || undefined).catch(() => {});
   }
 }
