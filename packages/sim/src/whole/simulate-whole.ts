@@ -74,10 +74,16 @@ export async function simulateWhole(
   { service, writer, observer }: SimulateWholeOptions = {},
 ): Promise<WholeReport> {
   const plan = planOf(seed, service);
-  const run = await record(plan, { writer, observer });
+  const run = await runWholeSeed(seed, { service, writer, observer });
   if (run.failure !== undefined) throw await failureOf(plan, run.failure);
   const { hash, eventCount, simulatedMs, coverage } = run;
   return { seed, hash, eventCount, tickCount: Math.floor(simulatedMs / plan.tickMs), coverage };
+}
+
+/** Runs `seed` once. Unlike `simulateWhole`, it returns a failure, and does not repeat it for a trace. */
+export function runWholeSeed(seed: number, options: SimulateWholeOptions): Promise<WholeRun> {
+  const { service, writer, observer } = options;
+  return record(planOf(seed, service), { writer, observer });
 }
 
 /**
