@@ -4,7 +4,7 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { defaultExclude, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { bindImports } from "./scripts/suite/bound-imports.ts";
+import { bindImportsPlugin } from "./scripts/suite/bound-imports.ts";
 import {
   foldersOf,
   needsOwnProcess,
@@ -96,12 +96,7 @@ class Sequencer extends BaseSequencer {
 
 export default defineConfig({
   plugins: [
-    {
-      name: "bind-imports",
-      enforce: "post",
-      transform: (code, path) =>
-        path.endsWith(".test.ts") ? undefined : { code: bindImports(code), map: null },
-    },
+    bindImportsPlugin,
     {
       name: "transpiler-settings",
       configureVitest({ experimental_defineCacheKeyGenerator: addToKey }) {

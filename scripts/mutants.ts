@@ -1,63 +1,83 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isUnmutatedClean, tryMutants, tryUnmutated } from "./mutants/campaign.ts";
+import { Campaign } from "./mutants/campaign.ts";
 import { catalogue } from "./mutants/catalogue.ts";
-import { parseOptions, usage } from "./mutants/options.ts";
-import { Build } from "./mutants/packages.ts";
+import type { Mutant } from "./mutants/mutant.ts";
+import { type MutantOptions, parseOptions, usage } from "./mutants/options.ts";
+import { isAlarming, lineOf, type Outcomes, outcomeOf, summaryOf } from "./mutants/outcome.ts";
 import { pageOf, pagePath } from "./mutants/page.ts";
-import { formatRecord, outcomeOf, parseRecord, recordPath } from "./mutants/record.ts";
-import {
-  isAlarming,
-  jsonOf,
-  lineOf,
-  lineOfUnmutated,
-  type MutantResult,
-  statusOf,
-  summaryOf,
-} from "./mutants/result.ts";
+import { formatRecord, parseRecord, recordPath } from "./mutants/record.ts";
 import { subjects } from "./mutants/rows.ts";
-import type { Range } from "./mutants/trial.ts";
+import { Simulator } from "./mutants/simulator.ts";
+import { TestRunner } from "./mutants/test-runner.ts";
 import { Progress } from "./progress.ts";
 import { root } from "./tree.ts";
 
-/**
- * `npm run mutants`: puts each bug of the catalogue into a copy of the code, and lets the simulator or the
- * tests find it. The exit status is 1 if a bug that can harm users survives, or if the unmodified code fails.
- */
+// `npm run mutants`: patches each bug of the catalogue into the code, and lets the simulator or the tests
+// find it. The exit status is 1 if a bug that can harm users survives, or if a mutant is broken.
+process.exitCode = await main(process.argv.slice(2));
+
 async function main(args: readonly string[]): Promise<number> {
-  const { isChosen, jobCount, range, json, write } = parseOptions(args);
-  const mutants = catalogue.filter(isChosen);
-  if (mutants.length === 0) throw new TypeError("no mutant is of that name");
-  const progress = new Progress("mutants", mutants.length);
-  const print = json ? () => undefined : (line: string) => progress.print(line);
-
-  const build = new Build();
-  const unmutated = await tryUnmutated(build, mutants, range, jobCount);
-  for (const result of unmutated) print(lineOfUnmutated(result));
-  const results = await tryMutants(build, mutants, range, jobCount, (result) => {
-    progress.advance();
-    print(lineOf(result));
-    // At once, so that nothing is lost if this run is interrupted.
-    if (write) record(result, range);
+  let options: MutantOptions;
+  try {
+    options = parseOptions(args);
+    if (!catalogue.some(options.isChosen)) throw new TypeError("no mutant is of that name");
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    console.error(`${error.message}\n${usage}`);
+    return 2;
+  }
+  const chosen = catalogue.filter(options.isChosen);
+  const outcomes = await run(chosen, options);
+  const results = chosen.map((mutant) => {
+    const { id, rows, property, level } = mutant;
+    return { id, rows, property, level, ...outcomeOf(mutant, outcomes) };
   });
-  print(summaryOf(results.map(statusOf)));
-  progress.end();
-  if (json) process.stdout.write(jsonOf(unmutated, results));
-  return isUnmutatedClean(unmutated) && !results.some(isAlarming) ? 0 : 1;
+  console.log(options.json ? JSON.stringify(results, undefined, 2) : summaryOf(results));
+  return chosen.some((mutant) => isAlarming(mutant, outcomeOf(mutant, outcomes))) ? 1 : 0;
 }
 
-/** Adds `result` to the record, which keeps those of other mutants, and writes the page anew. */
-function record(result: MutantResult, range: Range): void {
+/** Runs the `chosen` mutants, and returns the record with their new outcomes. */
+async function run(chosen: readonly Mutant[], options: MutantOptions): Promise<Outcomes> {
   const outcomes = parseRecord(readFileSync(join(root, recordPath), "utf8"));
-  outcomes.set(result.mutant.id, outcomeOf(result));
-  writeFileSync(join(root, recordPath), formatRecord(catalogue, outcomes));
-  writeFileSync(join(root, pagePath), pageOf(subjects, catalogue, outcomes, range));
+  const mutants = chosen.filter(
+    ({ id }) => !options.resume || outcomes.get(id)?.status !== "caught",
+  );
+  // The record of an interrupted run must show which mutants the run has not reached.
+  for (const mutant of mutants) {
+    outcomes.set(mutant.id, { ...outcomeOf(mutant, outcomes), status: "unproven", detail: "" });
+  }
+  if (options.write) write(outcomes);
+
+  const progress = new Progress("mutants", mutants.length);
+  const tests = new TestRunner();
+  const campaign = new Campaign(
+    { simulator: new Simulator(), tests, catalogue, outcomes },
+    options,
+  );
+  const waiting = mutants.values();
+  const job = async (): Promise<void> => {
+    for (const mutant of waiting) {
+      const outcome = await campaign.run(mutant);
+      outcomes.set(mutant.id, outcome);
+      if (options.write) write(outcomes);
+      if (!options.json) {
+        const counts = options.statistics ? `  ${outcome.statistics}`.trimEnd() : "";
+        progress.print(lineOf(mutant, outcome) + counts);
+      }
+      progress.advance();
+    }
+  };
+  try {
+    await Promise.all(Array.from({ length: options.jobCount }, job));
+  } finally {
+    progress.end();
+    await tests.close();
+  }
+  return outcomes;
 }
 
-try {
-  process.exitCode = await main(process.argv.slice(2));
-} catch (error) {
-  if (!(error instanceof TypeError)) throw error;
-  console.error(`${error.message}\n${usage}`);
-  process.exitCode = 2;
+function write(outcomes: Outcomes): void {
+  writeFileSync(join(root, recordPath), formatRecord(catalogue, outcomes));
+  writeFileSync(join(root, pagePath), pageOf(subjects, catalogue, outcomes));
 }

@@ -1,84 +1,160 @@
-import type { Mutant } from "./mutant.ts";
-import type { Build } from "./packages.ts";
-import type { MutantResult, UnmutatedResult } from "./result.ts";
-import { type Level, type Range, runSeeds, runTests, tryMutant } from "./trial.ts";
-import { isClean, type Verdict } from "./verdict.ts";
+import { detectorOf, isDeliberate } from "./detector.ts";
+import type { Mutant, SimulatedMutant, TestedMutant } from "./mutant.ts";
+import { type Outcome, type Outcomes, outcomeOf } from "./outcome.ts";
+import type { SeedFailure } from "./seeds-process.ts";
+import type { Level, Simulator } from "./simulator.ts";
+import type { TestRunner } from "./test-runner.ts";
 
-/** Runs the unmodified code through everything that checks any of `mutants`: none of it may find anything. */
-export async function tryUnmutated(
-  build: Build,
-  mutants: readonly Mutant[],
-  range: Range,
-  jobCount: number,
-): Promise<readonly UnmutatedResult[]> {
-  const levels = new Set<Level>();
-  const tests = new Set<string>();
-  for (const mutant of mutants) {
-    if (mutant.level === "unit") {
-      for (const path of mutant.tests) tests.add(path);
-      continue;
-    }
-    levels.add(mutant.level);
-    if (mutant.explored) levels.add("explored");
-  }
-  const trials = [...levels].map((level) => ({
-    what: `level ${level}`,
-    run: () => runSeeds(build, [], level, range),
-  }));
-  if (tests.size > 0) {
-    trials.push({ what: "tests", run: () => runTests([], [...tests].sort()) });
-  }
-  return await inParallel(trials, jobCount, async ({ what, run }) => ({
-    what,
-    verdict: await run(),
-  }));
+/** How many seeds a search tries by default. */
+export const defaultSeedCountMax = 200;
+
+/** The first seeds of the searches that measure how many seeds a mutant takes. */
+export const starts: readonly number[] = [1, 1001, 2001, 3001, 4001];
+
+/** What a campaign works with. */
+export interface CampaignDeps {
+  readonly simulator: Pick<Simulator, "firstFailure">;
+  readonly tests: Pick<TestRunner, "run">;
+  readonly catalogue: readonly Mutant[];
+  /** The outcomes so far, which say what to try first. */
+  readonly outcomes: Outcomes;
 }
 
-/** Whether nothing was found in the unmodified code. */
-export function isUnmutatedClean(results: readonly UnmutatedResult[]): boolean {
-  return results.every(({ verdict }) => isClean(verdict));
+/** How thorough a campaign is. */
+export interface CampaignOptions {
+  /** After how many seeds a search gives up. */
+  readonly seedCountMax: number;
+  /** Whether the simulator must find a mutant from each of the `starts`, without help from the record. */
+  readonly statistics: boolean;
+  /** Whether the recorded tests are known to pass on the unmodified code, and so are not run on it. */
+  readonly afterTest: boolean;
 }
+
+/** What a run changes in the outcome of a mutant. */
+type Update = Pick<Outcome, "status" | "detail"> & Partial<Outcome>;
 
 /**
- * Tries all mutants, `jobCount` at a time, and reports each when it is done. Results are in the same order.
+ * Decides whether mutants are caught. It tries the recorded seed or test first, and searches only if that
+ * passes. A failure counts once the unmodified code has passed the same seed or test, in a *control run*.
  */
-export async function tryMutants(
-  build: Build,
-  mutants: readonly Mutant[],
-  range: Range,
-  jobCount: number,
-  tell: (result: MutantResult) => void,
-): Promise<readonly MutantResult[]> {
-  return await inParallel(mutants, jobCount, async (mutant) => {
-    const verdict = await tryMutant(build, mutant, range).catch(brokenBy);
-    const exploration = isExplored(mutant)
-      ? await runSeeds(build, mutant.patches, "explored", range).catch(brokenBy)
-      : undefined;
-    const result = { mutant, verdict, exploration };
-    tell(result);
-    return result;
-  });
+export class Campaign {
+  readonly #deps: CampaignDeps;
+  readonly #options: CampaignOptions;
+  /** The control runs, which mutants with the same seed or test share. A failed one is rejected. */
+  readonly #controls = new Map<string, Promise<void>>();
+
+  constructor(deps: CampaignDeps, options: CampaignOptions) {
+    this.#deps = deps;
+    this.#options = options;
+  }
+
+  /** Runs one mutant. Never rejects. */
+  async run(mutant: Mutant): Promise<Outcome> {
+    const last = outcomeOf(mutant, this.#deps.outcomes);
+    try {
+      const update = mutant.level === "unit" ? this.#test(mutant, last) : this.#simulate(mutant);
+      return { ...last, ...(await update) };
+    } catch (error) {
+      const detail = error instanceof Error ? error.message : String(error);
+      return { ...last, status: "broken", detail };
+    }
+  }
+
+  async #test({ patches, tests: files }: TestedMutant, { witness }: Outcome): Promise<Update> {
+    const { tests } = this.#deps;
+    const recorded = witness === "" ? undefined : await tests.run(patches, files, witness);
+    const failed = recorded?.failed ?? (await tests.run(patches, files)).failed;
+    if (failed === undefined) return { status: "survived", detail: "no test fails" };
+    if (failed !== witness || !this.#options.afterTest) {
+      await this.#control(`${files.join()} ${failed}`, async () => {
+        const control = await tests.run([], files, failed);
+        if (control.failed === undefined && control.passedCount > 0) return;
+        throw new Error(`the unmodified code does not pass the test “${failed}”`);
+      });
+    }
+    return { status: "caught", witness: failed, detail: "test", statistics: "" };
+  }
+
+  async #simulate(mutant: SimulatedMutant): Promise<Update> {
+    const update = await (this.#options.statistics ? this.#measure(mutant) : this.#search(mutant));
+    if (update.status !== "caught" || !mutant.explored) return update;
+    // The exhaustive search ignores its seed.
+    const failure = await this.#firstCatch(mutant, "explored", [0]);
+    return failure === undefined
+      ? { ...update, status: "survived", detail: "the exhaustive search finds nothing" }
+      : { ...update, detail: `${update.detail}; search: ${detectorOf(failure)}` };
+  }
+
+  /** Tries the mutant's own seed, then the seeds that catch the most others, and then those from 1 on. */
+  async #search(mutant: SimulatedMutant): Promise<Update> {
+    const { catalogue, outcomes } = this.#deps;
+    const { seedCountMax } = this.#options;
+    const seedOf = (each: Mutant): number => Number(outcomeOf(each, outcomes).witness);
+    const others = byFrequency(catalogue.filter(({ level }) => level === mutant.level).map(seedOf));
+    const all = new Set([seedOf(mutant), ...others, ...seedsFrom(1, seedCountMax, mutant.level)]);
+    const seeds = [...all].filter((seed) => seed > 0).slice(0, seedCountMax);
+    const failure = await this.#firstCatch(mutant, mutant.level, seeds);
+    return failure === undefined
+      ? { status: "survived", detail: `none of ${seeds.length} seeds fails` }
+      : { status: "caught", witness: String(failure.seed), detail: detectorOf(failure) };
+  }
+
+  /** Counts how many seeds it takes to find the mutant from each of the `starts`. */
+  async #measure(mutant: SimulatedMutant): Promise<Update> {
+    const counts: number[] = [];
+    let first: SeedFailure | undefined;
+    for (const start of starts) {
+      const seeds = seedsFrom(start, this.#options.seedCountMax, mutant.level);
+      const failure = await this.#firstCatch(mutant, mutant.level, seeds);
+      if (failure !== undefined) counts.push(seeds.indexOf(failure.seed) + 1);
+      first ??= failure;
+    }
+    if (first === undefined || counts.length < starts.length) {
+      const detail = `found from ${counts.length} of ${starts.length} starts`;
+      return { status: "survived", detail, statistics: "" };
+    }
+    const median = counts.toSorted((a, b) => a - b)[Math.floor(counts.length / 2)] ?? 0;
+    const statistics = `${median} (≤ ${Math.max(...counts)})`;
+    return { status: "caught", witness: String(first.seed), detail: detectorOf(first), statistics };
+  }
+
+  /** The first of `seeds` that fails with the mutant. Rejects if that failure proves nothing. */
+  async #firstCatch(
+    { patches }: Mutant,
+    level: Level,
+    seeds: readonly number[],
+  ): Promise<SeedFailure | undefined> {
+    const { simulator } = this.#deps;
+    const failure = await simulator.firstFailure(patches, level, seeds);
+    if (failure === undefined) return undefined;
+    const { seed, name, message } = failure;
+    if (!isDeliberate(failure)) throw new Error(`seed ${seed} ends in ${name}: ${message}`);
+    await this.#control(`${level} ${seed}`, async () => {
+      const control = await simulator.firstFailure([], level, [seed]);
+      if (control === undefined) return;
+      throw new Error(
+        `the unmodified code fails seed ${seed} of level ${level}: ${control.message}`,
+      );
+    });
+    return failure;
+  }
+
+  #control(key: string, run: () => Promise<void>): Promise<void> {
+    const control = this.#controls.get(key) ?? run();
+    this.#controls.set(key, control);
+    return control;
+  }
 }
 
-function isExplored(mutant: Mutant): boolean {
-  return mutant.level !== "unit" && mutant.explored;
+/** `count` seeds of a level, from `start` on. Only every fifth seed of the store has users. */
+function seedsFrom(start: number, count: number, level: Level): readonly number[] {
+  const stride = level === "users" ? 5 : 1;
+  return Array.from({ length: count }, (_, offset) => start + offset * stride);
 }
 
-function brokenBy(error: unknown): Verdict {
-  return { kind: "broken", reason: error instanceof Error ? error.message : String(error) };
-}
-
-/** Calls `work` for every item, `jobCount` at a time. The results are in the order of the items. */
-async function inParallel<Item, Result>(
-  items: readonly Item[],
-  jobCount: number,
-  work: (item: Item) => Promise<Result>,
-): Promise<readonly Result[]> {
-  const results = new Map<number, Result>();
-  const waiting = [...items.entries()].values();
-  const worker = async (): Promise<void> => {
-    for (const [place, item] of waiting) results.set(place, await work(item));
-  };
-  await Promise.all(Array.from({ length: jobCount }, worker));
-  return [...results].sort((a, b) => a[0] - b[0]).map(([, result]) => result);
+/** Each of `seeds` once, with the most frequent first. */
+function byFrequency(seeds: readonly number[]): readonly number[] {
+  const counts = new Map<number, number>();
+  for (const seed of seeds) counts.set(seed, (counts.get(seed) ?? 0) + 1);
+  return [...counts].sort((a, b) => b[1] - a[1]).map(([seed]) => seed);
 }

@@ -1,17 +1,23 @@
 import { expect, test } from "vitest";
 import { catalogue } from "./catalogue.ts";
 import { parseOptions } from "./options.ts";
-import { fullRange } from "./trial.ts";
 
 function chosen(only: string): readonly string[] {
   return catalogue.filter(parseOptions(["--only", only]).isChosen).map(({ id }) => id);
 }
 
-test("parseOptions takes all mutants, two at a time, from five starts, if nothing is said", () => {
+test("parseOptions takes all mutants, two at a time, with control runs, if nothing is said", () => {
   const { isChosen, ...rest } = parseOptions([]);
   expect(catalogue.filter(isChosen)).toEqual(catalogue);
-  expect(rest).toEqual({ jobCount: 2, range: fullRange, json: false, write: false });
-  expect(fullRange.starts.length).toBe(5);
+  expect(rest).toEqual({
+    jobCount: 2,
+    seedCountMax: 200,
+    statistics: false,
+    afterTest: false,
+    resume: false,
+    json: false,
+    write: false,
+  });
 });
 
 test("parseOptions chooses mutants by row, by level and by the beginning of their name", () => {
@@ -26,17 +32,11 @@ test("parseOptions chooses mutants by row, by level and by the beginning of thei
 
 test("parseOptions refuses what makes no sense", () => {
   expect(() => parseOptions(["--jobs", "0"])).toThrow(TypeError);
-  expect(() => parseOptions(["--starts", "1,x"])).toThrow(TypeError);
+  expect(() => parseOptions(["--seeds", "x"])).toThrow(TypeError);
   expect(() => parseOptions(["--what"])).toThrow(TypeError);
 });
 
-test("parseOptions records only full runs, since the page says that they are", () => {
-  expect(parseOptions(["--write"]).write).toBe(true);
-  expect(() => parseOptions(["--write", "--starts", "1"])).toThrow("only full runs");
-  expect(() => parseOptions(["--write", "--seeds", "1000"])).toThrow("only full runs");
-});
-
-test("parseOptions takes other seeds", () => {
-  const { range } = parseOptions(["--starts", "7,9", "--seeds", "3"]);
-  expect(range).toEqual({ starts: [7, 9], seedCountMax: 3 });
+test("parseOptions takes a limit of seeds, and flags", () => {
+  const options = parseOptions(["--seeds", "3", "--after-test", "--resume"]);
+  expect(options).toMatchObject({ seedCountMax: 3, afterTest: true, resume: true, write: false });
 });

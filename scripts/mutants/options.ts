@@ -1,14 +1,15 @@
-import { isDeepStrictEqual, parseArgs } from "node:util";
+import { parseArgs } from "node:util";
+import { type CampaignOptions, defaultSeedCountMax } from "./campaign.ts";
 import type { Mutant } from "./mutant.ts";
-import { fullRange, type Range } from "./trial.ts";
 
 /** The options of a run of the mutants. */
-export interface MutantOptions {
+export interface MutantOptions extends CampaignOptions {
   /** Whether to run a mutant. */
   readonly isChosen: (mutant: Mutant) => boolean;
   /** How many processes run at the same time. At least 1. */
   readonly jobCount: number;
-  readonly range: Range;
+  /** Whether to leave out the mutants that the record has as caught. */
+  readonly resume: boolean;
   /** Whether to print the results as JSON instead of a table. */
   readonly json: boolean;
   /** Whether to record the results, and update the page that sums them up. */
@@ -17,33 +18,37 @@ export interface MutantOptions {
 
 /** How to use the command. */
 export const usage: string =
-  "usage: npm run mutants -- [--only ROW|LEVEL|NAME,…] [--jobs N] [--starts A,B,…] [--seeds N]" +
-  " [--json] [--write]";
+  "usage: npm run mutants -- [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--statistics]" +
+  " [--after-test] [--json] [--write] [--resume]";
 
 /** Parses the command line. Throws `TypeError` if it is invalid. */
 export function parseOptions(args: readonly string[]): MutantOptions {
-  const { only, jobs, starts, seeds, json, write } = parseArgs({
+  const {
+    only,
+    jobs,
+    seeds,
+    "after-test": afterTest,
+    ...flags
+  } = parseArgs({
     args: [...args],
     options: {
       only: { type: "string" },
       jobs: { type: "string", default: "2" },
-      starts: { type: "string", default: fullRange.starts.join(",") },
-      seeds: { type: "string", default: String(fullRange.seedCountMax) },
+      seeds: { type: "string", default: String(defaultSeedCountMax) },
+      statistics: { type: "boolean", default: false },
+      "after-test": { type: "boolean", default: false },
+      resume: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
       write: { type: "boolean", default: false },
     },
   }).values;
-  const range = { starts: starts.split(",").map(count), seedCountMax: count(seeds) };
-  if (write && !isDeepStrictEqual(range, fullRange)) {
-    throw new TypeError("only full runs are recorded: leave out --write, or --starts and --seeds");
-  }
   const words = only?.split(",");
   return {
     isChosen: (mutant) => words === undefined || words.some((word) => matches(mutant, word)),
     jobCount: count(jobs),
-    range,
-    json,
-    write,
+    seedCountMax: count(seeds),
+    afterTest,
+    ...flags,
   };
 }
 

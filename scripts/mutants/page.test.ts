@@ -4,11 +4,10 @@ import { expect, test } from "vitest";
 import { root } from "../tree.ts";
 import { catalogue } from "./catalogue.ts";
 import type { SimulatedMutant } from "./mutant.ts";
+import type { Outcome } from "./outcome.ts";
 import { pageOf, pagePath } from "./page.ts";
-import { formatRecord, type Outcome, outcomeOf, parseRecord, recordPath } from "./record.ts";
+import { formatRecord, parseRecord, recordPath } from "./record.ts";
 import { subjects } from "./rows.ts";
-import type { StartReport } from "./seeds-process.ts";
-import { fullRange } from "./trial.ts";
 
 const mutant = (id: string): SimulatedMutant => ({
   id,
@@ -21,26 +20,28 @@ const mutant = (id: string): SimulatedMutant => ({
 });
 const mutants = [mutant("E1-early"), mutant("E1-rare"), mutant("E1-hidden"), mutant("E1-new")];
 
-const failure = { name: "Violation", message: "", label: "I7" };
-const found: StartReport = { start: 1, seedCount: 3, failure };
-const nothing: StartReport = { start: 2, seedCount: 200, failure: undefined };
-const outcome = (...starts: readonly StartReport[]): Outcome =>
-  outcomeOf({ mutant: mutant("E1"), verdict: { kind: "seeds", starts }, exploration: undefined });
+const caught: Outcome = { status: "caught", witness: "2", detail: "I7", statistics: "3 (≤ 3)" };
+const survived = (detail: string): Outcome => ({
+  status: "survived",
+  witness: "",
+  detail,
+  statistics: "",
+});
 const outcomes = new Map([
-  ["E1-early", outcome(found, found)],
-  ["E1-rare", outcome(found, nothing)],
-  ["E1-hidden", outcome(nothing, nothing)],
+  ["E1-early", caught],
+  ["E1-rare", survived("found from 1 of 5 starts")],
+  ["E1-hidden", survived("no seed fails")],
 ]);
 
 test("the record keeps the outcome of every mutant that was run, and of no other", () => {
-  const text = formatRecord(mutants, new Map([...outcomes, ["E1-deleted", outcome(found)]]));
-  expect(text).toContain("\nE1-early\tcaught\t3 (≤ 3)\tI7\n");
+  const text = formatRecord(mutants, new Map([...outcomes, ["E1-deleted", caught]]));
+  expect(text).toContain("\nE1-early\tcaught\t3 (≤ 3)\tI7\t2\n");
   expect(parseRecord(text)).toEqual(outcomes);
 });
 
 test("the record keeps a reason of several lines on one", () => {
-  const broken = new Map([["E1-early", { status: "broken", seeds: "", catchers: "it\n\thangs" }]]);
-  expect(parseRecord(formatRecord(mutants, broken)).get("E1-early")?.catchers).toBe("it hangs");
+  const broken = new Map([["E1-early", survived("it\n\thangs")]]);
+  expect(parseRecord(formatRecord(mutants, broken)).get("E1-early")?.detail).toBe("it hangs");
 });
 
 test("pageOf counts what was caught, and names what survived, was not run, or has no mutant", () => {
@@ -48,14 +49,12 @@ test("pageOf counts what was caught, and names what survived, was not run, or ha
     { id: "E1", bug: "a vote leaves early", absence: undefined },
     { id: "E2", bug: "a term is old", absence: "There are none." },
   ] as const;
-  const range = { starts: [1, 2], seedCountMax: 200 };
-  const page = pageOf([{ name: "elections", rows }], mutants, outcomes, range);
-  expect(page).toContain("up to 200 seeds from each of 2 starts (1, 2)");
+  const page = pageOf([{ name: "elections", rows }], mutants, outcomes);
   expect(page).toContain("4 mutants: 1 caught, 2 survived, 1 unproven.");
   expect(page).toContain("| elections | 2 | 1 | 2 | 1 |");
   expect(page).toContain("[invariant](invariants.md) | 1 |");
-  expect(page).toMatch(/`E1-rare`: A vote leaves early\.\s+.* from only 1 of 2 starts/);
-  expect(page).toMatch(/`E1-hidden`: .*\s+Outcome: survived \(nobody\)/);
+  expect(page).toMatch(/`E1-rare`: A vote leaves early\.\s+.* from 1 of 5 starts/);
+  expect(page).toMatch(/`E1-hidden`: .*\s+Outcome: survived \(no seed fails\)/);
   expect(page).toContain("- elections: `E1-new`");
   expect(page).toContain("- E2 (a term is old) has no mutant. There are none.");
 });
@@ -65,8 +64,8 @@ const recorded = parseRecord(read(recordPath));
 
 test("a mutant that has moved between the simulator and named tests has been run again", () => {
   const outdated = catalogue.filter(({ id, level }) => {
-    const { status, catchers = "" } = recorded.get(id) ?? {};
-    return status === "caught" && catchers.startsWith("test ") !== (level === "unit");
+    const { status, detail } = recorded.get(id) ?? {};
+    return status === "caught" && (detail === "test") !== (level === "unit");
   });
   expect(outdated.map(({ id }) => id)).toEqual([]);
 });
@@ -74,7 +73,7 @@ test("a mutant that has moved between the simulator and named tests has been run
 test("the record and the page agree with the catalogue (REWRITE=1 updates them)", () => {
   for (const [path, text] of [
     [recordPath, formatRecord(catalogue, recorded)],
-    [pagePath, pageOf(subjects, catalogue, recorded, fullRange)],
+    [pagePath, pageOf(subjects, catalogue, recorded)],
   ] as const) {
     if (process.env["REWRITE"] !== undefined) writeFileSync(join(root, path), text);
     expect(read(path)).toBe(text);

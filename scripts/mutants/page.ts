@@ -1,8 +1,8 @@
+import { defaultSeedCountMax, starts } from "./campaign.ts";
 import { isSafetyMutant, type Mutant } from "./mutant.ts";
-import { type Outcome, type Outcomes, recordPath } from "./record.ts";
-import { summaryOf } from "./result.ts";
+import { type Outcome, type Outcomes, outcomeOf, summaryOf } from "./outcome.ts";
+import { recordPath } from "./record.ts";
 import type { Subject } from "./rows.ts";
-import type { Range } from "./trial.ts";
 
 /** The path of the page. */
 export const pagePath = "docs/internals/mutants.md";
@@ -12,16 +12,13 @@ interface Entry extends Outcome {
   readonly mutant: Mutant;
 }
 
-const unproven: Outcome = { status: "unproven", seeds: "", catchers: "" };
-
 /** The page in the documentation that sums up which deliberate bugs are caught, and by what. */
 export function pageOf(
   subjects: readonly Subject[],
   mutants: readonly Mutant[],
   outcomes: Outcomes,
-  { starts, seedCountMax }: Range,
 ): string {
-  const entries = mutants.map((mutant) => ({ mutant, ...(outcomes.get(mutant.id) ?? unproven) }));
+  const entries = mutants.map((mutant) => ({ mutant, ...outcomeOf(mutant, outcomes) }));
   return `# Mutants
 
 <!-- Written by \`npm run mutants -- --write\`, from scripts/mutants/page.ts. -->
@@ -34,20 +31,34 @@ implementations and of etcd, and the guards of our own protocols. The
 \`\`\`sh
 npm run mutants                       # all of them
 npm run mutants -- --only R1,store    # by pitfall, level or name
-npm run mutants -- --only R1 --write  # also record the outcomes, and update this page
+npm run mutants -- --write            # also record the outcomes, and update this page
+npm run mutants -- --write --resume   # only those that the record does not have as caught
 \`\`\`
 
-The simulator runs up to ${seedCountMax} seeds from each of ${starts.length} starts (${starts.join(", ")}).
-At the level \`users\`, these are the seeds of the store that have users: every fifth.
-A mutant is *caught* only if it is found from every start, or if one of the tests that it names fails. The
-command fails if it finds anything in the unmodified code, or if a mutant that breaks safety survives. One
-that only harms liveness or availability may survive, since the simulator demands progress only of a healed
-cluster, within a generous time.
+A mutant is *caught* if one seed of the simulator, or one of the tests that it names, fails with the mutant
+and passes without it. That shows that the bug can be detected, and not how soon a random campaign meets it.
+
+A run first tries the seed or the test that caught the mutant last time. If that passes, it searches: through
+all test files that the mutant names, or through up to ${defaultSeedCountMax} seeds, beginning with those
+that catch other mutants. The level \`users\` has the seeds of the store that have users: every fifth.
+
+The command fails if a mutant that breaks safety survives. One that only harms liveness or availability may
+survive, since the simulator demands progress only of a healed cluster, within a generous time. The command
+also fails if a mutant is *broken*: it does not run, or the unmodified code fails the same seed or test.
+
+| option | effect |
+|---|---|
+| \`--jobs N\` | runs N mutants at a time; the default is 2 |
+| \`--seeds N\` | gives up a search after N seeds |
+| \`--after-test\` | trusts that the unmodified code passes the recorded tests, as after \`npm run test:all\` |
+| \`--statistics\` | demands a catch from each of the starts ${starts.join(", ")}, which takes hours |
+| \`--json\` | prints the outcomes as JSON |
 
 ## Results
 
-${summaryOf(entries.map(({ status }) => status))}. [The record](../../${recordPath}) has the
-outcome of each, and the median and the largest number of seeds that it took.
+${summaryOf(entries)}. [The record](../../${recordPath}) has the
+outcome of each, with its seed or test. "Seeds needed" are the median and the maximum over the starts of the
+mutant's latest run with \`--statistics\`, if it had one; other runs leave these figures as they are.
 
 ${subjectTable(subjects, entries)}
 
@@ -59,7 +70,7 @@ ${listOf(entries.filter(isSurvivor).map(survivorLine))}
 
 ## Unproven
 
-A mutant is *unproven* until a full run of it is recorded.
+A mutant is *unproven* if it is new, or if the latest run with \`--write\` ended before its turn.
 
 ${listOf(subjects.flatMap((subject) => unprovenLines(subject, entries)))}
 `;
@@ -88,20 +99,17 @@ const catcherKinds: readonly (readonly [RegExp, string])[] = [
 function catcherTable(entries: readonly Entry[]): string {
   const caught = entries.filter(isCaught);
   const rows = catcherKinds.map(([start, name]) => {
-    return [name, caught.filter(({ catchers }) => start.test(catchers)).length];
+    return [name, caught.filter(({ detail }) => start.test(detail)).length];
   });
-  const count = caught.filter(({ catchers }) => catchers.includes("; search: ")).length;
+  const count = caught.filter(({ detail }) => detail.includes("; search: ")).length;
   const explored = `The [exhaustive search](exploration.md) must find ${count} of them too, and does.`;
-  return `${tableOf(["caught most often by", "mutants"], rows)}\n\n${explored}`;
+  return `${tableOf(["caught by", "mutants"], rows)}\n\n${explored}`;
 }
 
-function survivorLine({ mutant, status, seeds, catchers }: Entry): string {
-  const share = /\d+ of \d+$/.exec(seeds)?.[0];
+function survivorLine({ mutant, status, detail }: Entry): string {
   return [
     `\`${mutant.id}\`: ${mutant.why}`,
-    share === undefined
-      ? `Outcome: ${status} (${catchers}).`
-      : `The simulator found it from only ${share} starts.`,
+    `Outcome: ${status} (${detail.replaceAll(/\s+/g, " ")}).`,
     isSafetyMutant(mutant) ? "It breaks safety, so the command fails." : [],
   ]
     .flat()
@@ -130,7 +138,7 @@ function isCaught({ status }: Entry): boolean {
 }
 
 function isUnproven({ status }: Entry): boolean {
-  return status === unproven.status;
+  return status === "unproven";
 }
 
 function isSurvivor(entry: Entry): boolean {

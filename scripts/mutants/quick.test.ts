@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
 import { longTest, sampled, sized } from "../suite/effort.ts";
-import { isUnmutatedClean, tryMutants, tryUnmutated } from "./campaign.ts";
+import { Campaign } from "./campaign.ts";
 import { catalogue } from "./catalogue.ts";
-import { Build } from "./packages.ts";
-import { catchersOf, statusOf } from "./result.ts";
+import { Simulator } from "./simulator.ts";
 
 // A few mutants of each kind that are caught quickly, to show that the simulator still detects them.
 // `npm run mutants` tries all of them.
@@ -20,19 +19,29 @@ const quick: ReadonlySet<string> = new Set([
   "M8-learners-commit",
   "L2-read-without-round",
 ]);
-const range = { starts: [1], seedCountMax: 30 };
+const options = { seedCountMax: 30, statistics: false, afterTest: false };
 
 const mutants = catalogue.filter(({ id }) => quick.has(id));
-const build = new Build();
+const simulator = new Simulator();
 
 longTest("the simulator sees nothing in the code as it is", async () => {
-  const first = { ...range, seedCountMax: sized(8, 8, range.seedCountMax) };
-  expect(isUnmutatedClean(await tryUnmutated(build, mutants, first, 1))).toBe(true);
+  const seeds = Array.from({ length: sized(8, 8, options.seedCountMax) }, (_, at) => at + 1);
+  expect(await simulator.firstFailure([], "core", seeds)).toBeUndefined();
+});
+
+longTest("the simulator sees a deliberate bug in whole replicas", async () => {
+  const { patches = [] } = catalogue.find(({ id }) => id === "R12-promises-pass-the-write") ?? {};
+  expect(await simulator.firstFailure(patches, "whole", [1, 2, 3])).toMatchObject({
+    name: "Violation",
+  });
 });
 
 test("the simulator sees deliberate bugs", async () => {
   expect(mutants.length).toBe(quick.size);
-  const results = await tryMutants(build, sampled(mutants, 1), range, 1, () => undefined);
-  const escaped = results.filter((result) => statusOf(result) !== "caught");
-  expect(escaped.map((result) => `${result.mutant.id}: ${catchersOf(result)}`)).toEqual([]);
+  const tests = { run: () => Promise.reject(new Error("these mutants name no tests")) };
+  const campaign = new Campaign({ simulator, tests, catalogue, outcomes: new Map() }, options);
+  for (const mutant of sampled(mutants, 1)) {
+    const { status, detail } = await campaign.run(mutant);
+    expect(status, `${mutant.id}: ${detail}`).toBe("caught");
+  }
 });

@@ -1,31 +1,17 @@
 import type { Mutant } from "./mutant.ts";
-import { catchersOf, type MutantResult, seedsOf, statusOf } from "./result.ts";
+import { type Outcome, type Outcomes, statuses } from "./outcome.ts";
 
 /** The file with the latest outcome of each mutant, as tab-separated values. */
 export const recordPath = "scripts/mutants/record.tsv";
 
-/** What is recorded of a mutant that was run, in the words of the table for the terminal. */
-export interface Outcome {
-  readonly status: string;
-  readonly seeds: string;
-  readonly catchers: string;
-}
-
-/** Outcomes by the id of their mutant. */
-export type Outcomes = ReadonlyMap<string, Outcome>;
-
-/** What is recorded of `result`. */
-export function outcomeOf(result: MutantResult): Outcome {
-  return { status: statusOf(result), seeds: seedsOf(result), catchers: catchersOf(result) };
-}
-
 /** The text of the record, with a line for each of `mutants` that has an outcome. */
 export function formatRecord(mutants: readonly Mutant[], outcomes: Outcomes): string {
-  const lines = [["mutant", "status", "seeds", "caught by"]];
+  const lines = [["mutant", "status", "seeds needed", "caught by", "seed or test"]];
   for (const { id } of mutants) {
     const outcome = outcomes.get(id);
     if (outcome === undefined) continue;
-    lines.push([id, outcome.status, outcome.seeds, outcome.catchers.replaceAll(/\s+/g, " ")]);
+    const cells = [id, outcome.status, outcome.statistics, outcome.detail, outcome.witness];
+    lines.push(cells.map((cell) => cell.replaceAll(/[\t\r\n]+/g, " ")));
   }
   return lines.map((cells) => `${cells.join("\t")}\n`).join("");
 }
@@ -34,8 +20,9 @@ export function formatRecord(mutants: readonly Mutant[], outcomes: Outcomes): st
 export function parseRecord(text: string): Map<string, Outcome> {
   const outcomes = new Map<string, Outcome>();
   for (const line of text.trimEnd().split("\n").slice(1)) {
-    const [id = "", status = "", seeds = "", catchers = ""] = line.split("\t");
-    outcomes.set(id, { status, seeds, catchers });
+    const [id = "", word, statistics = "", detail = "", witness = ""] = line.split("\t");
+    const status = statuses.find((each) => each === word) ?? "unproven";
+    outcomes.set(id, { status, witness, detail, statistics });
   }
   return outcomes;
 }

@@ -23,7 +23,7 @@ function isSimulator(module: unknown): module is Simulator {
 }
 
 async function outcomeOf(text: string): Promise<ScenarioOutcome> {
-  const url = new URL("node_modules/@quorate/sim/dist/index.js", import.meta.url);
+  const url = new URL("simulator.mjs", import.meta.url);
   const simulator: unknown = await import(url.href);
   if (!isSimulator(simulator)) throw new TypeError("the simulator plays no scenarios");
   if (simulator.isWholeScenario(text)) return (await simulator.playWhole(text)).outcome;

@@ -5,8 +5,7 @@ import { sampled } from "../suite/effort.ts";
 import { root } from "../tree.ts";
 import { catalogue } from "./catalogue.ts";
 import type { Patch } from "./mutant.ts";
-import { Build } from "./packages.ts";
-import { playScenario } from "./trial.ts";
+import { Simulator } from "./simulator.ts";
 
 // A scenario that holds may have stopped to reach the place of its defect: it is a list of choices, and
 // what they lead to changes with the code. If one fails here, apply its patches, and adjust it by hand or
@@ -68,14 +67,13 @@ function patchesOf(defect: string | Patch): readonly Patch[] {
   return mutant.patches;
 }
 
-let build: Build | undefined;
+const simulator = new Simulator();
 
 test.each(sampled(defects, 1))(
   "%s ends in %s with its defect put back",
   { timeout: 120_000 },
   async (path, failure, defect) => {
-    build ??= new Build();
-    expect(await playScenario(build, patchesOf(defect), join(folder, path))).toBe(failure);
+    expect(await simulator.play(patchesOf(defect), join(folder, path))).toBe(failure);
   },
 );
 

@@ -1,21 +1,8 @@
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 
-/**
- * A process that runs seeds of the simulator next to it, from several starts, each until the first seed that
- * fails, and prints one line of JSON for each start. Arguments: `simulate` or `simulateWhole`, the maximum
- * number of seeds from each start, and the starts. `exploreStandard` takes no seeds: each start is one
- * exploration. A service may follow the function: `simulateWhole:store`. With `simulateWhole:store:5`,
- * only every fifth seed runs, and counts.
- */
-
-/** The result for one start. */
-export interface StartReport {
-  readonly start: number;
-  /** How many seeds were run; if one failed, it was the last. */
-  readonly seedCount: number;
-  readonly failure: FailureReport | undefined;
-}
+// A process that runs seeds in the simulator next to it until one fails, and prints `{ failure }` as JSON.
+// Its arguments are the seeds, separated by commas, the name of the function that runs one, and the service.
 
 /** What the failure of a seed says about its cause. */
 export interface FailureReport {
@@ -26,76 +13,55 @@ export interface FailureReport {
   readonly label: string | undefined;
 }
 
-type Simulate = (seed?: number, options?: { readonly service: string | undefined }) => unknown;
-
-async function main(): Promise<void> {
-  const [, , what = "simulate", most = "0", ...starts] = process.argv;
-  const [name = "", service, stride = "1"] = what.split(":");
-  const simulate = await load(name);
-  if (simulate === undefined) {
-    process.stdout.write(`${JSON.stringify({ absent: name })}\n`);
-    return;
-  }
-  for (const start of starts.map(Number)) {
-    const explore = (): unknown => simulate();
-    const runSeed =
-      name === "exploreStandard" ? explore : (seed?: number) => simulate(seed, { service });
-    const report = await runStart(runSeed, start, Number(most), Number(stride));
-    process.stdout.write(`${JSON.stringify(report)}\n`);
-  }
+/** A seed that failed, and the cause. */
+export interface SeedFailure extends FailureReport {
+  readonly seed: number;
 }
 
-async function load(name: string): Promise<Simulate | undefined> {
-  const url = new URL("node_modules/@quorate/sim/dist/index.js", import.meta.url);
-  const module: unknown = await import(url.href);
-  if (typeof module !== "object" || module === null) return undefined;
-  const found = new Map<string, unknown>(Object.entries(module)).get(name);
-  return isSimulate(found) ? found : undefined;
-}
+const [, , seeds = "", functionName = "", service] = process.argv;
+const simulator: unknown = await import(new URL("simulator.mjs", import.meta.url).href);
 
-function isSimulate(value: unknown): value is Simulate {
-  return typeof value === "function";
-}
+// Simulated calls fail all the time, and nobody reads their stacks.
+Error.stackTraceLimit = 0;
 
-async function runStart(
-  simulate: Simulate,
-  start: number,
-  most: number,
-  stride: number,
-): Promise<StartReport> {
-  for (let seedCount = 1; seedCount <= most; seedCount++) {
-    try {
-      // The whole level is asynchronous, unlike the core level.
-      await simulate(start + (seedCount - 1) * stride);
-      // An unhandled rejection is reported only when the event loop continues.
-      await setImmediate();
-      if (unhandled.length > 0) throw unhandled[0];
-    } catch (error) {
-      await setImmediate();
-      unhandled.length = 0;
-      return { start, seedCount, failure: reportOf(error) };
-    }
-  }
-  return { start, seedCount: most, failure: undefined };
-}
-
-/** The unhandled rejections of the last seed. */
 const unhandled: unknown[] = [];
 process.on("unhandledRejection", (reason) => {
   unhandled.push(reason);
 });
+process.stdout.write(`${JSON.stringify({ failure: await firstFailure() })}\n`);
 
-/** The simulator wraps the original error. */
-function reportOf(thrown: unknown): FailureReport {
-  const error = thrown instanceof Error && thrown.cause !== undefined ? thrown.cause : thrown;
+async function firstFailure(): Promise<SeedFailure | undefined> {
+  for (const seed of seeds.split(",").map(Number)) {
+    const error = await errorOf(seed);
+    if (error !== undefined) return { seed, ...reportOf(error) };
+  }
+  return undefined;
+}
+
+/** Runs a seed. Whole replicas return their failure, and the other levels throw it as a `cause`. */
+async function errorOf(seed: number): Promise<unknown> {
+  const run = memberOf(simulator, functionName);
+  if (typeof run !== "function") throw new TypeError(`the simulator has no ${functionName}`);
+  const args = functionName === "exploreStandard" ? [] : [seed, { service }];
+  try {
+    const result: unknown = await Reflect.apply(run, undefined, args);
+    // An unhandled rejection is reported only when the event loop continues.
+    await setImmediate();
+    return memberOf(result, "failure") ?? unhandled[0];
+  } catch (error) {
+    return memberOf(error, "cause") ?? error;
+  }
+}
+
+function reportOf(error: unknown): FailureReport {
   if (!(error instanceof Error)) {
     return { name: typeof error, message: String(error), label: undefined };
   }
-  const members = new Map<string, unknown>(Object.entries(error));
-  const label = ["invariant", "stall", "code"].map((key) => members.get(key));
-  const [first] = label.filter((value) => typeof value === "string");
-  const [line = ""] = error.message.split("\n");
-  return { name: error.name, message: line, label: first };
+  const labels = ["invariant", "stall", "code"].map((key) => memberOf(error, key));
+  const [message = ""] = error.message.split("\n");
+  return { name: error.name, message, label: labels.find((value) => typeof value === "string") };
 }
 
-await main();
+function memberOf(value: unknown, key: string): unknown {
+  return typeof value === "object" && value !== null ? Reflect.get(value, key) : undefined;
+}

@@ -1,3 +1,5 @@
+import type { Plugin } from "vitest/config";
+
 /** The imports that a file begins with, and the comments among them. */
 const head = /^(?:(?:import |\/\/).*\n)*/;
 const ownImport = /^import \{([^}]+)\} from ("(?:\.\.?|@quorate)\/[^"]+");$/gm;
@@ -12,6 +14,14 @@ const ownImport = /^import \{([^}]+)\} from ("(?:\.\.?|@quorate)\/[^"]+");$/gm;
 export function bindImports(code: string): string {
   return code.replace(head, bind);
 }
+
+/** Makes Vitest apply `bindImports` to every file that is not a test. */
+export const bindImportsPlugin: Plugin = {
+  name: "bind-imports",
+  enforce: "post",
+  transform: (code, path) =>
+    path.endsWith(".test.ts") ? undefined : { code: bindImports(code), map: null },
+};
 
 function bind(imports: string): string {
   return imports.replace(ownImport, (_, names: string, from: string, offset: number) => {

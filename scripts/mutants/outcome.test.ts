@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import type { Mutant, Property } from "./mutant.ts";
+import { isAlarming, lineOf, type Outcome, summaryOf } from "./outcome.ts";
+
+const mutant = (property: Property): Mutant => ({
+  id: "E1-early",
+  rows: ["E1"],
+  property,
+  level: "core",
+  explored: false,
+  patches: [],
+  why: "A vote leaves early.",
+});
+const caught: Outcome = { status: "caught", witness: "3", detail: "I7", statistics: "" };
+const survived: Outcome = { ...caught, status: "survived", detail: "no seed fails" };
+
+test("a bug that can harm a user must be caught; another may survive, but must run", () => {
+  expect(isAlarming(mutant("ES"), caught)).toBe(false);
+  expect(isAlarming(mutant("ES"), survived)).toBe(true);
+  expect(isAlarming(mutant("CRASH"), survived)).toBe(true);
+  expect(isAlarming(mutant("LIVE"), survived)).toBe(false);
+  expect(isAlarming(mutant("AVAIL"), survived)).toBe(false);
+  expect(isAlarming(mutant("LIVE"), { ...survived, status: "broken" })).toBe(true);
+});
+
+test("lineOf gives the status, and what caught the mutant", () => {
+  expect(lineOf(mutant("ES"), caught)).toMatch(/^caught +E1-early +ES +core +seed 3: I7$/);
+  expect(lineOf(mutant("ES"), survived)).toMatch(/^SURVIVED .* core +no seed fails$/);
+  expect(lineOf(mutant("LIVE"), survived)).toMatch(/^survived /);
+  const tested: Mutant = { ...mutant("ES"), level: "unit", tests: [] };
+  expect(lineOf(tested, { ...caught, witness: "votes once" })).toMatch(/test “votes once”$/);
+});
+
+test("summaryOf counts statuses", () => {
+  expect(summaryOf([survived, caught, caught])).toBe("3 mutants: 2 caught, 1 survived");
+});

@@ -1,0 +1,95 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { bundle } from "../bundle/bundler.ts";
+import { run } from "../child.ts";
+import { at, parseJson, textAt } from "../json.ts";
+import { v8Flags } from "../suite/v8-flags.ts";
+import type { Patch } from "./mutant.ts";
+import { readSource, sourcePathOf } from "./packages.ts";
+import { patchedFiles } from "./patch.ts";
+import type { ScenarioOutcome } from "./scenario-process.ts";
+import type { SeedFailure } from "./seeds-process.ts";
+import { transpile } from "./transpile.ts";
+
+/** For each level: the file to bundle, the function in it that runs a seed, and the service. */
+const levels = {
+  core: ["world/simulate.ts", "simulate"],
+  whole: ["whole/simulate-whole.ts", "runWholeSeed", "registers"],
+  store: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
+  users: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
+  explored: ["explore/standard.ts", "exploreStandard"],
+} as const;
+
+/** A level of the simulator: nodes, replicas, or all schedules of a few nodes. */
+export type Level = keyof typeof levels;
+
+/** Runs the simulator with patches. Each run has a process of its own, and rejects if that dies or hangs. */
+export class Simulator {
+  /** The bundles without patches, by their entry file. */
+  readonly #unmodified = new Map<string, Promise<string>>();
+
+  /** Runs `seeds` in order until one fails. Resolves with undefined if all pass. */
+  async firstFailure(
+    patches: readonly Patch[],
+    level: Level,
+    seeds: readonly number[],
+  ): Promise<SeedFailure | undefined> {
+    const [entry, ...args] = levels[level];
+    const code = await this.#bundle(entry, patches);
+    const report = parseJson(await runBeside(code, "seeds-process", [seeds.join(), ...args]));
+    const failure = at(report, "failure");
+    if (failure === undefined) return undefined;
+    return {
+      seed: Number(at(failure, "seed")),
+      name: textAt(failure, "name") ?? "",
+      message: textAt(failure, "message") ?? "",
+      label: textAt(failure, "label"),
+    };
+  }
+
+  /** Plays the scenario in the file at `path`. */
+  async play(patches: readonly Patch[], path: string): Promise<ScenarioOutcome> {
+    return await runBeside(await this.#bundle("internal.ts", patches), "scenario-process", [path]);
+  }
+
+  #bundle(entry: string, patches: readonly Patch[]): Promise<string> {
+    if (patches.length > 0) return bundleOf(entry, patches);
+    const code = this.#unmodified.get(entry) ?? bundleOf(entry, []);
+    this.#unmodified.set(entry, code);
+    return code;
+  }
+}
+
+/** Bundles a file of the simulator, which takes less time than Node.js needs to load its imports. */
+async function bundleOf(entry: string, patches: readonly Patch[]): Promise<string> {
+  const texts = patchedFiles(patches, readSource);
+  const load = {
+    filter: { id: [...texts.keys()].map((path) => `**/${path}`) },
+    handler: (id: string) => texts.get(sourcePathOf(id)),
+  };
+  const [chunk] = await bundle({
+    input: `packages/sim/src/${entry}`,
+    plugins: [{ name: "patches", load }],
+    output: { codeSplitting: false, minify: false },
+  });
+  return chunk.code;
+}
+
+/** Runs a `program` of this folder beside the bundled simulator, and resolves with its output. */
+async function runBeside(code: string, program: string, args: readonly string[]): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "quorate-mutant-"));
+  try {
+    const source = `scripts/mutants/${program}.ts`;
+    writeFileSync(join(folder, "simulator.mjs"), code);
+    writeFileSync(join(folder, "main.mjs"), transpile(source, readSource(source)));
+    // Reading the machine's certificates would double the time in which Node.js starts.
+    const options = { folder, env: { NODE_EXTRA_CA_CERTS: "" } };
+    const ended = await run(process.execPath, [...v8Flags, "main.mjs", ...args], options);
+    const output = ended.output.trim();
+    if (!ended.ok) throw new Error(`the simulator ${ended.how}: ${output.slice(0, 400)}`);
+    return output;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,139 @@
+import { join } from "node:path";
+import { createVitest, type TestCase, type TestSuite, type Vitest } from "vitest/node";
+import { textAt } from "../json.ts";
+import { bindImportsPlugin } from "../suite/bound-imports.ts";
+import { v8Flags } from "../suite/v8-flags.ts";
+import { root } from "../tree.ts";
+import type { Patch } from "./mutant.ts";
+import { readSource, sourcePathOf } from "./packages.ts";
+import { patchedFiles } from "./patch.ts";
+
+/** The result of running tests until the first failure. */
+export interface TestReport {
+  /** The full name of the test that failed; undefined if none did. */
+  readonly failed: string | undefined;
+  readonly passedCount: number;
+}
+
+/** An instance of Vitest, and the texts that it loads in place of source files, by their paths. */
+interface Server {
+  readonly vitest: Vitest;
+  readonly texts: Map<string, string>;
+}
+
+const testTimeoutMs = 5 * 60_000;
+const fileTimeoutMs = 15 * 60_000;
+
+/**
+ * Runs tests with patches, at their long size. Vitest stays up from one run to the next, so that it
+ * transpiles only the files whose patches have changed. Each test file still runs in a new process.
+ */
+export class TestRunner {
+  /** The servers that no run is using. Concurrent runs have different patches, and need one each. */
+  readonly #idle: Server[] = [];
+
+  /**
+   * Runs the tests in `files`, or only those whose full name is `name`, until one fails. Rejects if a file
+   * fails although none of its tests does, for example because it cannot be loaded.
+   */
+  async run(
+    patches: readonly Patch[],
+    files: readonly string[],
+    name?: string,
+  ): Promise<TestReport> {
+    const server = this.#idle.pop() ?? (await startServer());
+    try {
+      replacePatches(server, patches);
+      let passedCount = 0;
+      for (const file of files) {
+        const report = await runFile(server.vitest, file, name);
+        passedCount += report.passedCount;
+        if (report.failed !== undefined) return { failed: report.failed, passedCount };
+      }
+      return { failed: undefined, passedCount };
+    } finally {
+      this.#idle.push(server);
+    }
+  }
+
+  /** Stops Vitest. All runs must have ended. */
+  async close(): Promise<void> {
+    await Promise.all(this.#idle.splice(0).map(({ vitest }) => vitest.close()));
+  }
+}
+
+async function startServer(): Promise<Server> {
+  const texts = new Map<string, string>();
+  const conditions = ["@quorate/source"];
+  const load = (id: string): string | undefined => texts.get(sourcePathOf(id));
+  const vitest = await createVitest(
+    "test",
+    { root, config: false, watch: false },
+    {
+      plugins: [{ name: "patches", enforce: "pre", load }, bindImportsPlugin],
+      resolve: { conditions },
+      ssr: { resolve: { conditions, externalConditions: conditions } },
+      test: {
+        env: { LONG: "1", NODE_EXTRA_CA_CERTS: "" },
+        setupFiles: [join(root, "scripts/suite/setup.ts")],
+        pool: "forks",
+        execArgv: [...v8Flags],
+        testTimeout: testTimeoutMs,
+        hookTimeout: testTimeoutMs,
+        bail: 1,
+        cache: false,
+        reporters: [{}],
+      },
+    },
+  );
+  return { vitest, texts };
+}
+
+function replacePatches({ vitest, texts }: Server, patches: readonly Patch[]): void {
+  const next = patchedFiles(patches, readSource);
+  for (const path of [...texts.keys(), ...next.keys()]) vitest.invalidateFile(moduleIdOf(path));
+  texts.clear();
+  for (const [path, text] of next) texts.set(path, text);
+}
+
+async function runFile(
+  vitest: Vitest,
+  file: string,
+  name: string | undefined,
+): Promise<TestReport> {
+  const project = vitest.getRootProject();
+  const literal = name?.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
+  const filter = literal === undefined ? {} : { testNamePattern: new RegExp(`^${literal}$`) };
+  const specification = project.createSpecification(moduleIdOf(file), filter);
+  // If the process dies early, the results of an earlier run must not stand in for those of this one.
+  vitest.state.clearFiles(project, [specification.moduleId]);
+  // A test in an endless loop never times out. Vitest kills its process at the second request to cancel.
+  const timer = setTimeout(() => {
+    void vitest.cancelCurrentRun("keyboard-input");
+    void vitest.cancelCurrentRun("keyboard-input");
+  }, fileTimeoutMs);
+  const { testModules, unhandledErrors } = await vitest
+    .runTestSpecifications([specification])
+    .finally(() => clearTimeout(timer));
+
+  const module = testModules.find(({ moduleId }) => moduleId === specification.moduleId);
+  if (module === undefined) throw new Error(`${file} was not run`);
+  const passedCount = [...module.children.allTests("passed")].length;
+  const [failed] = module.children.allTests("failed");
+  if (failed !== undefined) return { failed: fullNameOf(failed), passedCount };
+  const [error] = [...module.errors(), ...unhandledErrors];
+  if (error !== undefined || !["passed", "skipped"].includes(module.state())) {
+    const reason = error instanceof Error ? error.message : textAt(error, "message");
+    throw new Error(`${file} failed outside of any test: ${reason ?? "it did not finish"}`);
+  }
+  return { failed: undefined, passedCount };
+}
+
+/** The name that Vitest matches patterns against: those of the groups and the test, joined by spaces. */
+function fullNameOf({ parent, name }: TestCase | TestSuite): string {
+  return parent.type === "module" ? name : `${fullNameOf(parent)} ${name}`;
+}
+
+function moduleIdOf(path: string): string {
+  return join(root, path).replaceAll("\\", "/");
+}
