@@ -17,3 +17,18 @@ export { Runs, RunWriter } from "./runs.ts";
 export { encodeOrigin, originProblem, readOrigin } from "./origin.ts";
 export { malformed, varintBytes, viewOf, writeField, writeRaw } from "./protobuf.ts";
 export { readText } from "./record.ts";
+export {
+  figure,
+  flag,
+  kindOf,
+  limit,
+  listOf,
+  objectOf,
+  oneOf,
+  optional,
+  type Shape,
+  text,
+  textUpTo,
+  whole,
+  word,
+} from "./shape.ts";

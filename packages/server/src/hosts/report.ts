@@ -1,6 +1,6 @@
 import type { CopyReport, HostReport } from "@quorate/host";
 import { findingShape, valueIn } from "../overview/report.ts";
-import { figure, listOf, objectOf, oneOf, optional, text, whole } from "../overview/shape.ts";
+import { figure, listOf, objectOf, oneOf, optional, text, whole } from "@quorate/wire";
 
 const reportBytesMax = 16 * 1024 * 1024;
 

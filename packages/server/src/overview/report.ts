@@ -7,6 +7,7 @@ import {
   type ReplicaStatus,
   type ReportedEvent,
   sampleCountMax,
+  statusShape,
 } from "@quorate/runtime";
 import {
   figure,
@@ -19,8 +20,7 @@ import {
   textUpTo,
   whole,
   word,
-} from "./shape.ts";
-import { statusShape } from "./status-shape.ts";
+} from "@quorate/wire";
 
 /** How many events are kept of each member. */
 export const eventCountMax = 100;

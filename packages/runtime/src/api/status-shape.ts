@@ -1,4 +1,3 @@
-import type { MemberChangeWait, PeerContact, ReplicaStatus } from "@quorate/runtime";
 import {
   figure,
   flag,
@@ -12,7 +11,9 @@ import {
   text,
   whole,
   word,
-} from "./shape.ts";
+} from "@quorate/wire";
+import type { MemberChangeWait, PeerContact } from "./observations.ts";
+import type { ReplicaStatus } from "./status.ts";
 
 /** The shape of one field of a status. */
 type Field<Name extends keyof ReplicaStatus> = Shape<NonNullable<ReplicaStatus[Name]>>;
