@@ -5,6 +5,7 @@ import {
   encodeConfState,
 } from "@quorate/core";
 import * as wire from "@quorate/wire";
+import { decodeJson, limit, listOf } from "@quorate/wire";
 import { type DecoderOf, join, type Target, target } from "./target.ts";
 import {
   command,
@@ -79,6 +80,11 @@ const decoders: Readonly<Record<DecoderOf<typeof wire>, Target>> = {
     codes: ofFrames,
     encode: ({ type, payload }) => wire.encodeFrame(type, [payload]),
   }),
+  decodeJson: target(
+    (bytes) => decodeJson(wire.decodeUtf8(bytes), "it", listOf(limit), () => []),
+    [Buffer.from("[1,0.5,null]")],
+    { name: "decodeJson", share: 0.2 },
+  ),
   decodeUtf8: target(wire.decodeUtf8, [Buffer.from("a text, \u00fc, \u20ac, \u{1f600}")], {
     encode: (text) => wire.encodeUtf8(text, Number.POSITIVE_INFINITY),
   }),

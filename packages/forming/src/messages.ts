@@ -1,15 +1,24 @@
 // What instances tell one another, and what they keep in their folders: JSON in UTF-8. Readers ignore fields
 // that they do not know. See packages/wire/FORMAT.md.
-import {
-  type ErrorCode,
-  isErrorCode,
-  isSafe,
-  type LogIndex,
-  type NodeId,
-  RaftError,
-} from "@quorate/core";
+import { type ErrorCode, isErrorCode, type LogIndex, type NodeId, RaftError } from "@quorate/core";
 import type { InstanceView } from "@quorate/runtime";
-import { decodeUtf8, encodeUtf8 } from "@quorate/wire";
+import {
+  decodeJson,
+  decodeUtf8,
+  encodeUtf8,
+  integerFrom,
+  kindOf,
+  lenientFlag,
+  listOf,
+  mismatch,
+  objectOf,
+  oneOf,
+  optional,
+  type Shape,
+  text,
+  textMatching,
+  whole,
+} from "@quorate/wire";
 import { instanceCountMax } from "./rules/limits.ts";
 import type { Card, Founding, Standing } from "./rules/view.ts";
 
@@ -76,194 +85,147 @@ export type FolderState =
 /** The longest message, in bytes. */
 export const messageBytesMax: number = 128 * 1024;
 
-/** The bytes of any of these. */
+/** Encodes a message, a roster, or the state of a folder. */
 export function encodeMessage(
   message: Question | Answer | Report | Receipt | Roster | FolderState,
 ): Uint8Array {
   return encodeUtf8(JSON.stringify(message), Number.POSITIVE_INFINITY);
 }
 
-/** Throws `malformed`, or `unknown_message` for a kind of a later version. */
-export function decodeQuestion(bytes: Uint8Array): Question {
-  const fields = Fields.parse(bytes);
-  const [kind, card] = [fields.text("kind"), cardOf(fields.object("card"))];
-  if (kind === "look") return { kind, card };
-  if (kind === "join") return { kind, card, origin: fields.text("origin") };
-  if (kind === "found") return { kind, card, founding: foundingOf(fields.object("founding")) };
+const nodeId = integerFrom(1);
+const origin = textMatching(/^[0-9a-f]{32}$/, "32 hexadecimal digits");
+const originOrEmpty: Shape<string> = (value, name) => (value === "" ? "" : origin(value, name));
+
+/** The code of an error. A code of a later version is read as `unavailable`. */
+const errorCode: Shape<ErrorCode> = (value, name) => {
+  const code = text(value, name);
+  return isErrorCode(code) ? code : "unavailable";
+};
+
+/** A list. These messages also accept an object in its place, whose values are then the items. */
+function itemsOf<Item>(shape: Shape<Item>, countMax?: number): Shape<readonly Item[]> {
+  const list = listOf(shape, countMax);
+  return (value, name) =>
+    list(typeof value === "object" && value !== null ? Object.values(value) : value, name);
+}
+
+const standing = objectOf<Standing>({
+  origin: originOrEmpty,
+  id: nodeId,
+  last: objectOf({ term: whole, index: whole }),
+  leader: optional(text),
+  leaderlessMs: whole,
+  confState: optional(objectOf({ voters: itemsOf(nodeId), votersOutgoing: itemsOf(nodeId) })),
+});
+
+const card = objectOf<Card>({
+  clusterId: text,
+  token: text,
+  address: text,
+  format: whole,
+  continues: lenientFlag,
+  known: itemsOf(text),
+  accepted: optional(origin),
+  member: optional(standing),
+});
+
+const founders: Shape<Founding["founders"]> = itemsOf(
+  objectOf({ token: text, address: text }),
+  instanceCountMax,
+);
+
+const founding = objectOf<Founding>({
+  origin,
+  founders(value, name) {
+    const list = founders(value, name);
+    return list.length > 0 ? list : mismatch(name, "a list that is not empty");
+  },
+});
+
+/** The fields that a question has in every version. */
+const questionHead = objectOf<{ kind: string; card: Card }>({ kind: text, card });
+const joinFields = objectOf<{ origin: string }>({ origin: text });
+const foundFields = objectOf<{ founding: Founding }>({ founding });
+
+const question: Shape<Question> = (value, name) => {
+  const { kind, ...head } = questionHead(value, name);
+  if (kind === "look") return { kind, ...head };
+  if (kind === "join") return { kind, ...head, ...joinFields(value, name) };
+  if (kind === "found") return { kind, ...head, ...foundFields(value, name) };
   throw new RaftError("unknown_message", "this version does not know the question");
+};
+
+const answer = objectOf<Answer>({
+  card,
+  id: optional(nodeId),
+  refusal: optional(objectOf({ code: errorCode, reason: text })),
+});
+
+const report = objectOf<Report>({
+  id: nodeId,
+  zone: text,
+  host: text,
+  ageMs: whole,
+  isCaughtUp: lenientFlag,
+  isLeaving: lenientFlag,
+  mayGo: lenientFlag,
+  lasts: lenientFlag,
+  checksum: whole,
+});
+
+const instance = objectOf<InstanceView>({
+  id: nodeId,
+  zone: text,
+  host: text,
+  health: oneOf("healthy", "behind", "silent"),
+  isLeaving: lenientFlag,
+});
+
+const receipt = objectOf<Receipt>({
+  commitIndex: whole,
+  mayGo: lenientFlag,
+  checksum: whole,
+  roster: optional(objectOf<Roster>({ instances: itemsOf(instance), otherOrigin: optional(text) })),
+});
+
+const folderState = kindOf<FolderState>({
+  empty: objectOf({ kind: oneOf("empty") }),
+  accepted: objectOf({ kind: oneOf("accepted"), token: text, founding }),
+  member: objectOf({ kind: oneOf("member"), id: nodeId, origin: originOrEmpty }),
+  retiring: objectOf({ kind: oneOf("retiring"), reason: oneOf("removed", "yielded", "continued") }),
+  continuing: objectOf({ kind: oneOf("continuing") }),
+});
+
+/** Decodes a question. Throws `malformed`, or `unknown_message` for a kind of a later version. */
+export function decodeQuestion(bytes: Uint8Array): Question {
+  return decode(bytes, question);
 }
 
-/** Throws `malformed`. */
+/** Decodes the answer to a question. Throws `malformed`. */
 export function decodeAnswer(bytes: Uint8Array): Answer {
-  const fields = Fields.parse(bytes);
-  const refusal = fields.has("refusal") ? fields.object("refusal") : undefined;
-  const code = refusal?.text("code");
-  return {
-    card: cardOf(fields.object("card")),
-    id: fields.has("id") ? fields.number("id", 1) : undefined,
-    refusal: refusal && {
-      code: code !== undefined && isErrorCode(code) ? code : "unavailable",
-      reason: refusal.text("reason"),
-    },
-  };
+  return decode(bytes, answer);
 }
 
-/** Throws `malformed`. */
+/** Decodes a member's report to its leader. Throws `malformed`. */
 export function decodeReport(bytes: Uint8Array): Report {
-  const fields = Fields.parse(bytes);
-  return {
-    id: fields.number("id", 1),
-    zone: fields.text("zone"),
-    host: fields.text("host"),
-    ageMs: fields.number("ageMs"),
-    isCaughtUp: fields.flag("isCaughtUp"),
-    isLeaving: fields.flag("isLeaving"),
-    mayGo: fields.flag("mayGo"),
-    lasts: fields.flag("lasts"),
-    checksum: fields.number("checksum"),
-  };
+  return decode(bytes, report);
 }
 
-/** Throws `malformed`. */
+/** Decodes the leader's answer to a report. Throws `malformed`. */
 export function decodeReceipt(bytes: Uint8Array): Receipt {
-  const fields = Fields.parse(bytes);
-  const roster = fields.has("roster") ? fields.object("roster") : undefined;
-  return {
-    commitIndex: fields.number("commitIndex"),
-    mayGo: fields.flag("mayGo"),
-    checksum: fields.number("checksum"),
-    roster: roster && {
-      instances: roster.list("instances", (list, place) => instanceOf(list.object(place))),
-      otherOrigin: roster.has("otherOrigin") ? roster.text("otherOrigin") : undefined,
-    },
-  };
+  return decode(bytes, receipt);
 }
 
-/** Throws `malformed`. */
+/** Decodes the state of a folder. Throws `malformed`. */
 export function decodeFolderState(bytes: Uint8Array): FolderState {
-  const fields = Fields.parse(bytes);
-  const kind = fields.oneOf("kind", ["empty", "accepted", "member", "retiring", "continuing"]);
-  if (kind === "member") return { kind, id: fields.number("id", 1), origin: originOf(fields) };
-  if (kind === "retiring") {
-    return { kind, reason: fields.oneOf("reason", ["removed", "yielded", "continued"]) };
-  }
-  if (kind !== "accepted") return { kind };
-  return { kind, token: fields.text("token"), founding: foundingOf(fields.object("founding")) };
+  return decode(bytes, folderState);
 }
 
-function cardOf(fields: Fields): Card {
-  return {
-    clusterId: fields.text("clusterId"),
-    token: fields.text("token"),
-    address: fields.text("address"),
-    format: fields.number("format"),
-    continues: fields.flag("continues"),
-    known: fields.list("known", (list, place) => list.text(place)),
-    accepted: fields.has("accepted") ? fields.origin("accepted") : undefined,
-    member: fields.has("member") ? standingOf(fields.object("member")) : undefined,
-  };
+function decode<Message>(bytes: Uint8Array, shape: Shape<Message>): Message {
+  if (bytes.length > messageBytesMax) refuse(`it has more than ${messageBytesMax} bytes`);
+  return decodeJson(decodeUtf8(bytes), "it", shape, refuse);
 }
 
-function standingOf(fields: Fields): Standing {
-  const last = fields.object("last");
-  return {
-    origin: originOf(fields),
-    id: fields.number("id", 1),
-    last: { term: last.number("term"), index: last.number("index") },
-    leader: fields.has("leader") ? fields.text("leader") : undefined,
-    leaderlessMs: fields.number("leaderlessMs"),
-    confState: fields.has("confState") ? votersOf(fields.object("confState")) : undefined,
-  };
-}
-
-function votersOf(fields: Fields): Standing["confState"] {
-  const idsOf = (name: string): NodeId[] =>
-    fields.list(name, (list, place) => list.number(place, 1));
-  return { voters: idsOf("voters"), votersOutgoing: idsOf("votersOutgoing") };
-}
-
-function originOf(fields: Fields): string {
-  return fields.text("origin") === "" ? "" : fields.origin("origin");
-}
-
-function foundingOf(fields: Fields): Founding {
-  const founders = fields.list("founders", (list, place) => {
-    const founder = list.object(place);
-    return { token: founder.text("token"), address: founder.text("address") };
-  });
-  if (founders.length === 0 || founders.length > instanceCountMax) throw malformed("founders");
-  return { origin: fields.origin("origin"), founders };
-}
-
-function instanceOf(fields: Fields): InstanceView {
-  return {
-    id: fields.number("id", 1),
-    zone: fields.text("zone"),
-    host: fields.text("host"),
-    health: fields.oneOf("health", ["healthy", "behind", "silent"]),
-    isLeaving: fields.flag("isLeaving"),
-  };
-}
-
-/** An object or a list from outside. Every method throws `malformed` if the field is not what it asks for. */
-class Fields {
-  readonly #values: ReadonlyMap<string, unknown>;
-
-  constructor(value: unknown, name: string) {
-    if (typeof value !== "object" || value === null) throw malformed(name);
-    this.#values = new Map(Object.entries(value));
-  }
-
-  static parse(bytes: Uint8Array): Fields {
-    if (bytes.length > messageBytesMax) throw malformed("length");
-    try {
-      return new Fields(JSON.parse(decodeUtf8(bytes)), "JSON");
-    } catch {
-      throw malformed("JSON");
-    }
-  }
-
-  has(name: string): boolean {
-    return this.#values.has(name);
-  }
-
-  text(name: string): string {
-    const value = this.#values.get(name);
-    if (typeof value === "string") return value;
-    throw malformed(name);
-  }
-
-  origin(name: string): string {
-    if (/^[0-9a-f]{32}$/.test(this.text(name))) return this.text(name);
-    throw malformed(name);
-  }
-
-  oneOf<const Word extends string>(name: string, words: readonly Word[]): Word {
-    const word = words.find((each) => each === this.#values.get(name));
-    if (word !== undefined) return word;
-    throw malformed(name);
-  }
-
-  number(name: string, least = 0): number {
-    const value = this.#values.get(name);
-    if (typeof value === "number" && isSafe(value) && value >= least) return value;
-    throw malformed(name);
-  }
-
-  flag(name: string): boolean {
-    return this.#values.get(name) === true;
-  }
-
-  object(name: string): Fields {
-    return new Fields(this.#values.get(name), name);
-  }
-
-  list<Item>(name: string, read: (list: Fields, place: string) => Item): Item[] {
-    const list = this.object(name);
-    return [...list.#values.keys()].map((place) => read(list, place));
-  }
-}
-
-function malformed(name: string): RaftError {
-  return new RaftError("malformed", `a message between instances has no valid ${name}`);
+function refuse(problem: string): never {
+  throw new RaftError("malformed", `a message between instances cannot be read: ${problem}`);
 }

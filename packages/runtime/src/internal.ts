@@ -6,7 +6,7 @@ export { ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf } from "./api/member-wish.ts";
 export { isPromiseLike } from "./api/state-machine.ts";
-export { statusShape } from "./api/status-shape.ts";
+export { shortListOf, statusShape } from "./api/status-shape.ts";
 export type { FormatStatus } from "./api/status.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";

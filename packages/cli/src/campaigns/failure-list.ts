@@ -1,5 +1,6 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, parse } from "node:path";
+import { decodeJson, integer, lenient, objectOf, oneOf, type Shape } from "@quorate/wire";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { onFile } from "./on-file.ts";
 import { levels, services, type Subject } from "./settings.ts";
@@ -31,7 +32,7 @@ export class FailureList {
     const lines = onFile(this.#path, () => readFileSync(this.#path, "utf8")).split("\n");
     return lines.flatMap((line, offset) => {
       if (line.trim() === "") return [];
-      const failure = parseFailure(line);
+      const failure = decodeJson(line, "the line", failureShape, () => undefined);
       if (failure !== undefined) return [failure];
       const where = `${this.#path}, line ${offset + 1}`;
       throw new CommandError(`${where}: not a simulation failure`, exitStatus.usage);
@@ -73,25 +74,12 @@ export function isSameRun(one: Failure, other: Failure): boolean {
   return one.level === other.level && one.seed === other.seed && isSameService;
 }
 
-function parseFailure(line: string): Failure | undefined {
-  const { level, service, seed, commit, what } = parseObject(line);
-  const known = levels.find((candidate) => candidate === level);
-  if (known === undefined || typeof seed !== "number" || !Number.isSafeInteger(seed)) {
-    return undefined;
-  }
-  const named = services.find((candidate) => candidate === service);
-  return { level: known, service: named, seed, commit: textOf(commit), what: textOf(what) };
-}
+const textOrEmpty: Shape<string> = (value) => (typeof value === "string" ? value : "");
 
-function parseObject(line: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === "object" && value !== null ? { ...value } : {};
-  } catch {
-    return {};
-  }
-}
-
-function textOf(value: unknown): string {
-  return typeof value === "string" ? value : "";
-}
+const failureShape = objectOf<Failure>({
+  level: oneOf(...levels),
+  service: lenient(oneOf(...services)),
+  seed: integer,
+  commit: textOrEmpty,
+  what: textOrEmpty,
+});

@@ -1,10 +1,28 @@
+import { isUtf8 } from "node:buffer";
 import { shown } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
+import {
+  anyObject,
+  anything,
+  checkShape,
+  decodeJson,
+  flag,
+  integer,
+  integerFrom,
+  listOf,
+  type Shape,
+  text,
+} from "@quorate/wire";
 import { ApiError } from "./error.ts";
 
+const anyList = listOf(anything);
+const objectOrList: Shape<object> = (value, name) =>
+  Array.isArray(value) ? value : anyObject(value, name);
+
 /**
- * The fields of a JSON object from outside, taken one by one. Each method throws `invalid_argument` if the
- * field exists and has another type; null counts as absent.
+ * Applies shapes to the fields of an HTTP body one by one, where the fields that are allowed depend on
+ * those that are present. It shares methods with `QueryFields`, so that one function can read a body or a
+ * query. Each method throws `invalid_argument` if the field has another type; null counts as absent.
  */
 export class JsonFields {
   readonly #fields: Map<string, unknown>;
@@ -19,30 +37,20 @@ export class JsonFields {
   /** Parses the object in `bytes`; it has no fields if they are empty. Throws `invalid_argument`. */
   static parse(bytes: Uint8Array): JsonFields {
     if (bytes.length === 0) return new JsonFields(new Map(), "");
-    let value: unknown;
-    try {
-      value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
-    } catch {
-      throw new ApiError("invalid_argument", "the body is not JSON");
-    }
-    return JsonFields.of(value, "");
+    if (!isUtf8(bytes)) refuse("the body is not JSON");
+    const json = new TextDecoder().decode(bytes);
+    return JsonFields.of(decodeJson(json, "the body", anything, refuse), "");
   }
 
   /** The fields of `value`, which is at `path`. Throws `invalid_argument` if it is not an object. */
   static of(value: unknown, path: string): JsonFields {
-    if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      const what = path === "" ? "the body" : path;
-      throw new ApiError("invalid_argument", `${what} must be an object`);
-    }
-    return new JsonFields(new Map(Object.entries(value)), path === "" ? "" : `${path}.`);
+    const object = checkShape(value, path === "" ? "the body" : path, anyObject, refuse);
+    return new JsonFields(new Map(Object.entries(object)), path === "" ? "" : `${path}.`);
   }
 
   /** The integer in field `name`, at least `least` if that is given. */
   integer(name: string, least?: number): number | undefined {
-    const what = least === undefined ? "a safe integer" : `an integer of at least ${least}`;
-    return this.#take(name, what, (value): value is number => {
-      return Number.isSafeInteger(value) && Number(value) >= (least ?? -Infinity);
-    });
+    return this.#take(name, least === undefined ? integer : integerFrom(least));
   }
 
   /** The integer of at least 0 in field `name`, which is required. */
@@ -52,9 +60,7 @@ export class JsonFields {
 
   /** The bytes in field `name`: see `bufferAt`. */
   buffer(name: string): Buffer | undefined {
-    const value = this.#fields.get(name) ?? undefined;
-    this.#fields.delete(name);
-    return value === undefined ? undefined : bufferAt(value, `${this.#path}${name}`);
+    return this.#take(name, bufferAt);
   }
 
   bytes(name: string): ByteString | undefined {
@@ -62,28 +68,21 @@ export class JsonFields {
   }
 
   text(name: string): string | undefined {
-    return this.#take(name, "a string", (value): value is string => typeof value === "string");
+    return this.#take(name, text);
   }
 
   boolean(name: string): boolean | undefined {
-    return this.#take(name, "true or false", (value): value is boolean => {
-      return typeof value === "boolean";
-    });
+    return this.#take(name, flag);
   }
 
   /** The object in field `name`. */
   object(name: string): JsonFields | undefined {
-    const value = this.#take(name, "an object", (found): found is object => {
-      return typeof found === "object";
-    });
-    return value === undefined ? undefined : JsonFields.of(value, `${this.#path}${name}`);
+    return this.#take(name, (value, path) => JsonFields.of(value, path));
   }
 
   /** The object in field `name`, as JSON again. */
   json(name: string): string | undefined {
-    const value = this.#take(name, "an object", (found): found is object => {
-      return typeof found === "object";
-    });
+    const value = this.#take(name, objectOrList);
     try {
       return value && JSON.stringify(value);
     } catch {
@@ -93,7 +92,7 @@ export class JsonFields {
 
   /** The items of the list in field `name`, each with its position. */
   list(name: string): readonly { readonly value: unknown; readonly path: string }[] | undefined {
-    const list = this.#take(name, "a list", (value): value is unknown[] => Array.isArray(value));
+    const list = this.#take(name, anyList);
     return list?.map((value, at) => ({ value, path: `${this.#path}${name}[${at}]` }));
   }
 
@@ -127,12 +126,15 @@ export class JsonFields {
     throw new ApiError("invalid_argument", `unknown field ${shown(this.#path + name)}`);
   }
 
-  #take<T>(name: string, what: string, isRight: (value: unknown) => value is T): T | undefined {
+  #take<Value>(name: string, shape: Shape<Value>): Value | undefined {
     const value = this.#fields.get(name) ?? undefined;
     this.#fields.delete(name);
-    if (value === undefined || isRight(value)) return value;
-    throw new ApiError("invalid_argument", `${this.#path}${name} must be ${what}`);
+    return value === undefined ? undefined : checkShape(value, this.#path + name, shape, refuse);
   }
+}
+
+function refuse(problem: string): never {
+  throw new ApiError("invalid_argument", problem);
 }
 
 /** The bytes of `value` at `path`: the UTF-8 of a text, or `{"base64"}`. Throws `invalid_argument`. */

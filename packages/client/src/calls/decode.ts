@@ -1,10 +1,115 @@
-import type { LogIndex, NodeId } from "@quorate/core";
-import type { SnapshotTaken } from "@quorate/runtime";
-import type { MembersAnswer, PlanAnswer } from "../api/admin-answer.ts";
+import type { ConfState, LogIndex, NodeId, Outcome } from "@quorate/core";
+import type { Finding, SnapshotTaken } from "@quorate/runtime";
+import {
+  decodeJson,
+  lenient,
+  lenientFlag,
+  listOf,
+  nullish,
+  objectOf,
+  objectWith,
+  oneOf,
+  openUnion,
+  optional,
+  type Shape,
+  text,
+  textMatching,
+  whole,
+} from "@quorate/wire";
+import type { MembersAnswer, PlanAnswer, StepAnswer } from "../api/admin-answer.ts";
 import { ApiError, type ApiErrorCode } from "../api/error.ts";
 import { JsonFields } from "../api/json-fields.ts";
 import type { NodeStatus } from "../api/node-status.ts";
 import type { Reply } from "./exchange.ts";
+
+// The server may be of an earlier or a later version. The shapes of its long answers therefore demand
+// only the fields that the command line relies on, and pass all others on to the caller.
+const ids = listOf(whole);
+const anyWord = openUnion(text);
+
+const confState = objectWith<ConfState>({
+  voters: ids,
+  votersOutgoing: ids,
+  learners: ids,
+  learnersNext: ids,
+});
+
+const finding = objectWith<Finding>({
+  code: anyWord,
+  severity: anyWord,
+  message: text,
+  remedy: text,
+  peers: nullish(ids),
+  index: nullish(whole),
+});
+
+/** A status as it arrives. Servers of earlier versions send no findings. */
+type SentStatus = Omit<NodeStatus, "findings"> & Partial<Pick<NodeStatus, "findings">>;
+
+const statusAnswer = objectWith<SentStatus>({
+  id: whole,
+  role: anyWord,
+  term: whole,
+  leader: whole,
+  commitIndex: whole,
+  appliedIndex: whole,
+  firstIndex: whole,
+  snapshotIndex: whole,
+  confState,
+  confIndex: whole,
+  transferTarget: whole,
+  snapshots: objectWith({ sending: listOf(objectWith({})) }),
+  last: objectWith({ index: whole }),
+  progress: listOf(objectWith({ id: whole, matchIndex: whole })),
+  clusterId: text,
+  connected: ids,
+  pid: whole,
+  findings: optional(listOf(finding)),
+  indexFindings: optional(listOf(finding)),
+});
+
+const membersAnswer = objectWith<MembersAnswer>({
+  index: whole,
+  confState,
+  members: listOf(objectWith({ id: whole, role: anyWord, address: text, priority: whole })),
+  removed: ids,
+});
+
+const step = objectWith<StepAnswer>({
+  changes: listOf(objectWith({ id: whole })),
+  catchUp: ids,
+  confState,
+  faultsTolerated: whole,
+  warnings: listOf(objectWith({})),
+});
+
+const planAnswer = objectWith<PlanAnswer>({ index: whole, confState, steps: listOf(step) });
+
+const sessionAnswer = objectOf<{ session: LogIndex; seal?: string }>({
+  session: whole,
+  seal: optional(textMatching(/^[\w-]{1,256}$/, "a seal")),
+});
+
+/** The body of an answer that reports an error. */
+interface Refusal {
+  readonly code: ApiErrorCode;
+  readonly message: string;
+  readonly outcome: Outcome;
+  readonly compactedRevision?: number;
+  readonly wasRestored: boolean;
+  readonly needsLogin: boolean;
+  readonly waitsFor?: string;
+}
+
+const refusalAnswer = objectOf<Refusal>({
+  code: anyWord,
+  message: text,
+  outcome: oneOf("not-applied", "unknown"),
+  compactedRevision: lenient(whole),
+  wasRestored: lenientFlag,
+  needsLogin: lenientFlag,
+  waitsFor: lenient(text),
+});
 
 /**
  * Decodes the index and the previous index from the answer to a write. Throws `bad_answer` if one
@@ -29,9 +134,9 @@ export function decodeIndex(reply: Reply): LogIndex {
 
 /** The log index in the head of an answer; undefined if there is none. */
 export function indexIn({ headers }: Pick<Reply, "headers">): LogIndex | undefined {
-  const text = headers["x-quorate-index"];
-  const index = typeof text === "string" && /^\d+$/.test(text) ? Number(text) : undefined;
-  return isIndex(index) ? index : undefined;
+  const header = headers["x-quorate-index"];
+  const index = typeof header === "string" && /^\d+$/.test(header) ? Number(header) : undefined;
+  return Number.isSafeInteger(index) ? index : undefined;
 }
 
 /**
@@ -39,26 +144,10 @@ export function indexIn({ headers }: Pick<Reply, "headers">): LogIndex | undefin
  * `bad_answer`.
  */
 export function decodeRefusal(reply: Reply): ApiError {
-  let body: Record<string, unknown>;
-  try {
-    body = decodeObject(reply);
-  } catch {
-    return badAnswer(reply);
-  }
-  const { code, message, outcome } = body;
-  if (typeof code !== "string" || typeof message !== "string") return badAnswer(reply);
-  if (outcome !== "not-applied" && outcome !== "unknown") return badAnswer(reply);
-  const compactedRevision = isIndex(body["compactedRevision"])
-    ? body["compactedRevision"]
-    : undefined;
-  return new ApiError(code as ApiErrorCode, message, {
-    outcome,
-    status: reply.status,
-    compactedRevision,
-    wasRestored: body["wasRestored"] === true,
-    needsLogin: body["needsLogin"] === true,
-    waitsFor: typeof body["waitsFor"] === "string" ? body["waitsFor"] : undefined,
-  });
+  const refusal = decodeJson(reply.body.toString(), "the body", refusalAnswer, () => undefined);
+  if (refusal === undefined) return badAnswer(reply);
+  const { code, message, ...details } = refusal;
+  return new ApiError(code, message, { status: reply.status, ...details });
 }
 
 /**
@@ -66,36 +155,8 @@ export function decodeRefusal(reply: Reply): ApiError {
  * shows.
  */
 export function decodeStatus(reply: Reply): NodeStatus {
-  const body = decodeObject(reply);
-  const { last, progress } = body;
-  const isStatus =
-    isIndex(body["id"]) &&
-    typeof body["role"] === "string" &&
-    isIndex(body["term"]) &&
-    isIndex(body["leader"]) &&
-    isIndex(body["commitIndex"]) &&
-    isIndex(body["appliedIndex"]) &&
-    isIndex(body["firstIndex"]) &&
-    isIndex(body["snapshotIndex"]) &&
-    isConfState(body["confState"]) &&
-    isIndex(body["confIndex"]) &&
-    isIndex(body["transferTarget"]) &&
-    isObject(body["snapshots"]) &&
-    Array.isArray(body["snapshots"]["sending"]) &&
-    body["snapshots"]["sending"].every(isObject) &&
-    isObject(last) &&
-    isIndex(last["index"]) &&
-    Array.isArray(progress) &&
-    progress.every(
-      (peer) => isObject(peer) && isIndex(peer["id"]) && isIndex(peer["matchIndex"]),
-    ) &&
-    typeof body["clusterId"] === "string" &&
-    isIds(body["connected"]) &&
-    isIndex(body["pid"]);
-  // Servers of earlier versions have no findings.
-  const { findings = [], indexFindings = [] } = body;
-  if (!isStatus || !isFindings(findings) || !isFindings(indexFindings)) throw badAnswer(reply);
-  return { ...body, findings } as unknown as NodeStatus;
+  const status = bodyOf(reply, statusAnswer);
+  return { ...status, findings: status.findings ?? [] };
 }
 
 /**
@@ -103,24 +164,7 @@ export function decodeStatus(reply: Reply): NodeStatus {
  * shows.
  */
 export function decodeMembers(reply: Reply): MembersAnswer {
-  const body = decodeObject(reply);
-  const { members, removed } = body;
-  const isMembers =
-    isIndex(body["index"]) &&
-    isConfState(body["confState"]) &&
-    Array.isArray(members) &&
-    members.every((member) => {
-      return (
-        isObject(member) &&
-        isIndex(member["id"]) &&
-        typeof member["role"] === "string" &&
-        typeof member["address"] === "string" &&
-        isIndex(member["priority"])
-      );
-    }) &&
-    isIds(removed);
-  if (!isMembers) throw badAnswer(reply);
-  return body as unknown as MembersAnswer;
+  return bodyOf(reply, membersAnswer);
 }
 
 /**
@@ -128,26 +172,7 @@ export function decodeMembers(reply: Reply): MembersAnswer {
  * command line shows.
  */
 export function decodePlan(reply: Reply): PlanAnswer {
-  const body = decodeObject(reply);
-  const { steps } = body;
-  const isPlan =
-    isIndex(body["index"]) &&
-    isConfState(body["confState"]) &&
-    Array.isArray(steps) &&
-    steps.every((step) => {
-      return (
-        isObject(step) &&
-        Array.isArray(step["changes"]) &&
-        step["changes"].every((change) => isObject(change) && isIndex(change["id"])) &&
-        isIds(step["catchUp"]) &&
-        isConfState(step["confState"]) &&
-        isIndex(step["faultsTolerated"]) &&
-        Array.isArray(step["warnings"]) &&
-        step["warnings"].every((warning) => isObject(warning))
-      );
-    });
-  if (!isPlan) throw badAnswer(reply);
-  return body as unknown as PlanAnswer;
+  return bodyOf(reply, planAnswer);
 }
 
 /**
@@ -160,11 +185,8 @@ export function decodeLeader(reply: Reply): NodeId {
 
 /** Decodes the answer to opening a session. Throws `bad_answer` if it is malformed. */
 export function decodeSession(reply: Reply): { readonly session: LogIndex; readonly seal: string } {
-  const { session, seal = "none" } = decodeObject(reply);
-  if (isIndex(session) && typeof seal === "string" && /^[\w-]{1,256}$/.test(seal)) {
-    return { session, seal };
-  }
-  throw badAnswer(reply);
+  const { session, seal = "none" } = bodyOf(reply, sessionAnswer);
+  return { session, seal };
 }
 
 /** Decodes the id of the leader that a node has forgotten. Throws `bad_answer` if it is missing. */
@@ -190,50 +212,10 @@ export function fromFields<T>(reply: Reply, take: (fields: JsonFields) => T): T 
   }
 }
 
-function isFindings(value: unknown): boolean {
-  return (
-    Array.isArray(value) &&
-    value.every((finding) => {
-      return (
-        isObject(finding) &&
-        ["code", "severity", "message", "remedy"].every(
-          (name) => typeof finding[name] === "string",
-        ) &&
-        isIds(finding["peers"] ?? []) &&
-        isIndex(finding["index"] ?? 0)
-      );
-    })
-  );
-}
-
-function isConfState(value: unknown): boolean {
-  return (
-    isObject(value) &&
-    ["voters", "votersOutgoing", "learners", "learnersNext"].every((name) => isIds(value[name]))
-  );
-}
-
-function isIds(value: unknown): boolean {
-  return Array.isArray(value) && value.every(isIndex);
-}
-
-function decodeObject(reply: Reply): Record<string, unknown> {
-  let value: unknown;
-  try {
-    value = JSON.parse(reply.body.toString("utf8"));
-  } catch {
+function bodyOf<Value>(reply: Reply, shape: Shape<Value>): Value {
+  return decodeJson(reply.body.toString(), "the body", shape, () => {
     throw badAnswer(reply);
-  }
-  if (!isObject(value)) throw badAnswer(reply);
-  return value;
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
-function isIndex(value: unknown): value is LogIndex {
-  return Number.isSafeInteger(value) && Number(value) >= 0;
+  });
 }
 
 /** The error for an answer that is not from a server of this kind. */

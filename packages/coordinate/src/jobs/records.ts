@@ -1,5 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import type { ByteString, KeyValue, LeaseId, Revision } from "@quorate/store";
+import { integer, listOf, objectWith, oneOf, optional, text, tupleWith } from "@quorate/wire";
 import { parsed } from "../locks/json.ts";
 import type { JobAttempt } from "./job.ts";
 
@@ -14,8 +15,6 @@ export const recordedLengthMax = 1024;
 
 /** How many runs may have been asked for, and wait. */
 export const requestCountMax = 16;
-
-const outcomes: ReadonlySet<unknown> = new Set(["running", "succeeded", "failed", "lost"]);
 
 /** When a job runs. */
 export interface Schedule {
@@ -94,6 +93,44 @@ export interface SeenHeartbeat extends Heartbeat {
   readonly seenAt: number;
 }
 
+// These shapes keep unknown fields, since a process writes back what a later version has stored.
+const outcome = oneOf("running", "succeeded", "failed", "lost");
+const spans = listOf(tupleWith<Span>(integer, integer));
+
+const claimShape = objectWith<Claim>({
+  slot: integer,
+  attempt: integer,
+  process: text,
+  startedAt: integer,
+  outcome,
+  lease: text,
+});
+
+const stateShape = objectWith<JobState>({
+  cron: text,
+  timezone: text,
+  nextSlot: integer,
+  spent: spans,
+  open: listOf(claimShape),
+  last: optional(claimShape),
+  history: optional(listOf(tupleWith<PastAttempt>(integer, integer, text, integer, outcome))),
+  missedSlot: optional(integer),
+  requested: optional(listOf(integer)),
+  paused: optional(objectWith({ at: integer, spent: spans })),
+});
+
+const heartbeatShape = objectWith<Heartbeat>({
+  cron: text,
+  timezone: text,
+  process: text,
+  time: integer,
+  asks: optional(integer),
+  callMs: optional(integer),
+  timeoutMs: optional(integer),
+  self: optional(text),
+  ended: optional(listOf(claimShape)),
+});
+
 /** What the keys of one job say. */
 export class JobRecords {
   state: JobState | undefined;
@@ -126,10 +163,11 @@ export class JobRecords {
   put({ key, value, createRevision, modRevision }: KeyValue, seenAt: number): void {
     this.delete(key);
     const lease = leaseIn(key);
-    const found = parsed(value);
-    if (lease === "" && isState(found)) [this.state, this.revision] = [found, modRevision];
-    else if (lease !== "" && isHeartbeat(found)) {
-      this.heartbeats.set(lease, { ...found, lease, createRevision, modRevision, seenAt });
+    const state = lease === "" ? parsed(value, stateShape) : undefined;
+    const heartbeat = lease === "" ? undefined : parsed(value, heartbeatShape);
+    if (state !== undefined) [this.state, this.revision] = [state, modRevision];
+    else if (heartbeat !== undefined) {
+      this.heartbeats.set(lease, { ...heartbeat, lease, createRevision, modRevision, seenAt });
     } else this.#malformed = [...this.#malformed, key];
   }
 
@@ -161,63 +199,4 @@ export function recordsIn(all: Map<ByteString, JobRecords>, key: ByteString): Jo
 
 function leaseIn(key: ByteString): LeaseId {
   return key.slice(jobKeyOf(key).length);
-}
-
-function has(
-  value: unknown,
-  texts: string[],
-  integers: string[],
-): value is Record<string, unknown> {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    texts.every((name) => typeof Reflect.get(value, name) === "string") &&
-    integers.every((name) => Number.isSafeInteger(Reflect.get(value, name)))
-  );
-}
-
-function isHeartbeat(value: unknown): value is Heartbeat {
-  if (!has(value, ["cron", "timezone", "process"], ["time"])) return false;
-  const { asks = 0, callMs = 0, timeoutMs = 0, self = "", ended = [] } = value;
-  return (
-    has({ asks, callMs, timeoutMs, self }, ["self"], ["asks", "callMs", "timeoutMs"]) &&
-    isListOf(ended, isClaim)
-  );
-}
-
-function isClaim(value: unknown): boolean {
-  return (
-    has(value, ["process", "lease"], ["slot", "attempt", "startedAt"]) &&
-    outcomes.has(value["outcome"])
-  );
-}
-
-function isPast(value: unknown): boolean {
-  if (!Array.isArray(value) || typeof value[2] !== "string" || !outcomes.has(value[4])) {
-    return false;
-  }
-  const { isSafeInteger } = Number;
-  return isSafeInteger(value[0]) && isSafeInteger(value[1]) && isSafeInteger(value[3]);
-}
-
-function isSpan(value: unknown): boolean {
-  return Array.isArray(value) && has(value, [], ["0", "1"]);
-}
-
-function isListOf(value: unknown, fits: (item: unknown) => boolean): boolean {
-  return Array.isArray(value) && value.every((item) => fits(item));
-}
-
-function isState(value: unknown): value is JobState {
-  if (!has(value, ["cron", "timezone"], ["nextSlot"])) return false;
-  const { spent, open, last, history = [], missedSlot = 0, requested = [], paused } = value;
-  return (
-    isListOf(spent, isSpan) &&
-    isListOf(open, isClaim) &&
-    (last === undefined || isClaim(last)) &&
-    isListOf(history, isPast) &&
-    Number.isSafeInteger(missedSlot) &&
-    isListOf(requested, Number.isSafeInteger) &&
-    (paused === undefined || (has(paused, [], ["at"]) && isListOf(paused["spent"], isSpan)))
-  );
 }

@@ -1,16 +1,13 @@
 import { escaped } from "@quorate/core";
 import { type Bytes, type ByteString, byteStringOf } from "@quorate/store";
+import { decodeJson, type Shape } from "@quorate/wire";
 
 /** JSON in ASCII, which is its own UTF-8. */
 export function jsonOf(value: unknown): ByteString {
   return JSON.stringify(value).replaceAll(/[\u0080-\uffff]/g, escaped);
 }
 
-/** What `jsonOf` has made; undefined if it is no JSON. */
-export function parsed(value: Bytes): unknown {
-  try {
-    return JSON.parse(byteStringOf(value));
-  } catch {
-    return undefined;
-  }
+/** Decodes the value of a key, which anybody may have written. Returns undefined unless it has `shape`. */
+export function parsed<Value>(value: Bytes, shape: Shape<Value>): Value | undefined {
+  return decodeJson(byteStringOf(value), "the value", shape, () => undefined);
 }

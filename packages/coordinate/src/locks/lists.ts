@@ -1,6 +1,7 @@
 import { hasCode } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { type ByteString, type KeyValue, type LeaseId, noLease } from "@quorate/store";
+import { anything } from "@quorate/wire";
 import { CallScope, type Connection } from "../front/connection.ts";
 import { keyOf } from "../front/keys.ts";
 import { escapedName, unescapedName } from "./claims.ts";
@@ -71,7 +72,7 @@ export async function listPresence(
       const { by, since } = noteOf(notes.get(processKeyOf(key)));
       const text = value.length > valueBytesMax ? "" : platform.decodeText(value);
       const id = platform.decodeText(key.slice(prefix.length));
-      return { id, value: parsed(text), process: by, since, lease };
+      return { id, value: parsed(text, anything), process: by, since, lease };
     });
     const memberCount = count - (entries.length - alive.length);
     return memberCount > 0

@@ -1,6 +1,7 @@
 // What the key of a holder or a waiter says about its process.
 import { shortened, shown } from "@quorate/core";
 import { type ByteString, type KeyValue, noLease } from "@quorate/store";
+import { integer, lenient, objectOf, text } from "@quorate/wire";
 import type { StorePlatform } from "../front/platform.ts";
 import { parsed } from "./json.ts";
 import type { LockPlace } from "./status.ts";
@@ -12,11 +13,18 @@ const namedCountMax = 3;
 
 /** What the writer of a key has said about itself. */
 interface Note {
-  readonly by: string | undefined;
-  readonly since: number | undefined;
-  readonly holders: number | undefined;
-  readonly priority: number | undefined;
+  readonly by?: string | undefined;
+  readonly since?: number | undefined;
+  readonly holders?: number | undefined;
+  readonly priority?: number | undefined;
 }
+
+const noteShape = objectOf<Note>({
+  by: lenient((value, name) => shortened(text(value, name), processLengthMax)),
+  since: lenient(integer),
+  holders: lenient(integer),
+  priority: lenient(integer),
+});
 
 /** The place that `entry` stands for, in the queue whose keys begin with `prefix`. */
 export function placeOf(platform: StorePlatform, prefix: ByteString, entry: KeyValue): LockPlace {
@@ -41,19 +49,9 @@ function holderText({ process, since, key, lease }: LockPlace): string {
   return `${who} since ${timeText(since)}`;
 }
 
-/** What a value says about its writer. A foreign one says nothing. */
+/** What the value of `entry` says about its writer. The note is empty if the value has another format. */
 export function noteOf(entry: KeyValue | undefined): Note {
-  const note: unknown = Object(entry && parsed(entry.value));
-  const field = (name: string): unknown => Reflect.get(Object(note), name);
-  const integer = (name: string): number | undefined =>
-    Number.isSafeInteger(field(name)) ? Number(field(name)) : undefined;
-  const by = field("by");
-  return {
-    by: typeof by === "string" ? shortened(by, processLengthMax) : undefined,
-    since: integer("since"),
-    holders: integer("holders"),
-    priority: integer("priority"),
-  };
+  return (entry && parsed(entry.value, noteShape)) ?? {};
 }
 
 /** When a place was asked for, given its key without the prefix of its queue; undefined for a foreign key. */

@@ -1,5 +1,14 @@
 import type { NodeId } from "@quorate/core";
 import type { Admin, AdminChange, ByteString } from "@quorate/store";
+import {
+  decodeJson,
+  lenientFlag,
+  listOf,
+  mismatch,
+  objectOf,
+  type Shape,
+  text as anyText,
+} from "@quorate/wire";
 import { hexOf, idOfHex } from "./ids.ts";
 
 // Each member has two notes in the store, since they have different authors. Both are JSON.
@@ -22,12 +31,21 @@ export interface Attributes {
   readonly clientUrls: readonly string[];
 }
 
+const raftAttributesShape = objectOf<RaftAttributes>({
+  id: (value, name) => idOfHex(value) ?? mismatch(name, "16 hexadecimal digits"),
+  name: anyText,
+  peerUrls: listOf(anyText),
+  isVoteDue: lenientFlag,
+});
+
+const attributesShape = objectOf<Attributes>({ name: anyText, clientUrls: listOf(anyText) });
+
 /** The Raft attributes of `node`; undefined if it has none that can be read. */
 export function raftAttributesOf({ notes }: Admin, node: NodeId): RaftAttributes | undefined {
   return parseRaftAttributes(notes.get(`etcd/seat/${node}`) ?? "");
 }
 
-/** The same for the attributes that it has published. */
+/** The attributes that `node` has published; undefined if it has none that can be read. */
 export function attributesOf({ notes }: Admin, node: NodeId): Attributes | undefined {
   return parseAttributes(notes.get(`etcd/sign/${node}`) ?? "");
 }
@@ -37,10 +55,7 @@ export function attributesOf({ notes }: Admin, node: NodeId): Attributes | undef
  * malformed.
  */
 export function parseRaftAttributes(text: ByteString): RaftAttributes | undefined {
-  const { id: digits, name, peerUrls, isVoteDue } = fieldsOf(text);
-  const id = idOfHex(digits);
-  if (id === undefined || typeof name !== "string" || !areTexts(peerUrls)) return undefined;
-  return { id, name, peerUrls, isVoteDue: isVoteDue === true };
+  return valueIn(text, raftAttributesShape);
 }
 
 /**
@@ -48,8 +63,7 @@ export function parseRaftAttributes(text: ByteString): RaftAttributes | undefine
  * is malformed.
  */
 export function parseAttributes(text: ByteString): Attributes | undefined {
-  const { name, clientUrls } = fieldsOf(text);
-  return typeof name === "string" && areTexts(clientUrls) ? { name, clientUrls } : undefined;
+  return valueIn(text, attributesShape);
 }
 
 /** A change of a note. */
@@ -81,16 +95,7 @@ function textOf(fields: object): ByteString {
   return Buffer.from(JSON.stringify(fields)).toString("latin1");
 }
 
-function fieldsOf(text: ByteString): Readonly<Record<string, unknown>> {
-  if (text === "") return {};
-  try {
-    const fields: unknown = JSON.parse(Buffer.from(text, "latin1").toString());
-    return typeof fields === "object" ? { ...fields } : {};
-  } catch {
-    return {};
-  }
-}
-
-function areTexts(list: unknown): list is string[] {
-  return Array.isArray(list) && list.every((item) => typeof item === "string");
+function valueIn<Value>(note: ByteString, shape: Shape<Value>): Value | undefined {
+  if (note === "") return undefined;
+  return decodeJson(Buffer.from(note, "latin1").toString(), "the note", shape, () => undefined);
 }

@@ -1,8 +1,15 @@
 import { RaftError } from "@quorate/core";
-import { decodeUtf8, encodeUtf8 } from "@quorate/wire";
+import { decodeJson, decodeUtf8, encodeUtf8, objectOf, text, whole } from "@quorate/wire";
 import type { CopyQuestion } from "../api/overview.ts";
 
 const questionBytesMax = 4096;
+
+const question = objectOf<CopyQuestion>({
+  group: text,
+  run: text,
+  fromMs: whole,
+  eventCount: whole,
+});
 
 /** The UTF-8 of `value` as JSON. */
 export function jsonOf(value: object): Uint8Array {
@@ -11,22 +18,10 @@ export function jsonOf(value: object): Uint8Array {
 
 /** Decodes a request of the kind `overview` that is not empty. Throws `malformed`. */
 export function decodeCopyQuestion(bytes: Uint8Array): CopyQuestion {
-  const { group, run, fromMs, eventCount } = fieldsIn(bytes);
-  const isValid =
-    typeof group === "string" && typeof run === "string" && isCount(fromMs) && isCount(eventCount);
-  if (isValid) return { group, run, fromMs, eventCount };
+  if (bytes.length > questionBytesMax) refuse();
+  return decodeJson(decodeUtf8(bytes), "the question", question, refuse);
+}
+
+function refuse(): never {
   throw new RaftError("malformed", "this is no question about a copy");
-}
-
-function fieldsIn(bytes: Uint8Array): Partial<Record<keyof CopyQuestion, unknown>> {
-  try {
-    const value: unknown = bytes.length <= questionBytesMax && JSON.parse(decodeUtf8(bytes));
-    return typeof value === "object" && value !== null ? value : {};
-  } catch {
-    return {};
-  }
-}
-
-function isCount(value: unknown): value is number {
-  return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
 }

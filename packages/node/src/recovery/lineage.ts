@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
-import { clusterIdFlaw } from "@quorate/wire";
+import { clusterIdFlaw, decodeJson, integer, objectWith, text as anyText } from "@quorate/wire";
 import type { NodeDisk } from "../disk/disk.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -120,25 +120,21 @@ function linesOf(text: string): string[] {
   return text.split("\n").filter((line) => line !== "");
 }
 
+const stepShape = objectWith<LineageStep>({
+  fromClusterId: anyText,
+  fromId: integer,
+  fromIncarnation: anyText,
+  clusterId: anyText,
+  id: integer,
+  term: integer,
+  index: integer,
+  commitIndex: integer,
+  reason: anyText,
+  at: anyText,
+});
+
 function parseStep(line: string): LineageStep | undefined {
-  try {
-    const found: unknown = JSON.parse(line);
-    return isStep(found) ? found : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-const texts = ["fromClusterId", "fromIncarnation", "clusterId", "reason", "at"] as const;
-const numbers = ["fromId", "id", "term", "index", "commitIndex"] as const;
-
-function isStep(found: unknown): found is LineageStep {
-  if (typeof found !== "object" || found === null) return false;
-  const fields = new Map<string, unknown>(Object.entries(found));
-  return (
-    texts.every((name) => typeof fields.get(name) === "string") &&
-    numbers.every((name) => Number.isSafeInteger(fields.get(name)))
-  );
+  return decodeJson(line, "the step", stepShape, () => undefined);
 }
 
 function refusal(message: string): RaftError {

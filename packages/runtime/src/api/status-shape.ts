@@ -18,7 +18,12 @@ import type { ReplicaStatus } from "./status.ts";
 /** The shape of one field of a status. */
 type Field<Name extends keyof ReplicaStatus> = Shape<NonNullable<ReplicaStatus[Name]>>;
 
-const ids = listOf(whole);
+/** A list in a member's report about itself. Its length is bounded, since reports are kept and compared. */
+export function shortListOf<Item>(shape: Shape<Item>): Shape<readonly Item[]> {
+  return listOf(shape, 1024);
+}
+
+const ids = shortListOf(whole);
 
 const confState: Field<"confState"> = objectOf({
   voters: ids,
@@ -28,7 +33,7 @@ const confState: Field<"confState"> = objectOf({
   autoLeave: flag,
 });
 
-const progress: Field<"progress"> = listOf(
+const progress: Field<"progress"> = shortListOf(
   objectOf({
     id: whole,
     isVoter: flag,
@@ -59,7 +64,7 @@ const counters: Field<"counters"> = objectOf({
   reads: objectOf({ answered: whole, failed: whole }),
 });
 
-const certificates: Field<"certificates"> = listOf(
+const certificates: Field<"certificates"> = shortListOf(
   objectOf({
     use: word,
     part: word,
@@ -71,7 +76,7 @@ const certificates: Field<"certificates"> = listOf(
   }),
 );
 
-const peers: Field<"peers"> = listOf(
+const peers: Field<"peers"> = shortListOf(
   objectOf<PeerContact>({
     id: whole,
     connected: flag,
@@ -89,7 +94,7 @@ const election: Field<"election"> = objectOf({
   agoMs: figure,
   count: whole,
   granted: ids,
-  refused: listOf(objectOf({ voter: whole, reason: word })),
+  refused: shortListOf(objectOf({ voter: whole, reason: word })),
   silent: ids,
 });
 
@@ -126,7 +131,7 @@ const memberChange: Field<"memberChange"> = objectOf({
 const origin: Field<"origin"> = objectOf({ id: text, founders: ids });
 
 const snapshots: Field<"snapshots"> = objectOf({
-  sending: listOf(objectOf({ peer: whole, index: whole, ackedBytes: figure, bytes: figure })),
+  sending: shortListOf(objectOf({ peer: whole, index: whole, ackedBytes: figure, bytes: figure })),
   receiving: optional(
     objectOf({ from: whole, index: whole, receivedBytes: figure, bytes: figure }),
   ),
@@ -144,7 +149,7 @@ const digest: Field<"digest"> = objectOf({
 const format: Field<"format"> = objectOf({
   used: whole,
   newest: whole,
-  waitsFor: listOf(objectOf({ id: whole, newest: whole })),
+  waitsFor: shortListOf(objectOf({ id: whole, newest: whole })),
 });
 
 const forming: Field<"forming"> = objectOf({
@@ -152,7 +157,7 @@ const forming: Field<"forming"> = objectOf({
   waitsFor: optional(text),
   isLeaving: flag,
   onLoss: oneOf("stop", "continue"),
-  instances: listOf(
+  instances: shortListOf(
     objectOf({
       id: whole,
       zone: text,
@@ -201,7 +206,7 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   stepDownReason: optional(word),
   progress,
   counters,
-  links: listOf(objectOf({ id: whole, queuedBytes: figure, lagBytes: figure })),
+  links: shortListOf(objectOf({ id: whole, queuedBytes: figure, lagBytes: figure })),
   logBytes: figure,
   certificates,
   runningMs: figure,
@@ -213,7 +218,7 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   limits,
   memberChange: optional(memberChange),
   origin: optional(origin),
-  apart: listOf(objectOf({ id: whole, origin: optional(origin) })),
+  apart: shortListOf(objectOf({ id: whole, origin: optional(origin) })),
   clusterId: text,
   state: oneOf("running", "full", "removed", "failed", "closed"),
   failure: optional(text),

@@ -1,5 +1,13 @@
-import { isSafe, RaftError } from "@quorate/core";
-import { decodeUtf8, encodeUtf8 } from "@quorate/wire";
+import { RaftError } from "@quorate/core";
+import {
+  decodeJson,
+  decodeUtf8,
+  encodeUtf8,
+  integerFrom,
+  listOf,
+  objectOf,
+  text,
+} from "@quorate/wire";
 
 /** What a version of the program can apply. */
 export interface Abilities {
@@ -13,29 +21,19 @@ export interface Abilities {
 
 /** The answer to the call `listCommands`: a JSON object in UTF-8, to which later versions may add fields. */
 export function encodeAbilities({ names, formatMax, formatNewest }: Abilities): Uint8Array {
-  const text = JSON.stringify({ names: [...names], formatMax, formatNewest });
-  return encodeUtf8(text, Number.POSITIVE_INFINITY);
+  const json = JSON.stringify({ names: [...names], formatMax, formatNewest });
+  return encodeUtf8(json, Number.POSITIVE_INFINITY);
 }
 
-/** Throws `malformed`. */
+const abilities = objectOf<Abilities>({
+  names: (value, name) => new Set(listOf(text)(value, name)),
+  formatMax: integerFrom(1),
+  formatNewest: integerFrom(1),
+});
+
+/** Decodes the answer to the call `listCommands`. Throws `malformed`. */
 export function decodeAbilities(bytes: Uint8Array): Abilities {
-  const { names, formatMax, formatNewest } = fieldsOf(decodeUtf8(bytes));
-  const hasNames = Array.isArray(names) && names.every((name) => typeof name === "string");
-  if (hasNames && isFormat(formatMax) && isFormat(formatNewest)) {
-    return { names: new Set(names), formatMax, formatNewest };
-  }
-  throw new RaftError("malformed", "a member must name its commands and its formats, in JSON");
-}
-
-function fieldsOf(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === "object" ? { ...value } : {};
-  } catch {
-    return {};
-  }
-}
-
-function isFormat(value: unknown): value is number {
-  return typeof value === "number" && isSafe(value) && value >= 1;
+  return decodeJson(decodeUtf8(bytes), "the answer", abilities, () => {
+    throw new RaftError("malformed", "a member must name its commands and its formats, in JSON");
+  });
 }

@@ -1,11 +1,12 @@
 import type { CopyReport, HostReport } from "@quorate/host";
-import { findingShape, valueIn } from "../overview/report.ts";
-import { figure, listOf, objectOf, oneOf, optional, text, whole } from "@quorate/wire";
+import { shortListOf } from "@quorate/runtime";
+import { figure, listOf, objectOf, oneOf, optional, whole } from "@quorate/wire";
+import { findingShape, reportText, valueIn } from "../overview/report.ts";
 
 const reportBytesMax = 16 * 1024 * 1024;
 
 const copyShape = objectOf<CopyReport>({
-  name: text,
+  name: reportText,
   term: whole,
   leader: whole,
   appliedIndex: whole,
@@ -14,10 +15,10 @@ const copyShape = objectOf<CopyReport>({
 
 const reportShape = objectOf<HostReport>({
   atMs: figure,
-  findings: listOf(findingShape),
+  findings: shortListOf(findingShape),
   memoryBytes: figure,
   logBytes: figure,
-  copies: listOf(copyShape, Infinity),
+  copies: listOf(copyShape),
 });
 
 /** Decodes what a host tells of all its copies. Throws `malformed`. */

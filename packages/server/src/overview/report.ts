@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { type NodeId, RaftError } from "@quorate/core";
 import {
   eventTextLengthMax,
@@ -7,16 +8,17 @@ import {
   type ReplicaStatus,
   type ReportedEvent,
   sampleCountMax,
+  shortListOf,
   statusShape,
 } from "@quorate/runtime";
 import {
+  decodeJson,
   figure,
   listOf,
   objectOf,
   oneOf,
   optional,
   type Shape,
-  text,
   textUpTo,
   whole,
   word,
@@ -79,15 +81,18 @@ const questionShape = objectOf<ReportQuestion>({
   of: optional(whole),
 });
 
+/** A string in a report. */
+export const reportText: Shape<string> = textUpTo(2 ** 20);
+
 /** A finding of another member, which may have a code of a later version. */
 export const findingShape: Shape<Finding> = objectOf<Finding>({
   code: word,
   severity,
-  message: text,
-  remedy: text,
-  peers: optional(listOf(whole)),
+  message: reportText,
+  remedy: reportText,
+  peers: optional(shortListOf(whole)),
   index: optional(whole),
-  subject: optional(text),
+  subject: optional(reportText),
 });
 
 const sampleShape = objectOf<LoadSample>({
@@ -104,12 +109,12 @@ const reportShape = objectOf<MemberReport>({
   atMs: whole,
   version: textUpTo(64),
   status: statusShape,
-  findings: listOf(findingShape),
-  members: listOf(
+  findings: shortListOf(findingShape),
+  members: shortListOf(
     objectOf({
       id: whole,
       role: oneOf("voter", "learner", "outgoing"),
-      address: text,
+      address: reportText,
       priority: whole,
     }),
   ),
@@ -133,7 +138,7 @@ export function encodeReportQuestion(question: ReportQuestion): Uint8Array {
 
 /** Decodes a question for a report. Throws `malformed`. */
 export function decodeReportQuestion(bytes: Uint8Array): ReportQuestion {
-  if (!isReportQuestion(bytes)) throw new RaftError("malformed", "this asks for no report");
+  if (!isReportQuestion(bytes)) refuse("this asks for no report");
   return valueIn(bytes.subarray(1), "the question", questionBytesMax, questionShape);
 }
 
@@ -154,14 +159,11 @@ export function valueIn<Value>(
   bytesMax: number,
   shape: Shape<Value>,
 ): Value {
-  if (bytes.length > bytesMax) {
-    throw new RaftError("malformed", `${name} has ${bytes.length} bytes, more than ${bytesMax}`);
-  }
-  let value: unknown;
-  try {
-    value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
-  } catch {
-    throw new RaftError("malformed", `${name} is not JSON`);
-  }
-  return shape(value, name);
+  if (bytes.length > bytesMax) refuse(`${name} has ${bytes.length} bytes, more than ${bytesMax}`);
+  if (!isUtf8(bytes)) refuse(`${name} is not JSON`);
+  return decodeJson(new TextDecoder().decode(bytes), name, shape, refuse);
+}
+
+function refuse(problem: string): never {
+  throw new RaftError("malformed", problem);
 }
