@@ -3,6 +3,7 @@ export * from "./index.ts";
 
 export { addressFlaw } from "./utf8.ts";
 export { BatchFramer } from "./batch-framer.ts";
+export { type ByteFormat, ByteReader } from "./byte-reader.ts";
 export { referenceBytesMin } from "./chunk-writer.ts";
 export { encodedEntryBytes, readEntry, writeEntry } from "./entry.ts";
 export { clusterIdFlaw, hostProtocolVersion } from "./handshake.ts";

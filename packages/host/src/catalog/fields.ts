@@ -1,6 +1,5 @@
-import { type NodeId, RaftError } from "@quorate/core";
-import { decodeUtf8, encodeUtf8, ProtoReader } from "@quorate/wire";
-import { hostIdMax } from "../api/ids.ts";
+import { RaftError } from "@quorate/core";
+import { ByteReader, encodeUtf8 } from "@quorate/wire";
 
 /** A number, text, or a list of numbers. */
 export type Field = number | string | readonly number[];
@@ -30,61 +29,18 @@ export function encodeFields(fields: readonly Field[]): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-/** Reads what `encodeFields` wrote. Throws `malformed`, or `unsupported_version`. */
-export class FieldReader {
-  readonly #reader: ProtoReader;
+/** The error for bytes that break the format of the catalog. */
+export function malformed(problem: string): RaftError {
+  return new RaftError("malformed", `the catalog cannot be read: ${problem}`);
+}
 
-  constructor(bytes: Uint8Array) {
-    this.#reader = new ProtoReader(bytes);
-    const found = this.number();
-    if (found === version) return;
-    throw new RaftError(
-      "unsupported_version",
-      `the catalog has format ${found}, and this version knows only ${version}: upgrade this host`,
-    );
-  }
-
-  get more(): boolean {
-    return this.#reader.more;
-  }
-
-  number(least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
-    const value = this.#reader.number();
-    this.check(value >= least && value <= most, `${value} is not from ${least} to ${most}`);
-    return value;
-  }
-
-  /** One of `choices`, by its position. */
-  oneOf<T>(choices: readonly T[]): T {
-    const choice = choices[this.number()];
-    this.check(choice !== undefined, "there is no such kind");
-    return choice;
-  }
-
-  host(): NodeId {
-    return this.number(1, hostIdMax);
-  }
-
-  /** A list of hosts, each once. */
-  hosts(): NodeId[] {
-    const hosts = this.list(() => this.host());
-    this.check(new Set(hosts).size === hosts.length, "a host is named twice");
-    return hosts;
-  }
-
-  list<T>(read: () => T): T[] {
-    const items: T[] = [];
-    for (let count = this.number(); count > 0; count--) items.push(read());
-    return items;
-  }
-
-  text(bytesMax: number): string {
-    const bytes = this.#reader.bytes();
-    this.check(bytes.length > 0 && bytes.length <= bytesMax, `a name has ${bytes.length} bytes`);
-    return decodeUtf8(bytes);
-  }
-
-  check(holds: boolean, problem: string): asserts holds {
-    if (!holds) throw new RaftError("malformed", `in the catalog, ${problem}`);
-  }
+/** Returns a reader of the fields that `encodeFields` wrote. Throws `malformed` or `unsupported_version`. */
+export function openFields(bytes: Uint8Array): ByteReader {
+  const reader = new ByteReader(bytes, { malformed });
+  const found = reader.number();
+  if (found === version) return reader;
+  throw new RaftError(
+    "unsupported_version",
+    `the catalog has format ${found}, and this version knows only ${version}: upgrade this host`,
+  );
 }

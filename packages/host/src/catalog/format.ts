@@ -1,8 +1,9 @@
 // The bytes of the catalog's commands and snapshots: see FORMAT.md.
-import { none, unreachable } from "@quorate/core";
+import { type NodeId, unreachable } from "@quorate/core";
+import { type ByteReader, decodeUtf8 } from "@quorate/wire";
 import { hostIdMax } from "../api/ids.ts";
 import type { Change } from "./changes.ts";
-import { encodeFields, type Field, FieldReader } from "./fields.ts";
+import { encodeFields, type Field, malformed, openFields } from "./fields.ts";
 import {
   type CatalogState,
   copyCountMax,
@@ -34,12 +35,12 @@ const drains = ["drained", "leaving"] as const;
 const copyStates = ["new", "ready", "lost"] as const;
 const moveStates = ["none", "going", "cancelled"] as const;
 
-/** So that the id of a copy is a safe integer. */
+/** This limit keeps the id of a copy a safe integer. */
 const generationMax = 2 ** 38;
-/** The same for the ids of groups. */
+/** This limit keeps the ids of groups safe integers. */
 const groupIdMax = 2 ** 52;
 
-/** One command. */
+/** Encodes `changes` as one command. */
 export function encodeChanges(changes: readonly Change[]): Uint8Array {
   return encodeFields(
     changes.flatMap((change) => [kinds.indexOf(change.kind), ...fieldsOf(change)]),
@@ -80,30 +81,28 @@ function fieldsOfWish({ name, count, copies, hosts }: GroupWish): Field[] {
 
 /** The changes of a command. Throws `malformed` or `unsupported_version`. */
 export function decodeChanges(bytes: Uint8Array): Change[] {
-  const reader = new FieldReader(bytes);
-  const changes: Change[] = [];
-  while (reader.more) changes.push(readChange(reader));
-  return changes;
+  const reader = openFields(bytes);
+  return reader.rest(() => readChange(reader));
 }
 
-function readChange(reader: FieldReader): Change {
-  const kind = reader.oneOf(kinds);
+function readChange(reader: ByteReader): Change {
+  const kind = reader.choice(kinds);
   if (kind === "create") return { kind, ...readWish(reader) };
   if (kind === "drain") {
-    return { kind, host: reader.host(), drain: drains[reader.number(0, drains.length) - 1] };
+    return { kind, host: readHost(reader), drain: drains[reader.number(drains.length) - 1] };
   }
-  const group = reader.number(1);
+  const group = reader.numberFrom(1);
   switch (kind) {
     case "remove":
       return { kind, group };
     case "place": {
-      const [generation, hosts, leader] = [reader.number(), reader.hosts(), reader.host()];
-      reader.check(hosts.includes(leader), "a leader has no copy");
+      const [generation, hosts, leader] = [reader.number(), readHosts(reader), readHost(reader)];
+      if (!hosts.includes(leader)) throw malformed("a leader has no copy");
       return { kind, group, generation, hosts, leader };
     }
     case "move": {
       const [generation, from] = [reader.number(), reader.number()];
-      return { kind, group, generation, from, host: reader.number(none, hostIdMax) };
+      return { kind, group, generation, from, host: reader.number(hostIdMax) };
     }
     case "cancel":
     case "moved":
@@ -111,26 +110,40 @@ function readChange(reader: FieldReader): Change {
       return { kind, group, generation: reader.number() };
     case "ready":
     case "lost":
-      return { kind, group, node: reader.number(1) };
+      return { kind, group, node: reader.numberFrom(1) };
     case "lead":
     case "decline":
     case "accept":
-      return { kind, group, host: reader.host() };
+      return { kind, group, host: readHost(reader) };
     default:
       return unreachable(kind);
   }
 }
 
-function readWish(reader: FieldReader): GroupWish {
+function readWish(reader: ByteReader): GroupWish {
   return {
-    name: reader.text(nameBytesMax),
-    count: reader.number(0, shardCountMax),
-    copies: reader.number(1, copyCountMax),
-    hosts: reader.hosts(),
+    name: readName(reader),
+    count: reader.number(shardCountMax),
+    copies: reader.numberFrom(1, copyCountMax),
+    hosts: readHosts(reader),
   };
 }
 
-/** A snapshot. */
+function readName(reader: ByteReader): string {
+  return decodeUtf8(reader.bytes(reader.numberFrom(1, nameBytesMax)));
+}
+
+function readHost(reader: ByteReader): NodeId {
+  return reader.numberFrom(1, hostIdMax);
+}
+
+function readHosts(reader: ByteReader): NodeId[] {
+  const hosts = reader.list(() => readHost(reader));
+  if (new Set(hosts).size < hosts.length) throw malformed("a host is named twice");
+  return hosts;
+}
+
+/** Encodes a snapshot of the catalog. */
 export function encodeCatalog(state: CatalogState): Uint8Array {
   const fields: Field[] = [state.nextId, state.drains.size];
   for (const [host, drain] of state.drains) fields.push(host, drains.indexOf(drain));
@@ -147,31 +160,34 @@ export function encodeCatalog(state: CatalogState): Uint8Array {
 
 /** The state in a snapshot. Throws `malformed` or `unsupported_version`. */
 export function decodeCatalog(bytes: Uint8Array): CatalogState {
-  const reader: FieldReader = new FieldReader(bytes);
+  const reader = openFields(bytes);
   const state = newCatalogState();
-  state.nextId = reader.number(1, groupIdMax);
-  reader.list(() => state.drains.set(reader.host(), reader.oneOf(drains)));
-  for (let free = 1; reader.more;) {
-    const named = { first: reader.number(free, groupIdMax), ...readWish(reader) };
-    reader.check(!state.names.has(named.name), "a name is used twice");
+  state.nextId = reader.numberFrom(1, groupIdMax);
+  reader.list(() => state.drains.set(readHost(reader), reader.choice(drains)));
+  for (let free = 1; reader.left > 0;) {
+    const named = { first: reader.numberFrom(free, groupIdMax), ...readWish(reader) };
+    if (state.names.has(named.name)) throw malformed("a name is used twice");
     state.names.set(named.name, named);
     for (const id of groupIdsOf(named)) {
       state.groups.set(id, readGroup(reader, id, named));
       free = id + 1;
     }
-    reader.check(free <= state.nextId, "a group has an id that was not given out");
+    if (free > state.nextId) throw malformed("a group has an id that was not given out");
   }
   return state;
 }
 
-function readGroup(reader: FieldReader, id: number, named: NameRecord): GroupRecord {
-  const generation = reader.number(0, generationMax);
-  const founders = reader.list(() => reader.number(1));
-  const hasBegun = reader.oneOf([false, true]);
-  const leader = reader.number(none, hostIdMax);
-  const declined = reader.hosts();
-  const copies = reader.list(() => ({ node: reader.number(1), state: reader.oneOf(copyStates) }));
-  const moveState = reader.oneOf(moveStates);
+function readGroup(reader: ByteReader, id: number, named: NameRecord): GroupRecord {
+  const generation = reader.number(generationMax);
+  const founders = reader.list(() => reader.numberFrom(1));
+  const hasBegun = reader.flag();
+  const leader = reader.number(hostIdMax);
+  const declined = readHosts(reader);
+  const copies = reader.list(() => ({
+    node: reader.numberFrom(1),
+    state: reader.choice(copyStates),
+  }));
+  const moveState = reader.choice(moveStates);
   const move =
     moveState === "none"
       ? undefined

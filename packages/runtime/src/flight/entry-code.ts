@@ -1,5 +1,5 @@
 import { type Entry, type EntryKind, type LogIndex, newEntry, type Term } from "@quorate/core";
-import { type FlightReader, malformed } from "./reader.ts";
+import { type FlightReader, malformed, placeholder, readLength } from "./reader.ts";
 import type { FlightWriter } from "./writer.ts";
 
 /**
@@ -74,7 +74,7 @@ export function readEntries(stream: FlightReader, index: LogIndex, isBuilt: bool
   for (const { kind, term, length, data, times } of readStretches(stream)) {
     for (let each = 0; isBuilt && each < times; each++) {
       const id = { term, index: index + entries.length };
-      entries.push(newEntry(id, kind, data ?? stream.blank(length)));
+      entries.push(newEntry(id, kind, data ?? placeholder(stream, length)));
     }
   }
   return entries;
@@ -103,5 +103,5 @@ function readStretch(stream: FlightReader): EntryRun {
   }
   const kind = code === oldChangeCode ? "conf-change" : kinds[code];
   if (kind === undefined) throw malformed(`entries of kind ${code}`);
-  return { kind, term, length: stream.length(), data: undefined, times: stream.number() };
+  return { kind, term, length: readLength(stream), data: undefined, times: stream.number() };
 }

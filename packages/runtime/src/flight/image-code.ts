@@ -19,7 +19,7 @@ import { readEntries, writeEntries } from "./entry-code.ts";
 import { readMessage, writeId, writeMessage } from "./message-code.ts";
 import type { OlderEntries } from "./older-entries.ts";
 import { readRole, writeRole } from "./role-code.ts";
-import { malformed, FlightReader } from "./reader.ts";
+import { type FlightReader, malformed, readConfState, readEntryId, readerOf } from "./reader.ts";
 import { FlightWriter } from "./writer.ts";
 
 const reasons: readonly (StepDownReason | undefined)[] = [
@@ -74,8 +74,8 @@ function readReasonAndDoubt(stream: FlightReader): Pick<NodeImage, "stepDownReas
   const number = stream.number();
   const stepDownReason = reasons[number % doubtFlag];
   if (number < doubtFlag) return { stepDownReason, doubt: undefined };
-  const last = stream.id();
-  const otherLogs = new Map(stream.list(() => [stream.number(), stream.id()] as const));
+  const last = readEntryId(stream);
+  const otherLogs = new Map(stream.list(() => [stream.number(), readEntryId(stream)] as const));
   return { stepDownReason, doubt: { last, otherLogs } };
 }
 
@@ -124,7 +124,7 @@ export function readImage(stream: FlightReader, older: OlderEntries): NodeImage 
   const from = stream.number();
   const id = stream.number();
   const options = readOptions(stream, id);
-  const confState = stream.confState();
+  const confState = readConfState(stream);
   const confIndex = stream.number();
   const snapshot = readSnapshot(stream);
   const restoring = readSnapshot(stream);
@@ -166,7 +166,7 @@ export function readImage(stream: FlightReader, older: OlderEntries): NodeImage 
 
 /** The index from which the log is described in the encoded `image`. Throws `malformed`. */
 export function fromOf(image: Uint8Array): LogIndex {
-  return new FlightReader(image).number();
+  return readerOf(image).number();
 }
 
 /** Encodes `image`, starting with a buffer of `likelyBytes`. */
@@ -238,8 +238,8 @@ function writeLog(stream: FlightWriter, log: LogImage, appliedIndex: number): vo
 }
 
 function readLog(stream: FlightReader, from: LogIndex, older: OlderEntries): LogImage {
-  const base = stream.id();
-  const terms = stream.list((): EntryId => stream.id());
+  const base = readEntryId(stream);
+  const terms = stream.list((): EntryId => readEntryId(stream));
   const newer = readEntries(stream, from, true);
   const handedIndex = stream.number();
   const persistedIndex = stream.number();

@@ -12,7 +12,7 @@ import { decodeSnapshot } from "@quorate/wire";
 import { codes } from "./input-code.ts";
 import { readMessage } from "./message-code.ts";
 import type { OlderEntries } from "./older-entries.ts";
-import { type FlightReader, malformed } from "./reader.ts";
+import { type FlightReader, malformed, placeholder, readLength } from "./reader.ts";
 import { paddedMax } from "./writer.ts";
 
 /** One input of a core. */
@@ -85,7 +85,7 @@ export function readInput(
 }
 
 function readPropose(stream: FlightReader): FlightInput {
-  const command = stream.blank(stream.length());
+  const command = placeholder(stream, readLength(stream));
   const times = stream.number();
   if (times < 1 || times > paddedMax) throw malformed(`${times} commands at once`);
   return { kind: "propose", command, times };

@@ -10,7 +10,7 @@ import {
 } from "@quorate/core";
 import { decodeSnapshot, encodeSnapshot } from "@quorate/wire";
 import { readEntries, writeEntries } from "./entry-code.ts";
-import type { FlightReader } from "./reader.ts";
+import { type FlightReader, placeholder, readEntryId, readLength } from "./reader.ts";
 import type { FlightWriter } from "./writer.ts";
 
 /** A kind is encoded as its position in this list. Add new ones at the end. */
@@ -124,18 +124,23 @@ function readBody(
 ): Message {
   switch (kind) {
     case "pre-vote":
-      return { ...envelope, kind, last: stream.id() };
+      return { ...envelope, kind, last: readEntryId(stream) };
     case "request-vote": {
-      const last = stream.id();
+      const last = readEntryId(stream);
       return { ...envelope, kind, last, ...(stream.flag() ? { transfer: true } : {}) };
     }
     case "pre-vote-response":
     case "request-vote-response": {
       const granted = stream.flag();
-      return { ...envelope, kind, granted, ...(stream.flag() ? { committed: stream.id() } : {}) };
+      return {
+        ...envelope,
+        kind,
+        granted,
+        ...(stream.flag() ? { committed: readEntryId(stream) } : {}),
+      };
     }
     case "append-entries": {
-      const prev = stream.id();
+      const prev = readEntryId(stream);
       const commitIndex = stream.number();
       const entries = readEntries(stream, prev.index + 1, isBuilt);
       return { ...envelope, kind, prev, commitIndex, entries };
@@ -143,7 +148,7 @@ function readBody(
     case "append-entries-response":
       return { ...envelope, kind, matchIndex: stream.number() };
     case "append-entries-rejection":
-      return { ...envelope, kind, prevIndex: stream.number(), hint: stream.id() };
+      return { ...envelope, kind, prevIndex: stream.number(), hint: readEntryId(stream) };
     case "install-snapshot":
       return { ...envelope, kind, snapshot: decodeSnapshot(stream.bytes()) };
     case "timeout-now":
@@ -154,7 +159,11 @@ function readBody(
     case "heartbeat-response":
       return { ...envelope, kind, readRound: stream.number() };
     case "propose":
-      return { ...envelope, kind, commands: stream.list(() => stream.blank(stream.length())) };
+      return {
+        ...envelope,
+        kind,
+        commands: stream.list(() => placeholder(stream, readLength(stream))),
+      };
     case "read-index":
       return { ...envelope, kind, ...readName(stream) };
     case "read-index-response":
@@ -167,5 +176,5 @@ function readBody(
 /** A read id. Reads of other implementations have bytes instead, which are not recorded. */
 function readName(stream: FlightReader): Pick<ReadIndex, "readId" | "context"> {
   const readId = stream.number();
-  return readId === none ? { readId, context: stream.blank(0) } : { readId };
+  return readId === none ? { readId, context: placeholder(stream, 0) } : { readId };
 }

@@ -1,6 +1,6 @@
 import { at, type Entry, type EntryId, type LogIndex, newEntry } from "@quorate/core";
 import { entryCountMax, readStretches } from "./entry-code.ts";
-import { type FlightReader, malformed } from "./reader.ts";
+import { type FlightReader, malformed, placeholder } from "./reader.ts";
 
 /** Recorded lengths of older entries: `times` entries, starting at `index`. */
 interface KnownLengths {
@@ -48,7 +48,7 @@ export class OlderEntries {
         throw malformed("the terms of the log are out of order");
       }
       while (firstIndex + entries.length < end) {
-        const data = stream.blank(at(lengths, entries.length));
+        const data = placeholder(stream, at(lengths, entries.length));
         entries.push(newEntry({ term, index: firstIndex + entries.length }, "command", data));
       }
     }

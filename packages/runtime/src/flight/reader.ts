@@ -1,5 +1,5 @@
 import { type ConfState, decodeConfState, type EntryId, RaftError } from "@quorate/core";
-import { ProtoReader } from "@quorate/wire";
+import { type ByteFormat, ByteReader } from "@quorate/wire";
 
 /** The error for data that cannot be in a flight record. */
 export function malformed(detail: string): RaftError {
@@ -23,77 +23,37 @@ export class Placeholders {
   }
 }
 
-/** Reads what a `FlightWriter` wrote. Every method throws `malformed` for impossible data. */
-export class FlightReader {
-  readonly #bytes: Uint8Array;
-  readonly #reader: ProtoReader;
-  readonly #placeholders: Placeholders;
+interface FlightFormat extends ByteFormat {
+  readonly placeholders: Placeholders;
+}
 
-  constructor(bytes: Uint8Array, placeholders: Placeholders = new Placeholders()) {
-    this.#bytes = bytes;
-    this.#reader = new ProtoReader(bytes);
-    this.#placeholders = placeholders;
-  }
+/** A reader of what a `FlightWriter` wrote. It throws `malformed`, and so do the functions in this file. */
+export type FlightReader = ByteReader<FlightFormat>;
 
-  get more(): boolean {
-    return this.#reader.more;
-  }
+/** Returns a reader of `bytes`, which takes the commands that it restores from `placeholders`. */
+export function readerOf(
+  bytes: Uint8Array,
+  placeholders: Placeholders = new Placeholders(),
+): FlightReader {
+  return new ByteReader(bytes, { malformed, placeholders });
+}
 
-  /** The offset of the next byte to read. */
-  get offset(): number {
-    return this.#reader.offset;
-  }
+/** Reads the length of a command. */
+export function readLength(stream: FlightReader): number {
+  return stream.number(commandBytesMax);
+}
 
-  /** How many bytes are left. */
-  get leftBytes(): number {
-    return this.#bytes.length - this.#reader.offset;
-  }
+/** Returns a placeholder for a command of `length` bytes: see `Placeholders`. */
+export function placeholder(stream: FlightReader, length: number): Uint8Array {
+  return stream.format.placeholders.of(length);
+}
 
-  number(): number {
-    return this.#reader.number();
-  }
+/** Reads the term and the index of an entry. */
+export function readEntryId(stream: FlightReader): EntryId {
+  return { term: stream.number(), index: stream.number() };
+}
 
-  flag(): boolean {
-    return this.choice([false, true]);
-  }
-
-  /** One of `choices`, by its position. */
-  choice<T>(choices: readonly T[]): T {
-    const place = this.number();
-    const choice = choices[place];
-    if (choice === undefined) throw malformed(`${place} stands where there are ${choices.length}`);
-    return choice;
-  }
-
-  /** The length of a command. */
-  length(): number {
-    const length = this.number();
-    if (length <= commandBytesMax) return length;
-    throw malformed(`a command of ${length} bytes`);
-  }
-
-  /** A placeholder for a command of `length` bytes: see `Placeholders`. */
-  blank(length: number): Uint8Array {
-    return this.#placeholders.of(length);
-  }
-
-  /** Reads a count, and then as many items with `read`, each of which takes at least one byte. */
-  list<T>(read: () => T): T[] {
-    const count = this.number();
-    if (count > this.leftBytes) throw malformed("a list is longer than what is left");
-    return Array.from({ length: count }, read);
-  }
-
-  /** Bytes: a view, not a copy. */
-  bytes(): Uint8Array {
-    return this.#reader.bytes();
-  }
-
-  id(): EntryId {
-    return { term: this.number(), index: this.number() };
-  }
-
-  confState(): ConfState {
-    return decodeConfState(this.bytes());
-  }
+/** Reads a configuration. */
+export function readConfState(stream: FlightReader): ConfState {
+  return decodeConfState(stream.bytes());
 }

@@ -20,7 +20,7 @@ import { encodeImage, fromOf, readImage } from "./image-code.ts";
 import { ReplayCheckpoints } from "./checkpoints.ts";
 import { termStartsOf } from "./term-starts.ts";
 import { playInput } from "./play-input.ts";
-import { malformed, FlightReader } from "./reader.ts";
+import { malformed, readerOf } from "./reader.ts";
 
 /** The outcome of one step of a replay. */
 export interface FlightStep {
@@ -121,7 +121,7 @@ export class FlightReplay {
     const [first] = this.#file.parts;
     if (first === undefined) throw malformed("nothing was recorded, so there is nothing to replay");
     const { placeholders, older } = this.#steps;
-    const image = readImage(new FlightReader(first.image, placeholders), older);
+    const image = readImage(readerOf(first.image, placeholders), older);
     this.#everyCount = Math.max(64, Math.ceil(this.#steps.count / momentCountMax));
     this.#node = RaftNode.fromImage(image);
     this.#keep();

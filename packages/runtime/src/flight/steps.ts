@@ -1,7 +1,7 @@
 import type { FlightFile } from "./file.ts";
 import { type FlightInput, readInput } from "./input.ts";
 import { OlderEntries } from "./older-entries.ts";
-import { FlightReader, Placeholders } from "./reader.ts";
+import { Placeholders, readerOf } from "./reader.ts";
 
 /** What to do in one step of a replay. */
 export type FlightTask =
@@ -51,7 +51,7 @@ export class FlightSteps {
   }
 
   #read(bytes: Uint8Array): FlightTask {
-    const stream = new FlightReader(bytes, this.placeholders);
+    const stream = readerOf(bytes, this.placeholders);
     for (;;) {
       const input = readInput(stream, true, new OlderEntries());
       if (input !== undefined) return { kind: "input", input };
@@ -59,9 +59,9 @@ export class FlightSteps {
   }
 
   #passOver(inputs: Uint8Array): number[] {
-    const stream = new FlightReader(inputs, this.placeholders);
+    const stream = readerOf(inputs, this.placeholders);
     const offsets: number[] = [];
-    while (stream.more) {
+    while (stream.left > 0) {
       const { offset } = stream;
       if (readInput(stream, false, this.older) !== undefined) offsets.push(offset);
     }

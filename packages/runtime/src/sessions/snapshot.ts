@@ -1,4 +1,5 @@
 import { RaftError, viewOf } from "@quorate/core";
+import { ByteReader } from "@quorate/wire";
 import { onceKeyBytesMax } from "./limits.ts";
 import type { KeptResult, SessionName, SessionsView, SessionView } from "./table.ts";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";
@@ -174,7 +175,7 @@ export async function readSessions(chunks: AsyncIterator<Uint8Array>): Promise<R
   const end = headBytes + tableBytes;
   const bytes = await pieces.peek(end);
   if (bytes.length < end) throw malformed("it is cut short");
-  const view = new TableReader(bytes.subarray(headBytes, end)).read();
+  const view = readTable(bytes.subarray(headBytes, end));
   return { view, left: bytes.subarray(end) };
 }
 
@@ -210,75 +211,43 @@ class Pieces {
 }
 
 /** Reads a whole table. */
-class TableReader {
-  readonly #bytes: Uint8Array;
-  readonly #view: DataView;
-  #offset = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-    this.#view = viewOf(bytes);
+function readTable(bytes: Uint8Array): SessionsView {
+  const reader = new ByteReader(bytes, { malformed });
+  const logTime = reader.fixed(uint48Bytes);
+  const count = reader.fixed(4);
+  const sessions = new Map<SessionName, SessionView>();
+  for (let place = 0; place < count; place++) {
+    const session = readSession(reader);
+    if (sessions.has(session.name)) throw malformed("a session occurs twice");
+    sessions.set(session.name, session);
   }
+  if (reader.left > 0) throw malformed("bytes follow the last session");
+  return { logTime, sessions: [...sessions.values()] };
+}
 
-  read(): SessionsView {
-    const logTime = this.#uint48();
-    const count = this.#uint32();
-    const sessions = new Map<SessionName, SessionView>();
-    for (let place = 0; place < count; place++) {
-      const session = this.#session();
-      if (sessions.has(session.name)) throw malformed("a session occurs twice");
-      sessions.set(session.name, session);
-    }
-    if (this.#offset < this.#bytes.length) throw malformed("bytes follow the last session");
-    return { logTime, sessions: [...sessions.values()] };
+function readSession(reader: ByteReader): SessionView {
+  const keyBytes = reader.fixed(1);
+  if (keyBytes > onceKeyBytesMax) throw malformed(`a key has ${keyBytes} bytes`);
+  const name =
+    keyBytes === 0 ? reader.fixed(uint48Bytes) : String.fromCharCode(...reader.bytes(keyBytes));
+  const usedAt = reader.fixed(uint48Bytes);
+  const ttlMs = reader.fixed(uint48Bytes);
+  const floor = reader.fixed(uint48Bytes);
+  const count = reader.fixed(4);
+  const results = new Map<number, KeptResult>();
+  for (let place = 0; place < count; place++) {
+    const sequence = reader.fixed(uint48Bytes);
+    if (results.has(sequence)) throw malformed(`a session has the number ${sequence} twice`);
+    results.set(sequence, readResult(reader));
   }
+  return { name, usedAt, ttlMs, floor, results };
+}
 
-  #session(): SessionView {
-    const keyBytes = this.#uint8();
-    if (keyBytes > onceKeyBytesMax) throw malformed(`a key has ${keyBytes} bytes`);
-    const name = keyBytes === 0 ? this.#uint48() : String.fromCharCode(...this.#slice(keyBytes));
-    const [usedAt, ttlMs, floor] = [this.#uint48(), this.#uint48(), this.#uint48()];
-    const count = this.#uint32();
-    const results = new Map<number, KeptResult>();
-    for (let place = 0; place < count; place++) {
-      const sequence = this.#uint48();
-      if (results.has(sequence)) throw malformed(`a session has the number ${sequence} twice`);
-      results.set(sequence, this.#result());
-    }
-    return { name, usedAt, ttlMs, floor, results };
-  }
-
-  #result(): KeptResult {
-    const index = this.#uint48();
-    const [digest, commandBytes, resultBytes] = [this.#uint32(), this.#uint32(), this.#uint32()];
-    // Copied: a view would keep the whole table in memory.
-    return { index, digest, commandBytes, result: this.#slice(resultBytes).slice() };
-  }
-
-  #uint8(): number {
-    return this.#view.getUint8(this.#take(1));
-  }
-
-  #uint32(): number {
-    return this.#view.getUint32(this.#take(4));
-  }
-
-  #uint48(): number {
-    return readUint48(this.#view, this.#take(uint48Bytes));
-  }
-
-  #slice(bytes: number): Uint8Array {
-    const start = this.#take(bytes);
-    return this.#bytes.subarray(start, start + bytes);
-  }
-
-  /** The offset of the next `bytes`, which are then consumed. */
-  #take(bytes: number): number {
-    const start = this.#offset;
-    if (start + bytes > this.#bytes.length) throw malformed("the table is cut short");
-    this.#offset += bytes;
-    return start;
-  }
+function readResult(reader: ByteReader): KeptResult {
+  const index = reader.fixed(uint48Bytes);
+  const [digest, commandBytes, resultBytes] = [reader.fixed(4), reader.fixed(4), reader.fixed(4)];
+  // Copied: a view would keep the whole table in memory.
+  return { index, digest, commandBytes, result: reader.bytes(resultBytes).slice() };
 }
 
 function malformed(detail: string): RaftError {

@@ -11,7 +11,7 @@ import {
 import type { ByteString } from "../model/bytes.ts";
 import { noteBytesMax } from "../model/limits.ts";
 import { endFrom } from "./operation.ts";
-import type { Reader } from "./reader.ts";
+import { type Reader, stringFrom } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /** What can be changed. Commands have the places in this list. */
@@ -83,44 +83,48 @@ export function adminChangeFrom(reader: Reader): AdminChange {
   switch (kind) {
     case "enable":
     case "fill-secret":
-      return { kind, secret: reader.string() };
+      return { kind, secret: stringFrom(reader) };
     case "disable":
       return { kind };
     case "add-user": {
-      const user = reader.string();
-      return reader.flag() ? { kind, user, passwordHash: reader.string() } : { kind, user };
+      const user = stringFrom(reader);
+      return reader.flag() ? { kind, user, passwordHash: stringFrom(reader) } : { kind, user };
     }
     case "delete-user":
-      return { kind, user: reader.string() };
+      return { kind, user: stringFrom(reader) };
     case "set-password":
-      return { kind, user: reader.string(), passwordHash: reader.string() };
+      return { kind, user: stringFrom(reader), passwordHash: stringFrom(reader) };
     case "grant-role":
     case "revoke-role":
-      return { kind, user: reader.string(), role: reader.string() };
+      return { kind, user: stringFrom(reader), role: stringFrom(reader) };
     case "add-role":
     case "delete-role":
-      return { kind, role: reader.string() };
+      return { kind, role: stringFrom(reader) };
     case "permit":
-      return { kind, role: reader.string(), permission: permissionFrom(reader) };
+      return { kind, role: stringFrom(reader), permission: permissionFrom(reader) };
     case "forbid":
-      return { kind, role: reader.string(), range: { key: reader.string(), end: endFrom(reader) } };
+      return {
+        kind,
+        role: stringFrom(reader),
+        range: { key: stringFrom(reader), end: endFrom(reader) },
+      };
     case "raise":
     case "clear":
       return { kind, alarm: alarmFrom(reader) };
     case "note":
-      return { kind, name: reader.string(), text: textFrom(reader), ifAbsent: reader.flag() };
+      return { kind, name: stringFrom(reader), text: textFrom(reader), ifAbsent: reader.flag() };
   }
 }
 
 /** The next `Admin`, as `pourAdmin` gives it to a writer. */
 export function adminFrom(reader: Reader): Admin {
   const named = <Item>(next: (reader: Reader) => Item): Map<ByteString, Item> =>
-    new Map(reader.list(() => [reader.string(), next(reader)] as const));
+    new Map(reader.list(() => [stringFrom(reader), next(reader)] as const));
   return {
     access: {
       isEnabled: reader.flag(),
       revision: reader.number(),
-      secret: reader.string(),
+      secret: stringFrom(reader),
       users: named(userFrom),
       roles: named(() => reader.list(() => permissionFrom(reader))),
     },
@@ -131,20 +135,20 @@ export function adminFrom(reader: Reader): Admin {
 
 function userFrom(reader: Reader): User {
   return {
-    passwordHash: reader.flag() ? reader.string() : undefined,
-    roles: reader.list(() => reader.string()),
+    passwordHash: reader.flag() ? stringFrom(reader) : undefined,
+    roles: reader.list(() => stringFrom(reader)),
     revision: reader.number(),
   };
 }
 
 function permissionFrom(reader: Reader): Permission {
-  return { key: reader.string(), end: endFrom(reader), may: reader.choice(rights) };
+  return { key: stringFrom(reader), end: endFrom(reader), may: reader.choice(rights) };
 }
 
 function alarmFrom(reader: Reader): Alarm {
-  return { kind: reader.choice(alarmKinds), member: reader.string() };
+  return { kind: reader.choice(alarmKinds), member: stringFrom(reader) };
 }
 
 function textFrom(reader: Reader): ByteString {
-  return reader.string(reader.number(noteBytesMax));
+  return stringFrom(reader, reader.number(noteBytesMax));
 }

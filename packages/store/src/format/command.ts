@@ -18,7 +18,15 @@ import { adminChangeFrom, writeAdminChange } from "./admin.ts";
 import { checkpointFrom } from "./lease.ts";
 import { operationFrom, writeOperation } from "./operation.ts";
 import { decodePlainCommand, type NoCommand, type PlainCommand } from "./plain.ts";
-import { malformed, Reader, type ValueMode } from "./reader.ts";
+import {
+  leaseIdFrom,
+  malformed,
+  type Reader,
+  readerOf,
+  signedFrom,
+  stringFrom,
+  type ValueMode,
+} from "./reader.ts";
 import { Writer } from "./writer.ts";
 
 /**
@@ -228,7 +236,7 @@ function kindOf(number: number, format: number): (typeof kinds)[number] | undefi
 /** Decodes a command of any format. Never throws. */
 export function decodeStoreCommand(bytes: Uint8Array, mode?: ValueMode): StoreCommand {
   if ((bytes[0] ?? 0) < 2 || isUnsupported(bytes)) return decodePlainCommand(bytes);
-  const reader = new Reader(bytes, mode);
+  const reader = readerOf(bytes, mode);
   try {
     const format = reader.number();
     return { kind: "steps", steps: reader.rest(() => checkStep(stepFrom(reader, format))) };
@@ -250,8 +258,8 @@ function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
   if (kind === undefined) throw malformed("a step has an unknown kind");
   if (kind === "write") return { kind, operation: operationFrom(reader), caller };
   if (kind === "increment") {
-    const [key, by, ttlMs] = [reader.string(), reader.signed(), reader.number() || undefined];
-    return { kind, key, by, max: reader.flag() ? reader.signed() : undefined, ttlMs, caller };
+    const [key, by, ttlMs] = [stringFrom(reader), signedFrom(reader), reader.number() || undefined];
+    return { kind, key, by, max: reader.flag() ? signedFrom(reader) : undefined, ttlMs, caller };
   }
   if (kind === "overlapping-write" || kind === "series-write") {
     const operation = operationFrom(reader);
@@ -262,7 +270,7 @@ function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
   if (kind === "upgrade" && format > 2) return { kind, limits: limitsFrom(reader), format, caller };
   if (kind !== "caller") return { caller, ...actionFrom(reader, kind) };
   if (caller !== undefined) throw malformed("a step has two callers");
-  return stepFrom(reader, format, { user: reader.string(), since: reader.number() });
+  return stepFrom(reader, format, { user: stringFrom(reader), since: reader.number() });
 }
 
 function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write" | "increment">): Action {
@@ -277,17 +285,17 @@ function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write" | "inc
     case "bump":
       return { kind, index: reader.number(), wallMs: reader.number() };
     case "grant":
-      return { kind, id: reader.lease(), ttlMs: reader.number() };
+      return { kind, id: leaseIdFrom(reader), ttlMs: reader.number() };
     case "revoke":
     case "renewed":
     case "unheld":
-      return { kind, id: reader.lease() };
+      return { kind, id: leaseIdFrom(reader) };
     case "checkpoint": {
-      const grant = { id: reader.lease(), serial: reader.number(), term: reader.number() };
+      const grant = { id: leaseIdFrom(reader), serial: reader.number(), term: reader.number() };
       return { kind, ...grant, checkpoint: checkpointFrom(reader) };
     }
     case "expire":
-      return { kind, id: reader.lease(), serial: reader.number(), term: reader.number() };
+      return { kind, id: leaseIdFrom(reader), serial: reader.number(), term: reader.number() };
   }
 }
 

@@ -1,6 +1,6 @@
 import { ttlMsMax } from "../model/limits.ts";
 import { type Checkpoint, type Lease, newLease, pourCheckpoint } from "../state/view.ts";
-import type { Reader } from "./reader.ts";
+import { leaseIdFrom, type Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /** Writes `lease` as a snapshot of `format` has it. */
@@ -15,7 +15,7 @@ export function writeLease(writer: Writer, lease: Lease, format: number): void {
 /** Reads a lease in a snapshot of `format`, in which there were `grantCount` grants. Throws `malformed`. */
 export function leaseFrom(reader: Reader, format: number, grantCount?: number): Lease {
   const lease = {
-    key: reader.lease(),
+    key: leaseIdFrom(reader),
     ttlMs: reader.number(ttlMsMax),
     serial: reader.number(grantCount),
   };

@@ -3,7 +3,7 @@ import { endOfKeys, type KeyRange, noLease } from "../model/keys.ts";
 import { operationCountMax } from "../model/limits.ts";
 import type { Comparison, Operation, OperationResult, RangeRequest } from "../model/operations.ts";
 import { countings, relations, sortTargets, targets } from "../model/rules.ts";
-import type { Reader } from "./reader.ts";
+import { entryFrom, leaseIdFrom, type Reader, stringFrom, valueFrom } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 const kinds = ["put", "delete", "range", "transaction"] as const;
@@ -38,15 +38,15 @@ export function operationFrom(reader: Reader, room: number = operationCountMax):
     case "put":
       return {
         kind,
-        key: reader.string(),
-        value: reader.value(),
-        lease: reader.lease(),
+        key: stringFrom(reader),
+        value: valueFrom(reader),
+        lease: leaseIdFrom(reader),
         keepValue: reader.flag(),
         keepLease: reader.flag(),
         previous: reader.flag(),
       };
     case "delete":
-      return { kind, key: reader.string(), end: endFrom(reader), previous: reader.flag() };
+      return { kind, key: stringFrom(reader), end: endFrom(reader), previous: reader.flag() };
     case "range":
       return requestFrom(reader);
     case "transaction":
@@ -92,13 +92,13 @@ export function operationResultFrom(
   const kind = reader.choice(kinds);
   switch (kind) {
     case "put":
-      return { kind, previous: reader.flag() ? reader.entry() : undefined };
+      return { kind, previous: reader.flag() ? entryFrom(reader) : undefined };
     case "delete":
-      return { kind, count: reader.number(), previous: reader.list(() => reader.entry()) };
+      return { kind, count: reader.number(), previous: reader.list(() => entryFrom(reader)) };
     case "range":
       return {
         kind,
-        entries: reader.list(() => reader.entry()),
+        entries: reader.list(() => entryFrom(reader)),
         more: reader.flag(),
         count: reader.flag() ? reader.number() : undefined,
       };
@@ -120,7 +120,7 @@ function writeRange(writer: Writer, range: KeyRange): Writer {
 export function endFrom(reader: Reader): KeyRange["end"] {
   const form = reader.number(2);
   if (form === 0) return undefined;
-  return form === 1 ? endOfKeys : reader.string();
+  return form === 1 ? endOfKeys : stringFrom(reader);
 }
 
 function writeRequest(writer: Writer, request: RangeRequest): void {
@@ -135,7 +135,7 @@ function writeRequest(writer: Writer, request: RangeRequest): void {
 function requestFrom(reader: Reader): Operation {
   return {
     kind: "range",
-    key: reader.string(),
+    key: stringFrom(reader),
     end: endFrom(reader),
     revision: reader.number(),
     limit: reader.number(),
@@ -159,11 +159,11 @@ function writeComparison(writer: Writer, comparison: Comparison): void {
 }
 
 function comparisonFrom(reader: Reader): Comparison {
-  const key = reader.string();
+  const key = stringFrom(reader);
   const end = endFrom(reader);
   const is = reader.choice(relations);
   const target = reader.choice(targets);
-  if (target === "value") return { key, end, is, target, operand: reader.value() };
-  if (target === "lease") return { key, end, is, target, operand: reader.lease() };
+  if (target === "value") return { key, end, is, target, operand: valueFrom(reader) };
+  if (target === "lease") return { key, end, is, target, operand: leaseIdFrom(reader) };
   return { key, end, is, target, operand: reader.number() };
 }

@@ -1,7 +1,7 @@
 import type { LogIndex } from "@quorate/core";
 import type { Revision } from "../model/keys.ts";
 import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
-import { Reader } from "./reader.ts";
+import { readerOf } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
 /** A command of format 1. Every later format accepts these commands too. */
@@ -85,7 +85,7 @@ export function encodePlainResult(result: PlainResult): Uint8Array {
 export function decodePlainResult(bytes: Uint8Array): PlainResult | undefined {
   const version = bytes[0];
   if ((version !== 1 && version !== 2) || bytes.length !== 2 + 8 * version) return undefined;
-  const reader = new Reader(bytes);
+  const reader = readerOf(bytes);
   const code = reader.fixed(2) & 0xff;
   const previousIndex = reader.fixed(8, Infinity);
   const revision = reader.fixed(reader.left, Infinity);

@@ -1,5 +1,5 @@
 import type { LeaseId } from "../model/keys.ts";
-import { Reader } from "./reader.ts";
+import { leaseIdFrom, readerOf } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
 const kinds = ["format", "renew", "look", "note", "age", "clocks", "activity"] as const;
@@ -32,9 +32,9 @@ export function questionFrom<Kind extends Question["kind"]>(
   bytes: Uint8Array,
   known: readonly Kind[],
 ): Question & { readonly kind: Kind } {
-  const reader = new Reader(bytes);
+  const reader = readerOf(bytes);
   const kind = reader.choice(known);
-  return { kind, ids: reader.list(() => reader.lease(), questionLeaseCountMax) };
+  return { kind, ids: reader.list(() => leaseIdFrom(reader), questionLeaseCountMax) };
 }
 
 /** Encodes the answer to a `Question`, which is a list of numbers. */
@@ -48,6 +48,6 @@ export function encodeNumbers(numbers: readonly number[]): Uint8Array {
  * Decodes the answer to a `Question`. Throws `malformed` if the bytes are not a list of numbers.
  */
 export function decodeNumbers(bytes: Uint8Array): number[] {
-  const reader = new Reader(bytes);
+  const reader = readerOf(bytes);
   return reader.rest(() => reader.number());
 }

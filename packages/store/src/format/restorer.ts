@@ -6,7 +6,7 @@ import { plainKey } from "../state/version.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { adminFrom } from "./admin.ts";
 import { leaseFrom } from "./lease.ts";
-import { malformed, Reader } from "./reader.ts";
+import { entryFrom, malformed, type Reader, readerOf, stringFrom, valueFrom } from "./reader.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
@@ -56,7 +56,7 @@ class Restorer {
 
   /** Reads records from `bytes`, and returns what is left. */
   *take(bytes: Uint8Array, isLast: boolean): Work<Uint8Array> {
-    const reader = new Reader(bytes, "views");
+    const reader = readerOf(bytes, "views");
     try {
       while (this.#tag !== tags.end && (isLast || reader.left >= recordBytesMax)) {
         const { left } = reader;
@@ -95,7 +95,7 @@ class Restorer {
     const valueBytes = reader.fixed(4, valueBytesMax);
     const index = reader.fixed(8);
     if (index === 0) throw malformed("a value was put at index 0");
-    this.#key(plainKey(reader.string(keyBytes), reader.value(valueBytes), index));
+    this.#key(plainKey(stringFrom(reader, keyBytes), valueFrom(reader, valueBytes), index));
   }
 
   #record(reader: Reader, lastTag: number): void {
@@ -105,9 +105,9 @@ class Restorer {
     if (tag === tags.end) this.#end(reader.number());
     else if (tag === tags.admin) this.#state.setAdmin(adminFrom(reader));
     else if (tag === tags.lease) this.#lease(reader);
-    else if (tag === tags.change) this.#change(reader.entry());
+    else if (tag === tags.change) this.#change(entryFrom(reader));
     else {
-      const entry = reader.entry();
+      const entry = entryFrom(reader);
       const isOld = entry.version > 0 && entry.modRevision < this.#state.compactedRevision;
       if (!isOld) throw malformed("a key belongs into the history");
       this.#key(entry);

@@ -6,7 +6,7 @@ import type { Revision } from "../model/keys.ts";
 import { adminBytesMax, resultBytesMax } from "../model/limits.ts";
 import type { OperationResult } from "../model/operations.ts";
 import { operationResultFrom, writeOperationResult } from "./operation.ts";
-import { malformed, Reader } from "./reader.ts";
+import { leaseIdFrom, malformed, type Reader, readerOf, signedFrom } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /**
@@ -65,15 +65,15 @@ function writeIncremented(writer: Writer, result: Incremented): void {
 function incrementedFrom(reader: Reader): Incremented {
   return {
     succeeded: reader.flag(),
-    value: reader.flag() ? reader.signed() : undefined,
-    lease: reader.lease(),
+    value: reader.flag() ? signedFrom(reader) : undefined,
+    lease: leaseIdFrom(reader),
     isNewLease: reader.flag(),
   };
 }
 
 /** The results of the steps of a command. Throws `malformed`. */
 export function decodeStoreResult(bytes: Uint8Array): StepOutcome[] {
-  const reader = new Reader(bytes);
+  const reader = readerOf(bytes);
   if (reader.fixed(2) !== 0x0202) throw malformed("this is not the result of steps");
   return reader.rest((): StepOutcome => {
     const kind = reader.choice(kinds);

@@ -2,7 +2,7 @@ import type { Revision } from "../model/keys.ts";
 import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
 import { adminFrom } from "./admin.ts";
 import { leaseFrom } from "./lease.ts";
-import { malformed, Reader } from "./reader.ts";
+import { entryFrom, malformed, type Reader, readerOf, stringFrom, valueFrom } from "./reader.ts";
 import { formatFrom, recordBytesMax } from "./restorer.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
@@ -28,7 +28,7 @@ export async function summarizeSnapshot(
   let isOver = false;
   const takeDownTo = (leftMin: number): void => {
     const bytes = unread.take();
-    const reader = new Reader(bytes, "views");
+    const reader = readerOf(bytes, "views");
     if (summary.format === 0) takeHead(reader, summary);
     const take = summary.format === 1 ? takePlainRecord : takeRecord;
     while (!isOver && reader.left >= leftMin) isOver = take(reader, summary);
@@ -60,8 +60,8 @@ function takePlainRecord(reader: Reader, summary: SnapshotSummary): boolean {
   }
   const valueBytes = reader.fixed(4, valueBytesMax);
   reader.fixed(8);
-  reader.string(keyBytes);
-  reader.value(valueBytes);
+  stringFrom(reader, keyBytes);
+  valueFrom(reader, valueBytes);
   summary.keyCount += 1;
   return false;
 }
@@ -70,7 +70,7 @@ function takePlainRecord(reader: Reader, summary: SnapshotSummary): boolean {
 function takeRecord(reader: Reader, summary: SnapshotSummary): boolean {
   const tag = reader.number(tags.end);
   if (tag === tags.end) summary.keyCount = reader.number();
-  else if (tag === tags.key || tag === tags.change) reader.entry();
+  else if (tag === tags.key || tag === tags.change) entryFrom(reader);
   else if (tag === tags.admin) adminFrom(reader);
   else {
     leaseFrom(reader, summary.format);
