@@ -1,8 +1,8 @@
 import { RaftError } from "@quorate/core";
 import { decodeAnswer, type RequestFailed, failureFields, failureOf } from "./answer.ts";
+import { checkTimeout, wholeTimeout } from "./forward.ts";
 import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
 import { encodeRecord } from "./record.ts";
-import { checkTimeout, wholeTimeout } from "./timeout.ts";
 
 /** The highest number of a method. */
 export const callMethodMax = 0xffff;

@@ -1,8 +1,7 @@
-import { type LogIndex, none } from "@quorate/core";
+import { type LogIndex, none, RaftError } from "@quorate/core";
 import { decodeAnswer, type RequestFailed, failureFields, failureOf } from "./answer.ts";
 import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
 import { encodeRecord } from "./record.ts";
-import { checkTimeout, wholeTimeout } from "./timeout.ts";
 
 /** Hands a command to the leader, to be proposed and answered with a `ForwardResult`. */
 export interface Forward {
@@ -85,4 +84,23 @@ export function decodeForwardResult(payload: Uint8Array): ForwardResult {
   }
   if (answer.code !== undefined) return failureOf(answer, answer.code);
   return { requestId, ok: true, index, result: result ?? viewOf(payload, 0, 0) };
+}
+
+/** The longest time that a request to another node may take, in milliseconds. */
+export const forwardTimeoutMsMax = 0x7fff_ffff;
+
+/** `timeoutMs` rounded up. Throws `invalid_argument` unless it is above 0 and at most the maximum. */
+export function wholeTimeout(timeoutMs: number): number {
+  const whole = Math.ceil(timeoutMs);
+  if (isTimeout(whole)) return whole;
+  throw new RaftError("invalid_argument", `timeoutMs is ${timeoutMs}, out of range`);
+}
+
+/** Throws `malformed` unless `timeoutMs` is above 0 and at most the maximum. */
+export function checkTimeout(timeoutMs: number): void {
+  if (!isTimeout(timeoutMs)) throw malformed(`a request waits for ${timeoutMs} ms`);
+}
+
+function isTimeout(timeoutMs: number): boolean {
+  return timeoutMs > 0 && timeoutMs <= forwardTimeoutMsMax;
 }

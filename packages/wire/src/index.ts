@@ -43,6 +43,7 @@ export {
   decodeForwardResult,
   encodeForward,
   encodeForwardResult,
+  forwardTimeoutMsMax,
   type Forward,
   type ForwardApplied,
   type ForwardResult,
@@ -58,7 +59,6 @@ export {
   type CallResult,
 } from "./call.ts";
 export type { RequestFailed } from "./answer.ts";
-export { forwardTimeoutMsMax } from "./timeout.ts";
 export {
   decodeSnapshotChunk,
   decodeSnapshotOffer,

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeUint64, encodeUint64 } from "./uint64.ts";
+import { decodeUint64, encodeUint64 } from "./raftpb.ts";
 
 test("encodeUint64 puts the highest byte first", () => {
   expect(encodeUint64(0x0102_0304_0506)).toEqual(Uint8Array.of(0, 0, 1, 2, 3, 4, 5, 6));
